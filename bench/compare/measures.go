@@ -9,6 +9,15 @@ import (
 
 // The standard set: what is compared, in which unit, and which way is better.
 
+// Names of the steady loads that have goals.
+const (
+	measureWaitingGets = "get w1 c64"
+	measureWaitingSets = "set w1 c64"
+	measureSets        = "set w32 c8"
+	measureLoneSet     = "set w1 c1, median"
+	measureChurn       = "churn c64"
+)
+
 // Names of the measures that are not a steady load.
 const (
 	measureIdleMemory   = "idle session, memory"
@@ -78,12 +87,12 @@ func loadMeasures() []loadMeasure {
 	}
 	return []loadMeasure{
 		{name: "get w32 c8", scenario: scenario.Read(), window: 32, sessions: 8, value: rate},
-		{name: "get w1 c64", scenario: scenario.Read(), window: 1, sessions: 64, value: rate},
-		{name: "set w32 c8", scenario: scenario.Write(), window: 32, sessions: 8, value: rate},
-		{name: "set w1 c64", scenario: scenario.Write(), window: 1, sessions: 64, value: rate},
+		{name: measureWaitingGets, scenario: scenario.Read(), window: 1, sessions: 64, value: rate},
+		{name: measureSets, scenario: scenario.Write(), window: 32, sessions: 8, value: rate},
+		{name: measureWaitingSets, scenario: scenario.Write(), window: 1, sessions: 64, value: rate},
 		{name: measureMix, scenario: mixed, window: 32, sessions: 8, value: rate},
 		{name: "get w1 c1, median", scenario: scenario.Read(), window: 1, sessions: 1, value: median},
-		{name: "set w1 c1, median", scenario: scenario.Write(), window: 1, sessions: 1, value: median},
+		{name: measureLoneSet, scenario: scenario.Write(), window: 1, sessions: 1, value: median},
 	}
 }
 
@@ -95,7 +104,7 @@ func standaloneMeasures(watchers int) []loadMeasure {
 
 // sessionMeasures are about sessions and their watches.
 func sessionMeasures(watchers int) []loadMeasure {
-	all := []loadMeasure{{name: "churn c64", scenario: scenario.Churn(), window: 1, sessions: 64, value: operationRate}}
+	all := []loadMeasure{{name: measureChurn, scenario: scenario.Churn(), window: 1, sessions: 64, value: operationRate}}
 	if watchers > 0 {
 		all = append(all, loadMeasure{
 			name: measureStorm, scenario: scenario.Storm(), window: 1, sessions: watchers + 1, value: medianMS,
@@ -150,17 +159,17 @@ type reportRow struct {
 func reportRows() []reportRow {
 	return []reportRow{
 		{"get w32 c8", "ops/s", false, "echo w32 c8", ""},
-		{"get w1 c64", "ops/s", false, "echo w1 c64", ""},
-		{"set w32 c8", "ops/s", false, "", ""},
-		{"set w1 c64", "ops/s", false, "", ""},
+		{measureWaitingGets, "ops/s", false, "echo w1 c64", ""},
+		{measureSets, "ops/s", false, "", ""},
+		{measureWaitingSets, "ops/s", false, "", ""},
 		{measureMix, "ops/s", false, "", ""},
 		{measureHalf, "us", true, "", ""},
 		{"get w1 c1, median", "us", true, "echo w1 c1, median", ""},
-		{"set w1 c1, median", "us", true, "echo w1 c1, median", ""},
+		{measureLoneSet, "us", true, "echo w1 c1, median", ""},
 		{measureSetInSyncs, "syncs", true, "", ""},
-		{"set w1 c1 at the leader, median", "us", true, "echo w1 c1, median", "set w1 c1, median"},
+		{"set w1 c1 at the leader, median", "us", true, "echo w1 c1, median", measureLoneSet},
 		{measureLeaderInSyncs, "syncs", true, "", ""},
-		{"churn c64", "sessions/s", false, "", ""},
+		{measureChurn, "sessions/s", false, "", ""},
 		{measureStorm, "ms", true, "", ""},
 		{measureLarge, "ops/s", false, "", ""},
 		{measureFirst, "ms", true, "", ""},

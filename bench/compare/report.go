@@ -140,7 +140,7 @@ func (c *Comparison) table(view reportTable) Table {
 }
 
 // WriteText writes the tables: the figures themselves, then what each operation
-// cost the server, then the 99th percentiles.
+// cost the server, then the 99th percentiles, and last the goals.
 func (c *Comparison) WriteText(w io.Writer) error { return c.WriteTextWithin(w, 0) }
 
 // WriteTextWithin leaves out what a terminal of this width has no room for; 0
@@ -154,6 +154,10 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 		if err := c.layOut(t).Write(w, width); err != nil {
 			return err
 		}
+	}
+	if rows := c.GoalRows(); rows != nil {
+		fmt.Fprintf(w, "\n%s\n", GoalsTitle)
+		return screen.Table{Rows: rows, Spare: screen.Columns(rows[0], "result")}.Write(w, width)
 	}
 	return nil
 }

@@ -35,6 +35,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 				more.Tables = append(more.Tables, comparedTable(c, t))
 			}
 		}
+		if rows := c.GoalRows(); rows != nil {
+			more.Tables = append(more.Tables, Table{Caption: compare.GoalsTitle, Head: rows[0], Rows: rows[1:]})
+		}
 		p.Sections = append(p.Sections, more)
 	}
 	p.Lead = []string{"Each figure is the median of the rounds, with the lowest and the highest. A ratio pairs the figures of one round; " +

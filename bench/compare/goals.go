@@ -1,0 +1,156 @@
+//go:build unix
+
+package compare
+
+import (
+	"strconv"
+
+	"github.com/troupekeeper/troupe/bench/figure"
+)
+
+// Goal is a figure that Troupe wants to reach, and what the last subject of a comparison has made of it. Most are relative to the bare
+// server or to the first subject in the same round, so that they mean about the same on other machines.
+type Goal struct {
+	// Measure is a row of the tables, and Unit says what of it counts.
+	Measure, Unit string
+	Figure        figure.Figure
+	// Bound is the least that reaches the goal, or with Lower the most.
+	Bound float64
+	Lower bool
+}
+
+// Reached tells whether the median is within the bound.
+func (g Goal) Reached() bool {
+	if g.Lower {
+		return g.Figure.Median <= g.Bound
+	}
+	return g.Figure.Median >= g.Bound
+}
+
+// GoalsTitle is the title of the table of goals.
+const GoalsTitle = "goals"
+
+// GoalRows are the goals as text, below a heading; nil if none was measured.
+func (c *Comparison) GoalRows() [][]string {
+	goals := c.Goals()
+	if len(goals) == 0 {
+		return nil
+	}
+	rows := [][]string{{"measure", "unit", c.judged(), "goal", "result"}}
+	for _, g := range goals {
+		bound, result := ">= ", "missed"
+		if g.Lower {
+			bound = "<= "
+		}
+		if g.Reached() {
+			result = "reached"
+		}
+		rows = append(rows, []string{g.Measure, g.Unit, g.Figure.String(), bound + strconv.FormatFloat(g.Bound, 'f', -1, 64), result})
+	}
+	return rows
+}
+
+// Goals returns those that were measured. There are goals for one server and for three, and only in a comparison of two subjects.
+func (c *Comparison) Goals() []Goal {
+	var goals []Goal
+	switch {
+	case len(c.Subjects) != 2:
+	case c.Ensemble == 0:
+		goals = c.standaloneGoals()
+	case c.Ensemble == 3:
+		goals = []Goal{
+			c.times(measureSets, "", sampleValue).atLeast(8),
+			c.times(measureWaitingSets, "", sampleValue).atLeast(5),
+			c.timesLower(measureLoneSet).atLeast(2),
+			c.times(measureHalf, "", sampleValue).atMost(0.3),
+		}
+	}
+	var measured []Goal
+	for _, g := range goals {
+		if g.Figure.Rounds > 0 {
+			measured = append(measured, g)
+		}
+	}
+	return measured
+}
+
+func (c *Comparison) standaloneGoals() []Goal {
+	return []Goal{
+		c.shareOfBare(measureWaitingGets, false).atLeast(92),
+		c.shareOfBare(measureWaitingSets, false).atLeast(88),
+		c.shareOfBare(measureSets, false).atLeast(70),
+		c.shareOfBare(measureMix, false).atLeast(80),
+		c.shareOfBare(measureChurn, false).atLeast(88),
+		c.shareOfBare(measureStorm, true).atLeast(95),
+		c.aboveBare(measureLoneSet).atMost(40),
+		c.times(measureLoneSet, "p99, ", samplePercentile99).atMost(1),
+		c.times(measureHalf, "", sampleValue).atMost(0.3),
+		c.times(measureLarge, "", sampleValue).atLeast(2.5),
+		c.times(measureLarge, "CPU, ", sampleServerCPU).atMost(0.33),
+		c.own(measureSnapshotTail, "us", 1).atMost(20_000),
+		c.own(measureFillMemory, "B", 1).atMost(200),
+		c.own(measureStartMemory, "B", 1).atMost(200),
+		c.own(measureStart, "s a million", c.millionsFilled()).atMost(0.5),
+	}
+}
+
+func (g Goal) atLeast(bound float64) Goal {
+	g.Bound = bound
+	return g
+}
+
+func (g Goal) atMost(bound float64) Goal {
+	g.Bound, g.Lower = bound, true
+	return g
+}
+
+// judged is the subject that the goals are about.
+func (c *Comparison) judged() string { return c.Subjects[len(c.Subjects)-1] }
+
+// shareOfBare is the subject's speed in percent of the bare server's. lower says that the measure is a time.
+func (c *Comparison) shareOfBare(measure string, lower bool) Goal {
+	shares := ratios(c.values(measure, BareSubject, sampleValue), c.values(measure, c.judged(), sampleValue), lower)
+	for round := range shares {
+		shares[round] *= 100
+	}
+	return Goal{Measure: measure, Unit: "% of bare speed", Figure: figure.OfRounds(shares)}
+}
+
+// aboveBare is by how many microseconds the subject takes longer than the bare server.
+func (c *Comparison) aboveBare(measure string) Goal {
+	bare, more := c.values(measure, BareSubject, sampleValue), map[int]float64{}
+	for round, us := range c.values(measure, c.judged(), sampleValue) {
+		if least, ok := bare[round]; ok {
+			more[round] = us - least
+		}
+	}
+	return Goal{Measure: measure, Unit: "us above bare", Figure: figure.OfRounds(more)}
+}
+
+// times is the subject's figure divided by the first subject's. what names the figure, unless it is the row's own.
+func (c *Comparison) times(measure, what string, of func(Sample) (float64, bool)) Goal {
+	column := ratios(c.values(measure, c.Subjects[0], of), c.values(measure, c.judged(), of), false)
+	return Goal{Measure: measure, Unit: what + "x " + c.Subjects[0], Figure: figure.OfRounds(column)}
+}
+
+// timesLower is how many times as fast as the first subject it is, by a measure that is a time.
+func (c *Comparison) timesLower(measure string) Goal {
+	column := ratios(c.values(measure, c.Subjects[0], sampleValue), c.values(measure, c.judged(), sampleValue), true)
+	return Goal{Measure: measure, Unit: "speed, x " + c.Subjects[0], Figure: figure.OfRounds(column)}
+}
+
+// own is the subject's figure, divided by a number.
+func (c *Comparison) own(measure, unit string, per float64) Goal {
+	column := c.values(measure, c.judged(), func(s Sample) (float64, bool) { return s.Value / per, per > 0 })
+	return Goal{Measure: measure, Unit: unit, Figure: figure.OfRounds(column)}
+}
+
+// millionsFilled is how many millions of znodes the subject was filled with; 0: it wasn't.
+func (c *Comparison) millionsFilled() float64 {
+	for _, s := range c.Samples {
+		if s.Measure == measureFill && s.Subject == c.judged() && s.Result != nil {
+			return float64(s.Result.Keys) / 1e6
+		}
+	}
+	return 0
+}
