@@ -101,6 +101,10 @@ func (w *world) save() {
 	w.must(errors.Join(r.Log.Close(), store.Close()))
 	w.backup = r.Tree
 	w.must(w.StartServer(w.ctx, n))
+	// A client that hasn't noticed yet that its server was gone loses one request to the old connection.
+	if err := w.client.Sync(w.ctx, "/"); !errors.Is(err, client.ErrConnectionLoss) {
+		w.must(err)
+	}
 }
 
 // target is the ensemble through the last server.

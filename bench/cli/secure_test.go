@@ -26,6 +26,7 @@ func TestOverTLS(t *testing.T) {
 	}
 	conf, _, err := config.Load("", nil, map[string]string{
 		"secureClientPort": "0", "secureClientPortAddress": "127.0.0.1", "dataDir": t.TempDir(), "admin.enableServer": "false",
+		"clientPort":                      "0",
 		"authProvider.sasl":               "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
 		"java.security.auth.login.config": logins,
 		"ssl.keyStore.location":           ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location": trust,
