@@ -94,13 +94,15 @@ func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 // apply makes a batch part of the tree.
 func (r *Recovered) apply(b *logBatch, progress func(Progress)) error {
 	var result tree.Result
+	var hints tree.Hints
 	for i := range b.items {
-		if i%tree.Foreseen == 0 {
-			r.foresee(b.items[i:])
+		if i%tree.PrefetchGroup == 0 {
+			hints = r.Tree.Prefetch(len(b.items)-i, func(j int) string { return messages.TxnPath(b.items[i+j].body) })
 		}
 		item := &b.items[i]
 		err := item.err
 		if err == nil {
+			r.Tree.Expect(hints[i%tree.PrefetchGroup])
 			err = r.Tree.Apply(&item.header, item.body, &result)
 		}
 		if err != nil {
@@ -111,16 +113,6 @@ func (r *Recovered) apply(b *logBatch, progress func(Progress)) error {
 		}
 	}
 	return b.err
-}
-
-// foresee prepares the tree for the next items.
-func (r *Recovered) foresee(items []logItem) {
-	var paths [tree.Foreseen]string
-	n := min(len(items), len(paths))
-	for i := range items[:n] {
-		paths[i] = messages.TxnPath(items[i].body)
-	}
-	r.Tree.Foresee(paths[:n])
 }
 
 func recordDamage(rec *txnlog.Record, err error) error {

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -77,12 +78,17 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 }
 
 // answer answers requests until one has to take the other way, or until the client has enough to read.
-func (r *reader) answer(*tree.Tree) {
+func (r *reader) answer(t *tree.Tree) {
+	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
 		q := &r.items[r.n]
 		if !direct(q) {
 			return
 		}
+		if next := r.items[r.n:]; r.n%tree.PrefetchGroup == 0 {
+			hints = t.Prefetch(len(next), func(i int) string { return jute.PeekPath(next[i].Body) })
+		}
+		r.core.hint = hints[r.n%tree.PrefetchGroup]
 		r.core.answerRead(&r.state, q)
 	}
 }

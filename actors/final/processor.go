@@ -34,6 +34,7 @@ type Processor struct {
 	dirty      []*connState
 	out        messages.Outbox // answers to handshakes, and connections to close
 	after      messages.Outbox // messages that must follow the frames
+	hint       tree.Hint       // for the path of the request in hand
 	result     tree.Result
 	applied    messages.Applied
 	grown      messages.Applied // what the snapshotter hasn't heard of …
@@ -86,11 +87,16 @@ func New(t *tree.Tree, reg *auth.Registry, m *engine.Metrics, alive func(message
 // tree has become another one by that transaction.
 func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err error) {
 	f.now = nowUs
+	var hints tree.Hints
 	for i := range items {
 		if i > 0 && f.Full() {
 			return i, nil
 		}
+		if i%tree.PrefetchGroup == 0 {
+			hints = f.tree.Prefetch(len(items)-i, func(j int) string { return pathOf(&items[i+j]) })
+		}
 		d := &items[i]
+		f.hint = hints[i%tree.PrefetchGroup]
 		switch {
 		case d.Proposal != nil:
 			if err := f.apply(d); err != nil {
@@ -105,6 +111,14 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 		}
 	}
 	return len(items), nil
+}
+
+// pathOf is the node that a delivery is probably about.
+func pathOf(d *messages.Delivery) string {
+	if d.Proposal != nil {
+		return messages.TxnPath(d.Proposal.Body)
+	}
+	return jute.PeekPath(d.Request.Body)
 }
 
 // conn finds or makes the state of a connection; it is nil when the connection has ended.

@@ -87,7 +87,7 @@ func (f *Processor) ok(c *connState, r *messages.Request) (start int) {
 
 // readable finds a node that a client with these identities may read.
 func (f *Processor) readable(ids []messages.Identity, path []byte) (tree.Node, messages.ErrCode) {
-	n, ok := f.tree.Lookup(path)
+	n, ok := f.tree.LookupHinted(path, f.hint)
 	if !ok {
 		return n, messages.ErrNoNode
 	}

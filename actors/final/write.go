@@ -16,6 +16,7 @@ func (f *Processor) apply(d *messages.Delivery) error {
 	if f.compare != nil {
 		f.compare.Before(&p.Header, p.Body)
 	}
+	f.tree.Expect(f.hint)
 	if err := f.tree.Apply(&p.Header, p.Body, &f.result); err != nil {
 		return err
 	}

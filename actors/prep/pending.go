@@ -35,6 +35,7 @@ type usage struct{ count, bytes int64 }
 // from then on the tree says the same.
 type pending struct {
 	tree        *tree.Tree // set only while a batch is validated
+	hint        tree.Hint  // for the path of the request that is validated
 	nodes       map[string]record
 	owned       map[messages.Owner]int // how many of nodes are ephemerals of that owner
 	sessions    map[messages.SessionID]sessionState
@@ -77,7 +78,7 @@ func (p *pending) get(path string) (r record, ok bool) {
 	if r, ok = p.nodes[path]; ok {
 		return r, r.exists
 	}
-	n, ok := p.tree.LookupString(path)
+	n, ok := p.tree.LookupStringHinted(path, p.hint)
 	if !ok {
 		return record{}, false
 	}

@@ -58,7 +58,12 @@ func (p *Processor) Lead(epoch uint32) { p.epoch, p.owners = epoch, sessionOwner
 func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64) (taken int) {
 	p.pending.tree = t
 	p.now = nowMs
+	var hints tree.Hints
 	for taken < len(items) && !p.Crowded() {
+		if next := items[taken:]; taken%tree.PrefetchGroup == 0 {
+			hints = t.Prefetch(len(next), func(i int) string { return jute.PeekPath(next[i].Body) })
+		}
+		p.pending.hint = hints[taken%tree.PrefetchGroup]
 		p.validate(&items[taken])
 		taken++
 	}

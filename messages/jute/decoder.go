@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"unsafe"
 )
 
 // ErrMalformed tells that bytes are not the record that they should be.
@@ -23,6 +24,19 @@ func NewDecoder(buf []byte) Decoder { return Decoder{buf: buf} }
 
 // NewFrozenDecoder reads from buf, which never changes any more. So a large buffer that is most of it isn't copied.
 func NewFrozenDecoder(buf []byte) Decoder { return Decoder{buf: buf, frozen: true} }
+
+// PeekPath is the string at the beginning of a request's record, where operations on a node have their path; "" if there is none. It is
+// not validated, and shares the record's memory.
+func PeekPath(record []byte) string {
+	if len(record) <= 4 {
+		return ""
+	}
+	n := binary.BigEndian.Uint32(record)
+	if uint64(n) > uint64(len(record)-4) {
+		return ""
+	}
+	return unsafe.String(&record[4], n)
+}
 
 // Err is the first error, which wraps ErrMalformed, or nil.
 func (d *Decoder) Err() error { return d.err }

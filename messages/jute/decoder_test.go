@@ -30,3 +30,14 @@ func TestFrozenDecoderCopiesNoLargeValue(t *testing.T) {
 		}
 	}
 }
+
+func TestPeekPath(t *testing.T) {
+	for record, want := range map[string]string{
+		"": "", "\x00\x00\x00": "", "\x00\x00\x00\x00": "", "\x00\x00\x00\x00rest": "", "\x00\x00\x00\x02/a": "/a",
+		"\x00\x00\x00\x02/a\x01": "/a", "\x00\x00\x00\x03/a": "", "\xff\xff\xff\xff/a": "", "\x80\x00\x00\x00/a": "",
+	} {
+		if got := PeekPath([]byte(record)); got != want {
+			t.Errorf("%q begins with %q, want %q", record, got, want)
+		}
+	}
+}

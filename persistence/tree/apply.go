@@ -53,7 +53,8 @@ func (t *Tree) Apply(h *messages.TxnHeader, body messages.TxnBody, out *Result) 
 	if !h.Zxid.Follows(t.zxid) {
 		return fmt.Errorf("apply %v: it does not follow %v: %w", h.Zxid, t.zxid, ErrBroken)
 	}
-	if err := t.apply(h, body, out); err != nil {
+	err := t.apply(h, body, out)
+	if t.expected = 0; err != nil {
 		out.reset()
 		return fmt.Errorf("apply %v %v: %w: %w", h.Zxid, h.Op, err, ErrBroken)
 	}

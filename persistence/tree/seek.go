@@ -21,6 +21,9 @@ func (t *Tree) seek(path string) uint32 {
 	if len(path) <= 1 || path[0] != '/' {
 		return t.find(path)
 	}
+	if t.isAt(path, t.expected) {
+		return uint32(t.expected)
+	}
 	parent := t.seekParent(path)
 	if parent == none {
 		return none
@@ -77,34 +80,4 @@ func (t *Tree) leave(slot uint32) {
 	if p := &t.last; slot == p.slot && slot != rootSlot {
 		p.path, p.slot = p.path[:strings.LastIndexByte(text(p.path), '/')], t.parent(slot)
 	}
-}
-
-// Foreseen is how many transactions Foresee takes at most. The processor has room for about as many misses of its cache at a time.
-const Foreseen = 16
-
-// Foresee brings what the next transactions will look at into the processor's cache. Of a large tree hardly anything is there, and to wait
-// for each place of the index by itself is a third of what applying a create costs; for several at a time the wait is that for one. It
-// changes nothing that anybody can see, and may be left out.
-//
-// It knows the children of the parent that the writer looked for last, as a transaction is mostly about one of those.
-func (t *Tree) Foresee(paths []string) {
-	var places [Foreseen]*place
-	n := 0
-	parentPath, parent := text(t.last.path), t.last.slot
-	for _, path := range paths[:min(len(paths), Foreseen)] {
-		at := len(parentPath)
-		if len(path) <= at+1 || path[at] != '/' || path[:at] != parentPath {
-			continue
-		}
-		hash := t.hash(parent, path[at+1:])
-		if s := t.index.segment(hash); len(s.places) > 0 {
-			places[n] = &s.places[s.home(uint32(hash))]
-			n++
-		}
-	}
-	sum := ref(0)
-	for _, p := range places[:n] {
-		sum += p.ref1
-	}
-	t.foreseen = sum // somebody must want it, or the compiler leaves the loads out
 }

@@ -47,15 +47,3 @@ func TestCommonPath(t *testing.T) {
 		}
 	}
 }
-
-// Whatever the next transactions are about, to foresee them changes nothing.
-func TestForeseeTakesAnyPath(t *testing.T) {
-	tr := benchTree(t, 100) // the writer is at /bench
-	before := tr.Digest()
-	tr.Foresee([]string{"", "/", "/bench", "/bench/", "/bench/n0000001", "/bench/new", "/bench/a/b", "/benches", "bench/x", "//", "/other/n"})
-	tr.Foresee(make([]string, 3*Foreseen))
-	New().Foresee([]string{"/first", "/zookeeper"})
-	if _, ok := tr.LookupString("/bench/new"); ok || tr.Digest() != before {
-		t.Error("the tree has changed")
-	}
-}

@@ -34,7 +34,7 @@ type Tree struct {
 	cursors  *cursors  // nil: there are none
 	check    multiCheck
 	last     position // where the writer was
-	foreseen ref      // see Foresee
+	expected Hint     // see Expect
 	far      farTimes
 }
 
