@@ -14,6 +14,8 @@ import (
 type clientPort struct {
 	listen func(address string) (engine.Acceptor, error)
 	wrap   func(engine.Transport) engine.Transport // encrypts each connection; nil: plaintext
+	// runtime has the loop that accepts; nil: a goroutine does. It is set before Start.
+	runtime *engine.Runtime
 
 	mu       sync.Mutex
 	address  string // that was asked for; the system may have chosen its port
@@ -39,7 +41,7 @@ func (p *clientPort) Start(accepted func(engine.Transport), failed func(error)) 
 	if p.wrap != nil {
 		p.accepted = func(t engine.Transport) { accepted(p.wrap(t)) }
 	}
-	p.now.Start(p.accepted, failed)
+	p.take(p.now)
 }
 
 // Addr implements engine.Acceptor.
@@ -85,10 +87,15 @@ func (p *clientPort) Move(address string) error {
 	return nil
 }
 
+// take makes an acceptor the present one, and starts it if the port has been started.
 func (p *clientPort) take(next engine.Acceptor) {
-	if p.now = next; p.accepted != nil {
-		next.Start(p.accepted, p.failed)
+	if p.now = next; p.accepted == nil {
+		return
 	}
+	if p.runtime != nil {
+		p.now = p.runtime.AcceptOnLoop(next)
+	}
+	p.now.Start(p.accepted, p.failed)
 }
 
 func samePort(a, b string) bool {

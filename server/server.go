@@ -199,6 +199,9 @@ func (s *Server) start() (err error) {
 		return err
 	}
 	s.startRuntime()
+	for _, port := range s.client.all() {
+		port.runtime = s.runtime
+	}
 	if err := s.startBackups(); err != nil {
 		return err
 	}

@@ -37,3 +37,11 @@ func (rt *Runtime) OnConnLoop(n uint64, t Transport) Transport {
 	}
 	return onLoop(t, loop)
 }
+
+// AcceptOnLoop lets a loop of the connections wait for the socket of an acceptor that isn't started yet. The result takes the acceptor's
+// place, and what its Start is given must not block. On other systems than Linux, and for any acceptor but one of ClientSockets, that is
+// the acceptor itself.
+func (rt *Runtime) AcceptOnLoop(a Acceptor) Acceptor {
+	loop, _ := rt.Dispatchers.Conn(0).(*Loop)
+	return acceptOnLoop(a, loop)
+}

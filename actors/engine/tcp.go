@@ -116,18 +116,31 @@ func (a *tcpAcceptor) Start(accepted func(Transport), failed func(error)) {
 				accepted(t)
 			case errors.Is(err, net.ErrClosed):
 				return
-			case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.ENOBUFS):
-				failed(fmt.Errorf("accept: %w; raise the limit of open files (ulimit -n)", err))
-				<-time.After(acceptRetry)
-			case errors.Is(err, syscall.ECONNABORTED):
-			case errors.Is(err, ErrFilesKept):
-				failed(err)
-			default:
-				failed(fmt.Errorf("accept: %w", err))
+			case !acceptFailed(err, failed):
 				<-time.After(acceptRetry)
 			}
 		}
 	}()
+}
+
+// acceptFailed tells failed of an error of accepting, if it is worth that, and returns whether the next try may follow at once.
+func acceptFailed(err error, failed func(error)) (again bool) {
+	switch {
+	case errors.Is(err, syscall.ECONNABORTED):
+	case errors.Is(err, ErrFilesKept):
+		failed(err)
+	default:
+		failed(acceptError(err))
+		return false
+	}
+	return true
+}
+
+func acceptError(err error) error {
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOBUFS) {
+		return fmt.Errorf("accept: %w; raise the limit of open files (ulimit -n)", err)
+	}
+	return fmt.Errorf("accept: %w", err)
 }
 
 // acceptRetry is the pause after a failed accept: long enough not to spin, short enough not to be noticed.

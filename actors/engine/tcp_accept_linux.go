@@ -1,14 +1,17 @@
 package engine
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/netip"
 	"os"
+	"sync"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -20,7 +23,7 @@ type socketAccept struct {
 	raw  syscall.RawConn
 	try  func(listener uintptr) bool // made once
 	fd   int
-	from syscall.Sockaddr
+	from netip.AddrPort
 	err  error
 }
 
@@ -30,8 +33,7 @@ func acceptSockets(l *net.TCPListener, keepAlive bool) (listener io.Closer, acce
 	if err != nil {
 		return nil, nil, err
 	}
-	var fd int
-	err = errors.Join(raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) }), err)
+	fd, err := duplicate(raw)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -83,36 +85,49 @@ func (a *socketAccept) next() (Transport, error) {
 	if a.err != nil {
 		return nil, a.err
 	}
-	if err := leavesFiles(a.fd, keptFromClients); err != nil {
-		_ = unix.Close(a.fd)
-		return nil, err
-	}
-	return &polledSocket{fd: a.fd, remote: remoteName(a.from)}, nil
+	return clientSocket(a.fd, a.from)
 }
 
 // now is called when a connection may have come; false waits until one has.
 func (a *socketAccept) now(listener uintptr) bool {
+	a.fd, a.from, a.err = acceptNow(int(listener))
+	return !errors.Is(a.err, unix.EAGAIN)
+}
+
+// acceptNow takes a connection that waits. Like call it doesn't tell Go's scheduler.
+func acceptNow(listener int) (fd int, from netip.AddrPort, err error) {
+	var name unix.RawSockaddrAny
 	for {
-		a.fd, a.from, a.err = syscall.Accept4(int(listener), unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC)
-		switch a.err { //nolint:errorlint // a system call's own number
-		case syscall.EAGAIN:
-			return false
-		case syscall.EINTR:
-		default:
-			return true
+		size := uint32(unix.SizeofSockaddrAny)
+		n, _, errno := unix.RawSyscall6(unix.SYS_ACCEPT4, uintptr(listener), uintptr(unsafe.Pointer(&name)), uintptr(unsafe.Pointer(&size)),
+			unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0, 0)
+		if errno == 0 {
+			return int(n), addressOf(&name), nil
+		}
+		if errno != unix.EINTR {
+			return -1, from, errno
 		}
 	}
 }
 
-// remoteName formats an address like package net.
-func remoteName(from syscall.Sockaddr) string {
-	switch from := from.(type) {
-	case *syscall.SockaddrInet4:
-		return netip.AddrPortFrom(netip.AddrFrom4(from.Addr), uint16(from.Port)).String()
-	case *syscall.SockaddrInet6:
-		return netip.AddrPortFrom(netip.AddrFrom16(from.Addr).Unmap().WithZone(zoneName(from.ZoneId)), uint16(from.Port)).String()
+// clientSocket makes a transport of a socket that was accepted, or closes it if the process needs its last files.
+func clientSocket(fd int, from netip.AddrPort) (Transport, error) {
+	if err := leavesFiles(fd, keptFromClients); err != nil {
+		_ = unix.Close(fd)
+		return nil, err
 	}
-	return ""
+	return &polledSocket{fd: fd, remote: from.String()}, nil
+}
+
+// addressOf reads the address of a TCP socket so that it is written as package net does.
+func addressOf(name *unix.RawSockaddrAny) netip.AddrPort {
+	four := (*unix.RawSockaddrInet4)(unsafe.Pointer(name))
+	port := binary.BigEndian.Uint16((*[2]byte)(unsafe.Pointer(&four.Port))[:]) // in the same place in both kinds
+	if name.Addr.Family == unix.AF_INET {
+		return netip.AddrPortFrom(netip.AddrFrom4(four.Addr), port)
+	}
+	six := (*unix.RawSockaddrInet6)(unsafe.Pointer(name))
+	return netip.AddrPortFrom(netip.AddrFrom16(six.Addr).Unmap().WithZone(zoneName(six.Scope_id)), port)
 }
 
 // zoneName is the network interface of a link-local address.
@@ -141,4 +156,120 @@ func (s *polledSocket) leaveToGo() Transport {
 		return s
 	}
 	return t
+}
+
+// acceptsAtOnce is how many connections a loop accepts before it goes on with other things.
+const acceptsAtOnce = 64
+
+// polledAcceptor is an Acceptor whose socket a loop waits for. Each client that connects would otherwise wake a thread for the goroutine
+// that accepts, and then the loop; that costs as much as to open and close its session.
+type polledAcceptor struct {
+	addr     string
+	loop     *Loop
+	accepted func(Transport)
+	failed   func(error)
+	key      int32 // in the poller; it belongs to the loop
+
+	mu sync.Mutex // any goroutine may close the socket, and its address is free then
+	fd int        // -1: closed
+}
+
+// acceptOnLoop takes the socket from an acceptor that isn't started yet, if that is possible.
+func acceptOnLoop(a Acceptor, loop *Loop) Acceptor {
+	tcp, ok := a.(*tcpAcceptor)
+	if !ok || loop == nil || loop.poll == nil {
+		return a
+	}
+	file, ok := tcp.listener.(*os.File)
+	if !ok {
+		return a
+	}
+	raw, err := file.SyscallConn()
+	if err != nil {
+		return a
+	}
+	fd, err := duplicate(raw)
+	if err != nil {
+		return a
+	}
+	tcp.Close() // Go's poller must not watch the socket
+	return &polledAcceptor{addr: tcp.addr, loop: loop, fd: fd}
+}
+
+// Addr implements Acceptor.
+func (a *polledAcceptor) Addr() string { return a.addr }
+
+// Start implements Acceptor. Both functions are called on the loop.
+func (a *polledAcceptor) Start(accepted func(Transport), failed func(error)) {
+	a.accepted, a.failed = accepted, failed
+	a.loop.post(a.watch)
+}
+
+// Close implements Acceptor.
+func (a *polledAcceptor) Close() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.fd < 0 {
+		return
+	}
+	// A process that is being started shares the socket for a moment, which must not keep it listening.
+	_ = unix.Shutdown(a.fd, unix.SHUT_RDWR)
+	_ = unix.Close(a.fd)
+	a.fd = -1
+	a.loop.post(func() { delete(a.loop.poll.acceptors, a.key) })
+}
+
+// watch has the loop call ready as long as connections wait.
+func (a *polledAcceptor) watch() {
+	a.mu.Lock()
+	var err error
+	if a.fd >= 0 {
+		err = a.loop.poll.addAcceptor(a)
+	}
+	a.mu.Unlock()
+	if err != nil {
+		a.failed(acceptError(err))
+		a.watchLater()
+	}
+}
+
+func (a *polledAcceptor) watchLater() { time.AfterFunc(acceptRetry, func() { a.loop.post(a.watch) }) }
+
+// ready is what the loop's poller calls.
+func (a *polledAcceptor) ready() {
+	for range acceptsAtOnce {
+		t, err := a.next()
+		switch {
+		case err == nil:
+			a.accepted(t)
+		case errors.Is(err, unix.EAGAIN):
+			return
+		case !acceptFailed(err, a.failed):
+			a.pause()
+			return
+		}
+	}
+}
+
+func (a *polledAcceptor) next() (Transport, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.fd < 0 {
+		return nil, unix.EAGAIN
+	}
+	fd, from, err := acceptNow(a.fd)
+	if err != nil {
+		return nil, err
+	}
+	return clientSocket(fd, from)
+}
+
+// pause leaves the connections that wait alone for a while. The loop would spin otherwise.
+func (a *polledAcceptor) pause() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.fd >= 0 {
+		a.loop.poll.removeAcceptor(a)
+		a.watchLater()
+	}
 }

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"errors"
 	"net"
 	"os"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -79,5 +81,114 @@ func TestClientSockets(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// acceptingLoop is a loop with an acceptor that isn't started yet.
+type acceptingLoop struct {
+	t *testing.T
+	Acceptor
+	accepted chan Transport
+	failed   chan error
+}
+
+func newAcceptingLoop(t *testing.T, address string) *acceptingLoop {
+	p := newPoller()
+	if p == nil {
+		t.Skip("no poller can be had here")
+	}
+	loop := newLoop(p)
+	t.Cleanup(loop.Stop)
+	tcp, err := ListenTCP(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := acceptOnLoop(tcp, loop)
+	t.Cleanup(a.Close)
+	if a == tcp {
+		t.Fatal("the loop hasn't taken the socket")
+	}
+	return &acceptingLoop{t: t, Acceptor: a, accepted: make(chan Transport, 1000), failed: make(chan error, 1)}
+}
+
+func (a *acceptingLoop) start() {
+	a.Start(func(t Transport) { a.accepted <- t }, func(err error) {
+		select {
+		case a.failed <- err:
+		default:
+		}
+	})
+}
+
+func (a *acceptingLoop) dial() net.Conn {
+	c, err := net.Dial("tcp", a.Addr())
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	a.t.Cleanup(func() { _ = c.Close() })
+	return c
+}
+
+// A loop accepts all that have waited, however many, and those that come later. When Close returns the address is free.
+func TestLoopAccepts(t *testing.T) {
+	a := newAcceptingLoop(t, "127.0.0.1:0")
+	clients := map[string]bool{}
+	for range acceptsAtOnce + 10 {
+		clients[a.dial().LocalAddr().String()] = true
+	}
+	a.start()
+	clients[a.dial().LocalAddr().String()] = true
+	for len(clients) > 0 {
+		select {
+		case err := <-a.failed:
+			t.Fatal(err)
+		case s := <-a.accepted:
+			if !clients[s.Remote()] {
+				t.Fatalf("%s is none of the clients that wait", s.Remote())
+			}
+			delete(clients, s.Remote())
+			s.Close()
+		}
+	}
+	a.Close()
+	next := newAcceptingLoop(t, a.Addr())
+	next.start()
+	c := next.dial()
+	s := <-next.accepted
+	defer s.Close()
+	if s.Remote() != c.LocalAddr().String() {
+		t.Errorf("the next acceptor at this address has got %s, want %v", s.Remote(), c.LocalAddr())
+	}
+}
+
+// A process without files tells so, and accepts the client that has waited when it has some again.
+func TestLoopAcceptsAfterALackOfFiles(t *testing.T) {
+	a := newAcceptingLoop(t, "127.0.0.1:0")
+	c := a.dial()
+	var limit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Max: limit.Max}); err != nil {
+		t.Skip("the limit can't be lowered here: ", err)
+	}
+	a.start()
+	var failure error
+	select {
+	case failure = <-a.failed:
+	case s := <-a.accepted:
+		s.Close()
+		failure = errors.New("a connection was accepted")
+	}
+	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	if !errors.Is(failure, unix.EMFILE) || !strings.Contains(failure.Error(), "ulimit -n") {
+		t.Fatalf("without files: %v", failure)
+	}
+	s := <-a.accepted
+	defer s.Close()
+	if s.Remote() != c.LocalAddr().String() {
+		t.Errorf("%s was accepted, want %v", s.Remote(), c.LocalAddr())
 	}
 }

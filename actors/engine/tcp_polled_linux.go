@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"errors"
+	"syscall"
 	"time"
 	"unsafe"
 
@@ -54,14 +56,16 @@ func onLoop(t Transport, loop *Loop) Transport {
 
 // take takes the socket from Go's poller, which must no longer watch it.
 func (t *tcpTransport) take() (fd int, err error) {
-	controlErr := t.raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) })
-	if controlErr != nil {
-		return 0, controlErr
-	}
-	if err == nil {
+	if fd, err = duplicate(t.raw); err == nil {
 		_ = t.conn.Close()
 	}
 	return fd, err
+}
+
+// duplicate makes a descriptor for a socket that package net or os knows nothing of.
+func duplicate(raw syscall.RawConn) (fd int, err error) {
+	controlErr := raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) })
+	return fd, errors.Join(controlErr, err)
 }
 
 // lend makes it deliver chunks that are valid during the call alone, and returns the loop where all calls are made.
@@ -225,7 +229,7 @@ func (s *polledSocket) Close() {
 		s.release()
 		return
 	}
-	_ = unix.Shutdown(s.fd, unix.SHUT_WR)
+	_, _, _ = unix.RawSyscall(unix.SYS_SHUTDOWN, uintptr(s.fd), unix.SHUT_WR, 0)
 	if s.unread { // otherwise an event will come
 		s.loop.poll.more = append(s.loop.poll.more, s)
 	}
@@ -243,7 +247,7 @@ func (s *polledSocket) release() {
 	if s.linger != nil {
 		s.linger.Stop()
 	}
-	_ = unix.Close(s.fd)
+	_, _, _ = unix.RawSyscall(unix.SYS_CLOSE, uintptr(s.fd), 0, 0) // it doesn't wait, see call
 	s.fd = -1
 }
 

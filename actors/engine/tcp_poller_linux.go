@@ -26,6 +26,8 @@ type poller struct {
 	alarmFunc func(alarm uintptr) bool
 	found     int // result of alarmFunc
 	sockets   map[int32]*polledSocket
+	acceptors map[int32]*polledAcceptor // by their keys, which are negative and never used again
+	lastKey   int32
 	more      []*polledSocket // sockets with more to read, as the last read has filled the buffer
 	others    int32           // how many loops may keep a processor while they wait, see wait
 	events    [128]unix.EpollEvent
@@ -47,7 +49,7 @@ func newPoller() *poller {
 		return nil
 	}
 	p := &poller{epoll: epoll, wake: wake, sockets: map[int32]*polledSocket{}, others: int32(runtime.GOMAXPROCS(0)) - 2}
-	p.alarmFunc = p.listen
+	p.acceptors, p.alarmFunc = map[int32]*polledAcceptor{}, p.listen
 	// Each write is an edge, so nobody has to read the counter.
 	e := unix.EpollEvent{Events: unix.EPOLLIN | unix.EPOLLET, Fd: int32(wake)}
 	if err = unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, wake, &e); err == nil {
@@ -160,6 +162,8 @@ func (p *poller) serve(n int) {
 		// one yet, because new sockets are added on this goroutine.
 		if s := p.sockets[e.Fd]; s != nil {
 			s.ready(e.Events)
+		} else if a := p.acceptors[e.Fd]; a != nil {
+			a.ready()
 		}
 	}
 }
@@ -189,8 +193,26 @@ func (p *poller) add(s *polledSocket) error {
 
 func (p *poller) remove(s *polledSocket) { delete(p.sockets, int32(s.fd)) }
 
+// addAcceptor watches a socket that listens. Its events go by a key and not by its descriptor, which another goroutine may close.
+func (p *poller) addAcceptor(a *polledAcceptor) error {
+	p.lastKey--
+	if err := unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, a.fd, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: p.lastKey}); err != nil {
+		return err
+	}
+	a.key, p.acceptors[p.lastKey] = p.lastKey, a
+	return nil
+}
+
+func (p *poller) removeAcceptor(a *polledAcceptor) {
+	_ = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, a.fd, nil)
+	delete(p.acceptors, a.key)
+}
+
 // end is called when the loop stops. Sockets that their actors have closed may linger; the others have lost their actors.
 func (p *poller) end() {
+	for _, a := range p.acceptors {
+		a.Close()
+	}
 	for _, s := range p.sockets {
 		if !s.closing {
 			s.release()

@@ -20,6 +20,8 @@ func (p *poller) end()             {}
 
 func onLoop(t Transport, _ *Loop) Transport { return t }
 
+func acceptOnLoop(a Acceptor, _ *Loop) Acceptor { return a }
+
 func acceptSockets(l *net.TCPListener, _ bool) (io.Closer, func() (Transport, error), error) {
 	return l, acceptConns(l, NewTCPTransport), nil
 }
