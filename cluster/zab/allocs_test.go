@@ -130,14 +130,14 @@ func (r *proposalRun) counted() {
 	}
 }
 
-// A proposal costs 5 allocations, however many go together: its encoded form, and at the learner that form once more, the
-// transaction, its path and its data. A batch costs the messages (the leader's four, three that are decoded), their lists, the frames that
+// A proposal costs 3 allocations, however many go together: its encoded form, and at the learner the transaction and its
+// path. A batch costs the messages (the leader's four, three that are decoded), their lists, the frames that
 // all learners share, and the leader's looks through its learners, each of which sorts them.
 func TestAllocationsOfProposals(t *testing.T) {
 	if actortest.RaceDetector {
 		t.Skip("the race detector allocates on its own account")
 	}
-	for batch, most := range map[int]float64{1: 5 + 35, 32: 32*5 + 45} {
+	for batch, most := range map[int]float64{1: 3 + 35, 32: 32*3 + 45} {
 		r := newProposalRun(t)
 		for range 100 { // until all buffers have the size that they need
 			r.run(r.batch(batch))

@@ -7,7 +7,7 @@ import (
 )
 
 // Encoding into a buffer that is large enough allocates nothing. Decoding makes the message and its list, of each request its
-// body, of each proposal the encoded form and out of that the transaction and its path.
+// body, one copy of the encoded forms of all proposals, and of each the transaction and its path.
 func TestAllocationsOfMessages(t *testing.T) {
 	if raceDetector {
 		t.Skip("the race detector allocates on its own account")
@@ -19,7 +19,7 @@ func TestAllocationsOfMessages(t *testing.T) {
 		case messages.Touch:
 			pointer, most = &m, 1
 		case messages.Proposals:
-			pointer, most = &m, 3+3*float64(len(m.Items))
+			pointer, most = &m, 4+2*float64(len(m.Items))
 		case messages.Requests:
 			pointer, most = &m, 3+float64(len(m.Items))
 		}
@@ -29,6 +29,11 @@ func TestAllocationsOfMessages(t *testing.T) {
 		}
 		if got := testing.AllocsPerRun(500, func() { buf, _ = Encode(buf[:0], pointer) }); got != 0 {
 			t.Errorf("%T: encoding it allocates %v times, want 0", pointer, got)
+		}
+		if _, ok := msg.(messages.Proposals); ok { // a leader makes new frames for each batch, as its learners share them
+			if got := testing.AllocsPerRun(500, func() { _, _ = Encode(nil, pointer) }); got > 3 {
+				t.Errorf("%T: encoding it without a buffer allocates %v times, at most 3 are known", pointer, got)
+			}
 		}
 		got := testing.AllocsPerRun(500, func() {
 			if _, _, err := DecodePointer(buf); err != nil {

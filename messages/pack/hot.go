@@ -3,6 +3,7 @@ package pack
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/msgpack"
@@ -35,24 +36,37 @@ const (
 	proposalFields = 3
 )
 
+// The most bytes that a proposal takes beside its transaction, and a list beside its items.
+const (
+	proposalOverhead = 17
+	listOverhead     = 5
+)
+
 func appendHot(dst []byte, list any) ([]byte, error) {
 	b := msgpack.Buffer(dst).Array(1)
 	if requests, ok := list.(*[]messages.Request); ok {
 		return appendList(b, *requests, requestFields, appendRequest), nil
 	}
 	proposals := *list.(*[]messages.Proposal)
+	size := 0
 	for i := range proposals {
 		if err := checkProposal(&proposals[i]); err != nil {
 			return dst, err
 		}
+		size += len(proposals[i].Encoded) + proposalOverhead
 	}
+	b = slices.Grow(b, size+listOverhead) // step by step it would take four times the memory
 	return appendList(b, proposals, proposalFields, appendProposal), nil
 }
 
 func readHot(list any, body []byte) error {
+	requests, ok := list.(*[]messages.Request)
+	if !ok {
+		body = bytes.Clone(body) // one copy for all proposals, which stay together until they are applied
+	}
 	r := msgpack.NewReader(body)
 	r.Array(1)
-	if requests, ok := list.(*[]messages.Request); ok {
+	if ok {
 		var ids []messages.Identity // of the request before
 		*requests = readList(&r, requestFields, func(r *msgpack.Reader, q *messages.Request) {
 			readRequest(r, q, ids)
@@ -138,7 +152,7 @@ func appendProposal(b msgpack.Buffer, p *messages.Proposal) msgpack.Buffer {
 }
 
 func readProposal(r *msgpack.Reader, p *messages.Proposal) {
-	p.Origin, p.Ticket, p.Encoded = readServer(r), messages.RequestID(r.Uint()), bytes.Clone(r.Bin())
+	p.Origin, p.Ticket, p.Encoded = readServer(r), messages.RequestID(r.Uint()), r.Bin()
 	if r.Err() != nil {
 		return
 	}
