@@ -67,6 +67,9 @@ func (a *prepActor) handle(ctx actor.Context, msg any) {
 		a.flush(ctx)
 	case *messages.Requests:
 		a.requests(m)
+		if len(a.core.proposals) >= stage.EarlyBatch {
+			a.flush(ctx)
+		}
 	case stage.HoldPrep:
 		a.held = true
 		a.flush(ctx)

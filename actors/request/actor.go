@@ -110,6 +110,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *messages.Requests:
 		a.requests(m)
+		a.flushEarly(ctx)
 	case *messages.Connect:
 		a.core.Connect(m)
 	case *messages.Revalidated:
@@ -149,6 +150,14 @@ func (a *requestActor) keep() {
 	a.kept.nextSession.Store(int64(a.core.nextID))
 	a.kept.lastRequest.Store(uint64(a.core.lastRequest))
 	a.env.Metrics.LocalSessions.Store(int64(a.core.locals.count()))
+}
+
+// flushEarly sends what there is if enough writes are among it.
+func (a *requestActor) flushEarly(ctx actor.Context) {
+	if w := a.core.writes; w != nil && len(w.Items) >= stage.EarlyBatch {
+		a.keep()
+		a.flush(ctx)
+	}
 }
 
 func (a *requestActor) flush(ctx actor.Context) {

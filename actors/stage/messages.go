@@ -1,5 +1,9 @@
 package stage
 
+// EarlyBatch is how many writes the stages before the log pass on without waiting for their mailbox to be empty. Otherwise all writes of
+// busy clients travel as one batch, and the stages are idle during its fsync, and the disk while they work.
+const EarlyBatch = 64
+
 // ReportLocalSessions asks the request processor to report all local sessions to their tracker.
 type ReportLocalSessions struct{}
 
