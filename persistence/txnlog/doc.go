@@ -34,6 +34,9 @@
 // values that clients have stored look too much like them. Nor do seeds tell all segments apart: a header ends with its own checksum, which
 // leaves 65536 seeds.
 //
+// The log is written through the system's cache. With O_DIRECT a sync of some kilobytes is about a sixth quicker, and one of a single
+// record not at all; but each mark would wait for the disk, and so would whoever reads the end of the log.
+//
 // Options.NoSync skips the fsync of batches alone. Headers, names and finished segments are durable all the same, so the log stays
 // readable after a power cut and only loses its end.
 package txnlog
