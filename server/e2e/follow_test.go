@@ -27,6 +27,8 @@ type predecessor struct {
 	quorum, clients string
 	// frozen lets no more requests through: the followers of a ZooKeeper's leader are suspended.
 	frozen atomic.Bool
+	// unanswered counts the requests that were let through and have no outcome yet.
+	unanswered atomic.Int64
 	// wrong is a transaction after which the predecessor is said to have another tree; 0: none.
 	wrong atomic.Uint64
 	// followed counts how often a learner has begun to follow.
@@ -55,11 +57,13 @@ type relay struct {
 	owner *actor.PID
 	link  *actor.PID // nil: the predecessor has ended
 	last  messages.Zxid
+	open  map[messages.RequestID]bool // its part of what is unanswered
 }
 
 func (a *relay) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
+		a.open = map[messages.RequestID]bool{}
 		a.tell(zookeeper.PhaseLooking)
 		_, err := ctx.SpawnNamed(link.New(a.o.Runtime, 1, link.Dial{
 			Network: a.o.Network, Address: a.to.quorum, Timeout: serveWait, Owner: ctx.Self(), Options: link.LearningOptions(),
@@ -88,16 +92,53 @@ func (a *relay) Receive(ctx actor.Context) {
 		if wrong := a.to.wrong.Load(); wrong != 0 && uint64(a.last) >= wrong {
 			a.o.Sums.Expect(a.last, 1)
 		}
+		for i := range m.Items {
+			if m.Items[i].Origin == a.self {
+				a.answered(m.Items[i].Ticket)
+			}
+		}
 		a.tell(zookeeper.PhaseFollowing)
 		ctx.Send(a.owner, m)
+	case *messages.RemoteCompletions:
+		for i := range m.Items {
+			a.answered(m.Items[i].Ticket)
+		}
+		ctx.Send(a.owner, m)
+	case *messages.Requests:
+		a.requests(ctx, m)
+	case *actor.Stopping:
+		a.to.unanswered.Add(-int64(len(a.open)))
 	case *messages.LeaderInfo, *messages.HistoryCheck, *messages.Truncate, *messages.SnapBegin, *messages.SnapChunk, *messages.History,
-		*messages.UpToDate, *messages.Ping, *messages.Revalidated, *messages.RemoteCompletions:
+		*messages.UpToDate, *messages.Ping, *messages.Revalidated:
 		ctx.Send(a.owner, m)
 	case actor.SystemMessage, actor.AutoReceiveMessage, engine.Drained, link.Close, *messages.KeepAlive:
 	default: // of the learner
-		if _, request := m.(*messages.Requests); a.link != nil && !(request && a.to.frozen.Load()) {
+		if a.link != nil {
 			ctx.Send(a.link, m)
 		}
+	}
+}
+
+// requests lets them through unless the predecessor is frozen. They count before that is looked at, so who freezes it misses none.
+func (a *relay) requests(ctx actor.Context, m *messages.Requests) {
+	a.to.unanswered.Add(1)
+	defer a.to.unanswered.Add(-1)
+	if a.link == nil || a.to.frozen.Load() {
+		return
+	}
+	for i := range m.Items {
+		if id := m.Items[i].Ticket; id != 0 && !a.open[id] {
+			a.open[id] = true
+			a.to.unanswered.Add(1)
+		}
+	}
+	ctx.Send(a.link, m)
+}
+
+func (a *relay) answered(id messages.RequestID) {
+	if a.open[id] {
+		delete(a.open, id)
+		a.to.unanswered.Add(-1)
 	}
 }
 
@@ -133,6 +174,7 @@ func (p *predecessor) lead(self messages.ServerID) func(*cluster.Options) {
 func (p *predecessor) end(t *testing.T, followers ...*server.Server) messages.Zxid {
 	t.Helper()
 	p.frozen.Store(true)
+	eventually(t, "what was under way has its outcome", func() bool { return p.unanswered.Load() == 0 })
 	last := messages.Zxid(0)
 	eventually(t, "all have what was committed", func() bool {
 		was := last
