@@ -228,19 +228,19 @@ func TestMajorityLost(t *testing.T) {
 func TestStoppedSurvivor(t *testing.T) {
 	e := newEnsemble(t, 3, map[string]string{"reconfigEnabled": "true"})
 	c := e.connect(1)
-	if _, err := c.Create(e.ctx, "/kept", []byte("x"), client.Persistent); err != nil {
-		t.Fatal(err)
-	}
+	e.StopServer(2) // now each quorum needs the disk of the survivor
+	e.eventually("a write", func() bool {
+		_, err := c.Create(e.ctx, "/kept", []byte("x"), client.Persistent)
+		return err == nil || strings.Contains(err.Error(), "exists")
+	})
 	inspect := func() (*persistence.Stopped, error) {
 		return persistence.Inspect(disk.OSFS{}, filepath.Join(e.dir, "1"), "", func(text string) { t.Log(text) })
 	}
 	if _, err := inspect(); err == nil || !strings.Contains(err.Error(), "runs") {
 		t.Errorf("the folder of a server that runs: %v", err)
 	}
-	e.eventually("all servers have the write", func() bool { return e.members(c) != nil })
-	for n := 1; n <= 3; n++ {
-		e.StopServer(n)
-	}
+	e.StopServer(1)
+	e.StopServer(3)
 	f, err := inspect()
 	if err != nil {
 		t.Fatal(err)
