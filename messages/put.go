@@ -14,30 +14,15 @@ func PutOps(m *MultiTxn) []MultiOp {
 	if len(m.Ops) == 0 {
 		return nil
 	}
-	meant := pathOf(m.Ops[0].Body)
+	meant := TxnPath(m.Ops[0].Body)
 	if set, ok := m.Ops[len(m.Ops)-1].Body.(*SetDataTxn); ok { // a node that exists: its count comes first
 		meant = set.Path
 	}
 	ops := make([]MultiOp, 0, len(m.Ops))
 	for _, op := range m.Ops {
-		if pathOf(op.Body) == meant {
+		if TxnPath(op.Body) == meant {
 			ops = append(ops, op)
 		}
 	}
 	return ops
-}
-
-// pathOf is the node that an operation of a multi changes.
-func pathOf(body TxnBody) string {
-	switch b := body.(type) {
-	case *CreateTxn:
-		return b.Path
-	case *DeleteTxn:
-		return b.Path
-	case *SetDataTxn:
-		return b.Path
-	case *SetACLTxn:
-		return b.Path
-	}
-	return ""
 }
