@@ -57,18 +57,7 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	live := screen.Width(out) > 0
 	e := newEnsemble(layout, func(config string) *exec.Cmd { return exec.Command(binary, "serve", config) }, out, live)
 
-	ctx, cancel := context.WithCancel(cmd.Context())
-	defer cancel()
-	started := make(chan error, 1)
-	go func() { started <- e.start(ctx) }()
-	select {
-	case err = <-started:
-	case <-quit:
-		cancel()
-		<-started //nolint:errcheck // all that it can tell is that it was cancelled
-		return nil
-	}
-	if err != nil {
+	if runs, err := e.startUnless(cmd.Context(), quit, e.start); !runs {
 		return err
 	}
 	keys, restore := readKeys(live)
@@ -78,6 +67,24 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	err = e.serve(keys, quit)
 	e.stop(quit)
 	return err
+}
+
+// startUnless calls start, which a signal interrupts, and tells whether the servers run. If they don't, none is left.
+func (e *ensemble) startUnless(ctx context.Context, quit <-chan os.Signal, start func(context.Context) error) (runs bool, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	started := make(chan error, 1)
+	go func() { started <- start(ctx) }()
+	select {
+	case err = <-started:
+		return err == nil, err
+	case <-quit:
+		cancel()
+		if <-started == nil { // it was through before it heard of the signal
+			e.stop(quit)
+		}
+		return false, nil
+	}
 }
 
 // layout takes up the ensemble in the folder, or makes one. The folder belongs to this process until release.

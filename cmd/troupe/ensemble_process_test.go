@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -182,6 +183,24 @@ func TestEnsembleFailsToStart(t *testing.T) {
 	}
 	if !e.noneRuns() {
 		t.Error("servers were left running")
+	}
+}
+
+// TestEnsembleEndedAsItStarts: a signal that comes just when all servers serve leaves none of them running.
+func TestEnsembleEndedAsItStarts(t *testing.T) {
+	e := testEnsemble(t, "fake", 2, 0, io.Discard)
+	defer e.stop(nil)
+	quit := make(chan os.Signal)
+	runs, err := e.startUnless(t.Context(), quit, func(ctx context.Context) error {
+		err := e.start(ctx)
+		if err != nil {
+			t.Error(err)
+		}
+		quit <- syscall.SIGTERM
+		return err
+	})
+	if runs || err != nil || !e.noneRuns() {
+		t.Errorf("it runs: %v, %v; servers are left: %v", runs, err, !e.noneRuns())
 	}
 }
 
