@@ -1,0 +1,119 @@
+package periodic
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+)
+
+// stopTimeout is how long Stop waits for a run that ignores its context, for example in a write to a hung network file system.
+const stopTimeout = 10 * time.Second
+
+// Options describe a task.
+type Options struct {
+	// Name is the actor's kind in logs, in metrics and for engine.World.Wrap.
+	Name string
+	// Interval is the pause between the end of one run and the start of the next.
+	Interval time.Duration
+	// Immediately starts the first run without that pause.
+	Immediately bool
+	// Run does the work once. Runs never overlap, and Stop cancels ctx. State that Run keeps survives a panic, so it must release
+	// its locks with defer.
+	Run func(ctx context.Context)
+}
+
+// Task is a started task. Any goroutine may use it.
+type Task struct {
+	o       Options
+	rt      *engine.Runtime
+	ctx     context.Context
+	cancel  context.CancelFunc
+	pid     *actor.PID
+	running chan struct{} // holds a token during a run
+
+	mu    sync.Mutex
+	timer engine.Timer // of the next run
+}
+
+// tick starts a run.
+type tick struct{}
+
+// Start spawns the task's actor, which runs until Stop.
+func Start(rt *engine.Runtime, o Options) *Task {
+	t := &Task{o: o, rt: rt, running: make(chan struct{}, 1)}
+	t.ctx, t.cancel = context.WithCancel(context.Background())
+	props := rt.PinnedProps(o.Name, func() actor.Actor { return worker{t} }).Configure(actor.WithGuardian(supervisor{t}))
+	t.pid = rt.System.Root.SpawnPrefix(props, o.Name)
+	if o.Immediately {
+		rt.System.Root.Send(t.pid, tick{})
+	} else {
+		t.schedule(t.pid)
+	}
+	return t
+}
+
+// Stop cancels the run in progress, waits for it to return, and stops the actor. It may be called more than once, and on nil.
+func (t *Task) Stop() {
+	if t == nil {
+		return
+	}
+	t.cancel()
+	t.schedule(t.pid) // only clears the timer now
+	timeout := time.NewTimer(stopTimeout)
+	defer timeout.Stop()
+	select {
+	case t.running <- struct{}{}:
+		<-t.running
+	case <-timeout.C:
+		t.rt.Log.Warn().Str("actor", t.o.Name).Dur("after", stopTimeout).Msg("a background task did not stop in time and is abandoned")
+	}
+	t.rt.System.Root.Stop(t.pid)
+}
+
+// schedule replaces the timer of the next run. A stopped task gets none.
+func (t *Task) schedule(self *actor.PID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.timer != nil {
+		t.timer.Stop()
+	}
+	if t.ctx.Err() == nil {
+		t.timer = t.rt.Clock.After(t.o.Interval, func() { t.rt.System.Root.Send(self, tick{}) })
+	}
+}
+
+func (t *Task) run() {
+	t.running <- struct{}{}
+	defer func() { <-t.running }()
+	if t.ctx.Err() == nil {
+		t.o.Run(t.ctx)
+	}
+}
+
+// worker is the actor of a task.
+type worker struct{ task *Task }
+
+// Receive implements actor.Actor.
+func (w worker) Receive(ctx actor.Context) {
+	if _, due := ctx.Message().(tick); !due {
+		w.task.rt.Unexpected(ctx, &w.task.rt.Log)
+		return
+	}
+	w.task.run()
+	w.task.schedule(ctx.Self())
+}
+
+// supervisor resumes a worker after every panic. The interval limits the rate of failures, and no client request depends on the
+// worker, so there is nothing to escalate.
+type supervisor struct{ task *Task }
+
+// HandleFailure implements actor.SupervisorStrategy.
+func (s supervisor) HandleFailure(_ *actor.ActorSystem, guardian actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, _, _ any) {
+	s.task.rt.Metrics.ActorRestarts.Inc()
+	guardian.ResumeChildren(child)
+	s.task.schedule(child)
+}
