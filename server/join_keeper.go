@@ -29,7 +29,7 @@ func (s *Server) keepMembers() error {
 	h := &join.Host{
 		Process: process, Calls: s.members, Status: s.board.Status, Change: s.changeMembers, Former: s.formerMembers,
 		Open: c.Ensemble.ReconfigEnabled, Log: s.joinLog(),
-		Audit: s.audit.Server,
+		Audit: s.audit.Server, BootstrapExpect: j.BootstrapExpect,
 	}
 	h.Listen()
 	keeps, votes := c.KeepsPlace()

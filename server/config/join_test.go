@@ -53,15 +53,29 @@ func TestPodsLookAfterMembers(t *testing.T) {
 		if pod {
 			env = []string{"KUBERNETES_SERVICE_HOST=10.0.0.1"}
 		}
-		if c, err := loadJoining(nil, env, "join=troupe"); err != nil || c.Join.LeaveAtStop != pod || (c.Join.RemoveAfter > 0) != pod {
+		if c, err := loadJoining(nil, env, "join=troupe"); err != nil || c.Join.LeaveAtStop || (c.Join.RemoveAfter > 0) != pod {
 			t.Errorf("pod %v: %v: %+v", pod, err, c.Join)
 		}
 	}
 }
 
+// An ensemble that has shrunk below bootstrapExpect still restarts.
+func TestBootstrapExpect(t *testing.T) {
+	if c, err := loadJoining(nil, []string{"TROUPE_BOOTSTRAP_EXPECT=3"}, "join=zk1"); err != nil || c.Join.BootstrapExpect != 3 {
+		t.Errorf("%v: %+v", err, c)
+	}
+	const listed = "bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1"
+	if _, err := loadJoining(map[string]string{"/d/troupe/format": ""}, nil, listed); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestWrongJoin(t *testing.T) {
 	for text, want := range map[string]string{
-		"join=zk1\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "names the members already",
+		"join=zk1\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1":          "names the members already",
+		"bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "list only 2 voters",
+		"bootstrapExpect=3":               "add --join or server.N lines",
+		"join=zk1\nbootstrapExpect=-1":    "bootstrapExpect",
 		"join=zk1:x":                      `"x" is not a port`,
 		"join=zk1\nreconfigEnabled=false": "needs true",
 		"join=zk1\njoin.address=zk4:2888": "host:quorumPort:electionPort",

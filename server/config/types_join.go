@@ -22,6 +22,8 @@ type Join struct {
 	Pod         bool          // this server runs in a pod of Kubernetes
 	RemoveAfter time.Duration // a member that has been away for so long is removed; 0: never
 	LeaveAtStop bool          // a server that stops gives up its vote if no majority would be left
+	// BootstrapExpect is how many servers must meet before they bootstrap an ensemble; 0: not set.
+	BootstrapExpect int
 }
 
 // Pending tells whether this server has to find its ensemble before it can start.
@@ -155,12 +157,16 @@ func (l *loader) applyJoin() {
 				return "has no effect without reconfigEnabled=true"
 			})
 		}
+		l.checkListedBootstrap()
 		return
 	}
 	if c.Data.Dir != "" {
 		l.readJoined()
 	}
 	if !c.Joining() {
+		if j.BootstrapExpect > 1 {
+			l.fail("bootstrapExpect", "this server has no way to find the others and would run standalone: add --join or server.N lines")
+		}
 		return
 	}
 	for _, host := range j.Hosts {
@@ -183,6 +189,16 @@ func (l *loader) applyJoin() {
 	l.applyPod()
 }
 
+// checkListedBootstrap compares bootstrapExpect with the server.N lines. A server with data has bootstrapped already, and its ensemble may
+// have shrunk since.
+func (l *loader) checkListedBootstrap() {
+	c := l.cfg
+	voters := len(c.Ensemble.Membership.Voters())
+	if voters > 0 && c.Join.BootstrapExpect > voters && !l.hasData(c.Data.Dir) {
+		l.fail("bootstrapExpect", fmt.Sprintf("the server.N lines list only %d voters, so the ensemble could never start: use %d", voters, voters))
+	}
+}
+
 // applyPod sets what servers in pods need and others don't: a pod that is gone for good tells nobody.
 func (l *loader) applyPod() {
 	j := &l.cfg.Join
@@ -191,9 +207,6 @@ func (l *loader) applyPod() {
 	}
 	if _, set := l.entries["members.removeAfter"]; !set {
 		j.RemoveAfter = podAway
-	}
-	if _, set := l.entries["members.leaveAtStop"]; !set {
-		j.LeaveAtStop = true
 	}
 }
 

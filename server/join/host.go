@@ -30,6 +30,8 @@ type Host struct {
 	Open   bool                       // members may change (reconfigEnabled)
 	Audit  func(operation string, failed bool)
 	Log    zerolog.Logger
+	// BootstrapExpect is the configured number of founding voters; 0: not set. Automatic removal never leaves fewer, or fewer than three.
+	BootstrapExpect int
 
 	turn    chan struct{}                // one change at a time; who has it may use what follows
 	leaving map[messages.ServerID]uint64 // processes that may stop, and will be gone in a moment
@@ -311,7 +313,8 @@ func (h *Host) removeLost(ctx context.Context, away map[messages.ServerID]int64,
 	}
 	s := h.Status()
 	gone = Lost(s.Members, func(id messages.ServerID) bool { return InStep(s, id) }, away, limit)
-	if gone == 0 || !leads(s) {
+	voters := s.Members.Voters()
+	if gone == 0 || !leads(s) || slices.Contains(voters, gone) && len(voters) <= max(h.BootstrapExpect, 3) {
 		return 0, nil
 	}
 	c := messages.MembershipChange{Leaving: strconv.Itoa(int(gone)), Expected: int64(s.Members.Version)}
