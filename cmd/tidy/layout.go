@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"go/ast"
-	"maps"
 	"path"
 	"slices"
 	"sort"
@@ -33,24 +32,6 @@ func checkDesign(t *Tree, p *Policy) (found []Finding) {
 		if t.dirs[folder] && !t.Has(folder+"/DESIGN.md") {
 			found = append(found, Finding{folder + "/DESIGN.md", 1, "design",
 				"is missing: write purpose, path of a request, subtle points, and the reasons that hold, with their cost."})
-		}
-	}
-	return found
-}
-
-// checkPackageSize keeps a package to what a person can hold in mind.
-func checkPackageSize(t *Tree, p *Policy) (found []Finding) {
-	files := map[string]int{}
-	t.Go(func(f *File) {
-		if !f.IsTest() {
-			files[path.Dir(f.Path)]++
-		}
-	})
-	for _, dir := range slices.Sorted(maps.Keys(files)) {
-		if n := files[dir]; n > p.PackageFiles {
-			found = append(found, Finding{dir, 1, "package-size", fmt.Sprintf(
-				"has %d files besides its tests, the limit is %d: give a part of it a package, or the reason in cmd/tidy/policy.go.",
-				n, p.PackageFiles)})
 		}
 	}
 	return found

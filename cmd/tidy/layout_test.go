@@ -1,19 +1,5 @@
 package main
 
-import "fmt"
-
-// files returns n Go files of one package, and more by name.
-func files(folder string, n int, more ...string) map[string]string {
-	tree := map[string]string{}
-	for _, name := range more {
-		tree[name] = "package p\n"
-	}
-	for i := range n {
-		tree[fmt.Sprintf("%sf%d.go", folder, i)] = "package p\n"
-	}
-	return tree
-}
-
 var layoutCases = []ruleCase{
 	{"top-level", "unknown folder once, unknown file", map[string]string{
 		"docs/a.md": "", "docs/b.md": "", "notes.txt": "", "cmd/x/main.go": "package main\n", ".ci/run": "",
@@ -22,9 +8,6 @@ var layoutCases = []ruleCase{
 
 	{"design", "missing", map[string]string{"actors/a.go": "package actors\n", "server/DESIGN.md": "x\n"}, []string{"actors/DESIGN.md:1"}},
 	{"design", "there, or folder without the duty", map[string]string{"bench/DESIGN.md": "x\n", "cmd/x.go": "package x\n"}, nil},
-
-	{"package-size", "too many files", files("actors/prep/", 26), []string{"actors/prep:1"}},
-	{"package-size", "as many as allowed, and tests", files("actors/prep/", 25, "actors/prep/a_test.go"), nil},
 
 	{"file-names", "an underscore alone tells them apart", map[string]string{
 		"actors/prepactor.go": "package p\n", "actors/prep_actor.go": "package p\n",

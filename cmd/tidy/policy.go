@@ -36,7 +36,6 @@ type Policy struct {
 	FunctionLines int
 	TestLines     int // longest function in a test file: its tables are data
 	ReceiveLines  int // longest Receive method: one line a case
-	PackageFiles  int // most files in a package, without its tests
 
 	// LongFunctions holds present offenders as "file:Type.Method" or "file:Function" → lines. It is a ratchet: an
 	// entry may only shrink, and goes when the function fits.
@@ -107,6 +106,7 @@ func DefaultPolicy() *Policy {
 		TestsMayImport: map[string][]string{
 			"server/client": {"server"},
 			"bench":         {"server"},
+			"cluster/sim":   {"server"},
 		},
 		Inward:    []string{"persistence", "actors", "cluster", "server"},
 		Contracts: []string{"actors/security/sasl"},
@@ -122,15 +122,9 @@ func DefaultPolicy() *Policy {
 		Bans: defaultBans(),
 
 		LineRunes: 140, FileLines: 600, FileReason: 400,
-		FunctionLines: 70, TestLines: 120, ReceiveLines: 40, PackageFiles: 25,
+		FunctionLines: 70, TestLines: 120, ReceiveLines: 40,
 
 		LongFunctions: map[string]int{},
-		Exceptions: []Exception{
-			{"package-size", "cmd/troupe/shell/commands", "a file a verb: there are as many as the shell has"},
-			{"package-size", "messages", "one vocabulary: a file a kind of value, without decisions that could be parted"},
-			{"package-size", "server/admin/command", "a file a command, or a group of them"},
-			{"package-size", "server/config", "one table of keys: a file a group of them"},
-		},
 	}
 }
 

@@ -30,7 +30,6 @@ type Rule struct {
 var rules = []Rule{
 	{"top-level", checkTopLevel},
 	{"design", checkDesign},
-	{"package-size", checkPackageSize},
 	{"file-names", checkFileNames},
 	{"package-doc", checkPackageDoc},
 	{"exported-doc", checkExportedDoc},
