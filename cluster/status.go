@@ -24,6 +24,10 @@ type PeerStatus struct {
 	ReadOnly  bool                // it looks, and serves reads meanwhile
 	Alone     bool                // it is the only member, and was a server that runs alone before it began to follow a ZooKeeper
 	Candidacy *Candidacy          // of the present search; nil: none has begun, or it is over
+
+	Ensemble  messages.EnsembleID // 0 until a quorum has confirmed one
+	Directory messages.DirectoryID
+	Excluded  *Exclusion // nil unless this server is kept from voting or serving
 }
 
 // Candidacy is what a server brings that looks for a leader.
@@ -50,6 +54,7 @@ type StatusBoard struct {
 	leader   atomic.Pointer[zab.LeaderStatus]
 	phase    atomic.Uint32
 	contacts atomic.Pointer[map[messages.ServerID]Contact]
+	refusals atomic.Pointer[[]Refusal]
 	// Following is for the actor that follows a ZooKeeper ensemble; nil in it: nobody does.
 	Following atomic.Pointer[zookeeper.Status]
 }

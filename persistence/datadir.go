@@ -70,6 +70,7 @@ type DataDir struct {
 
 	zookeeper zookeeperPlace
 	permits   []string // files initialize, to be removed when the folder isn't empty any more
+	permitted bool     // there was such a file at the start
 }
 
 // OpenDataDir locks the folders, makes what is missing and decides whether this

@@ -41,6 +41,9 @@ type Store struct {
 	replacing atomic.Bool
 	imported  atomic.Uint64 // zxid with which an import by this process has ended; 0: there was none
 	kept      atomic.Int64  // bytes of the files that the last purge has left
+
+	identity     atomic.Pointer[Identity]
+	identityText string // what SetIdentity last wrote
 }
 
 // OpenStore opens and locks the folders, and makes them when they are new.
@@ -58,9 +61,14 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	for _, text := range dir.Notices {
 		o.Notice(text)
 	}
-	return &Store{o: o, dir: dir, purger: &Purger{
+	s := &Store{o: o, dir: dir, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
-	}}, nil
+	}}
+	if err := s.loadIdentity(); err != nil {
+		_ = dir.Close()
+		return nil, err
+	}
+	return s, nil
 }
 
 // Dir tells where the files are.

@@ -24,6 +24,7 @@ func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
 			d.permits = append(d.permits, name)
 		}
 	}
+	d.permitted = len(d.permits) > 0
 	file := path.Join(d.EpochDir, unsyncedName)
 	d.unsynced.Store(exists(d.fs, file))
 	switch {

@@ -198,6 +198,9 @@ func (s *Server) start() (err error) {
 	if err := s.beginWithBackup(); err != nil {
 		return err
 	}
+	if err := s.identifyStandalone(); err != nil {
+		return err
+	}
 	s.startRuntime()
 	for _, port := range s.client.all() {
 		port.runtime = s.runtime

@@ -40,10 +40,12 @@
 //	103 Vote              123 Truncate          132 Propose            141 SyncRequests
 //	104 Notification      124 Truncated         133 Ack                142 SyncRequest
 //	105 Elected           125 SnapBegin         134 Commit             143 SessionOwnership
-//	                      126 SnapChunk         135 Inform             144 TransferLeadership
+//	106 Credentials       126 SnapChunk         135 Inform             144 TransferLeadership
 //	                      127 SnapCredit        136 Ping               145 ProposedMembers
 //	                      128 History           137 Pong               146 Followers
 //	                                                                   150 HistoryCheck
+//
+//	151 RosterUpdate      152 RosterAck         153 DigestQuery        154 TreeDigest
 //
 //	200 Call              201 CallPart          202 CallCredit
 //

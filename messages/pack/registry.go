@@ -73,6 +73,7 @@ var registered = []struct {
 	{103, messages.Vote{}},
 	{104, messages.Notification{}},
 	{105, messages.Elected{}},
+	{106, messages.Credentials{}},
 
 	{120, messages.LearnerInfo{}},
 	{121, messages.LeaderInfo{}},
@@ -102,6 +103,10 @@ var registered = []struct {
 	{145, messages.ProposedMembers{}},
 	{146, messages.Followers{}},
 	{150, messages.HistoryCheck{}},
+	{151, messages.RosterUpdate{}},
+	{152, messages.RosterAck{}},
+	{153, messages.DigestQuery{}},
+	{154, messages.TreeDigest{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

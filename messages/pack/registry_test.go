@@ -27,6 +27,9 @@ var notMessages = map[string]bool{
 	// A membership travels as the text that clients read too.
 	"Membership": true, "Member": true, "MemberAddress": true, "MemberGroup": true, "MemberWeight": true,
 	"MembershipBuilder": true, "MembershipChange": true, "ChangeRules": true, "RecoveryMark": true,
+
+	// These are parts of Credentials and RosterUpdate.
+	"Roster": true, "RosterEntry": true,
 }
 
 // TestEveryStructIsRegistered reads the sources of package messages: a new message without a code fails here.

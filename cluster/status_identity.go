@@ -1,0 +1,53 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// ExclusionKind is the class of reason for which a server does not vote or serve.
+type ExclusionKind string
+
+// The kinds of exclusion. The values appear in JSON and in metrics.
+const (
+	// ExcludedNewDirectory lasts until the server has synchronised with a leader and a quorum has recorded its data directory.
+	ExcludedNewDirectory ExclusionKind = "new_directory"
+	// ExcludedReplaced means that another data directory has taken over this server id.
+	ExcludedReplaced ExclusionKind = "replaced"
+	// ExcludedOlderEnsemble means that an older ensemble lists this server as a member.
+	ExcludedOlderEnsemble ExclusionKind = "older_ensemble"
+	// ExcludedDigest means that this server's tree differs from that of other members at the same zxid.
+	ExcludedDigest ExclusionKind = "digest_mismatch"
+)
+
+// Exclusion explains why a server does not vote or serve.
+type Exclusion struct {
+	Kind   ExclusionKind
+	Reason string // includes the remedy
+}
+
+// Refusal records that a link with another server was refused because of that server's identity.
+type Refusal struct {
+	Server   messages.ServerID
+	Ensemble messages.EnsembleID // that the other server belongs to
+	Reason   string
+	AtMs     int64 // of the latest attempt, in milliseconds since 1970; a running server retries several times a second
+}
+
+// Refusals returns the latest refusal for each server, sorted by id. The caller must not modify the result.
+func (b *StatusBoard) Refusals() []Refusal {
+	if list := b.refusals.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// PutRefusal is called by the peer actor.
+func (b *StatusBoard) PutRefusal(r Refusal) {
+	list := slices.DeleteFunc(slices.Clone(b.Refusals()), func(old Refusal) bool { return old.Server == r.Server })
+	list = append(list, r)
+	slices.SortFunc(list, func(x, y Refusal) int { return cmp.Compare(x.Server, y.Server) })
+	b.refusals.Store(&list)
+}

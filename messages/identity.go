@@ -1,0 +1,98 @@
+package messages
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+)
+
+// EnsembleID identifies an ensemble. It is random and created once, at bootstrap. 0 means that there is none yet.
+type EnsembleID uint64
+
+// String returns 16 hexadecimal digits.
+func (id EnsembleID) String() string { return fmt.Sprintf("%016x", uint64(id)) }
+
+// MarshalJSON implements json.Marshaler. The id is a string, because JSON numbers lose precision beyond 53 bits.
+func (id EnsembleID) MarshalJSON() ([]byte, error) { return json.Marshal(id.String()) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (id *EnsembleID) UnmarshalJSON(data []byte) error { return unmarshalHex(data, (*uint64)(id)) }
+
+// DirectoryID identifies a data directory. It is the random database id in the directory's snapshots and log. 0 means unknown.
+type DirectoryID uint64
+
+// String returns 16 hexadecimal digits.
+func (id DirectoryID) String() string { return EnsembleID(id).String() }
+
+// MarshalJSON implements json.Marshaler.
+func (id DirectoryID) MarshalJSON() ([]byte, error) { return json.Marshal(id.String()) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (id *DirectoryID) UnmarshalJSON(data []byte) error { return unmarshalHex(data, (*uint64)(id)) }
+
+func unmarshalHex(data []byte, id *uint64) error {
+	var text string
+	if err := json.Unmarshal(data, &text); err != nil || text == "" {
+		return err
+	}
+	n, err := strconv.ParseUint(text, 16, 64)
+	if err != nil {
+		return fmt.Errorf("invalid id %q: expected up to 16 hexadecimal digits", text)
+	}
+	*id = n
+	return nil
+}
+
+// Roster is the identity of an ensemble and of its members' data directories. It is a value: the slice is never modified.
+type Roster struct {
+	Ensemble  EnsembleID `json:"ensemble"`
+	CreatedMs int64      `json:"created_ms"` // when the id was created, in milliseconds since 1970
+	// Epoch is that of the last leader that proposed the id; 0 if a standalone server created it.
+	Epoch uint32 `json:"epoch"`
+	// Confirmed is true once a quorum has stored the id. Until then a later leader may choose another one.
+	Confirmed bool          `json:"confirmed"`
+	Entries   []RosterEntry `json:"entries"` // sorted by server id; former members keep their entry
+}
+
+// RosterEntry records which data directory votes under a server id.
+type RosterEntry struct {
+	Server    ServerID    `json:"server"`
+	Address   string      `json:"address"`   // for elections, as host:port; empty if the server was never a member
+	Directory DirectoryID `json:"directory"` // 0 if the server has not presented one yet
+	// Admitted is false while Directory is replacing another one: neither of them votes.
+	Admitted bool `json:"admitted"`
+	// Version orders the entries for one server id. Its epoch is that of the leader that wrote the entry.
+	Version Zxid `json:"version"`
+}
+
+// Credentials are what a server presents in the handshake of a link for elections or learning.
+type Credentials struct {
+	Server    ServerID
+	Directory DirectoryID
+	Roster    Roster // the newest that the server knows
+	Admitted  bool   // the directory has been admitted under this server id at some time
+	Member    bool   // the directory has belonged to an ensemble under this server id, possibly one without an id
+	Empty     bool   // the directory holds no transaction
+	Trusted   bool   // the directory may vote before it is admitted, for example because of the file initialize
+}
+
+// RosterUpdate carries the leader's roster to a learner that presented Credentials. Serial increases within a term of leadership.
+type RosterUpdate struct {
+	Serial uint64
+	Roster Roster
+}
+
+// RosterAck reports that the roster of a RosterUpdate is durable.
+type RosterAck struct {
+	Serial uint64
+}
+
+// DigestQuery makes a learner take the digest of its tree after the transactions that were committed before this message.
+type DigestQuery struct{}
+
+// TreeDigest is the digest of a tree at a zxid. The leader sends its own to learners that presented Credentials, during
+// synchronisation and after a DigestQuery. A learner sends its own only if it differs.
+type TreeDigest struct {
+	Zxid Zxid
+	Sum  uint64
+}

@@ -1,0 +1,108 @@
+package persistence
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// IdentityFile is the name of the file that records which ensemble a data directory belongs to.
+const IdentityFile = "identity"
+
+// identityLimit bounds the file, in bytes. A roster of 255 servers is far below it.
+const identityLimit = 1 << 20
+
+// Identity is what a data directory records about its ensemble and its own place in it.
+type Identity struct {
+	// Directory is the directory that wrote the record. The store sets it.
+	Directory messages.DirectoryID `json:"directory"`
+	Roster    messages.Roster      `json:"roster"`
+	// AdmittedAs is the server id under which the directory was last admitted; 0 if it never was.
+	AdmittedAs messages.ServerID `json:"admitted_as"`
+	// Member is true once the directory has been part of an ensemble. Empty, imported, restored and standalone directories have not.
+	Member bool `json:"member"`
+	// Trusted lets the directory vote before it is admitted.
+	Trusted bool `json:"trusted"`
+	// SupersededBy is an older ensemble that lists this server as a member; 0 if none is known.
+	SupersededBy messages.EnsembleID `json:"superseded_by,omitempty"`
+}
+
+// Identity returns the directory's identity. Any goroutine may call it.
+func (s *Store) Identity() Identity { return *s.identity.Load() }
+
+// EnsembleID returns the id of the ensemble that the data belongs to, or 0 if there is none yet. Any goroutine may call it.
+func (s *Store) EnsembleID() messages.EnsembleID { return s.identity.Load().Roster.Ensemble }
+
+// SetIdentity replaces the directory's identity, durably. It writes nothing if the file is up to date. Only one goroutine may call it.
+func (s *Store) SetIdentity(id Identity) error {
+	id.Directory = messages.DirectoryID(s.dir.DatabaseID)
+	text, err := json.Marshal(id)
+	if err != nil || string(text) == s.identityText {
+		return err
+	}
+	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, IdentityFile), []byte(checkedLine(string(text)))); err != nil {
+		return fmt.Errorf("write the identity of the data directory: %w", err)
+	}
+	s.identityText = string(text)
+	s.identity.Store(&id)
+	return nil
+}
+
+// loadIdentity reads the identity when the store is opened. It must run before an import, which writes epochs.
+func (s *Store) loadIdentity() error {
+	id, found, err := readIdentity(s.o.FS, s.dir.EpochDir)
+	if err != nil {
+		return err
+	}
+	directory := messages.DirectoryID(s.dir.DatabaseID)
+	switch {
+	case !found: // a new directory, or one of a release that had no identities
+		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
+	case id.Directory != directory: // the data was removed, and this file was left
+		id = Identity{}
+	}
+	id.Directory = directory
+	id.Trusted = id.Trusted || s.dir.permitted
+	s.identity.Store(&id)
+	if found && !s.dir.permitted {
+		return nil
+	}
+	if err := s.SetIdentity(id); !errors.Is(err, disk.ErrFull) { // with a full disk the server still starts, and writes the file later
+		return err
+	}
+	return nil
+}
+
+// ReadEnsembleID returns the ensemble id in the data directory of a server, running or not; 0 if there is none.
+func ReadEnsembleID(fsys disk.FS, dataDir string) (messages.EnsembleID, error) {
+	id, _, err := readIdentity(fsys, path.Join(dataDir, ownFolder))
+	return id.Roster.Ensemble, err
+}
+
+func readIdentity(fsys disk.FS, dir string) (id Identity, found bool, err error) {
+	file := path.Join(dir, IdentityFile)
+	b, err := disk.ReadSmallFile(fsys, file, identityLimit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return id, false, nil
+	}
+	if err != nil {
+		return id, false, fmt.Errorf("read the identity of the data directory: %w", err)
+	}
+	body, _, _ := strings.Cut(string(b), " crc32c=")
+	if string(b) != checkedLine(body) {
+		err = errors.New("the checksum does not match")
+	} else {
+		err = json.Unmarshal([]byte(body), &id)
+	}
+	if err != nil {
+		return Identity{}, false, &disk.DamageError{File: file, What: err.Error(), Lost: "the id of the ensemble that this data belongs to",
+			Remedy: "make sure that this is the right data directory, and remove the file; a member gets the id from its leader"}
+	}
+	return id, true, nil
+}

@@ -1,0 +1,31 @@
+package server
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// identifyStandalone gives a standalone server its ensemble id, which marks its backups. The id is not confirmed, so the server can
+// still become a member of any ensemble. If it is that ensemble's first leader, the ensemble keeps the id.
+func (s *Server) identifyStandalone() error {
+	identity := s.store.Identity()
+	if s.asMember() || identity.Roster.Ensemble != 0 {
+		return nil
+	}
+	var b [8]byte
+	if _, err := io.ReadFull(s.o.Random, b[:]); err != nil {
+		return fmt.Errorf("generate an ensemble id: %w", err)
+	}
+	identity.Roster = messages.Roster{Ensemble: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), CreatedMs: s.o.Clock.WallMs()}
+	err := s.store.SetIdentity(identity)
+	if errors.Is(err, disk.ErrFull) {
+		s.log.Warn().Err(err).Msg("failed to store an ensemble id; backups have none until the next start")
+		return nil
+	}
+	return err
+}
