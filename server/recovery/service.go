@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
@@ -34,11 +35,14 @@ type Options struct {
 }
 
 // Service answers for one server of an ensemble, and asks the others.
-type Service struct{ o Options }
+type Service struct {
+	o             Options
+	secondLeaders atomic.Pointer[[]SecondLeader]
+}
 
 // New makes the service and lets it answer the other members.
 func New(o Options) *Service {
-	s := &Service{o}
+	s := &Service{o: o}
 	o.Members.Handle(stateCall, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		return json.NewEncoder(answer).Encode(s.state())
 	})
