@@ -28,6 +28,7 @@ type peerActor struct {
 	log   zerolog.Logger
 	state state
 
+	identity  identity
 	members   MembershipView
 	recovery  *messages.RecoveryMark // of the last recovery from the loss of a majority; nil: there was none
 	untold    bool                   // members have changed, and the election has not been told
@@ -66,6 +67,10 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.heardOfMembers(ctx, m)
 	case election.LeaderPlace:
 		a.unlisted = m.Line
+	case serverMet:
+		a.serverMet(ctx, m)
+	case retryRoster:
+		a.retryRoster(ctx)
 	case retryListening:
 		a.retrying = false
 		a.updateListeners(ctx)
@@ -96,6 +101,7 @@ func (a *peerActor) start(ctx actor.Context) {
 		err = a.loadFollowing()
 	}
 	if err == nil {
+		a.loadIdentity(ctx)
 		err = a.startListening(ctx)
 	}
 	if err != nil {

@@ -28,6 +28,7 @@ func (a *peerActor) join(ctx actor.Context, m *messages.Elected, disk *persisten
 }
 
 func (a *peerActor) joinRole(ctx actor.Context, r role, disk *persistence.Recovered) {
+	r.digest = disk.Tree.ReplicatedDigest()
 	s := &joining{role: r, disk: disk}
 	a.state = s
 	if err := s.begin(ctx, zab.LearnerStart{State: disk, Last: disk.Tree.LastZxid()}); err != nil {

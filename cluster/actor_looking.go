@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -22,6 +23,13 @@ func (a *peerActor) look(ctx actor.Context, disk *persistence.Recovered) {
 		a.followZooKeeper(ctx, disk)
 		return
 	}
+	disk, err := a.yieldToOlderEnsemble(disk)
+	if err != nil {
+		a.closeLog(disk)
+		a.state = &halted{a}
+		a.m.Failed(fmt.Errorf("discard the empty ensemble to join the older one: %w", err))
+		return
+	}
 	s := &looking{a, disk}
 	a.state = s
 	a.search(ctx, disk)
@@ -32,11 +40,13 @@ func (s *looking) receive(ctx actor.Context, msg any) {
 	case election.Restarted:
 		s.search(ctx, s.disk)
 	case *messages.Elected:
-		s.join(ctx, m, s.disk)
+		if !s.barred() {
+			s.join(ctx, m, s.disk)
+		}
 	case Recover:
 		s.recoverEnsemble(ctx, m)
 	case readOnlyDue:
-		if m.search == s.status.Looking {
+		if m.search == s.status.Looking && s.status.Excluded == nil {
 			s.serveReads(ctx, s.disk)
 		}
 	case *actor.Stopping:
@@ -64,14 +74,15 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 		a.lostAt = a.lookedAt
 	}
 	a.status.Looking++
-	abstain := !a.m.Store.MayVote()
+	a.identifySearch(last)
+	abstain := !a.m.Store.MayVote() || !a.mayVote()
 	a.status.Candidacy = &Candidacy{
 		Accepted: a.epochs.accepted, Current: a.epochs.current, Last: last, Abstains: abstain, Proposed: a.members.Proposed(),
 	}
 	a.show()
 	a.log.Info().Uint32("epoch", a.epochs.current).Stringer("zxid", last).Msg("looking for a leader")
 	a.armReadOnly(ctx)
-	if own, _ := a.members.Current().Member(a.m.Self.ID); abstain && own.Role != messages.Observer {
+	if own, _ := a.members.Current().Member(a.m.Self.ID); !a.m.Store.MayVote() && own.Role != messages.Observer {
 		a.log.Warn().Uint8("server", uint8(a.m.Self.ID)).Msg("this server has no data, or has lost some: it doesn't vote until it has " +
 			"copied a leader's (db.autocreate). If no leader can be found without it, or the ensemble is new, make the file initialize " +
 			"in dataDir and restart")

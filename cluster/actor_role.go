@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -18,6 +19,7 @@ type role struct {
 	*peerActor
 	pid     *actor.PID // of that actor
 	removed bool       // this server was a member when the role began, and is none any more
+	digest  uint64     // of the tree when the role began
 }
 
 // leaveFunc ends the role in the way of the state that it is in. failed: the tree may not be what the log says.
@@ -52,6 +54,9 @@ func (a *peerActor) settled(ctx actor.Context) {
 
 // begin spawns the leader's or the learner's actor. from is what the role begins with: the state on disk or, in place, a pipeline.
 func (r *role) begin(ctx actor.Context, from zab.LearnerStart) error {
+	if r.barred() {
+		return errors.New(r.status.Excluded.Reason)
+	}
 	if r.status.State == messages.Leading {
 		return r.lead(ctx, from.Last)
 	}
@@ -63,7 +68,13 @@ func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
 	if err != nil {
 		return err
 	}
-	members := zab.LeaderMembers{Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.recovery}
+	identity, err := r.leaderIdentity(r.digest)
+	if err != nil {
+		return err
+	}
+	members := zab.LeaderMembers{
+		Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.recovery, Identity: identity,
+	}
 	props := zab.NewLeaderActor(r.env, ctx.Self(), r.generation, zab.LeaderStart{
 		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: last,
 	})
@@ -108,6 +119,10 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 		ctx.Send(r.pid, &zab.EpochSaved{File: m.File, Epoch: m.Epoch})
 	case *zab.SaveMembers:
 		r.saveMembers(ctx, m, leave)
+	case *zab.SaveRoster:
+		r.saveRoster(ctx, m, leave)
+	case *zab.TreeDiffers:
+		r.digestMismatch(ctx, m, leave)
 	case *zab.AdoptMembers:
 		r.adoptMembers(ctx, m, leave)
 	case *zab.MembersCommitted:
@@ -134,6 +149,7 @@ func (r *role) class(child string) (engine.FailureClass, bool) {
 func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links {
 	r.untold = r.members.LeaderFound() || r.untold
 	r.inEffect(ctx, m.Members)
+	r.synchronised()
 	return stage.Links{Leader: r.pid, Member: r.pid}
 }
 
@@ -143,6 +159,7 @@ func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links sta
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
 	r.untold = r.members.LeaderFound() || r.untold
 	r.inEffect(ctx, m.Committed)
+	r.synchronised()
 	if m.State != nil {
 		r.noteRecovery(m.State)
 	}

@@ -60,6 +60,10 @@ func generationOf(msg any) (generation int, ok bool) {
 		return m.Generation, true
 	case *zab.SaveMembers:
 		return m.Generation, true
+	case *zab.SaveRoster:
+		return m.Generation, true
+	case *zab.TreeDiffers:
+		return m.Generation, true
 	case *zab.AdoptMembers:
 		return m.Generation, true
 	case *zab.LeaderActive:
@@ -105,10 +109,10 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 		// The next search or role tells the election all that it must know.
 	case *messages.Elected, election.LeaderElsewhere:
 		// The search or the role that these are about has ended.
-	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers:
+	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
 		// Without an answer the role promises nothing to anybody, and it is ending.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
-		treeDiffers, takeOverRejected:
+		treeDiffers, takeOverRejected, *zab.TreeDiffers:
 		// The role has ended already.
 	case stage.Quiet, transferLate, readOnlyDue, lookAgain:
 		// What waited for these has ended.

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // How the leader changes without its clients noticing. On every server the stages that clients depend on go on; the others and the
@@ -149,6 +150,7 @@ func (s *transferLooking) elected(ctx actor.Context, m *messages.Elected) {
 		return
 	}
 	next := &transferJoining{s.newRole(ctx, m), s.transfer}
+	s.base.Tree.Read(func(t *tree.Tree) { next.digest = t.ReplicatedDigest() })
 	s.state = next
 	if err := next.begin(ctx, zab.LearnerStart{InPlace: &s.pipeline.Links, Last: s.zxid}); err != nil {
 		next.leave(ctx, err.Error(), true)

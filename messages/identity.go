@@ -57,7 +57,7 @@ type Roster struct {
 // RosterEntry records which data directory votes under a server id.
 type RosterEntry struct {
 	Server    ServerID    `json:"server"`
-	Address   string      `json:"address"`   // for elections, as host:port; empty if the server was never a member
+	Address   string      `json:"address"`   // the first one in its server.N line; empty if the server was never a member
 	Directory DirectoryID `json:"directory"` // 0 if the server has not presented one yet
 	// Admitted is false while Directory is replacing another one: neither of them votes.
 	Admitted bool `json:"admitted"`
@@ -91,8 +91,13 @@ type RosterAck struct {
 type DigestQuery struct{}
 
 // TreeDigest is the digest of a tree at a zxid. The leader sends its own to learners that presented Credentials, during
-// synchronisation and after a DigestQuery. A learner sends its own only if it differs.
+// synchronisation and after a DigestQuery.
 type TreeDigest struct {
 	Zxid Zxid
 	Sum  uint64
+}
+
+// DigestMismatch is the last message of a learner whose digest differs from the leader's.
+type DigestMismatch struct {
+	Own TreeDigest
 }

@@ -61,6 +61,9 @@ func (s *Store) loadIdentity() error {
 		return err
 	}
 	directory := messages.DirectoryID(s.dir.DatabaseID)
+	if text, err := json.Marshal(id); found && err == nil {
+		s.identityText = string(text)
+	}
 	switch {
 	case !found: // a new directory, or one of a release that had no identities
 		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
@@ -70,9 +73,6 @@ func (s *Store) loadIdentity() error {
 	id.Directory = directory
 	id.Trusted = id.Trusted || s.dir.permitted
 	s.identity.Store(&id)
-	if found && !s.dir.permitted {
-		return nil
-	}
 	if err := s.SetIdentity(id); !errors.Is(err, disk.ErrFull) { // with a full disk the server still starts, and writes the file later
 		return err
 	}

@@ -43,7 +43,7 @@ type Store struct {
 	kept      atomic.Int64  // bytes of the files that the last purge has left
 
 	identity     atomic.Pointer[Identity]
-	identityText string // what SetIdentity last wrote
+	identityText string // what the file holds
 }
 
 // OpenStore opens and locks the folders, and makes them when they are new.

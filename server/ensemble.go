@@ -192,6 +192,9 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
 	}
+	if !c.Join.Joined { // a server that joins has waited for the others before it became a member
+		o.BootstrapExpect = c.Join.BootstrapExpect
+	}
 	s.peerTimes(&o)
 	if !e.Distributed() {
 		s.runAlone(&o)

@@ -43,7 +43,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		// The question is about the state behind everything that has been committed so far, so it takes the same way.
 		a.flush(ctx)
 		ctx.Send(a.env.Final, m)
-	case stage.Quiesce:
+	case stage.Quiesce, stage.DigestQuery:
 		a.flush(ctx)
 		ctx.Send(a.env.Final, m)
 	case stage.Relink:

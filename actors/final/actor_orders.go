@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 )
 
 // sortMore lets final go on putting children in order. dropOrders comes now and then as long as there are orders. Both come by the clock,
@@ -22,7 +23,9 @@ const (
 
 // other handles the messages that are about orders of children.
 func (a *finalActor) other(ctx actor.Context) {
-	switch ctx.Message().(type) {
+	switch m := ctx.Message().(type) {
+	case stage.DigestQuery:
+		ctx.Send(m.To, stage.Digest{Zxid: a.env.Tree.LastZxid(), Sum: a.env.Tree.Own().ReplicatedDigest()})
 	case sortMore:
 		a.sorting = nil
 		a.keepOrders(ctx)

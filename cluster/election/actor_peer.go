@@ -143,6 +143,7 @@ func (a *electionPeerActor) dial(ctx actor.Context) {
 	}
 	props := link.New(a.rt, uint64(a.member.ID), link.Dial{
 		Network: a.network, Address: a.member.At(*a.serial), Timeout: a.opts.DialTimeout, Hello: hello, Owner: ctx.Self(), Options: a.opts.Link,
+		Gate: a.self.Gate,
 	})
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("link-%d", *a.serial))
 	if err != nil {

@@ -1,6 +1,7 @@
 package link
 
 import (
+	"errors"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -14,9 +15,10 @@ import (
 type (
 	// linkGreeted asks the peer listener about a link whose Hello has come, linkVerdict is the answer; rejected is empty for yes.
 	linkGreeted struct {
-		link   *actor.PID
-		peer   messages.Hello
-		remote string
+		link        *actor.PID
+		peer        messages.Hello
+		remote      string
+		credentials *messages.Credentials
 	}
 	linkVerdict struct {
 		rejected string
@@ -235,6 +237,8 @@ func (a *linkActor) deliver(ctx actor.Context, msgs []any, err error) {
 	if a.dial == nil && a.owner == nil {
 		a.core.Reject(err.Error())
 		a.flush(ctx)
+	} else if errors.Is(err, ErrRejected) {
+		a.flush(ctx) // this side's credentials let the other side log the reason too
 	}
 	a.fail(ctx, zerolog.WarnLevel, err.Error())
 }
@@ -249,12 +253,12 @@ func (a *linkActor) greeted(ctx actor.Context) {
 		a.paused = true
 		a.transport.Pause(true)
 		a.deadlineIn(ctx, a.core.opts.AdoptTimeout)
-		ctx.Send(a.listener, linkGreeted{link: ctx.Self(), peer: a.core.peer, remote: a.transport.Remote()})
+		ctx.Send(a.listener, linkGreeted{link: ctx.Self(), peer: a.core.peer, remote: a.transport.Remote(), credentials: a.core.presented})
 	}
 }
 
 func (a *linkActor) up(ctx actor.Context) {
-	ctx.Send(a.owner, Up{Link: ctx.Self(), Peer: a.core.peer})
+	ctx.Send(a.owner, Up{Link: ctx.Self(), Peer: a.core.peer, Credentials: a.core.presented})
 	a.startTicks(ctx)
 }
 
@@ -283,7 +287,7 @@ func (a *linkActor) adopt(ctx actor.Context, owner *actor.PID) {
 	ctx.Watch(owner)
 	a.deadline.Stop()
 	a.startTicks(ctx)
-	ctx.Send(owner, Up{Link: ctx.Self(), Peer: a.core.peer})
+	ctx.Send(owner, Up{Link: ctx.Self(), Peer: a.core.peer, Credentials: a.core.presented})
 	msgs, err := a.core.Adopted()
 	a.paused = false
 	a.held.Store(false)

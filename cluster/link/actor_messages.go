@@ -20,6 +20,8 @@ type (
 	Up struct {
 		Link *actor.PID
 		Peer messages.Hello
+		// Credentials are the other side's; nil if either side has none.
+		Credentials *messages.Credentials
 	}
 	// Down is a link's last message to its owner, sent exactly once, also when the link never came up (then without a
 	// Up before it). Of what was sent to the link and not yet read by the other side, any number of the last messages
@@ -36,6 +38,8 @@ type (
 		Link   *actor.PID
 		Peer   messages.Hello
 		Remote string // address of the other end, host:port
+		// Credentials are the other side's; nil if either side has none.
+		Credentials *messages.Credentials
 	}
 	// Adopt gives a link that was accepted its owner, who gets Up and all that follows. If the link has broken
 	// meanwhile the owner gets the Down alone. Queue, if not nil, measures what waits to be written.
@@ -66,6 +70,7 @@ type Dial struct {
 	Hello   messages.Hello
 	Owner   *actor.PID
 	Options Options
+	Gate    Gate // nil: identities are not checked
 }
 
 // New makes the props of a link that dials. The owner hears Up when both sides have said Hello, or Down; it
@@ -74,7 +79,8 @@ type Dial struct {
 func New(rt *engine.Runtime, n uint64, d Dial) *actor.Props {
 	kept := &linkOnce{}
 	return rt.ConnProps("link", n, func() actor.Actor {
-		return &linkActor{rt: rt, n: n, core: NewDialledStream(d.Hello, d.Options), dial: &d, owner: d.Owner, once: kept, log: linkLog(rt)}
+		core := newDialledStream(d.Hello, d.Options, d.Gate)
+		return &linkActor{rt: rt, n: n, core: core, dial: &d, owner: d.Owner, once: kept, log: linkLog(rt)}
 	})
 }
 
@@ -82,10 +88,9 @@ func New(rt *engine.Runtime, n uint64, d Dial) *actor.Props {
 func newAccepted(rt *engine.Runtime, n uint64, t engine.Transport, self Identity, listener *actor.PID, o Options) *actor.Props {
 	kept := &linkOnce{}
 	return rt.ConnProps("link", n, func() actor.Actor {
-		return &linkActor{
-			rt: rt, n: n, core: NewAcceptedStream(self.ID, self.Incarnation, o), transport: t,
-			listener: listener, once: kept, log: linkLog(rt),
-		}
+		core := NewAcceptedStream(self.ID, self.Incarnation, o)
+		core.gate = self.Gate
+		return &linkActor{rt: rt, n: n, core: core, transport: t, listener: listener, once: kept, log: linkLog(rt)}
 	})
 }
 
@@ -98,4 +103,6 @@ type Identity struct {
 	ID messages.ServerID
 	// Incarnation tells one run of the server's process from another. A later one should have a larger number.
 	Incarnation uint64
+	// Gate checks the ensemble and data directory of other servers; nil: they are not checked. The peer actor sets it.
+	Gate Gate
 }

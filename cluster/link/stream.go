@@ -85,6 +85,10 @@ type Stream struct {
 	dialled bool
 	phase   linkPhase
 
+	gate       Gate                  // nil: identities are not checked
+	introduced bool                  // accepted: this side has sent its credentials, and awaits the other side's
+	presented  *messages.Credentials // by the other side; nil if it has none
+
 	in   []byte // the beginning of a frame; all that has come while nothing is read
 	msgs []any  // what Bytes gave last
 
@@ -102,8 +106,16 @@ type Stream struct {
 
 // NewDialledStream begins with this side's Hello. It may be sent to at once: what is put in goes out behind the Hello.
 func NewDialledStream(hello messages.Hello, o Options) *Stream {
-	hello.Protocol = messages.LinkProtocol
-	l := &Stream{opts: o, own: hello, dialled: true}
+	return newDialledStream(hello, o, nil)
+}
+
+// newDialledStream is NewDialledStream with an exchange of credentials, unless gate is nil. With a gate nothing may be put in before the
+// other side's Hello has arrived.
+func newDialledStream(hello messages.Hello, o Options, gate Gate) *Stream {
+	if hello.Protocol = messages.LinkProtocol; gate != nil {
+		hello.Incarnation |= credentialsFlag
+	}
+	l := &Stream{opts: o, own: hello, dialled: true, gate: gate}
 	l.peer = messages.Hello{Purpose: hello.Purpose, From: hello.To, To: hello.From}
 	l.out, _ = pack.Encode(nil, &l.own) // a Hello is always encoded
 	return l
@@ -197,10 +209,13 @@ func (l *Stream) fill(size int, chunk []byte) (rest []byte) {
 }
 
 func (l *Stream) frameLimit() int {
-	if l.phase == linkGreets {
-		return helloLimit
+	switch {
+	case l.phase != linkGreets:
+		return pack.LongestBody
+	case l.introduced || l.dialled && l.gate != nil:
+		return credentialsLimit
 	}
-	return pack.LongestBody
+	return helloLimit
 }
 
 // notOurs says of the first bytes that they aren't from where a link comes from.
@@ -215,6 +230,8 @@ func (l *Stream) take(msg any) error {
 	switch m := msg.(type) {
 	case *messages.Hello:
 		return l.hello(*m)
+	case *messages.Credentials:
+		return l.credentials(m)
 	case *messages.HelloRefused:
 		if l.dialled && l.phase == linkGreets {
 			return fmt.Errorf("the other side %w the link: %s", ErrRejected, m.Reason)
@@ -237,7 +254,7 @@ func (l *Stream) hello(h messages.Hello) error {
 	self := l.own.From
 	unnamed := h.From == 0 && h.Purpose == messages.ForCalls // it has no id yet, and asks for one
 	switch {
-	case l.phase != linkGreets:
+	case l.phase != linkGreets || l.introduced:
 		return errors.New("the other side said Hello twice")
 	case h.Protocol != messages.LinkProtocol:
 		return fmt.Errorf("server %d speaks version %d of the protocol between servers, server %d speaks version %d: "+
@@ -257,11 +274,7 @@ func (l *Stream) hello(h messages.Hello) error {
 	case l.dialled && h.Purpose != l.own.Purpose:
 		return fmt.Errorf("server %d answered for purpose %d, purpose %d was asked for", h.From, h.Purpose, l.own.Purpose)
 	}
-	l.peer = h
-	if l.phase = linkAsks; l.dialled {
-		l.phase = linkRuns
-	}
-	return nil
+	return l.greet(h)
 }
 
 // Offer waits for an owner. From now on o counts. Until there is one who has dialled can still be refused.

@@ -12,7 +12,17 @@ import (
 // Two of three servers begin anew without their data, and give zxids a second time. When they meet the third one, nobody takes anything
 // over from a history that isn't its own, and the log says so.
 func TestEmptiedMajority(t *testing.T) {
-	for name, lives := range map[string]int{"in the same epoch": 1, "in an earlier epoch": 3} {
+	const sameZxids = "different data under the same zxids"
+	for name, c := range map[string]struct {
+		lives    int
+		released bool // the third server's data is of a release without identities
+		serving  int  // at most
+		logged   string
+	}{
+		"in the same epoch":   {1, true, 2, sameZxids},
+		"in an earlier epoch": {3, true, 2, sameZxids},
+		"with ensemble ids":   {1, false, 0, "the older ensemble"},
+	} {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
 			w := newWorld(Options{Seed: 1, Log: &log, tune: func(p *plan) {
@@ -22,10 +32,15 @@ func TestEmptiedMajority(t *testing.T) {
 				}
 			}})
 			all := w.servers
-			for range lives {
+			for range c.lives {
 				w.oneLife(all)
 			}
 			kept := all[0].disk
+			if c.released {
+				if err := kept.Remove("data/troupe/identity"); err != nil {
+					t.Fatal(err)
+				}
+			}
 			w.history, w.leaders, w.told = newHistory(w), map[uint32]string{}, 0 // what is checked is the new ensemble
 			for _, s := range all {
 				s.applied, s.disk = 0, disk.NewMemFS()
@@ -39,10 +54,10 @@ func TestEmptiedMajority(t *testing.T) {
 			if w.failed() {
 				t.Fatalf("%s: %s", w.property, w.reason)
 			}
-			if serving := w.names((*server).serving); len(serving) == len(all) {
+			if serving := w.names((*server).serving); len(serving) > c.serving {
 				t.Errorf("%v serve together", serving)
 			}
-			if !strings.Contains(log.String(), "different data under the same zxids") {
+			if !strings.Contains(log.String(), c.logged) {
 				t.Error("the log doesn't say why")
 			}
 		})

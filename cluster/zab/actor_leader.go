@@ -24,8 +24,9 @@ type (
 	PipelineReady struct{ Links stage.Links }
 	// fromLearner is a learner's message that doesn't name the server itself, as its handler passes it on.
 	fromLearner struct {
-		server messages.ServerID
-		msg    any
+		server  messages.ServerID
+		msg     any
+		handler *actor.PID
 	}
 	// Drain asks a leader, and through it each handler, to end when the learners have read all that was sent; drained answers.
 	Drain   struct{}
@@ -116,7 +117,9 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 		a.gone(ctx, m)
 	case link.Accepted:
 		a.accepted(ctx, m, now)
-	case *EpochSaved, *MembersSaved:
+	case stage.Digest:
+		a.core.ownDigest(messages.TreeDigest{Zxid: m.Zxid, Sum: m.Sum})
+	case *EpochSaved, *MembersSaved, *messages.RosterAck:
 		a.saved(ctx, m, now)
 	case PipelineReady:
 		a.ready(ctx, m)
@@ -154,6 +157,7 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 
 func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.core.Tick(now)
+	a.core.compareDigests(now)
 	a.show()
 	self, root := ctx.Self(), a.env.Runtime.System.Root
 	a.timer = a.env.Runtime.Clock.After(lookEvery, func() { root.Send(self, leaderLook{}) })
@@ -167,6 +171,9 @@ func (a *leaderActor) tellHandlers(ctx actor.Context, msg any) {
 }
 
 func (a *leaderActor) fromLearner(w fromLearner, now int64) {
+	if h := a.handlers[w.server]; h == nil || !h.Equal(w.handler) {
+		return // the link was replaced, possibly by that of another data directory
+	}
 	a.core.Heard(w.server, now)
 	switch m := w.msg.(type) {
 	case *messages.LearnerInfo:
@@ -175,6 +182,10 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.EpochAck(w.server, m, now)
 	case *messages.NewLeaderAck:
 		a.core.NewLeaderAck(w.server, m, now)
+	case *messages.RosterAck:
+		a.core.rosterSaved(w.server, m, now)
+	case *messages.DigestMismatch:
+		a.core.learnerDiffers(w.server, m.Own)
 	case wantSlot, syncEnded:
 		a.slot(w.server, m)
 	}
@@ -185,6 +196,8 @@ func (a *leaderActor) saved(ctx actor.Context, msg any, now int64) {
 	switch m := msg.(type) {
 	case *EpochSaved:
 		a.core.EpochSaved(m, now)
+	case *messages.RosterAck:
+		a.core.rosterSaved(a.env.Self.ID, m, now)
 	case *MembersSaved:
 		a.core.MembersSaved(m, now)
 		if a.links != nil { // a change that waits has come through the pipeline
@@ -215,6 +228,7 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 		return
 	}
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
+	a.core.introduce(server, m.Credentials)
 	if _, listed := a.core.members.Member(server); !listed {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "unlisted").Uint8("server", uint8(server)).Str("remote", m.Remote).
 			Msg("a server that is not among the members follows, and gets a copy of all data; what keeps strangers out: troupe help securing")
@@ -298,6 +312,10 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			m.Generation = a.generation
 		case *SaveMembers:
 			m.Generation = a.generation
+		case *SaveRoster:
+			m.Generation = a.generation
+		case *TreeDiffers:
+			m.Generation = a.generation
 		case *SaveEpoch:
 			m.Generation = a.generation
 		case *LeaderActive:
@@ -310,6 +328,8 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			a.waiting = append(a.waiting, s)
 		case s.To == ToPrep:
 			a.tellPrep(ctx, s.Msg)
+		case s.Msg == digestQuery{}:
+			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
 		default:
 			if m, ok := s.Msg.(*messages.Committed); ok {
 				m.Sent = a.env.Runtime.Clock.MonoUs()

@@ -73,6 +73,8 @@ type learnerActor struct {
 	over         bool
 	diskFull     bool
 
+	digests learnerDigests
+
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
 }
 
@@ -147,6 +149,8 @@ func endsActor(msg any) bool {
 // other is what doesn't come from the leader.
 func (a *learnerActor) other(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
+	case *messages.RosterUpdate, *messages.RosterAck, *messages.DigestQuery, *messages.TreeDigest, stage.Digest:
+		a.identity(ctx, m)
 	case link.Up:
 		a.linkUp(ctx, m)
 	case link.Down:
@@ -190,7 +194,7 @@ func (a *learnerActor) dial(ctx actor.Context) {
 	}
 	a.spawnLink(ctx, link.New(a.env.Runtime, uint64(a.env.Self.ID), link.Dial{
 		Network: a.env.Network, Address: a.start.Leader.At(uint64(a.dialled)), Timeout: 500 * time.Millisecond, Owner: ctx.Self(),
-		Options: link.LearningOptions(),
+		Options: link.LearningOptions(), Gate: a.env.Self.Gate,
 		Hello: messages.Hello{
 			Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: a.env.Self.ID, To: a.leader,
 			Incarnation: a.env.Self.Incarnation, Knock: true,
@@ -205,7 +209,7 @@ func (a *learnerActor) spawnLink(ctx actor.Context, props *actor.Props) {
 }
 
 func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
-	a.link = m.Link
+	a.link, a.digests.expected = m.Link, m.Credentials != nil
 	a.heard, a.pongMoved = a.env.now(), a.env.now()
 	accepted, err := a.env.Store.TellsEpoch(a.start.Accepted, a.last())
 	if err != nil {

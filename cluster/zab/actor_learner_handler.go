@@ -66,13 +66,14 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.adopt(ctx)
 	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate:
 		a.fromLearner(ctx, m)
-	case *messages.LearnerInfo, *messages.EpochAck, *messages.NewLeaderAck, wantSlot:
-		ctx.Send(a.leader, fromLearner{server: a.server, msg: a.named(m)})
+	case *messages.LearnerInfo, *messages.EpochAck, *messages.NewLeaderAck, *messages.RosterAck, *messages.DigestMismatch, wantSlot:
+		ctx.Send(a.leader, fromLearner{server: a.server, msg: a.named(m), handler: ctx.Self()})
 	case *messages.Truncated, *messages.SnapCredit:
 		a.toSender(ctx, m)
-	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership:
+	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
+		*messages.DigestQuery:
 		a.broadcast(ctx, m)
-	case *messages.Ping, *messages.LeaderInfo:
+	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest:
 		ctx.Send(a.link, m)
 	case *BeginSync:
 		a.beginSync(ctx, m)
@@ -211,7 +212,7 @@ func (a *learnerHandlerActor) sent(ctx actor.Context, m syncEnded) {
 		a.drop(ctx, m.reason)
 		return
 	}
-	ctx.Send(a.leader, fromLearner{server: a.server, msg: m})
+	ctx.Send(a.leader, fromLearner{server: a.server, msg: m, handler: ctx.Self()})
 }
 
 // childGone is about the sync sender or the link. The library tells of their end before their last messages have come.

@@ -22,7 +22,7 @@ func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 	case *messages.ProposedMembers:
 		return a.proposedMembers(m)
 	case *messages.NewLeader:
-		return a.adoptMembers(ctx, m)
+		return a.verifyTree(ctx, m)
 	case *messages.UpToDate:
 		return a.upToDate(ctx, m)
 	}

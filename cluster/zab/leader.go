@@ -48,6 +48,8 @@ type Leader struct {
 	leaving leaving
 
 	recovery *messages.RecoveryMark // nil: the ensemble never lost its majority
+	roster   leaderRoster
+	digests  leaderDigests
 
 	phase    leaderPhase
 	began    int64
@@ -88,6 +90,7 @@ const (
 )
 
 type learnerState struct {
+	learnerRoster
 	id       messages.ServerID
 	observer bool
 	phase    learnerPhase
@@ -180,6 +183,7 @@ type LeaderMembers struct {
 	Proposed messages.Membership // a change in this server's history that may not be committed; Version 0: there is none
 	Rules    []quorum.Rule       // of the one and, if there is a change, the other
 	Recovery *messages.RecoveryMark
+	Identity *LeaderIdentity // nil: the leader maintains no roster and compares no digests
 }
 
 // NewLeader makes the core of a server that has been elected and whose own state is (current, last). accepted is the
@@ -194,6 +198,13 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 	}
 	if m.Proposed.Version != 0 {
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
+	}
+	if id := m.Identity; id != nil {
+		l.roster = leaderRoster{LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{}}
+		l.digests = leaderDigests{
+			own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
+			awaited: map[messages.ServerID]messages.Zxid{}, differing: map[messages.ServerID]messages.TreeDigest{},
+		}
 	}
 	l.discover()
 	return l
@@ -244,7 +255,7 @@ func (l *Leader) quorum(has func(*learnerState) bool) bool {
 				return true
 			}
 			s := l.learners[id]
-			return s != nil && !s.observer && has(s)
+			return s != nil && !s.observer && !s.isNew && has(s)
 		})
 		if !ok {
 			return false

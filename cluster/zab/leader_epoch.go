@@ -27,6 +27,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 	l.LearnerGone(m.Server)
 	l.learners[m.Server] = s
 	switch {
+	case !l.identify(s):
 	case l.phase == leaderDiscovers:
 		l.discover()
 	case l.phase == leaderPromises:
@@ -42,7 +43,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 // discover fixes the epoch once a quorum has said theirs: one more than any of them, and than that of the members' version,
 // which may come from a file: each change in this epoch must have a higher one.
 func (l *Leader) discover() {
-	if !l.quorum(func(*learnerState) bool { return true }) {
+	if !l.quorum(func(*learnerState) bool { return true }) || l.awaitsBootstrap() {
 		return
 	}
 	l.epoch = max(l.accepted, l.members.Version.Epoch())
@@ -75,7 +76,7 @@ func (l *Leader) EpochSaved(m *EpochSaved, now int64) {
 				l.beginSync(s)
 			}
 		})
-		l.activate(now)
+		l.progress(now)
 	}
 }
 
@@ -116,6 +117,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	}
 	if l.phase >= leaderSynchronise {
 		l.beginSync(s)
+		l.progress(now)
 	}
 }
 
@@ -143,6 +145,7 @@ func (l *Leader) beginSync(s *learnerState) {
 		m.Outstanding = l.outstanding
 	}
 	l.send(ToLearner, s.id, m)
+	l.sendDigest(s)
 }
 
 // NewLeaderAck notes that a learner has this leader's history on disk.
@@ -152,39 +155,56 @@ func (l *Leader) NewLeaderAck(server messages.ServerID, m *messages.NewLeaderAck
 		return
 	}
 	s.phase, s.heard, s.moved = learnerSynced, now, now
-	if l.phase == leaderBroadcasts {
-		l.upToDate(s)
+	delete(l.digests.differing, server)
+	l.progress(now)
+}
+
+// progress establishes the leader and lets learners serve, as far as their histories and the roster are durable.
+func (l *Leader) progress(now int64) {
+	l.maintainRoster()
+	if l.phase != leaderBroadcasts {
+		l.activate(now)
+	} else if ready := l.readyLearners(); len(ready) > 0 {
+		l.upToDate(ready)
 		l.tellFollowers()
 		l.advance(now)
-		return
 	}
-	l.activate(now)
 }
 
 // activate establishes the leader when a quorum has taken over its history: that history is committed now.
 func (l *Leader) activate(now int64) {
-	if l.phase != leaderSynchronise || !l.quorum(func(s *learnerState) bool { return s.phase >= learnerSynced }) {
+	if l.phase != leaderSynchronise || !l.rosterSettled() || !l.quorum(l.admitted) {
 		return
 	}
 	l.phase = leaderBroadcasts
 	l.ticked = now
 	was := l.members
+	ready := l.readyLearners()
 	if l.change != nil {
 		l.takeEffect()
 	}
 	l.send(ToPeer, 0, &LeaderActive{Epoch: l.epoch, Members: l.members})
-	l.each(func(s *learnerState) {
-		if s.phase == learnerSynced {
-			l.upToDate(s)
-		}
-	})
+	l.upToDate(ready)
 	l.tellFollowers()
 	l.considerLeaving(was, now)
+	l.maintainRoster() // new directories are admitted by an established leader only
 }
 
-func (l *Leader) upToDate(s *learnerState) {
-	s.phase = learnerUp
-	l.send(ToLearner, s.id, &LearnerReady{Epoch: l.epoch})
+// readyLearners returns the learners that wait for UpToDate and may get it.
+func (l *Leader) readyLearners() (ready []*learnerState) {
+	l.each(func(s *learnerState) {
+		if s.phase == learnerSynced && l.admitted(s) {
+			ready = append(ready, s)
+		}
+	})
+	return ready
+}
+
+func (l *Leader) upToDate(ready []*learnerState) {
+	for _, s := range ready {
+		s.phase = learnerUp
+		l.send(ToLearner, s.id, &LearnerReady{Epoch: l.epoch})
+	}
 }
 
 // LearnerGone forgets a learner whose link has broken. What it has acknowledged it has, but it counts again only when it
@@ -192,6 +212,7 @@ func (l *Leader) upToDate(s *learnerState) {
 func (l *Leader) LearnerGone(server messages.ServerID) {
 	s := l.learners[server]
 	delete(l.learners, server)
+	delete(l.digests.awaited, server)
 	if l.transfer.to == server && l.phase == leaderBroadcasts {
 		l.cancelTransfer(fmt.Sprintf("server %d, which was to lead, is gone", server))
 	}

@@ -103,6 +103,7 @@ func (l *Leader) takeEffect() {
 	l.members, l.text = l.change.members, l.change.members.String()
 	l.rules = l.rules[len(l.rules)-1:]
 	l.change = nil
+	l.maintainRoster()
 }
 
 // newestMembers is the version that a learner may know to be in effect at most.
@@ -154,7 +155,7 @@ func (l *Leader) left(now int64) {
 }
 
 // counts tells whether a learner is counted in decisions.
-func (l *Leader) counts(s *learnerState) bool { return !s.observer && l.voter(s.id) }
+func (l *Leader) counts(s *learnerState) bool { return !s.observer && !s.isNew && l.voter(s.id) }
 
 // tellFollowers tells prep who acknowledges proposals: without a quorum of them no change of members is begun.
 func (l *Leader) tellFollowers() {

@@ -46,6 +46,7 @@
 //	                                                                   150 HistoryCheck
 //
 //	151 RosterUpdate      152 RosterAck         153 DigestQuery        154 TreeDigest
+//	155 DigestMismatch
 //
 //	200 Call              201 CallPart          202 CallCredit
 //

@@ -107,6 +107,7 @@ var registered = []struct {
 	{152, messages.RosterAck{}},
 	{153, messages.DigestQuery{}},
 	{154, messages.TreeDigest{}},
+	{155, messages.DigestMismatch{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

@@ -52,6 +52,12 @@ func sessionDigest(id messages.SessionID, timeout int32, password []byte) uint64
 	return mix(mix(mix(digestSession, uint64(id)), uint64(uint32(timeout))), xxhash.Sum64(password))
 }
 
+// ReplicatedDigest returns the digest without /zookeeper/config. Members of one ensemble must have the same one at the same zxid. That
+// node may differ between them after an import, because each ZooKeeper server writes it from its own configuration.
+func (t *Tree) ReplicatedDigest() uint64 {
+	return t.digest - t.nodeDigest(hashPath(messages.ConfigPath), t.find(messages.ConfigPath))
+}
+
 // As in ZooKeeper the digest of each 128th transaction is kept, so that servers which stand at different ones can be compared.
 const (
 	digestInterval = 128

@@ -1,0 +1,256 @@
+package cluster
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+// The peer owns this server's identity: it presents it to other servers, learns from theirs, and stores the leader's roster. Package
+// roster has the rules, and actor_exclusion.go the consequences.
+
+// identity is what the peer knows about its ensemble and its data directory.
+type identity struct {
+	persistence.Identity
+	// known includes what other servers have presented. A server without a confirmed id keeps that in memory only, because the other
+	// server may run on a wrong volume.
+	known messages.Roster
+	empty bool // the directory held no transaction when the last search started
+	gate  *gate
+	// saving is the leader's update that could not be written yet.
+	saving *zab.SaveRoster
+
+	differs  string // why the tree differs from that of other members; empty if it does not
+	outvoted bool   // a quorum agreed on another tree
+}
+
+// gate implements link.Gate with values that the peer publishes.
+type gate struct {
+	own    atomic.Pointer[messages.Credentials]
+	barred atomic.Pointer[Exclusion] // nil unless this server may have no links at all
+	report func(serverMet)
+}
+
+type (
+	// serverMet reports a handshake and its result to the peer.
+	serverMet struct {
+		credentials *messages.Credentials
+		err         error
+	}
+	// retryRoster is the time to write identity.saving again.
+	retryRoster struct{}
+)
+
+// rosterRetryInterval is the time between attempts to write the roster, as on a full disk.
+const rosterRetryInterval = time.Second
+
+// Credentials implements link.Gate.
+func (g *gate) Credentials() *messages.Credentials { return g.own.Load() }
+
+// Check implements link.Gate.
+func (g *gate) Check(peer *messages.Credentials) (err error) {
+	if peer != nil {
+		err = roster.Check(g.own.Load(), peer)
+		g.report(serverMet{peer, err})
+	}
+	if barred := g.barred.Load(); err == nil && barred != nil {
+		err = errors.New(barred.Reason)
+	}
+	return err
+}
+
+// loadIdentity publishes the stored identity. It runs before the first link is accepted.
+func (a *peerActor) loadIdentity(ctx actor.Context) {
+	self, root := ctx.Self(), a.m.rt.System.Root
+	stored := a.m.Store.Identity()
+	a.identity = identity{Identity: stored, known: stored.Roster, gate: &gate{report: func(m serverMet) { root.Send(self, m) }}}
+	a.m.Self.Gate, a.env.Self.Gate = a.identity.gate, a.identity.gate
+	a.publishIdentity()
+}
+
+func (a *peerActor) credentials() *messages.Credentials {
+	id, self := &a.identity, a.m.Self.ID
+	soleVoter := id.Roster.Confirmed && slices.Equal(a.members.Current().Voters(), []messages.ServerID{self})
+	return &messages.Credentials{
+		Server: self, Directory: id.Directory, Roster: id.known, Empty: id.empty, Trusted: id.Trusted || soleVoter || a.follows(),
+		Admitted: id.AdmittedAs == self, Member: id.Member && (id.AdmittedAs == 0 || id.AdmittedAs == self),
+	}
+}
+
+// publishIdentity updates the gate and the status.
+func (a *peerActor) publishIdentity() {
+	id, s := &a.identity, &a.status
+	c := a.credentials()
+	was := s.Excluded
+	s.Directory, s.Ensemble, s.Excluded = id.Directory, 0, a.exclusion(c)
+	if id.Roster.Confirmed {
+		s.Ensemble = id.Roster.Ensemble
+	}
+	id.gate.own.Store(c)
+	if a.barred() {
+		id.gate.barred.Store(s.Excluded)
+	} else {
+		id.gate.barred.Store(nil)
+	}
+	if s.Excluded != nil && (was == nil || was.Kind != s.Excluded.Kind) {
+		a.logExclusion(s.Excluded)
+	}
+}
+
+// storeIdentity makes a changed identity durable, and then uses it.
+func (a *peerActor) storeIdentity(next persistence.Identity) error {
+	if e, _ := roster.Entry(next.Roster, a.m.Self.ID); e.Directory == next.Directory && e.Admitted {
+		next.AdmittedAs, next.Member, next.Trusted = a.m.Self.ID, true, false
+	}
+	if err := a.m.Store.SetIdentity(next); err != nil {
+		return err
+	}
+	if next.Roster.Confirmed && !a.identity.Roster.Confirmed {
+		a.log.Info().Stringer("ensemble", next.Roster.Ensemble).Stringer("directory", next.Directory).Msg("stored the ensemble id")
+	}
+	a.identity.Identity, a.identity.known = next, roster.Merge(next.Roster, a.identity.known)
+	a.publishIdentity()
+	a.show()
+	return nil
+}
+
+// serverMet learns from another server's credentials.
+func (a *peerActor) serverMet(ctx actor.Context, m serverMet) {
+	id, peer := &a.identity, m.credentials
+	if m.err != nil && !errors.Is(m.err, roster.ErrRetry) {
+		a.m.Board.PutRefusal(Refusal{Server: peer.Server, Ensemble: peer.Roster.Ensemble, Reason: m.err.Error(), AtMs: a.m.rt.Clock.WallMs()})
+	}
+	if a.follows() {
+		return // it has no vote, and belongs to no ensemble until its own takes over
+	}
+	superseded := id.Roster.Confirmed && id.SupersededBy == 0 && roster.Supersedes(peer, a.credentials())
+	merged := roster.Merge(id.known, peer.Roster)
+	if !superseded && roster.Equal(merged, id.known) {
+		return
+	}
+	voted, barred := a.mayVote(), a.barred()
+	if id.known = merged; superseded {
+		id.SupersededBy = peer.Roster.Ensemble
+	}
+	a.publishIdentity()
+	a.show()
+	if voted != a.mayVote() || barred != a.barred() {
+		a.standingChanged(ctx)
+	}
+	if next := id.Identity; next.Roster.Confirmed {
+		next.Roster = merged
+		if err := a.storeIdentity(next); err != nil {
+			a.identityNotStored(err)
+		}
+	}
+}
+
+func (a *peerActor) identityNotStored(err error) {
+	engine.Limited(a.m.rt).On(&a.log, zerolog.ErrorLevel, "identity").Err(err).Msg("failed to store the ensemble's roster")
+}
+
+// saveRoster stores the leader's roster, and acknowledges it.
+func (r *role) saveRoster(ctx actor.Context, m *zab.SaveRoster, leave leaveFunc) {
+	id, update := &r.identity, m.Update.Roster
+	if id.known.Confirmed && id.known.Ensemble != update.Ensemble {
+		leave(ctx, fmt.Sprintf("the leader proposes the ensemble id %v, and %v is confirmed already", update.Ensemble, id.known.Ensemble), false)
+		return
+	}
+	next := id.Identity
+	next.Roster = roster.Merge(update, id.known)
+	if err := r.storeIdentity(next); err != nil {
+		r.identityNotStored(err)
+		if id.saving == nil {
+			self, root := ctx.Self(), r.m.rt.System.Root
+			r.m.rt.Clock.After(rosterRetryInterval, func() { root.Send(self, retryRoster{}) })
+		}
+		id.saving = m
+		return
+	}
+	id.saving = nil
+	ctx.Send(r.pid, &messages.RosterAck{Serial: m.Update.Serial})
+}
+
+func (a *peerActor) retryRoster(ctx actor.Context) {
+	if m := a.identity.saving; m != nil {
+		a.identity.saving = nil
+		if m.Generation == a.generation {
+			a.state.receive(ctx, m)
+		}
+	}
+}
+
+// synchronised records that this server has an established leader's history. A leader without identities admits no directory, but counts
+// every follower, so the directory is trusted from then on.
+func (a *peerActor) synchronised() {
+	id := &a.identity
+	id.differs, id.outvoted = "", false
+	next := id.Identity
+	if !a.follows() && next.AdmittedAs != a.m.Self.ID {
+		next.Member, next.Trusted = true, next.Trusted || roster.StandingOf(a.credentials(), id.known) == roster.New
+	}
+	if err := a.storeIdentity(next); err != nil {
+		a.identityNotStored(err)
+		a.publishIdentity()
+	}
+}
+
+// identifySearch updates the identity before an election. last is where this server's history ends.
+func (a *peerActor) identifySearch(last messages.Zxid) {
+	id := &a.identity
+	id.empty = last == 0
+	// The server that has carried out a recovery holds the ensemble's data, whatever its directory was before.
+	if mark := a.recovery; mark != nil && mark.Epoch == a.epochs.current && mark.Server == int(a.m.Self.ID) {
+		next := id.Identity
+		next.Member, next.SupersededBy = true, 0
+		if e, _ := roster.Entry(next.Roster, a.m.Self.ID); next.Roster.Confirmed && e.Version.Epoch() < mark.Epoch {
+			e.Directory, e.Admitted = next.Directory, true
+			next.Roster = roster.Write(next.Roster, e, mark.Epoch)
+		}
+		if err := a.storeIdentity(next); err != nil {
+			a.identityNotStored(err)
+		}
+	}
+	a.publishIdentity()
+	if expect := a.bootstrapExpect(); expect > 1 && !id.Member && !id.known.Confirmed {
+		engine.Limited(a.m.rt).On(&a.log, zerolog.InfoLevel, "bootstrap").Int("expect", expect).
+			Msg("waiting for a member of an existing ensemble, or for all servers of a new one (bootstrapExpect)")
+	}
+}
+
+func (a *peerActor) bootstrapExpect() int {
+	return min(a.m.BootstrapExpect, len(a.members.Current().Members))
+}
+
+// leaderIdentity returns what a leader starts with. digest is that of this server's tree.
+func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
+	if !a.mayVote() {
+		return nil, errors.New(a.status.Excluded.Reason)
+	}
+	var b [8]byte
+	if _, err := io.ReadFull(a.m.rt.Random, b[:]); err != nil {
+		return nil, fmt.Errorf("generate an ensemble id: %w", err)
+	}
+	return &zab.LeaderIdentity{
+		Credentials: *a.credentials(), NewID: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), NowMs: a.m.rt.Clock.WallMs(),
+		Expect: a.bootstrapExpect(), Digest: digest,
+	}, nil
+}
+
+func (a *peerActor) identityFile() string {
+	return path.Join(a.m.Store.Dir().EpochDir, persistence.IdentityFile)
+}

@@ -1,0 +1,62 @@
+package roster
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// ResetRemedy is how an operator turns a server into a new member.
+const ResetRemedy = "move the directory troupe in its dataDir and dataLogDir away"
+
+// ErrRetry marks a refusal that ends by itself: the handshake has given a server the information that it lacked.
+var ErrRetry = errors.New("retrying")
+
+// Check returns why two servers may not have a link, or nil. Both sides get the same result.
+func Check(a, b *messages.Credentials) error {
+	if a.Server > b.Server {
+		a, b = b, a
+	}
+	if Conflict(a.Roster, b.Roster) {
+		return fmt.Errorf("ensemble id mismatch: server %d belongs to ensemble %v and server %d to ensemble %v; check the volumes and "+
+			"addresses of both. To make one of them join the other's ensemble, stop it and %s",
+			a.Server, a.Roster.Ensemble, b.Server, b.Roster.Ensemble, ResetRemedy)
+	}
+	merged := Merge(a.Roster, b.Roster)
+	for _, c := range []*messages.Credentials{a, b} {
+		if StandingOf(c, merged) == Replaced {
+			return ReplacedError(c, merged)
+		}
+	}
+	for _, c := range []*messages.Credentials{a, b} {
+		if StandingOf(c, merged) == New && StandingOf(c, c.Roster) == Voting {
+			return fmt.Errorf("server %d has a new data directory and must withdraw its vote first; %w", c.Server, ErrRetry)
+		}
+	}
+	return nil
+}
+
+// ReplacedError describes a directory whose standing is Replaced.
+func ReplacedError(c *messages.Credentials, r messages.Roster) error {
+	e, _ := Entry(r, c.Server)
+	return fmt.Errorf("the data directory %v of server %d was replaced by %v and may not vote again; stop that server. To add it again "+
+		"as a new member, %s", c.Directory, c.Server, e.Directory, ResetRemedy)
+}
+
+// Supersedes reports whether a server must stop serving because the other server's ensemble is older and lists its address.
+//
+// That does not apply if its own ensemble has admitted a directory at the other server's address. The other server then runs on an old
+// or wrong volume, and one wrong volume must not stop a healthy ensemble.
+func Supersedes(other, own *messages.Credentials) bool {
+	if !Conflict(own.Roster, other.Roster) || other.Roster.CreatedMs >= own.Roster.CreatedMs {
+		return false
+	}
+	self, _ := Entry(own.Roster, own.Server)
+	if listed, _ := Entry(other.Roster, own.Server); self.Address == "" || listed.Address != self.Address {
+		return false
+	}
+	here, _ := Entry(own.Roster, other.Server)
+	there, _ := Entry(other.Roster, other.Server)
+	return here.Directory == 0 || here.Address != there.Address
+}

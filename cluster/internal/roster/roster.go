@@ -1,0 +1,99 @@
+package roster
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+func search(r messages.Roster, server messages.ServerID) (int, bool) {
+	return slices.BinarySearchFunc(r.Entries, server, func(e messages.RosterEntry, id messages.ServerID) int {
+		return cmp.Compare(e.Server, id)
+	})
+}
+
+// Entry returns the entry for a server id. If there is none, found is false and only Server is set.
+func Entry(r messages.Roster, server messages.ServerID) (e messages.RosterEntry, found bool) {
+	if i, found := search(r, server); found {
+		return r.Entries[i], true
+	}
+	return messages.RosterEntry{Server: server}, false
+}
+
+func with(r messages.Roster, e messages.RosterEntry) messages.Roster {
+	i, found := search(r, e.Server)
+	if r.Entries = slices.Clone(r.Entries); found {
+		r.Entries[i] = e
+	} else {
+		r.Entries = slices.Insert(r.Entries, i, e)
+	}
+	return r
+}
+
+// Write returns the roster with an entry that is written in an epoch. The entry gets a version above all others.
+func Write(r messages.Roster, e messages.RosterEntry, epoch uint32) messages.Roster {
+	e.Version = messages.MakeZxid(epoch, 0)
+	for _, other := range r.Entries {
+		e.Version = max(e.Version, other.Version)
+	}
+	e.Version++
+	return with(r, e)
+}
+
+// Equal reports whether two rosters are identical.
+func Equal(a, b messages.Roster) bool {
+	return a.Ensemble == b.Ensemble && a.Epoch == b.Epoch && a.Confirmed == b.Confirmed && slices.Equal(a.Entries, b.Entries)
+}
+
+// Conflict reports whether two rosters belong to different ensembles.
+func Conflict(a, b messages.Roster) bool {
+	return a.Confirmed && b.Confirmed && a.Ensemble != b.Ensemble
+}
+
+// Merge returns what a server with the roster own knows after it has seen another one. It ignores a roster that is not confirmed, and one
+// that conflicts with its own.
+func Merge(own, other messages.Roster) messages.Roster {
+	switch {
+	case !other.Confirmed || Conflict(own, other):
+		return own
+	case !own.Confirmed:
+		return other
+	}
+	for _, e := range other.Entries {
+		if known, _ := Entry(own, e.Server); e.Version > known.Version {
+			own = with(own, e)
+		}
+	}
+	return own
+}
+
+// Standing is whether a data directory may vote.
+type Standing uint8
+
+const (
+	// Voting means that the directory counts for its server id, if the membership gives that id a vote.
+	Voting Standing = iota
+	// New means that the directory may follow a leader, and counts once it is admitted.
+	New
+	// Replaced means that another directory has taken over the server id.
+	Replaced
+)
+
+// StandingOf returns the standing of a server's directory according to a roster that includes all that the server itself knows.
+func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
+	e, listed := Entry(r, c.Server)
+	switch {
+	case !r.Confirmed, e.Directory == c.Directory && e.Admitted:
+		return Voting
+	case e.Directory != 0 && e.Directory != c.Directory && c.Admitted:
+		return Replaced
+	case c.Trusted:
+		return Voting
+	case e.Directory == 0 && c.Member: // it is being upgraded from a release without identities
+		return Voting
+	case !listed && c.Empty: // no directory can have acknowledged anything under this id
+		return Voting
+	}
+	return New
+}

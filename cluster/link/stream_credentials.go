@@ -1,0 +1,76 @@
+package link
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Servers exchange credentials between the two Hellos of a link for elections or learning:
+//
+//	dialler                      acceptor
+//	Hello (credentialsFlag) →
+//	                           ← Credentials
+//	Credentials →
+//	                           ← Hello or HelloRefused
+//
+// Each side checks the other's credentials and logs a mismatch. A release without identities neither sets the flag nor reacts to it, so it
+// never receives a message that it cannot decode.
+
+// credentialsFlag is set in the Incarnation of a dialler's Hello, whose fields cannot be extended. An incarnation is a time in milliseconds
+// shifted by 20 bits, and never reaches this bit.
+const credentialsFlag = 1 << 63
+
+// credentialsLimit is the longest body of Credentials, in bytes: 255 entries with host names of the maximum length.
+const credentialsLimit = 128 << 10
+
+// Gate checks the identity of other servers. Links call it from any goroutine.
+type Gate interface {
+	// Credentials returns this server's current credentials.
+	Credentials() *messages.Credentials
+	// Check returns why there may be no link with a server, or nil. peer is nil if the server runs a release without identities.
+	Check(peer *messages.Credentials) error
+}
+
+// credentials handles the other side's credentials.
+func (l *Stream) credentials(c *messages.Credentials) error {
+	if l.gate == nil || l.phase != linkGreets || l.presented != nil || !l.dialled && !l.introduced {
+		return fmt.Errorf("unexpected credentials from server %d", c.Server)
+	}
+	if c.Server != l.peer.From {
+		return fmt.Errorf("server %d expected the credentials of server %d and received those of server %d", l.own.From, l.peer.From, c.Server)
+	}
+	l.presented = c
+	if l.dialled {
+		if err := l.put(l.gate.Credentials()); err != nil {
+			return err
+		}
+	} else {
+		l.phase = linkAsks
+	}
+	if err := l.gate.Check(c); err != nil {
+		return fmt.Errorf("link %w: %w", ErrRejected, err)
+	}
+	return nil
+}
+
+// greet continues after a valid Hello.
+func (l *Stream) greet(h messages.Hello) error {
+	flagged := h.Incarnation&credentialsFlag != 0
+	h.Incarnation &^= credentialsFlag
+	l.peer = h
+	checked := l.gate != nil && h.Purpose != messages.ForCalls
+	if checked && flagged && !l.dialled {
+		l.introduced = true
+		return l.put(l.gate.Credentials())
+	}
+	if checked && l.presented == nil {
+		if err := l.gate.Check(nil); err != nil {
+			return fmt.Errorf("link %w: %w", ErrRejected, err)
+		}
+	}
+	if l.phase = linkAsks; l.dialled {
+		l.phase = linkRuns
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package zab
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// The learner's side of leader_roster.go and leader_digest.go.
+
+// learnerDigests holds the two digests of a comparison, which arrive in either order.
+type learnerDigests struct {
+	expected    bool // the leader sends its digest during synchronisation
+	own, leader *messages.TreeDigest
+	newLeader   *messages.NewLeader // is acknowledged when the digests have matched
+}
+
+// identity handles the messages about the roster and the tree digests.
+func (a *learnerActor) identity(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case *messages.RosterUpdate:
+		ctx.Send(a.peer, &SaveRoster{Generation: a.generation, Update: *m})
+	case *messages.RosterAck:
+		ctx.Send(a.link, m)
+	case *messages.DigestQuery:
+		if a.links != nil && a.saving == nil { // otherwise commits are waiting, and the next query is early enough
+			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
+		}
+	case stage.Digest:
+		a.digests.own = &messages.TreeDigest{Zxid: m.Zxid, Sum: m.Sum}
+	case *messages.TreeDigest:
+		a.digests.leader = m
+	}
+	if err := a.compareDigests(ctx); err != nil {
+		a.end(ctx, err.Error())
+	}
+}
+
+// verifyTree compares the synchronised tree with the leader's before the learner takes over the leader's epoch. After a leadership
+// transfer the tree belongs to the pipeline, and the periodic comparison covers it.
+func (a *learnerActor) verifyTree(ctx actor.Context, m *messages.NewLeader) error {
+	if !a.digests.expected || a.start.InPlace != nil || a.last() != m.Last {
+		return a.adoptMembers(ctx, m)
+	}
+	a.digests.own, a.digests.newLeader = &messages.TreeDigest{Zxid: m.Last, Sum: a.state.Tree.ReplicatedDigest()}, m
+	return a.compareDigests(ctx)
+}
+
+func (a *learnerActor) compareDigests(ctx actor.Context) error {
+	d := a.digests
+	if d.own == nil || d.leader == nil || d.own.Zxid != d.leader.Zxid {
+		return nil
+	}
+	a.digests = learnerDigests{}
+	if d.own.Sum != d.leader.Sum {
+		reason := fmt.Sprintf("tree digest mismatch at %v: server %d has %016x, and its leader, server %d, has %016x; %s",
+			d.own.Zxid, a.env.Self.ID, d.own.Sum, a.leader, d.leader.Sum, digestRemedy)
+		ctx.Send(a.link, &messages.DigestMismatch{Own: *d.own})
+		ctx.Send(a.peer, &TreeDiffers{Generation: a.generation, Reason: reason})
+		return errors.New(reason)
+	}
+	if d.newLeader != nil {
+		return a.adoptMembers(ctx, d.newLeader)
+	}
+	return nil
+}

@@ -1,0 +1,96 @@
+package zab
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Members compare the digests of their trees when a learner synchronises, and periodically afterwards. A query travels in order with the
+// commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares, and stops serving
+// if they differ. If a quorum agrees on another digest than the leader's, the leader is the one that is wrong.
+
+// digestInterval is the time between two comparisons, in milliseconds.
+const digestInterval = 5000
+
+type (
+	// TreeDiffers reports to the peer that this server's tree differs from that of other members. The role ends with it.
+	TreeDiffers struct {
+		Generation int
+		Reason     string
+		Outvoted   bool // a quorum agrees on another tree, so this server must not lead again
+	}
+
+	// digestQuery asks this server's pipeline for the digest after everything that is committed.
+	digestQuery struct{}
+
+	// leaderDigests is the state of the comparisons.
+	leaderDigests struct {
+		own       messages.TreeDigest
+		compared  int64                                     // when the last periodic comparison started
+		awaited   map[messages.ServerID]messages.Zxid       // at which each learner waits for the leader's digest
+		differing map[messages.ServerID]messages.TreeDigest // the last one that each learner reported
+	}
+)
+
+const digestRemedy = "compare the output of the command hash on all members; on the one with the wrong data, stop the server, " +
+	"move the directory troupe in its dataDir and dataLogDir away, and start it"
+
+// sendDigest makes a learner that starts to synchronise get the leader's digest at the end of the history that it is sent.
+func (l *Leader) sendDigest(s *learnerState) {
+	if s.credentials == nil {
+		return
+	}
+	l.digests.awaited[s.id] = l.committed
+	if own := l.digests.own; own.Zxid == l.committed {
+		l.ownDigest(own)
+	} else {
+		l.send(ToCommit, 0, digestQuery{})
+	}
+}
+
+// compareDigests starts the periodic comparison when it is due.
+func (l *Leader) compareDigests(now int64) {
+	if l.phase != leaderBroadcasts || now-l.digests.compared < digestInterval {
+		return
+	}
+	l.digests.compared = now
+	l.each(func(s *learnerState) {
+		if s.credentials != nil && s.phase == learnerUp {
+			l.digests.awaited[s.id] = l.committed
+			l.send(ToLearner, s.id, &messages.DigestQuery{})
+		}
+	})
+	if len(l.digests.awaited) > 0 {
+		l.send(ToCommit, 0, digestQuery{})
+	}
+}
+
+// ownDigest passes this server's digest on to the learners that wait for it.
+func (l *Leader) ownDigest(d messages.TreeDigest) {
+	l.digests.own = d
+	l.each(func(s *learnerState) {
+		if at, waits := l.digests.awaited[s.id]; waits && at == d.Zxid {
+			delete(l.digests.awaited, s.id)
+			l.send(ToLearner, s.id, &d)
+		}
+	})
+}
+
+// learnerDiffers handles the digest of a learner whose tree differs from the leader's.
+func (l *Leader) learnerDiffers(server messages.ServerID, d messages.TreeDigest) {
+	s := l.learners[server]
+	if s == nil || l.phase == leaderEnded {
+		return
+	}
+	if l.counts(s) {
+		l.digests.differing[server] = d
+	}
+	l.drop(s, fmt.Sprintf("tree digest mismatch: server %d has %016x at %v, which is not the leader's", server, d.Sum, d.Zxid))
+	if l.rules[0].Quorum(func(id messages.ServerID) bool { return l.digests.differing[id] == d }) {
+		reason := fmt.Sprintf("tree digest mismatch: a quorum has %016x at %v, and server %d has another tree; %s",
+			d.Sum, d.Zxid, l.self, digestRemedy)
+		l.send(ToPeer, 0, &TreeDiffers{Reason: reason, Outvoted: true})
+		l.end("%s", reason)
+	}
+}

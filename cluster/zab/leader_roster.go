@@ -1,0 +1,238 @@
+package zab
+
+import (
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// The leader maintains the roster: it creates the ensemble id, and admits new data directories. Package roster has the rules.
+//
+// The id is chosen as in single-decree Paxos, with the epoch as the ballot. A quorum has promised the epoch and presented its rosters. The
+// leader proposes the id of the latest epoch among them, or a new one, and confirms it when a quorum has stored it. Learners that run a
+// release without identities take no part, so an ensemble gets its id as soon as a quorum of it is upgraded.
+
+// LeaderIdentity is what a leader needs to maintain the roster and to compare trees.
+type LeaderIdentity struct {
+	Credentials messages.Credentials // of this server
+	// NewID and NowMs (since 1970) are used if the ensemble has no id yet.
+	NewID messages.EnsembleID
+	NowMs int64
+	// Expect is how many servers, this one included, must be present to bootstrap an ensemble; 0: a quorum.
+	Expect int
+	Digest uint64 // of this server's tree when the term starts
+}
+
+type (
+	// SaveRoster asks the peer to make a roster durable. The peer replies with a *messages.RosterAck.
+	SaveRoster struct {
+		Generation int
+		Update     messages.RosterUpdate
+	}
+
+	// leaderRoster is the leader's roster and the progress of storing it.
+	leaderRoster struct {
+		*LeaderIdentity // nil: this leader maintains no roster
+		current         messages.Roster
+		presented       map[messages.ServerID]*messages.Credentials // by each learner's newest link
+		proposed        bool                                        // the id is that of this term, or confirmed
+		published       messages.RosterUpdate
+		saved           uint64 // serial of the last update that is durable on this server
+	}
+
+	// learnerRoster is one learner's part in it.
+	learnerRoster struct {
+		credentials *messages.Credentials // nil: it runs a release without identities
+		isNew       bool                  // its directory is not admitted, so it counts for no quorum
+		entered     bool                  // this leader has entered its directory for admission
+		sent, saved uint64                // serials of updates
+	}
+)
+
+// introduce records the credentials of a learner's new link, before its LearnerInfo.
+func (l *Leader) introduce(server messages.ServerID, c *messages.Credentials) {
+	if l.roster.LeaderIdentity != nil {
+		l.roster.presented[server] = c
+	}
+}
+
+// identify merges the roster of a learner that has just connected. It reports whether the leader may continue with that learner.
+func (l *Leader) identify(s *learnerState) bool {
+	r := &l.roster
+	if s.credentials = r.presented[s.id]; s.credentials == nil {
+		return true
+	}
+	if roster.Conflict(r.current, s.credentials.Roster) {
+		l.drop(s, "it belongs to ensemble "+s.credentials.Roster.Ensemble.String()+", not to "+r.current.Ensemble.String())
+		return false
+	}
+	r.current = roster.Merge(r.current, s.credentials.Roster)
+	if roster.StandingOf(&r.Credentials, r.current) != roster.Voting {
+		l.end("the data directory of this server is not admitted in ensemble %v", r.current.Ensemble)
+		return false
+	}
+	l.updateStandings()
+	return l.learners[s.id] == s
+}
+
+// updateStandings applies the roster to the learners. It drops a learner that has lost its vote.
+func (l *Leader) updateStandings() {
+	l.each(func(s *learnerState) {
+		if s.credentials == nil {
+			return
+		}
+		standing := roster.StandingOf(s.credentials, l.roster.current)
+		s.isNew = standing != roster.Voting
+		if standing == roster.Replaced || s.isNew && s.phase == learnerUp {
+			l.drop(s, "its data directory was replaced")
+		}
+	})
+}
+
+func (l *Leader) drop(s *learnerState, reason string) {
+	l.send(ToLearner, s.id, &DropLearner{Reason: reason})
+	l.LearnerGone(s.id)
+}
+
+// awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few servers are present for that.
+func (l *Leader) awaitsBootstrap() bool {
+	r := &l.roster
+	if r.LeaderIdentity == nil || r.Credentials.Member || r.current.Confirmed {
+		return false
+	}
+	for _, s := range l.learners { // the order makes no difference
+		if s.credentials != nil && s.credentials.Member || s.credentials == nil && s.accepted > 0 {
+			return false
+		}
+	}
+	return 1+len(l.learners) < r.Expect
+}
+
+// rosterSaved records that an update is durable on a server, which may be this one.
+func (l *Leader) rosterSaved(server messages.ServerID, m *messages.RosterAck, now int64) {
+	if server == l.self {
+		l.roster.saved = m.Serial
+	} else if s := l.learners[server]; s != nil {
+		s.saved = m.Serial
+	}
+	l.progress(now)
+}
+
+// maintainRoster takes the next step that the learners' state allows, and publishes the result.
+func (l *Leader) maintainRoster() {
+	r := &l.roster
+	if r.LeaderIdentity == nil || l.phase < leaderSynchronise || l.phase == leaderEnded {
+		return
+	}
+	if !r.proposed && !l.proposeID() {
+		return
+	}
+	if r.saved == r.published.Serial && r.saved != 0 && roster.Equal(r.current, r.published.Roster) {
+		l.completeChanges()
+	}
+	l.enterMembers()
+	l.updateStandings()
+	if r.published.Serial == 0 || !roster.Equal(r.current, r.published.Roster) {
+		r.published = messages.RosterUpdate{Serial: r.published.Serial + 1, Roster: r.current}
+		l.send(ToPeer, 0, &SaveRoster{Update: r.published})
+	}
+	update := r.published
+	l.each(func(s *learnerState) {
+		// A new directory takes the ensemble's id only when it has the ensemble's data.
+		if promisedWithCredentials(s) && (!s.isNew || s.phase >= learnerSynced) && s.sent != update.Serial {
+			s.sent = update.Serial
+			l.send(ToLearner, s.id, &update)
+		}
+	})
+}
+
+func promisedWithCredentials(s *learnerState) bool {
+	return s.credentials != nil && s.phase >= learnerPromised
+}
+
+// proposeID chooses the ensemble id, unless too few learners know identities.
+func (l *Leader) proposeID() bool {
+	r := &l.roster
+	if !r.current.Confirmed {
+		if !l.quorum(promisedWithCredentials) {
+			return false
+		}
+		latest := r.current
+		l.each(func(s *learnerState) {
+			if promisedWithCredentials(s) && s.credentials.Roster.Epoch > latest.Epoch {
+				latest = s.credentials.Roster
+			}
+		})
+		if latest.Ensemble == 0 {
+			latest = messages.Roster{Ensemble: r.NewID, CreatedMs: r.NowMs}
+		}
+		r.current, r.current.Epoch = latest, l.epoch
+	}
+	r.proposed = true
+	return true
+}
+
+// completeChanges completes the changes that a quorum has stored: the ensemble id, and the admission of new directories.
+func (l *Leader) completeChanges() {
+	r := &l.roster
+	stored := func(s *learnerState) bool { return s.saved == r.published.Serial }
+	if !r.current.Confirmed {
+		r.current.Confirmed = l.quorum(stored)
+		return
+	}
+	// A release without identities cannot keep a replaced directory out, and must not block its replacement either.
+	if !l.quorum(func(s *learnerState) bool { return stored(s) || s.credentials == nil && s.phase == learnerUp }) {
+		return
+	}
+	l.each(func(s *learnerState) {
+		if e, _ := roster.Entry(r.current, s.id); s.isNew && s.entered && e.Directory == s.credentials.Directory {
+			l.admit(s.id, e.Directory)
+		}
+	})
+}
+
+// enterMembers brings the entries up to date with the membership and the learners.
+func (l *Leader) enterMembers() {
+	r := &l.roster
+	for _, m := range l.members.Members {
+		if len(m.Addresses) == 0 {
+			continue
+		}
+		address := m.Addresses[0].String()
+		if e, _ := roster.Entry(r.current, m.ID); e.Address != address {
+			e.Address = address
+			r.current = roster.Write(r.current, e, l.epoch)
+		}
+	}
+	l.admit(l.self, r.Credentials.Directory)
+	l.each(func(s *learnerState) {
+		switch {
+		case !promisedWithCredentials(s):
+		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
+			l.admit(s.id, s.credentials.Directory)
+		case s.phase == learnerSynced && l.phase == leaderBroadcasts && !s.entered:
+			// The entry is written even if an earlier leader left the same one: a quorum must store it after this synchronisation.
+			s.entered = true
+			e, _ := roster.Entry(r.current, s.id)
+			e.Directory, e.Admitted = s.credentials.Directory, false
+			r.current = roster.Write(r.current, e, l.epoch)
+		}
+	})
+}
+
+func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID) {
+	if e, _ := roster.Entry(l.roster.current, server); e.Directory != directory || !e.Admitted {
+		e.Directory, e.Admitted = directory, true
+		l.roster.current = roster.Write(l.roster.current, e, l.epoch)
+	}
+}
+
+// rosterSettled reports whether the leader may start to serve: no write is acknowledged before the id that can be confirmed is durable.
+func (l *Leader) rosterSettled() bool {
+	r := &l.roster
+	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
+}
+
+// admitted reports whether a synchronised learner may start to serve. A learner that serves clients therefore also counts for quorums.
+func (l *Leader) admitted(s *learnerState) bool {
+	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.saved == l.roster.published.Serial)
+}
