@@ -90,6 +90,7 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 		a.core.Ack(m, now)
 	case *messages.Pong:
 		a.core.Pong(m, now)
+		a.core.completeConfirmations()
 	case *messages.RemoteCompletions:
 		a.core.Answers(m)
 	case *messages.SyncRequests:
@@ -132,6 +133,8 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 		}
 	case TransferLeadership:
 		a.transferLeadership(m, now)
+	case ConfirmLeadership:
+		a.core.confirm(m, now)
 	case Finish:
 		a.finish(m, now)
 	case Drain, drained:

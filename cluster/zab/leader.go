@@ -51,6 +51,8 @@ type Leader struct {
 	roster   leaderRoster
 	digests  leaderDigests
 
+	confirmations []confirmation // oldest first
+
 	phase    leaderPhase
 	began    int64
 	accepted uint32 // this server's own

@@ -1,0 +1,47 @@
+package zab
+
+import (
+	"errors"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// ConfirmLeadership asks the leader for the quorum round of a sync, on behalf of a caller that has no session, such as a backup.
+//
+// Done is called at most once, on the leader's loop, and must not block. Without an error, every write that was acknowledged before
+// this message is at or below committed; the tree may not have applied that zxid yet. A leader without a quorum never calls Done, so
+// the caller needs a timeout.
+type ConfirmLeadership struct {
+	Done func(committed messages.Zxid, err error)
+}
+
+// confirmation waits until a quorum has answered a heartbeat.
+type confirmation struct {
+	ConfirmLeadership
+	beat      uint64
+	committed messages.Zxid
+}
+
+var errNotEstablished = errors.New("this server is not an established leader")
+
+// confirm starts a heartbeat round for m.
+func (l *Leader) confirm(m ConfirmLeadership, now int64) {
+	if l.phase != leaderBroadcasts {
+		m.Done(0, errNotEstablished)
+		return
+	}
+	l.confirmations = append(l.confirmations, confirmation{m, l.beat(now), l.committed})
+	l.completeConfirmations()
+}
+
+// completeConfirmations completes the requests whose heartbeat a quorum has answered.
+func (l *Leader) completeConfirmations() {
+	for len(l.confirmations) > 0 {
+		c := l.confirmations[0]
+		if !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= c.beat }) {
+			return
+		}
+		l.confirmations = l.confirmations[1:]
+		c.Done(c.committed, nil)
+	}
+}
