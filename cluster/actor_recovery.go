@@ -72,7 +72,7 @@ func (a *peerActor) noteRecovery(disk *persistence.Recovered) {
 	if err != nil {
 		a.log.Error().Err(err).Msg("the mark of the ensemble's recovery can't be read: lost members are not kept out")
 	}
-	a.recovery = mark
+	a.recovery, a.status.Recovery = mark, mark
 }
 
 // leftBehindPause is how long a server waits that its leader keeps out. Only a person can change that.

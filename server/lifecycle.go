@@ -30,6 +30,7 @@ func (s *Server) stop() {
 	if s.stopSchedule != nil {
 		s.stopSchedule()
 	}
+	s.recoveryWatch.Stop()
 	s.members.Close()
 	s.stopActor(s.calls)
 	s.stopActor(s.insiders)

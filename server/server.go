@@ -30,9 +30,9 @@ import (
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/loopback"
 	"github.com/troupekeeper/troupe/server/members"
-	"github.com/troupekeeper/troupe/server/recovery"
 	"github.com/troupekeeper/troupe/server/restart"
 	"github.com/troupekeeper/troupe/server/stages"
 )
@@ -82,6 +82,8 @@ type Server struct {
 
 	started time.Time
 	restart *restart.Restarter // nil: this server is a part of another program
+
+	recoveryWatch *periodic.Task // see startRecovery; nil on a standalone server
 
 	recoveryUs atomic.Int64 // when a recovery last told how far it is; 0: never
 
@@ -293,10 +295,7 @@ func (s *Server) environment() *command.Environment {
 	}
 	if s.board != nil {
 		env.MoveLeader = s.MoveLeader
-		env.Recovery = recovery.New(recovery.Options{
-			Members: s.members, Board: s.board, TxnTime: s.store.TxnTime, Now: s.o.Clock.WallMs,
-			Peer: func(m cluster.Recover) { s.runtime.System.Root.Send(s.role, m) },
-		})
+		env.Recovery = s.startRecovery()
 	}
 	if s.following.active {
 		env.TakeOver = s.TakeOver
