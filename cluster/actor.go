@@ -75,7 +75,7 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.retrying = false
 		a.updateListeners(ctx)
 	case election.FollowingMixed:
-		a.followingMixed(m)
+		a.followingMixed(ctx, m)
 	case followLook:
 		a.lookAfterFollowing(ctx)
 	case childFailed:

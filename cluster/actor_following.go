@@ -39,6 +39,8 @@ type follower struct {
 	renew    bool                        // the data are to be copied anew, because they differ
 	renewals []int64                     // when that was last decided, monotonic milliseconds
 	seekers  map[messages.ServerID]int64 // members that look for a leader of their own, and since when: monotonic milliseconds
+	// awaited is a member that follows a ZooKeeper although this server is not configured to; 0: none is known.
+	awaited messages.ServerID
 }
 
 type (
@@ -72,7 +74,7 @@ func (a *peerActor) loadFollowing() (err error) {
 	if a.follower.mark.State == persistence.FollowingOver {
 		a.tookOver()
 	}
-	return nil
+	return a.loadAwaitedFollower()
 }
 
 // tookOver lets everybody know that this server's ensemble goes on with ZooKeeper's data. Its members count as of that moment, so that
@@ -268,6 +270,8 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 		m.Done(nil)
 	case mark.State == persistence.FollowingOver:
 		m.Done(fmt.Errorf("this server has taken over at %v already", mark.Zxid))
+	case !a.follows() && m.Inherited:
+		m.Done(a.inheritTakeOver(ctx, m.Zxid))
 	case !a.follows():
 		m.Done(errNotFollowing)
 	case m.To != 0 && !a.alone(m.Zxid):
@@ -358,31 +362,5 @@ func (a *peerActor) noLog() bool { return !a.follows() && a.m.noLog(a.status.Sta
 // other because they aren't configured to follow.
 func (a *peerActor) leaderBeside(leader messages.ServerID) {
 	a.log.Error().Uint8("leader", uint8(leader)).Msg("this server follows ZooKeeper, and other members of its ensemble have a leader of " +
-		"their own: if they have taken over, troupe takeover lets this one join them; if not, stop them, and set followZookeeper on all members")
-}
-
-// seekPatience is how long a member may look for a leader of its own before that is a fault: at a take-over some are told before others.
-const seekPatience = 5000
-
-// followingMixed tells an operator of members that aren't configured alike.
-func (a *peerActor) followingMixed(m election.FollowingMixed) {
-	if m.Looks == a.m.Self.ID {
-		a.log.Error().Uint8("server", uint8(m.Follows)).Msg("another member follows a ZooKeeper, and this one isn't to: set followZookeeper " +
-			"here, too, and restart")
-		return
-	}
-	f, now := &a.follower, a.m.now()
-	if f.seekers == nil {
-		f.seekers = map[messages.ServerID]int64{}
-	}
-	since, known := f.seekers[m.Looks]
-	if !known {
-		f.seekers[m.Looks] = now
-		return
-	}
-	if a.follows() && now-since >= seekPatience {
-		f.seekers[m.Looks] = now + followAgainMs - seekPatience
-		a.log.Error().Uint8("server", uint8(m.Looks)).Msg("a member looks for a leader while this one follows a ZooKeeper: that member needs " +
-			"this release, and followZookeeper in its configuration")
-	}
+		"their own: if they have taken over, this one joins them; if not, set followZookeeper on all members")
 }

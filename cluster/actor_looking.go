@@ -46,7 +46,7 @@ func (s *looking) receive(ctx actor.Context, msg any) {
 	case Recover:
 		s.recoverEnsemble(ctx, m)
 	case readOnlyDue:
-		if m.search == s.status.Looking && s.status.Excluded == nil {
+		if m.search == s.status.Looking && s.status.Excluded == nil && s.follower.awaited == 0 {
 			s.serveReads(ctx, s.disk)
 		}
 	case *actor.Stopping:
@@ -88,6 +88,7 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 			"in dataDir and restart")
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
+	start.AwaitFollower = a.follower.awaited
 	if a.m.Store.JustImported(last) {
 		start.PatienceMs = importPatience.Milliseconds()
 	}

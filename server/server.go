@@ -297,7 +297,7 @@ func (s *Server) environment() *command.Environment {
 		env.MoveLeader = s.MoveLeader
 		env.Recovery = s.startRecovery()
 	}
-	if s.following.active {
+	if s.board != nil {
 		env.TakeOver = s.TakeOver
 	}
 	if s.restart != nil {

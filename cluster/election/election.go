@@ -69,6 +69,8 @@ type Election struct {
 	disputed map[messages.ServerID]bool
 	heard    map[messages.ServerID]*messages.Notification // the newest one of each server whose link is up
 
+	awaited messages.ServerID // see Start.AwaitFollower
+
 	abstains     bool  // see Start.Abstain
 	patienceMs   int64 // see Start.PatienceMs
 	mixed        bool  // that another member follows a ZooKeeper was told in this search

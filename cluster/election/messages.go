@@ -40,6 +40,8 @@ type (
 		Over       uint64
 		Abstain    bool
 		PatienceMs int64
+		// AwaitFollower, if it isn't 0, is a member that follows a ZooKeeper. The search has no outcome until it no longer does.
+		AwaitFollower messages.ServerID
 	}
 	// RoleSettled tells what this server is now, so that servers which are looking can be told. It is sent when a role
 	// begins and when its epoch is established. Epoch is the leader's, before it is established that of the

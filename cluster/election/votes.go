@@ -33,7 +33,7 @@ func (e *Election) update(now int64, changed bool) {
 		e.broadcast()
 	}
 	e.hearOfMembers()
-	if e.waitForMembers(now) {
+	if e.awaitsFollower() || e.waitForMembers(now) {
 		e.finalizeAt = 0
 		return
 	}

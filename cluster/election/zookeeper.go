@@ -10,7 +10,8 @@ import (
 // While members follow a ZooKeeper ensemble none of them leads. They say that they observe nobody, which every release can read. A member
 // without data that isn't configured to follow must not found an ensemble with others of its kind: the same clients would find two truths.
 
-// FollowingMixed tells, once for each search or server, that of two members only one follows a ZooKeeper ensemble.
+// FollowingMixed reports that of two members only one follows a ZooKeeper ensemble. It may be repeated. Follows is 0 when the member
+// that Start.AwaitFollower named no longer follows, and no other member is known to.
 type FollowingMixed struct {
 	Follows messages.ServerID
 	Looks   messages.ServerID // for a leader of their own
@@ -39,9 +40,27 @@ func (e *Election) waitForZooKeeper() bool {
 	return false
 }
 
-// seeks notes a server that looks for a leader while this one follows ZooKeeper.
+// awaitsFollower reports whether the search must not end, because a member is known to follow a ZooKeeper. Only a notification of that
+// member ends the wait: it may still serve ZooKeeper's tree while it is unreachable.
+func (e *Election) awaitsFollower() bool {
+	if n := e.heard[e.awaited]; n != nil && !followsZooKeeper(n) {
+		e.awaited = 0
+		for _, id := range slices.Sorted(maps.Keys(e.heard)) {
+			if followsZooKeeper(e.heard[id]) && e.isVoter(id) {
+				e.awaited = id
+			}
+		}
+		e.out.Mixed = &FollowingMixed{Follows: e.awaited, Looks: e.o.Self}
+	}
+	return e.awaited != 0
+}
+
+// seeks reports a notification that shows that only one of its sender and this server follows a ZooKeeper.
 func (e *Election) seeks(n *messages.Notification) {
-	if followsZooKeeper(e.notification) && n.State == messages.Looking && e.isVoter(n.From) {
+	switch own := followsZooKeeper(e.notification); {
+	case own && n.State == messages.Looking && e.isVoter(n.From):
 		e.out.Mixed = &FollowingMixed{Follows: e.o.Self, Looks: n.From}
+	case !own && followsZooKeeper(n) && e.awaited == 0:
+		e.out.Mixed = &FollowingMixed{Follows: n.From, Looks: e.o.Self}
 	}
 }

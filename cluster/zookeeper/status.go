@@ -41,4 +41,6 @@ type TakeOver struct {
 	To   messages.ServerID
 	Zxid messages.Zxid
 	Done func(error)
+	// Inherited is for a server that never followed: it became a member after its ensemble had taken over at Zxid, and only records that.
+	Inherited bool
 }

@@ -6,17 +6,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -47,27 +50,30 @@ type Options struct {
 	Client     func() string // host:port at which this server listens for clients
 	// TakeOver ends this server's following; nil: it isn't configured to follow anybody.
 	TakeOver func(zookeeper.TakeOver)
+	// Inherit records on a server that was never configured to follow that its ensemble has taken over; nil: it is not recorded.
+	Inherit func(zookeeper.TakeOver)
 	// Write makes a write as a client of this server, to see that the ensemble serves.
 	Write   func(ctx context.Context) error
 	Session config.Session
 	// SyncLimit is that of the ensemble, in ticks.
 	SyncLimit int
 	Log       zerolog.Logger
+	// Runtime runs the watcher and provides the clock; nil: the service creates a runtime of its own.
+	Runtime *engine.Runtime
 }
 
 // OptionsOf are those of a running server; false if it runs alone.
 func OptionsOf(env *command.Environment) (Options, bool) {
-	return Options{
-		Members: env.Members,
+	o := Options{
+		Members: env.Members, Runtime: env.Runtime,
 		Membership: func() messages.Membership {
 			if now := env.Board.Status(); len(now.Members.Members) > 0 {
 				return now.Members // of a server that runs alone, too
 			}
 			return env.Config.Ensemble.Membership
 		},
-		Status:   func() cluster.Status { return env.Board.Status() },
-		Client:   env.ClientAddress,
-		TakeOver: env.TakeOver,
+		Status: func() cluster.Status { return env.Board.Status() },
+		Client: env.ClientAddress,
 		Write: func(ctx context.Context) error {
 			c, err := env.Connect(ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}}) // a session is a write
 			if err != nil {
@@ -76,14 +82,21 @@ func OptionsOf(env *command.Environment) (Options, bool) {
 			return errors.Join(c.Sync(ctx, "/"), c.Close())
 		},
 		Session: env.Config.Session, SyncLimit: env.Config.Ensemble.SyncLimit, Log: env.Runtime.Log,
-	}, env.Board != nil
+	}
+	if len(env.Config.Follow.Servers) > 0 {
+		o.TakeOver = env.TakeOver
+	} else {
+		o.Inherit = env.TakeOver
+	}
+	return o, env.Board != nil
 }
 
 // Service answers for one member, and asks the others. Any goroutine may use it.
 type Service struct {
-	o    Options
-	stop context.CancelFunc
-	done chan struct{}
+	o         Options
+	stopLoops func() // of the service's own runtime; nil: it has none
+	watcher   *periodic.Task
+	inquired  uint32 // the last epoch in which the watcher learned that no member has taken over
 
 	mu      sync.Mutex
 	ended   messages.Zxid // where ZooKeeper's history ends, as an operator's command has seen; 0: none has
@@ -92,8 +105,12 @@ type Service struct {
 
 // Start makes the service, which answers the other members until Close.
 func Start(o Options) *Service {
-	ctx, stop := context.WithCancel(context.Background())
-	s := &Service{o: o, stop: stop, done: make(chan struct{})}
+	s := &Service{o: o}
+	if o.Runtime == nil {
+		world := engine.World{Clock: engine.RealClock(), Log: o.Log}
+		world.Dispatchers, s.stopLoops = engine.NewLoops(0)
+		s.o.Runtime = engine.NewRuntime(world)
+	}
 	o.Members.Handle(callState, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		return json.NewEncoder(answer).Encode(s.state())
 	})
@@ -117,11 +134,11 @@ func Start(o Options) *Service {
 		}
 		return json.NewEncoder(answer).Encode(true)
 	})
+	watch := s.joinOthers
 	if o.TakeOver == nil {
-		close(s.done)
-	} else {
-		go s.watch(ctx)
+		watch = s.inherit
 	}
+	s.watcher = periodic.Start(s.o.Runtime, periodic.Options{Name: "takeover-watcher", Interval: lookEvery, Run: watch})
 	return s
 }
 
@@ -130,8 +147,10 @@ func (s *Service) Close() {
 	if s == nil {
 		return
 	}
-	s.stop()
-	<-s.done
+	s.watcher.Stop()
+	if s.stopLoops != nil {
+		s.stopLoops()
+	}
 }
 
 // order tells a member to take over.
@@ -176,15 +195,18 @@ func (s *Service) noteEnd(at messages.Zxid) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ended, s.endedAt = at, time.Now()
+	s.ended, s.endedAt = at, s.now()
 	return nil
 }
+
+func (s *Service) now() time.Time { return time.UnixMilli(s.o.Runtime.Clock.WallMs()) }
 
 // end is where ZooKeeper's history ends, as far as that still holds: not once more transactions have come, or its leader has lived on.
 func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ended != 0 && (f == nil || f.Zxid != s.ended || f.Phase == zookeeper.PhaseFollowing && time.Since(s.endedAt) > endedFor) {
+	expired := s.now().Sub(s.endedAt) > endedFor
+	if s.ended != 0 && (f == nil || f.Zxid != s.ended || f.Phase == zookeeper.PhaseFollowing && expired) {
 		s.ended = 0
 	}
 	return s.ended
@@ -214,21 +236,6 @@ func (s *Service) carryOut(ctx context.Context, order order) error {
 	}
 }
 
-// watch lets this server join the others if they have taken over without it, since it was away or behind.
-func (s *Service) watch(ctx context.Context) {
-	defer close(s.done)
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		s.joinOthers(ctx)
-	}
-}
-
 // joinOthers ends the following of this server if the others lead an ensemble of their own.
 func (s *Service) joinOthers(ctx context.Context) {
 	f := s.o.Status().Following
@@ -244,4 +251,29 @@ func (s *Service) joinOthers(ctx context.Context) {
 	defer cancel()
 	at, _ := r.Ended()
 	_ = s.carryOut(ctx, order{Zxid: at}) // the next look tells whether it has
+}
+
+// inherit records on a member that joined later that its ensemble has taken over. Without that record it would take a member that was down
+// during the takeover, and still follows, for a sign of mixed configurations, and stop serving. It queries the members once per epoch,
+// and in every round while it is stopped.
+func (s *Service) inherit(ctx context.Context) {
+	now := s.o.Status()
+	stopped := now.Following != nil && now.Following.Phase == zookeeper.PhaseStopped
+	unknown := now.Following == nil && now.Phase == zab.PhaseBroadcast && now.Epoch != s.inquired
+	if s.o.Inherit == nil || !stopped && !unknown {
+		return
+	}
+	r := s.Report(ctx)
+	if !slices.ContainsFunc(r.Members, func(m Member) bool { return m.State != nil && m.State.TakenOver() && m.State.Leader != 0 }) {
+		if r.Quorum(func(m *Member) bool { return m.State.Leader != 0 }) {
+			s.inquired = now.Epoch
+		}
+		return
+	}
+	at, _ := r.Ended()
+	s.o.Inherit(zookeeper.TakeOver{Zxid: messages.Zxid(at), Inherited: true, Done: func(err error) {
+		if err != nil {
+			s.o.Log.Warn().Str("component", "takeover").Err(err).Msg("recording that the ensemble has taken over failed; it will be retried")
+		}
+	}})
 }

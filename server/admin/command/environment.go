@@ -98,7 +98,7 @@ type Environment struct {
 	Board      *cluster.StatusBoard
 	MoveLeader func(ctx context.Context, to messages.ServerID) error // returns when that server leads, or can't
 	Recovery   *recovery.Service                                     // after the loss of a majority
-	// TakeOver ends the following of a ZooKeeper ensemble on this server; nil: it isn't configured to follow one.
+	// TakeOver ends the following of a ZooKeeper ensemble on this server; nil: it runs alone and follows none.
 	TakeOver func(zookeeper.TakeOver)
 
 	traceMask atomic.Int64 // what differs from traceMaskDefault

@@ -1,0 +1,120 @@
+package cluster
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/cluster/election"
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// followZookeeper may be set on only some members by mistake. The others would serve a tree that is not ZooKeeper's to the same clients.
+// A member without the key therefore stops serving when it meets a member that follows, and records that member on disk, because neither
+// a restart nor that member's silence resolves the conflict. It serves again when that member no longer follows.
+//
+// A member whose ensemble has taken over is exempt: the member that still follows was only down at the time.
+
+// seekTimeoutMs is how long another member may look for a leader before this server logs it: a takeover reaches some members before others.
+const seekTimeoutMs = 5000
+
+// followingMixed handles the election's report that only one of two members follows a ZooKeeper.
+func (a *peerActor) followingMixed(ctx actor.Context, m election.FollowingMixed) {
+	if m.Looks != a.m.Self.ID {
+		a.logSeeker(m.Looks)
+		return
+	}
+	if a.m.Follow != nil || a.follower.mark.State != "" || m.Follows == a.follower.awaited {
+		return
+	}
+	if _, member := a.members.Current().Member(m.Follows); member || m.Follows == 0 {
+		a.awaitFollower(ctx, m.Follows)
+	}
+}
+
+// logSeeker logs a member that keeps looking for a leader while this server follows a ZooKeeper.
+func (a *peerActor) logSeeker(id messages.ServerID) {
+	f, now := &a.follower, a.m.now()
+	if f.seekers == nil {
+		f.seekers = map[messages.ServerID]int64{}
+	}
+	since, known := f.seekers[id]
+	if !known {
+		f.seekers[id] = now
+		return
+	}
+	if a.follows() && now-since >= seekTimeoutMs {
+		f.seekers[id] = now + followAgainMs - seekTimeoutMs
+		a.log.Error().Uint8("server", uint8(id)).Msg("a member looks for a leader while this one follows a ZooKeeper: that member needs " +
+			"this release, and followZookeeper in its configuration")
+	}
+}
+
+// loadAwaitedFollower resumes, after a restart, the wait for a member that follows a ZooKeeper.
+func (a *peerActor) loadAwaitedFollower() error {
+	id, err := a.m.Store.FollowingPeer()
+	switch {
+	case err != nil || id == 0:
+		return err
+	case a.m.Follow != nil || a.follower.mark.State != "":
+		return a.m.Store.SetFollowingPeer(0)
+	}
+	a.showAwaited(id)
+	return nil
+}
+
+// awaitFollower stops serving until the given member no longer follows a ZooKeeper. An id of 0 ends the wait.
+func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
+	if err := a.m.Store.SetFollowingPeer(id); err != nil {
+		a.log.Error().Err(err).Msg("after a restart this server may be wrong about whether another member follows a ZooKeeper")
+	}
+	a.showAwaited(id)
+	reason := fmt.Sprintf("server %d follows a ZooKeeper", id)
+	switch s := a.state.(type) {
+	case *looking:
+		a.search(ctx, s.disk)
+	case *readOnly:
+		a.search(ctx, s.disk)
+		s.end(ctx, reason, nil)
+	case *endingReads:
+		s.next = nil
+		a.search(ctx, s.disk)
+	case *transferDraining:
+		s.leave(ctx, a, reason, false)
+	case *transferLooking:
+		s.leave(ctx, a, reason, false)
+	case interface {
+		leave(ctx actor.Context, reason string, failed bool)
+	}:
+		if id != 0 { // otherwise the role is the result of the election that ended the wait
+			s.leave(ctx, reason, false)
+		}
+	} // Every other state ends in a new search.
+}
+
+// showAwaited publishes the wait for status and metrics.
+func (a *peerActor) showAwaited(id messages.ServerID) {
+	if a.follower.awaited = id; id == 0 {
+		a.log.Info().Msg("no member is known to follow a ZooKeeper any more: this server may serve again")
+		a.m.Board.Following.Store(nil)
+		return
+	}
+	reason := fmt.Sprintf("server %d follows a ZooKeeper, and this server has no followZookeeper: set the key here and restart with an empty "+
+		"data directory, or restart server %d without the key and with an empty data directory; if server %d is permanently gone, delete %s "+
+		"and restart", id, id, id, a.m.Store.FollowingPeerPath())
+	a.log.Error().Uint8("server", uint8(id)).Msg("this server serves no clients: " + reason)
+	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseStopped, Reason: reason})
+}
+
+// inheritTakeOver records that this server's ensemble took over from a ZooKeeper before this server became a member.
+func (a *peerActor) inheritTakeOver(ctx actor.Context, zxid messages.Zxid) error {
+	if err := a.endFollowing(zxid); err != nil {
+		return err
+	}
+	if a.follower.awaited != 0 {
+		a.awaitFollower(ctx, 0)
+		a.tookOver() // awaitFollower has cleared the status
+	}
+	return nil
+}
