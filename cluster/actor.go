@@ -76,6 +76,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.updateListeners(ctx)
 	case election.FollowingMixed:
 		a.followingMixed(ctx, m)
+	case spaceCheck:
+		a.checkSpace(ctx, m)
 	case followLook:
 		a.lookAfterFollowing(ctx)
 	case childFailed:

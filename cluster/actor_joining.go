@@ -75,7 +75,7 @@ func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	}
 	base := stage.Env{
 		Runtime: s.m.rt, Options: s.m.Actors, Auth: s.m.Auth, Tree: tree.NewShared(disk.Tree), Store: s.m.Store, Recovery: disk,
-		DiskFull: proposal.NoRoom(disk.Log), NoLog: s.noLog(),
+		DiskFull: proposal.NoRoom(disk.Log), NoLog: s.noLog() || disk.Full != nil,
 		Role: stageRole(s.status.State), Epoch: epoch, Links: links,
 		Ensemble: s.ensemble(), ZooKeeper: following,
 	}

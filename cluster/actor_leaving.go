@@ -19,6 +19,7 @@ type leaving struct {
 	disk  *persistence.Recovered // nil: the state on disk has to be recovered
 	tree  *tree.Shared           // that it may be recovered with; nil: none
 	delay time.Duration          // before the next search, in addition to the pause
+	full  bool                   // the role has ended because the disk is full
 }
 
 // endRole closes the clients' connections and stops everything of the role. next has what is left of it.
@@ -34,7 +35,11 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	}
 	a.become(messages.Looking, 0)
 	a.show()
-	next.peerActor, next.left = a, a.stopChildren(ctx)
+	next.peerActor, next.left, next.full = a, a.stopChildren(ctx), endedByFullDisk(reason)
+	if next.disk != nil && next.disk.Full != nil { // its tree may be ahead of its log
+		a.closeLog(next.disk)
+		next.disk = nil
+	}
 	a.state = next
 	next.proceed(ctx)
 }
@@ -70,6 +75,9 @@ func (s *leaving) proceed(ctx actor.Context) {
 		if s.disk = s.recover(s.tree); s.disk == nil {
 			return
 		}
+	}
+	if s.full && !s.follows() {
+		s.awaitSpace(ctx, s.disk)
 	}
 	if pause := s.pause + s.delay; pause > 0 {
 		s.pauseFor(ctx, pause, s.disk)

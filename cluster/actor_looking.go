@@ -58,7 +58,9 @@ func (s *looking) receive(ctx actor.Context, msg any) {
 
 // search asks the election for a role that can begin with the state on disk.
 func (a *peerActor) search(ctx actor.Context, disk *persistence.Recovered) {
-	ctx.Send(a.election, a.beginSearch(ctx, disk.Tree.LastZxid()))
+	start := a.beginSearch(ctx, disk.Tree.LastZxid())
+	start.Abstain = start.Abstain || disk.Full != nil
+	ctx.Send(a.election, start)
 }
 
 // beginSearch prepares everything for an election and returns what begins it. last is where this server's history ends.

@@ -26,6 +26,9 @@ type Recovered struct {
 	SnapshotZxid messages.Zxid // the snapshot that it was built from
 	Replayed     int64         // transactions of the log that followed it
 	Load, Replay time.Duration // how long the two took, by the clock that Recover was given
+	// Full is set while a member's disk has no space to synchronise with a leader. The member then neither votes nor writes to its disk:
+	// it follows in memory, and Tree may be ahead of Log. nil: the disk is in use.
+	Full *Shortage
 }
 
 // Recover builds the tree: the newest snapshot that is whole, then every later transaction of the log. There is no
@@ -36,6 +39,7 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	if progress == nil {
 		progress = func(Progress) {}
 	}
+	s.files.runDeferred()
 	start := clock()
 	t, err := s.importZooKeeper(clock, progress)
 	var skipped *skippedSnapshot
@@ -63,7 +67,10 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	}
 	r.Load = time.Duration(loaded-start) * time.Microsecond
 	r.Replay = time.Duration(clock()-loaded) * time.Microsecond
-	if err := s.settle(r); err != nil {
+	if err = s.files.track(s.dir, s.o.DataDir, r.SnapshotZxid); err == nil {
+		err = s.settle(r)
+	}
+	if err != nil {
 		return nil, errors.Join(err, r.Log.Close())
 	}
 	return r, nil
@@ -157,6 +164,7 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 	if kept == nil {
 		return s.Recover(clock, progress)
 	}
+	s.files.runDeferred()
 	r, err := s.resume(kept)
 	if err != nil {
 		s.o.Notice(fmt.Sprintf("the tree in memory is not used, all is read from disk: %v", err))

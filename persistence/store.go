@@ -35,6 +35,7 @@ type StoreOptions struct {
 type Store struct {
 	o      StoreOptions
 	dir    *DataDir
+	files  *trackedFS // is o.FS
 	purger *Purger
 	held   atomic.Int64 // transfers that read the files
 	// replacing: there is a Replacement.
@@ -48,6 +49,10 @@ type Store struct {
 
 // OpenStore opens and locks the folders, and makes them when they are new.
 func OpenStore(o StoreOptions) (*Store, error) {
+	files := &trackedFS{FS: o.FS}
+	if o.FS != nil {
+		o.FS = files
+	}
 	dir, err := OpenDataDir(DataDirOptions{
 		FS: o.FS, DataDir: o.DataDir, LogDir: o.LogDir, NewDatabaseID: o.NewDatabaseID, TrustEmpty: o.TrustEmpty,
 		DistrustEmpty: o.DistrustEmpty, MustExist: o.MustExist,
@@ -61,7 +66,7 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	for _, text := range dir.Notices {
 		o.Notice(text)
 	}
-	s := &Store{o: o, dir: dir, purger: &Purger{
+	s := &Store{o: o, dir: dir, files: files, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
 	}}
 	if err := s.loadIdentity(); err != nil {
@@ -74,8 +79,11 @@ func OpenStore(o StoreOptions) (*Store, error) {
 // Dir tells where the files are.
 func (s *Store) Dir() *DataDir { return s.dir }
 
-// Close unlocks the folders.
-func (s *Store) Close() error { return s.dir.Close() }
+// Close completes a deferred repair (see Guard.Defer) and unlocks the directories.
+func (s *Store) Close() error {
+	s.files.runDeferred()
+	return s.dir.Close()
+}
 
 // WriteSnapshot writes a tree that nobody changes meanwhile.
 func (s *Store) WriteSnapshot(t *tree.Tree) error {

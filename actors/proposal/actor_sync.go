@@ -17,16 +17,16 @@ import (
 )
 
 type (
-	// checkSpace checks again whether a full disk has room.
-	checkSpace struct{}
+	// checkDisk is the timer for the periodic check of files and free space.
+	checkDisk struct{}
 	// batchEnded comes behind all that was waiting when a batch had become durable.
 	batchEnded struct{}
 	// delayOver ends the wait of a batch.
 	delayOver struct{}
 )
 
-// spacePause is the time between two such checks.
-const spacePause = time.Second
+// checkInterval is the time between two such checks.
+const checkInterval = time.Second
 
 // headroomLow is the number of reserved bytes of log below which writes are rejected. Everything that has been accepted by
 // then, and the ends of all sessions, must still fit.
@@ -43,6 +43,7 @@ type syncActor struct {
 	slowMs  int64
 	timer   engine.Timer
 	stopped bool
+	repair  repair
 
 	came   []arrival // of what is in the batch
 	delay  delay
@@ -54,7 +55,7 @@ type syncActor struct {
 func NewSync(env *stage.Env) actor.Actor {
 	return &syncActor{
 		env: env, log: env.Recovery.Log, full: env.DiskFull, slowMs: env.Options.FsyncWarning.Milliseconds(),
-		delay: delay{env.Options.Flush}, synced: env.Clock.MonoUs(),
+		delay: delay{env.Options.Flush}, synced: env.Clock.MonoUs(), repair: repair{guard: env.Store.Guard(env.Recovery.Log)},
 	}
 }
 
@@ -62,12 +63,12 @@ func NewSync(env *stage.Env) actor.Actor {
 func (a *syncActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		a.lookAgain(ctx, 0) // the disk may have been full before
-		a.attest()          // a learner has taken its leader's history into the log
+		a.checkAfter(ctx, 0) // the disk may have been full before
+		a.attest(ctx)        // a learner has taken its leader's history into the log
 	case *messages.Proposals:
 		a.received(m.Items)
-		a.write(m)
-		if len(a.waiting) > 0 {
+		a.write(ctx, m)
+		if len(a.waiting) > 0 && a.decidesWrites() {
 			a.full = false // tells prep again: it doesn't know, or it would have rejected these
 		}
 		if a.delay.full(len(a.batch), a.sinceSync) {
@@ -76,13 +77,13 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	case delayOver:
 		a.sync(ctx)
 	case batchEnded:
-		a.attest()
+		a.attest(ctx)
 	case stage.RollLog:
 		a.roll(ctx)
-	case checkSpace:
-		a.timer = nil
-		a.retry()
-		a.space(ctx)
+	case checkDisk:
+		a.check(ctx)
+	case snapshotTaken:
+		a.finishRepair(ctx, m)
 	case stage.Quiesce:
 		a.quiesce(ctx, m)
 	case stage.Relink:
@@ -111,39 +112,42 @@ func (a *syncActor) received(items []messages.Proposal) {
 type arrival struct{ sent, count int64 }
 
 // write appends transactions to the log, and notes how long they have waited for that.
-func (a *syncActor) write(m *messages.Proposals) {
+func (a *syncActor) write(ctx actor.Context, m *messages.Proposals) {
 	metrics, n, began := a.env.Metrics, int64(len(m.Items)), a.env.Clock.MonoUs()
 	if m.Sent != 0 {
 		metrics.SyncQueueTime.Observe(max(began-m.Sent, 0), n)
 		a.came = append(a.came, arrival{m.Sent, n})
 	}
 	metrics.Timeline.Note(timeline.Proposed, m.Items, m.Sent)
-	a.append(m.Items)
+	a.append(ctx, m.Items)
 	metrics.SyncTime.Share(a.env.Clock.MonoUs()-began, n)
 }
 
-func (a *syncActor) append(items []messages.Proposal) {
+func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 	if a.stopped {
 		return
 	}
-	if len(a.waiting) > 0 {
-		a.waiting = append(a.waiting, items...)
+	items = after(items, a.repair.covered)
+	if len(a.waiting) > 0 || a.repair.needed {
+		a.hold(items)
 		return
 	}
 	for i := range items {
 		err := a.log.Append(uint64(items[i].Header.Zxid), items[i].Encoded)
-		if (errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles)) && !errors.Is(err, txnlog.ErrFailed) {
-			// The log hasn't taken the transaction but still works, and nobody was promised anything: the transaction waits
-			// for room, with all that follow it.
-			a.waiting = append(a.waiting, items[i:]...)
-			items = items[:i]
-			break
+		if err == nil {
+			continue
 		}
-		if err != nil {
-			a.fatal(fmt.Errorf("log transaction %v: %w", items[i].Header.Zxid, err))
-			return
+		// Without space the log still works, and the transaction has not been acknowledged: it waits, with all that follow it.
+		if noSpace := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles); !noSpace || errors.Is(err, txnlog.ErrFailed) {
+			if a.logFailed(ctx, fmt.Errorf("log transaction %v: %w", items[i].Header.Zxid, err)); a.stopped {
+				return
+			}
 		}
+		a.hold(items[i:])
+		items = items[:i]
+		break
 	}
+	a.repair.remember(items, a.env.Tree.LastZxid())
 	if len(a.batch) == 0 {
 		a.batch = slices.Clip(items) // other stages may share the slice, and nobody changes its elements
 		return
@@ -152,10 +156,25 @@ func (a *syncActor) append(items []messages.Proposal) {
 }
 
 // retry appends what has waited for room.
-func (a *syncActor) retry() {
+func (a *syncActor) retry(ctx actor.Context) {
 	items := a.waiting
-	a.waiting = nil
-	a.append(items)
+	a.waiting, a.repair.heldBytes = nil, 0
+	a.append(ctx, items)
+}
+
+// check runs each second, also on an idle server.
+func (a *syncActor) check(ctx actor.Context) {
+	if a.stopped {
+		return
+	}
+	a.checkAfter(ctx, checkInterval)
+	if a.repair.needed {
+		a.repair.slow = true
+		a.beginRepair(ctx)
+	} else if !a.noticeLoss(ctx) {
+		a.retry(ctx)
+	}
+	a.space(ctx)
 }
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }
@@ -185,8 +204,8 @@ func (a *syncActor) sync(ctx actor.Context) {
 	if a.stopped {
 		return
 	}
-	if len(a.batch) == 0 {
-		if len(a.waiting) > 0 {
+	if len(a.batch) == 0 || a.repair.needed {
+		if len(a.waiting) > 0 && !a.full {
 			a.space(ctx)
 		}
 		return
@@ -194,10 +213,13 @@ func (a *syncActor) sync(ctx actor.Context) {
 	a.stopWaiting()
 	before := a.env.Clock.MonoUs()
 	if err := a.log.Sync(); err != nil {
-		a.fatal(fmt.Errorf("make the log durable: %w", err))
+		a.logFailed(ctx, fmt.Errorf("make the log durable: %w", err))
 		return
 	}
 	a.synced = a.env.Clock.MonoUs()
+	if a.batchLost(ctx) {
+		return
+	}
 	took := a.synced - before
 	a.env.Metrics.FsyncTime.Observe(took, 1)
 	a.env.Metrics.Timeline.Synced(a.batch, before, a.synced)
@@ -226,20 +248,20 @@ func (a *syncActor) measure() {
 
 // attest lets the log say that its last batch is durable, unless the next batch is about to say so. After a kill, damage to that batch
 // would otherwise be taken for a write that nobody was told of, and be cut off.
-func (a *syncActor) attest() {
-	if a.stopped || len(a.batch) > 0 {
+func (a *syncActor) attest(ctx actor.Context) {
+	if a.stopped || len(a.batch) > 0 || a.repair.needed {
 		return
 	}
 	if err := a.log.Mark(); err != nil {
-		a.fatal(err)
+		a.logFailed(ctx, err)
 	}
 }
 
-// quiesce answers when everything is on disk. It doesn't answer while something waits for room, and the transfer of
+// quiesce answers when everything is on disk. It doesn't answer while something waits for room or for a repair, and the transfer of
 // leadership times out.
 func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
 	a.sync(ctx)
-	if !a.stopped && len(a.waiting) == 0 {
+	if !a.stopped && len(a.waiting) == 0 && !a.repair.needed {
 		ctx.Send(m.To, stage.Quiet{Stage: stage.NameSync})
 	}
 }
@@ -259,7 +281,7 @@ func (a *syncActor) pass(ctx actor.Context) {
 
 // roll begins a new segment if there is room for one. It need not succeed: it only lets purging remove more.
 func (a *syncActor) roll(ctx actor.Context) {
-	if a.stopped {
+	if a.stopped || a.repair.needed || a.noticeLoss(ctx) {
 		return
 	}
 	if err := a.log.Reserve(); err != nil {
@@ -268,7 +290,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 		return
 	}
 	if err := a.log.Roll(); err != nil {
-		a.fatal(err)
+		a.logFailed(ctx, err)
 	}
 }
 
@@ -276,6 +298,11 @@ func (a *syncActor) roll(ctx actor.Context) {
 func (a *syncActor) space(ctx actor.Context) {
 	room, err := a.log.Headroom()
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
+	if shortage := a.env.Recovery.Full; shortage != nil { // this server follows in memory only
+		full = !shortage.Over(a.env.Clock.MonoUs())
+	} else if a.repair.needed {
+		full, err = a.repair.slow, nil // a quick repair only delays writes
+	}
 	a.env.Metrics.DiskFull.Store(full)
 	if err != nil && full && !a.full {
 		a.env.Log.Error().Err(err).Msg("the transaction log can't begin its next file; trying again each second")
@@ -283,7 +310,7 @@ func (a *syncActor) space(ctx actor.Context) {
 			ctx.Send(a.env.Snapshotter, &messages.DiskSpace{Full: true, Free: room}) // there may be old files to remove
 		}
 	}
-	if full || a.full {
+	if full || a.full || a.env.Recovery.Full != nil {
 		// While the disk is full this is repeated with each check: the first message may have come before prep existed.
 		a.full = full
 		ctx.Send(a.writesRejecter(), &messages.DiskSpace{Full: full, Free: room})
@@ -291,17 +318,19 @@ func (a *syncActor) space(ctx actor.Context) {
 			ctx.Send(a.env.Member, &messages.DiskSpace{Full: full, Free: room}) // the successor in a transfer of leadership may have room
 		}
 	}
-	if full && a.timer == nil {
-		a.lookAgain(ctx, spacePause)
-	}
+}
+
+// decidesWrites reports whether this server has prep.
+func (a *syncActor) decidesWrites() bool {
+	return a.env.Role != stage.RoleFollower && a.env.Role != stage.RoleObserver
 }
 
 // writesRejecter rejects writes while the disk is full: prep, or on a learner the learner's actor.
 func (a *syncActor) writesRejecter() *actor.PID {
-	if a.env.Role == stage.RoleFollower || a.env.Role == stage.RoleObserver {
-		return a.env.Member
+	if a.decidesWrites() {
+		return a.env.Writes
 	}
-	return a.env.Writes
+	return a.env.Member
 }
 
 // NoRoom tells whether a log has too little room to accept writes. Prep must know before the first write comes: a write that
@@ -311,9 +340,9 @@ func NoRoom(log *txnlog.Log) bool {
 	return err != nil && room < headroomLow
 }
 
-func (a *syncActor) lookAgain(ctx actor.Context, after time.Duration) {
+func (a *syncActor) checkAfter(ctx actor.Context, after time.Duration) {
 	self, root := ctx.Self(), a.env.System.Root
-	a.timer = a.env.Clock.After(after, func() { root.Send(self, checkSpace{}) })
+	a.timer = a.env.Clock.After(after, func() { root.Send(self, checkDisk{}) })
 }
 
 func (a *syncActor) fatal(err error) {
@@ -332,6 +361,9 @@ func (a *syncActor) stop() {
 		return
 	}
 	a.stopped = true
+	if !a.env.NoLog && a.repair.guard.Defer(a.env.Tree, a.repair.logged.Items()) {
+		return
+	}
 	if err := a.log.Close(); err != nil {
 		a.env.Log.Error().Err(err).Msg("closing the transaction log failed; the next start reads what is there")
 	}

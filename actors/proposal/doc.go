@@ -10,4 +10,5 @@
 //   - The log has transactions in zxid order and without a gap.
 //   - A change of members is in the log only after the members are stored.
 //   - A failed write or fsync ends the process. A full disk doesn't: prep rejects writes until there is room.
+//   - Nothing is acknowledged from a log that has lost files, until a snapshot and a new log have been written (actor_repair.go).
 package proposal

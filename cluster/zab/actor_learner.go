@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 type (
@@ -48,6 +49,7 @@ type learnerActor struct {
 	core       *Learner
 	state      *persistence.Recovered // until the pipeline has it
 	incoming   *persistence.Installation
+	loading    *tree.Loader // replaces incoming while the disk is full
 	log        zerolog.Logger
 
 	link    *actor.PID // the one that is up
@@ -98,7 +100,7 @@ func NewLearnerActor(env *Environment, peer *actor.PID, generation int, observer
 		return &learnerActor{
 			turns:           d,
 			PrivateChildren: engine.PrivateChildren{Runtime: env.Runtime},
-			env:             env, peer: peer, generation: generation, leader: s.Leader.ID, observer: observer, start: s, state: s.State,
+			env:             env, peer: peer, generation: generation, leader: s.Leader.ID, observer: observer || s.inMemory(), start: s, state: s.State,
 			core: NewLearner(env.Self.ID, s.Accepted, s.Current, s.Last),
 			log:  env.Runtime.Log.With().Str("component", "learner").Uint8("leader", uint8(s.Leader.ID)).Logger(),
 		}
@@ -160,7 +162,7 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 	case learnerLook:
 		a.look(ctx)
 	case *messages.DiskSpace:
-		a.diskSpace(m)
+		a.diskSpace(ctx, m)
 	case stage.Quiet:
 		a.quiet(ctx)
 	case *EpochSaved:
@@ -245,13 +247,6 @@ func (a *learnerActor) look(ctx actor.Context) {
 		a.end(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
 	case a.links != nil && now-a.pongMoved > limit:
 		a.end(ctx, fmt.Sprintf("the leader has not heard this server for %d ms", now-a.pongMoved))
-	}
-}
-
-func (a *learnerActor) diskSpace(m *messages.DiskSpace) {
-	if a.diskFull = m.Full; m.Full {
-		a.log.Error().Int64("free_bytes", m.Free).
-			Msg("there is no room for the transaction log: what is proposed is not acknowledged until there is")
 	}
 }
 

@@ -1,6 +1,8 @@
 package zab
 
 import (
+	"errors"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/session"
@@ -57,6 +59,9 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 
 // leadershipTransferred is the leader's last message. If this server has all that it names, the pipeline waits for the next leader.
 func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.TransferLeadership) error {
+	if a.start.inMemory() {
+		return errors.New("leadership is being transferred, and this server follows in memory only")
+	}
 	if err := a.core.CheckTransfer(m); err != nil {
 		return err
 	}
@@ -76,7 +81,7 @@ func (a *learnerActor) inform(ctx actor.Context, m *messages.Inform) error {
 // writeDown sends what is committed already to the log. An observer may be told to have none: it mustn't begin
 // one either, because what it lacks on disk would be a gap. Who follows a ZooKeeper is to take over, and has one.
 func (a *learnerActor) writeDown(ctx actor.Context, links *stage.Links, items []messages.Proposal) {
-	if !a.observer || a.env.ObserverLog || a.start.ZooKeeper != nil {
+	if (!a.observer || a.env.ObserverLog || a.start.ZooKeeper != nil) && !a.start.inMemory() {
 		ctx.Send(links.Sync, &messages.Proposals{Items: items, Sent: a.env.Runtime.Clock.MonoUs()})
 	}
 }
@@ -92,5 +97,6 @@ func (a *learnerActor) ping(ctx actor.Context, m *messages.Ping) {
 	ctx.Send(a.link, &messages.Pong{Server: a.env.Self.ID, Beat: m.Beat, DiskFull: a.diskFull})
 	if a.links != nil {
 		ctx.Send(a.links.Sessions, session.TakeTouches{})
+		a.acknowledgeCommitted(ctx)
 	}
 }

@@ -16,6 +16,9 @@ func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 	if a.state == nil && a.start.InPlace == nil {
 		return fmt.Errorf("%T comes out of turn: this server is up to date", msg)
 	}
+	if handled, err := a.synchroniseInMemory(ctx, msg); handled {
+		return err
+	}
 	switch m := msg.(type) {
 	case *messages.LeaderInfo:
 		return a.leaderInfo(ctx, m)

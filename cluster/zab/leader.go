@@ -71,6 +71,7 @@ type Leader struct {
 	syncs    syncQueue
 	slots    syncSlots
 	transfer transfer
+	noSpace  bool   // too many followers have a full disk, and prep rejects writes
 	took     uint64 // the first heartbeat behind UpToDate: who has answered it follows this leader
 	pinged   int64  // when the last heartbeat went out
 	lost     int64  // since when there is no quorum, 0: there is

@@ -63,11 +63,23 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 	s.beat, s.full = max(s.beat, m.Beat), m.DiskFull
 	l.proved()
 	l.left(now)
+	l.checkSpace()
 	if l.syncs.round == 0 && len(l.syncs.next) > 0 {
 		l.syncs.waiting, l.syncs.next = l.syncs.next, nil
 		l.syncs.round = l.beat(now)
 		l.proved()
 	}
+}
+
+// checkSpace has prep reject writes while the followers with free space are no quorum. Otherwise those writes would wait indefinitely.
+// The message is repeated, because this server's own log also reports to prep, and the latest report counts.
+func (l *Leader) checkSpace() {
+	noSpace := l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && !s.full }) &&
+		l.quorum(func(s *learnerState) bool { return s.phase == learnerUp })
+	if noSpace || l.noSpace {
+		l.send(ToPrep, 0, &messages.DiskSpace{Full: noSpace})
+	}
+	l.noSpace = noSpace
 }
 
 // proved answers the syncs of the round under way when a quorum has answered its heartbeat.
@@ -157,10 +169,11 @@ func (l *Leader) checkQuorum(now int64) {
 	}
 }
 
-// checkLearners drops learners that are silent, don't get synchronised, or don't acknowledge.
+// checkLearners drops learners that are silent, don't get synchronised, or don't acknowledge. A follower with a full disk only has to
+// keep up with the commits.
 func (l *Leader) checkLearners(now int64) {
 	l.each(func(s *learnerState) {
-		if s.acked >= l.proposed || s.observer || s.phase != learnerUp {
+		if s.acked >= l.proposed || s.full && s.acked >= l.committed || s.observer || s.phase != learnerUp {
 			s.moved = now
 		}
 		reason := ""
@@ -183,7 +196,7 @@ func (l *Leader) checkLearners(now int64) {
 func (l *Leader) Status() (s LeaderStatus) {
 	l.each(func(x *learnerState) {
 		s.Learners = append(s.Learners, LearnerStatus{
-			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: x.acked, HeardUs: x.heard,
+			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: x.acked, HeardUs: x.heard, DiskFull: x.full,
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)

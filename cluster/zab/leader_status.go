@@ -60,6 +60,7 @@ type LearnerStatus struct {
 	Observer      bool
 	Synced        bool          // it is up to date and takes part in the broadcast
 	Acked         messages.Zxid // the last transaction that it has on disk; of an observer: the last that it was sent
+	DiskFull      bool          // it cannot be relied on for a quorum, and Acked may include committed transactions that it has in memory only
 	HeardUs       int64         // when its last message came, monotonic microseconds
 	EstablishedMs int64         // when it connected, milliseconds since 1970
 	Queued        int           // messages that wait to be written

@@ -111,6 +111,7 @@ type Log struct {
 
 	cur      disk.File // segment being written; nil before the first record and after a roll
 	curPath  string
+	probe    disk.Probe // of curPath
 	curFirst uint64
 	seed     uint32
 	chain    uint64 // zxid of the last record in the log; LastZxid is beyond it after StartAfter

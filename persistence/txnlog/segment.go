@@ -103,7 +103,7 @@ func (l *Log) beginSegment(zxid uint64) error {
 	}
 	l.cur, l.alloc = l.next, l.nextAlloc
 	l.next, l.nextAlloc = nil, 0
-	l.curPath, l.curFirst, l.seed = name, zxid, segmentSeed(header)
+	l.curPath, l.curFirst, l.seed, l.probe = name, zxid, segmentSeed(header), disk.NewProbe(l.o.FS, name)
 	l.off, l.durable, l.zeroed, l.moved, l.marked = headerSize, headerSize, headerSize, 0, false
 	return nil
 }

@@ -1,0 +1,204 @@
+package proposal
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/final"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// The sync stage repairs the state on disk when it no longer leads to the state in memory. That has two causes: files were deleted or
+// replaced, or the disk was full for so long that the stage has discarded transactions that other servers have committed.
+//
+// During a repair nothing is appended or acknowledged. The snapshotter writes the tree, which has committed transactions only, and the log
+// continues after that snapshot with the transactions that the tree did not have yet. Reads are not affected.
+
+const (
+	// maxHeldBytes limits the memory of transactions that wait for the log. Beyond it, those that the tree has are discarded.
+	maxHeldBytes = 16 << 20
+	// heldOverhead estimates the bytes that a decoded transaction takes in addition to its encoding.
+	heldOverhead = 256
+	// fullCheckUs is the minimum time between two batches for which all needed files are checked, not only the current segment.
+	fullCheckUs = 1000
+)
+
+type repair struct {
+	guard  *persistence.Guard
+	logged engine.FIFO[[]messages.Proposal] // appended transactions that the tree may not have yet
+
+	needed   bool
+	running  bool                  // the snapshot is being written
+	slow     bool                  // the repair has failed or takes long, and writes are rejected meanwhile
+	shortage *persistence.Shortage // delays the next attempt; nil: nothing does
+	lastErr  string                // logged once
+	covered  messages.Zxid         // by the snapshot of the last repair
+
+	heldBytes int           // of syncActor.waiting
+	discarded messages.Zxid // up to which held transactions were discarded
+	checked   int64         // when all files were last checked for a batch, monotonic microseconds
+}
+
+// snapshotTaken is the snapshotter's result for a repair.
+type snapshotTaken struct {
+	zxid messages.Zxid
+	err  error
+}
+
+// remember keeps appended transactions until the tree has them.
+func (r *repair) remember(items []messages.Proposal, applied messages.Zxid) {
+	for r.logged.Len() > 0 {
+		if oldest := *r.logged.First(); oldest[len(oldest)-1].Header.Zxid > applied {
+			break
+		}
+		r.logged.Drop(1)
+	}
+	if len(items) > 0 {
+		r.logged.Add(items)
+	}
+}
+
+// after returns the transactions that follow a zxid.
+func after(items []messages.Proposal, zxid messages.Zxid) []messages.Proposal {
+	for len(items) > 0 && items[0].Header.Zxid <= zxid {
+		items = items[1:]
+	}
+	return items
+}
+
+func heldSize(items []messages.Proposal) (bytes int) {
+	for i := range items {
+		bytes += len(items[i].Encoded) + heldOverhead
+	}
+	return bytes
+}
+
+// hold keeps transactions that cannot be appended now. Those that are not committed yet are limited by the leader's prep.
+func (a *syncActor) hold(items []messages.Proposal) {
+	r := &a.repair
+	a.waiting = append(a.waiting, items...)
+	// A snapshot in progress may be older than the tree, and then needs all that is held.
+	if r.heldBytes += heldSize(items); r.heldBytes <= maxHeldBytes || r.running && r.heldBytes <= 8*maxHeldBytes {
+		return
+	}
+	applied := a.env.Tree.LastZxid()
+	rest := after(a.waiting, applied)
+	if len(rest) == len(a.waiting) {
+		return
+	}
+	a.waiting, r.heldBytes, r.discarded = append([]messages.Proposal(nil), rest...), heldSize(rest), applied
+	if !r.needed {
+		r.needed, r.slow, r.shortage = true, true, a.env.Store.Shortage(a.log, a.env.Clock.MonoUs())
+		a.env.Log.Warn().Msg("the transaction log has fallen far behind; it will continue from a new snapshot when there is space")
+	}
+}
+
+// batchLost reports whether the batch that was just synced must not be acknowledged, because a recovery would not find it.
+func (a *syncActor) batchLost(ctx actor.Context) bool {
+	if a.synced-a.repair.checked < fullCheckUs && a.log.Lost() == "" {
+		return false
+	}
+	a.repair.checked = a.synced
+	return a.noticeLoss(ctx)
+}
+
+// noticeLoss reports whether files are lost, and then starts the repair.
+func (a *syncActor) noticeLoss(ctx actor.Context) bool {
+	if a.env.NoLog {
+		return false
+	}
+	name := a.repair.guard.Lost()
+	if name == "" {
+		return false
+	}
+	a.env.Log.Error().Str("file", name).Msg("a file that recovery needs was deleted or replaced; writing a snapshot and a new log " +
+		"before more is acknowledged. Stop whatever removes files from dataDir or dataLogDir")
+	a.repair.needed = true
+	a.beginRepair(ctx)
+	return true
+}
+
+// logFailed ends the process, unless lost files explain the error.
+func (a *syncActor) logFailed(ctx actor.Context, err error) {
+	if !a.repair.guard.LogFailed() || !a.noticeLoss(ctx) {
+		a.fatal(err)
+	}
+}
+
+// beginRepair starts an attempt, unless one is in progress or would fail like the last one.
+func (a *syncActor) beginRepair(ctx actor.Context) {
+	r := &a.repair
+	if r.running || r.shortage != nil && !r.shortage.Over(a.env.Clock.MonoUs()) {
+		return
+	}
+	if _, spawned := a.env.System.ProcessRegistry.Get(a.env.Snapshotter); !spawned {
+		return // the pipeline is still starting
+	}
+	if err := r.guard.Prepare(); err != nil {
+		a.repairFailed(ctx, err)
+		return
+	}
+	r.running, r.shortage = true, nil
+	self, root := ctx.Self(), a.env.System.Root
+	ctx.Send(a.env.Snapshotter, final.TakeSnapshot{Done: func(s *final.TakenSnapshot, err error) {
+		if err != nil {
+			root.Send(self, snapshotTaken{err: err})
+			return
+		}
+		root.Send(self, snapshotTaken{zxid: s.Summary.Zxid, err: s.File.Close()})
+	}})
+}
+
+// finishRepair continues the log after the snapshot, and acknowledges what has waited.
+func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
+	r := &a.repair
+	if r.running = false; a.stopped {
+		return
+	}
+	err := m.err
+	if err == nil && m.zxid < r.discarded {
+		err = fmt.Errorf("more transactions arrived while the snapshot of %v was written than fit into memory", m.zxid)
+	}
+	if err == nil {
+		err = r.guard.Finish(m.zxid, r.logged.Items())
+	}
+	if errors.Is(err, txnlog.ErrFailed) && !r.guard.LogFailed() {
+		a.fatal(err)
+		return
+	}
+	if err != nil {
+		a.repairFailed(ctx, err)
+		return
+	}
+	r.needed, r.slow, r.lastErr, r.covered = false, false, "", m.zxid
+	a.env.Log.Warn().Stringer("zxid", m.zxid).Msg("the state on disk is complete again: the log continues from a new snapshot")
+	a.retry(ctx)
+	if a.sync(ctx); a.stopped || r.needed {
+		return
+	}
+	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleFollower {
+		ctx.Send(a.env.Leader, &messages.Ack{Server: a.env.Options.SessionServer, Zxid: m.zxid})
+	}
+	a.space(ctx)
+}
+
+// repairFailed has writes rejected until a later attempt succeeds.
+func (a *syncActor) repairFailed(ctx actor.Context, err error) {
+	r := &a.repair
+	if r.slow, r.shortage = true, nil; errors.Is(err, disk.ErrFull) {
+		r.shortage = a.env.Store.Shortage(a.log, a.env.Clock.MonoUs())
+	}
+	if err.Error() != r.lastErr {
+		r.lastErr = err.Error()
+		a.env.Log.Error().Err(err).Msg("failed to write the state to disk; this server acknowledges no writes until a retry succeeds. " +
+			"Do not stop it: its memory may be the only copy")
+	}
+	a.space(ctx)
+}

@@ -1,0 +1,60 @@
+package cluster
+
+import (
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// A member whose role has failed for lack of disk space would fail again in the same way. So it abstains from elections, which lets the
+// others elect a leader with space, and follows that leader in memory (zab/actor_learner_disk_full.go). While it has no leader the peer
+// checks for space; afterwards the sync stage does.
+
+// spaceCheckInterval is the time between two checks for free space.
+const spaceCheckInterval = time.Second
+
+// spaceCheck is the timer of a member that waits for disk space with this state.
+type spaceCheck struct{ state *persistence.Recovered }
+
+// endedByFullDisk reports whether the reason for the end of a role is disk.ErrFull. Roles pass their reasons on as text.
+func endedByFullDisk(reason string) bool { return strings.Contains(reason, disk.ErrFull.Error()) }
+
+// awaitSpace keeps the next role from voting and from writing to the disk.
+func (a *peerActor) awaitSpace(ctx actor.Context, state *persistence.Recovered) {
+	state.Full = a.m.Store.Shortage(state.Log, a.m.rt.Clock.MonoUs())
+	a.m.rt.Metrics.DiskFull.Store(true)
+	a.log.Error().Msg("the disk is full: until there is free space this server does not vote, and follows a leader in memory only")
+	a.armSpaceCheck(ctx, state)
+}
+
+func (a *peerActor) armSpaceCheck(ctx actor.Context, state *persistence.Recovered) {
+	self, root := ctx.Self(), a.m.rt.System.Root
+	a.m.rt.Clock.After(spaceCheckInterval, func() { root.Send(self, spaceCheck{state}) })
+}
+
+// checkSpace lets a member that still has no leader vote again when there is space.
+func (a *peerActor) checkSpace(ctx actor.Context, m spaceCheck) {
+	var searching *persistence.Recovered
+	switch s := a.state.(type) {
+	case *looking:
+		searching = s.disk
+	case *readOnly:
+		searching = s.disk
+	case *pausing, *endingReads:
+		a.armSpaceCheck(ctx, m.state)
+	}
+	switch {
+	case searching != m.state:
+	case m.state.Full.Over(a.m.rt.Clock.MonoUs()):
+		m.state.Full = nil
+		a.m.rt.Metrics.DiskFull.Store(false)
+		a.log.Info().Msg("the disk has free space again: this server votes")
+		a.search(ctx, m.state)
+	default:
+		a.armSpaceCheck(ctx, m.state)
+	}
+}

@@ -1,0 +1,81 @@
+package disk
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Probe reports whether a name still refers to the file or directory that it referred to when the probe was created, and returns the
+// size in bytes. If the file system cannot answer, the file counts as present and as large as expected: size is math.MaxInt64.
+// A probe belongs to one goroutine at a time.
+type Probe func() (size int64, present bool)
+
+// Prober is an optional interface of an FS that can distinguish a file from another one with the same name.
+type Prober interface {
+	// Probe creates a probe for the file or directory that has this name now.
+	Probe(name string) Probe
+}
+
+// NewProbe creates a probe for the file or directory that has this name now. Unless fsys is a Prober, a replaced file goes unnoticed.
+func NewProbe(fsys FS, name string) Probe {
+	if p, ok := fsys.(Prober); ok {
+		return p.Probe(name)
+	}
+	return func() (int64, bool) {
+		info, err := fsys.Stat(name)
+		if err != nil {
+			return math.MaxInt64, !absent(err)
+		}
+		return info.Size, true
+	}
+}
+
+func absent(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ESTALE)
+}
+
+// fileID identifies a file on this machine.
+type fileID struct{ device, inode uint64 }
+
+// Probe implements Prober. It looks up the name, because the link count of an open file shows neither a rename nor a deletion on NFS.
+func (OSFS) Probe(name string) Probe {
+	identify := identifier(name)
+	was, _, unknown := identify()
+	return func() (int64, bool) {
+		id, size, err := identify()
+		if err != nil {
+			return math.MaxInt64, !absent(err)
+		}
+		return size, id == was || unknown != nil && !absent(unknown)
+	}
+}
+
+func identifyByStat(name string) (id fileID, size int64, err error) {
+	var s unix.Stat_t
+	err = unix.Stat(name, &s)
+	return fileID{device: uint64(s.Dev), inode: s.Ino}, s.Size, err //nolint:unconvert // the type of Dev depends on the platform
+}
+
+// Probe implements Prober.
+func (m *MemFS) Probe(name string) Probe {
+	identify := func() (node *memNode, size int64, present bool) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		_, _, node, err := m.find("probe", name)
+		if node != nil {
+			size = node.size
+		}
+		return node, size, err == nil
+	}
+	was, _, _ := identify()
+	return func() (int64, bool) {
+		node, size, present := identify()
+		return size, present && node == was
+	}
+}
+
+// Probe implements Prober. No fault applies to a probe.
+func (f *FaultFS) Probe(name string) Probe { return NewProbe(f.inner, name) }

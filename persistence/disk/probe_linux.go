@@ -1,0 +1,30 @@
+package disk
+
+import (
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// identifier returns a function that looks up a name without allocating. It uses statx and requests no times: since Linux 6.13 reading
+// them makes the next write update the inode, which would add a journal entry to each batch of the log.
+func identifier(name string) func() (id fileID, size int64, err error) {
+	byStat := func() (fileID, int64, error) { return identifyByStat(name) }
+	text, err := unix.BytePtrFromString(name)
+	if err != nil {
+		return byStat
+	}
+	s, workingDir := new(unix.Statx_t), unix.AT_FDCWD
+	byStatx := func() (fileID, int64, error) {
+		_, _, errno := unix.Syscall6(unix.SYS_STATX, uintptr(workingDir), uintptr(unsafe.Pointer(text)), unix.AT_STATX_DONT_SYNC,
+			unix.STATX_INO|unix.STATX_SIZE, uintptr(unsafe.Pointer(s)), 0)
+		if errno != 0 {
+			return fileID{}, 0, errno
+		}
+		return fileID{device: unix.Mkdev(s.Dev_major, s.Dev_minor), inode: s.Ino}, int64(s.Size), nil
+	}
+	if _, _, err := byStatx(); err != nil { // old kernels and seccomp profiles have no statx
+		return byStat
+	}
+	return byStatx
+}

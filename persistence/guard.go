@@ -1,0 +1,170 @@
+package persistence
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// Guard notices when files that recovery needs are deleted, moved or replaced under a running server, and rebuilds the state on disk from
+// memory. A repair has three steps: Prepare, a snapshot of the tree, Finish. It may be repeated from the first step after any error. After
+// a crash between two steps, a start finds everything that was acknowledged or is refused.
+//
+// A Guard belongs to the owner of the log.
+type Guard struct {
+	store   *Store
+	log     *txnlog.Log
+	logLost bool   // the log must be written again
+	synced  uint64 // where it ended when that was noticed
+}
+
+// Guard creates the guard of the log that a recovery has returned.
+func (s *Store) Guard(log *txnlog.Log) *Guard { return &Guard{store: s, log: log} }
+
+// Lost returns the path of a file that recovery needs and that is gone, or "". It costs a few system calls and no allocation.
+func (g *Guard) Lost() string {
+	name, segment := g.store.files.lost()
+	if current := g.log.Lost(); current != "" {
+		name, segment = current, true
+	}
+	if segment {
+		g.abandonLog()
+	}
+	return name
+}
+
+// LogFailed reports whether a lost file explains an error of the log. If so, the next repair replaces the log.
+func (g *Guard) LogFailed() bool {
+	if g.Lost() == "" {
+		return false
+	}
+	g.abandonLog()
+	return true
+}
+
+func (g *Guard) abandonLog() {
+	if !g.logLost {
+		g.logLost, g.synced = true, g.log.SyncedZxid()
+	}
+}
+
+// Prepare recreates the directories, their locks and the small files, so that a snapshot can be written.
+func (g *Guard) Prepare() error {
+	if g.Lost() == "" && !g.logLost {
+		return nil
+	}
+	s := g.store
+	if id, err := ReadDatabaseID(s.o.FS, s.o.DataDir); err == nil && id != s.dir.DatabaseID {
+		return fmt.Errorf("%s now holds the data of another server (database %016x): move it away", s.dir.EpochDir, id)
+	}
+	if err := s.recreateDirectories(); err != nil {
+		return err
+	}
+	if err := s.restoreSmallFiles(); err != nil {
+		return err
+	}
+	s.files.locked(s.files.anchor)
+	if !g.logLost {
+		return nil
+	}
+	return s.writeLogEnd(txnlog.End{Last: g.synced, Closed: true})
+}
+
+func (s *Store) recreateDirectories() error {
+	o := DataDirOptions{DataDir: s.o.DataDir, LogDir: cmp.Or(s.o.LogDir, s.o.DataDir)}
+	for _, dir := range []string{o.DataDir, o.LogDir} {
+		if s.o.MustExist && !exists(s.o.FS, dir) {
+			return fmt.Errorf("%s does not exist: mount its disk or create it; with datadir.autocreate=false the server does not", dir)
+		}
+	}
+	for _, dir := range []string{s.dir.SnapshotDir, s.dir.LogDir} {
+		if err := disk.MkdirDurable(s.o.FS, dir); err != nil {
+			return fmt.Errorf("create directory %s: %w", dir, err)
+		}
+	}
+	// The locks may be on deleted files, and another server may have started in the new directories.
+	return errors.Join(s.dir.Close(), s.dir.lock(o))
+}
+
+// restoreSmallFiles writes those that are missing and, if the directory was replaced by a copy, those that differ. The format file is first:
+// without it and without a snapshot, a start would take the directory for a new one.
+func (s *Store) restoreSmallFiles() error {
+	replaced := false
+	s.files.locked(func() { replaced = s.files.anchors[0].lost() })
+	names := slices.Sorted(maps.Keys(s.files.smallFiles()))
+	for _, name := range append([]string{s.dir.format}, names...) {
+		want, kept := s.files.smallFiles()[name] // the peer may have changed it meanwhile
+		have, err := disk.ReadSmallFile(s.o.FS, name, maxSmallFile)
+		if !kept || err == nil && (!replaced || bytes.Equal(have, want) || path.Dir(name) != s.dir.EpochDir) {
+			continue
+		}
+		if err := disk.WriteFileAtomic(s.o.FS, name, want); err != nil {
+			return fmt.Errorf("restore %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// Finish makes the log continue after the durable snapshot of a zxid. logged has all transactions after that zxid that were appended to the
+// log, in order, and may have earlier ones. When Finish returns nil they are durable.
+func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) error {
+	if g.Lost(); !g.logLost {
+		return errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))
+	}
+	if err := g.log.Restart(uint64(snapshot)); err != nil {
+		return err
+	}
+	g.store.files.locked(func() { g.store.files.segments = nil })
+	for _, p := range slices.Concat(logged...) {
+		if p.Header.Zxid <= snapshot {
+			continue
+		}
+		if err := g.log.Append(uint64(p.Header.Zxid), p.Encoded); err != nil {
+			return err
+		}
+	}
+	if err := g.log.Sync(); err != nil {
+		return err
+	}
+	g.logLost = false
+	return nil
+}
+
+// Defer is for a pipeline that stops before it could repair a loss. The store repairs it from the tree, and closes the log, at the next
+// Recover, Resume or Close, when no stage uses the tree any more. Defer returns false, and does nothing, if no file is lost.
+func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
+	if g.Lost() == "" && !g.logLost {
+		return false
+	}
+	s := g.store
+	s.files.locked(func() {
+		s.files.deferred = func() {
+			if err := errors.Join(g.repair(shared.Own(), logged), g.log.Close()); err != nil {
+				s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced, and writing them again failed: %v", s.dir.EpochDir, err))
+				return
+			}
+			s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced; a new snapshot and log were written from memory", s.dir.EpochDir))
+		}
+	})
+	return true
+}
+
+func (g *Guard) repair(t *tree.Tree, logged [][]messages.Proposal) error {
+	if err := g.Prepare(); err != nil {
+		return err
+	}
+	t.CloseSnapshot()
+	if err := g.store.WriteSnapshot(t); err != nil {
+		return err
+	}
+	return g.Finish(t.LastZxid(), logged)
+}

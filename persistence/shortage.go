@@ -1,0 +1,64 @@
+package persistence
+
+import (
+	"errors"
+	"math"
+	"path"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+const (
+	// minSpaceGain is how many more bytes must be free before work that has failed for lack of space is retried.
+	minSpaceGain = 1 << 20
+	// shortageRetryUs is the time after which it is retried without such a gain: the work may need less space by now, and free space does
+	// not reflect quotas.
+	shortageRetryUs = 5 * 60 * 1_000_000
+)
+
+// Shortage records how much disk space was too little for some work, so that the work is not retried in vain. Its methods use the log,
+// so only the log's owner may call them.
+type Shortage struct {
+	store *Store
+	log   *txnlog.Log
+	free  int64 // bytes; -1: not even a small file or the log had space
+	since int64 // monotonic microseconds
+}
+
+// Shortage records that work has just failed with disk.ErrFull. now is in monotonic microseconds.
+func (s *Store) Shortage(log *txnlog.Log, now int64) *Shortage {
+	f := &Shortage{store: s, log: log, since: now}
+	f.free = f.measure()
+	return f
+}
+
+// Over reports whether the work is worth retrying.
+func (f *Shortage) Over(now int64) bool {
+	free := f.measure()
+	return free >= 0 && (f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
+}
+
+// measure returns the free bytes of the fuller disk, or -1 if the log has no space or a small file cannot be written.
+func (f *Shortage) measure() int64 {
+	fsys, dir := f.store.o.FS, f.store.dir
+	if _, err := f.log.Headroom(); errors.Is(err, disk.ErrFull) {
+		return -1
+	}
+	name := path.Join(dir.EpochDir, "space"+disk.TempSuffix)
+	file, err := disk.CreateFresh(fsys, name)
+	if err == nil {
+		_, err = file.Write(make([]byte, 4<<10))
+		disk.Discard(fsys, file, name)
+	}
+	if errors.Is(err, disk.ErrFull) {
+		return -1
+	}
+	least := int64(math.MaxInt64 - minSpaceGain)
+	for _, d := range []string{dir.SnapshotDir, dir.LogDir} {
+		if free, err := fsys.Free(d); err == nil {
+			least = min(least, free)
+		}
+	}
+	return least
+}

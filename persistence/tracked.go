@@ -1,0 +1,190 @@
+package persistence
+
+import (
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
+)
+
+// maxSmallFile is the size in bytes up to which a file next to the snapshot directory is kept in memory.
+const maxSmallFile = 1 << 20
+
+// trackedFS is the store's file system. Every file of the store gets its name by Rename and loses it by Remove, so trackedFS knows which
+// files the next recovery needs, and that any other change to them has come from outside. It is safe for concurrent use.
+type trackedFS struct {
+	disk.FS
+
+	mu       sync.Mutex
+	dir      *DataDir          // nil before the first recovery
+	base     *trackedFile      // the snapshot that was loaded or written last; nil: none
+	segments []*trackedFile    // that recovery reads after base, oldest first
+	anchors  []*trackedFile    // the format file and the log directory
+	small    map[string][]byte // contents of myid, the epochs and the other small files, by path
+	deferred func()            // a repair that waits until the pipeline has stopped; nil: none
+}
+
+type trackedFile struct {
+	path    string
+	zxid    uint64 // in its name
+	minSize int64
+	probe   disk.Probe
+}
+
+func (f *trackedFile) lost() bool {
+	size, present := f.probe()
+	return !present || size < f.minSize
+}
+
+// Probe implements disk.Prober.
+func (t *trackedFS) Probe(name string) disk.Probe { return disk.NewProbe(t.FS, name) }
+
+// Rename implements disk.FS. The lock is not held during the call, which may be slow; so the names are not tracked meanwhile.
+func (t *trackedFS) Rename(oldName, newName string) error {
+	t.forget(oldName, true)
+	t.forget(newName, false)
+	if err := t.FS.Rename(oldName, newName); err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.dir != nil {
+		t.add(newName)
+	}
+	return nil
+}
+
+// Remove implements disk.FS.
+func (t *trackedFS) Remove(name string) error {
+	t.forget(name, true)
+	return t.FS.Remove(name)
+}
+
+// forget stops probing a file and, with contents, also discards the copy in memory.
+func (t *trackedFS) forget(name string, contents bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	named := func(f *trackedFile) bool { return f.path == name }
+	if t.base != nil && named(t.base) {
+		t.base = nil
+	}
+	t.segments = slices.DeleteFunc(t.segments, named)
+	if contents {
+		delete(t.small, name)
+	}
+}
+
+// track starts from the files that a recovery has just found sufficient. base is the zxid of the snapshot that it has loaded.
+func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) error {
+	if t == nil { // the store of a stopped server
+		return nil
+	}
+	snapshots, segments, err := dir.list()
+	if err != nil {
+		return err
+	}
+	names, err := t.ReadDir(dir.EpochDir)
+	if err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.dir, t.base, t.segments, t.small = dir, nil, nil, map[string][]byte{}
+	for _, s := range segments {
+		t.add(s.Path)
+	}
+	if i := slices.IndexFunc(snapshots, func(f snapshot.File) bool { return f.Zxid == uint64(base) }); i >= 0 {
+		t.add(snapshots[i].Path)
+	}
+	for _, name := range names {
+		t.add(path.Join(dir.EpochDir, name))
+	}
+	t.keep(path.Join(dataDir, "myid"))
+	t.anchor()
+	return nil
+}
+
+// anchor starts probing the format file and the log directory as they are now. The caller holds the lock.
+func (t *trackedFS) anchor() {
+	t.anchors = []*trackedFile{{path: t.dir.format, probe: t.Probe(t.dir.format)}, {path: t.dir.LogDir, probe: t.Probe(t.dir.LogDir)}}
+}
+
+// add tracks a file that has its final name. The caller holds the lock.
+func (t *trackedFS) add(name string) {
+	dir, base := path.Dir(name), path.Base(name)
+	_, number, _ := strings.Cut(base, ".")
+	zxid, numbered := disk.ParseNumberedName("", number)
+	switch {
+	case dir == t.dir.EpochDir && base != lockName && !strings.HasSuffix(base, disk.TempSuffix):
+		t.keep(name)
+		if name == t.dir.format {
+			t.anchor()
+		}
+	case numbered && dir == t.dir.LogDir:
+		t.segments = append(t.segments, &trackedFile{path: name, zxid: zxid, minSize: 1, probe: t.Probe(name)})
+	case numbered && dir == t.dir.SnapshotDir:
+		t.base = &trackedFile{path: name, zxid: zxid, probe: t.Probe(name)}
+		if size, present := t.base.probe(); present && size != math.MaxInt64 {
+			t.base.minSize = size
+		}
+		for len(t.segments) > 1 && t.segments[1].zxid <= zxid+1 {
+			t.segments = t.segments[1:]
+		}
+	}
+}
+
+// keep copies a small file into memory. A directory or an unreadable file is skipped. The caller holds the lock.
+func (t *trackedFS) keep(name string) {
+	delete(t.small, name)
+	if b, err := disk.ReadSmallFile(t.FS, name, maxSmallFile); err == nil {
+		t.small[name] = b
+	}
+}
+
+// lost returns the path of a needed file that is gone, "" if there is none, and whether it is a log segment. Segments are checked first.
+func (t *trackedFS) lost() (name string, segment bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if i := slices.IndexFunc(t.segments, (*trackedFile).lost); i >= 0 {
+		return t.segments[i].path, true
+	}
+	if t.base != nil && t.base.lost() {
+		return t.base.path, false
+	}
+	if i := slices.IndexFunc(t.anchors, (*trackedFile).lost); i >= 0 {
+		return t.anchors[i].path, false
+	}
+	return "", false
+}
+
+// smallFiles returns the contents that the small files should have.
+func (t *trackedFS) smallFiles() map[string][]byte {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.small)
+}
+
+// locked calls f with the lock held.
+func (t *trackedFS) locked(f func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f()
+}
+
+// runDeferred runs the repair that a stopped pipeline has left, if there is one.
+func (t *trackedFS) runDeferred() {
+	if t == nil {
+		return
+	}
+	var repair func()
+	t.locked(func() { repair, t.deferred = t.deferred, nil })
+	if repair != nil {
+		repair()
+	}
+}
