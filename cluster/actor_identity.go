@@ -195,12 +195,12 @@ func (a *peerActor) retryRoster(ctx actor.Context) {
 }
 
 // synchronised records that this server has an established leader's history. A leader without identities admits no directory, but counts
-// every follower, so the directory is trusted from then on.
-func (a *peerActor) synchronised() {
+// every follower, so the directory is trusted from then on, unless the history is in memory only.
+func (a *peerActor) synchronised(onDisk bool) {
 	id := &a.identity
 	id.differs, id.outvoted = "", false
 	next := id.Identity
-	if !a.follows() && next.AdmittedAs != a.m.Self.ID {
+	if onDisk && !a.follows() && next.AdmittedAs != a.m.Self.ID {
 		next.Member, next.Trusted = true, next.Trusted || roster.StandingOf(a.credentials(), id.known) == roster.New
 	}
 	if err := a.storeIdentity(next); err != nil {

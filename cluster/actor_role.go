@@ -149,7 +149,7 @@ func (r *role) class(child string) (engine.FailureClass, bool) {
 func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links {
 	r.untold = r.members.LeaderFound() || r.untold
 	r.inEffect(ctx, m.Members)
-	r.synchronised()
+	r.synchronised(true)
 	return stage.Links{Leader: r.pid, Member: r.pid}
 }
 
@@ -159,7 +159,7 @@ func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links sta
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
 	r.untold = r.members.LeaderFound() || r.untold
 	r.inEffect(ctx, m.Committed)
-	r.synchronised()
+	r.synchronised(m.State == nil || m.State.Full == nil)
 	if m.State != nil {
 		r.noteRecovery(m.State)
 	}

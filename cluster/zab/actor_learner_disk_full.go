@@ -71,14 +71,22 @@ func (a *learnerActor) synchroniseInMemory(ctx actor.Context, msg any) (handled 
 	case *messages.History:
 		err = a.applyInMemory(m.Items)
 		ctx.Send(a.link, &messages.SnapCredit{})
-	case *messages.NewLeader:
-		if err = a.core.Synchronised(m, a.last()); err == nil {
-			ctx.Send(a.link, &messages.NewLeaderAck{Epoch: m.Epoch})
-		}
 	default:
 		return false, nil
 	}
 	return true, err
+}
+
+// acceptHistory acknowledges the leader's history once the tree is verified.
+func (a *learnerActor) acceptHistory(ctx actor.Context, m *messages.NewLeader) error {
+	if !a.start.inMemory() {
+		return a.adoptMembers(ctx, m)
+	}
+	err := a.core.Synchronised(m, a.last())
+	if err == nil {
+		ctx.Send(a.link, &messages.NewLeaderAck{Epoch: m.Epoch})
+	}
+	return err
 }
 
 func (a *learnerActor) loadChunk(m *messages.SnapChunk) error {

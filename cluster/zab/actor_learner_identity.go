@@ -23,7 +23,9 @@ type learnerDigests struct {
 func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case *messages.RosterUpdate:
-		ctx.Send(a.peer, &SaveRoster{Generation: a.generation, Update: *m})
+		if !a.start.inMemory() { // a directory that lacks the leader's history must not be admitted
+			ctx.Send(a.peer, &SaveRoster{Generation: a.generation, Update: *m})
+		}
 	case *messages.RosterAck:
 		ctx.Send(a.link, m)
 	case *messages.DigestQuery:
@@ -44,7 +46,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 // transfer the tree belongs to the pipeline, and the periodic comparison covers it.
 func (a *learnerActor) verifyTree(ctx actor.Context, m *messages.NewLeader) error {
 	if !a.digests.expected || a.start.InPlace != nil || a.last() != m.Last {
-		return a.adoptMembers(ctx, m)
+		return a.acceptHistory(ctx, m)
 	}
 	a.digests.own, a.digests.newLeader = &messages.TreeDigest{Zxid: m.Last, Sum: a.state.Tree.ReplicatedDigest()}, m
 	return a.compareDigests(ctx)
@@ -64,7 +66,7 @@ func (a *learnerActor) compareDigests(ctx actor.Context) error {
 		return errors.New(reason)
 	}
 	if d.newLeader != nil {
-		return a.adoptMembers(ctx, d.newLeader)
+		return a.acceptHistory(ctx, d.newLeader)
 	}
 	return nil
 }

@@ -184,7 +184,7 @@ func (l *Leader) completeChanges() {
 		return
 	}
 	l.each(func(s *learnerState) {
-		if e, _ := roster.Entry(r.current, s.id); s.isNew && s.entered && e.Directory == s.credentials.Directory {
+		if e, _ := roster.Entry(r.current, s.id); s.isNew && s.entered && stored(s) && e.Directory == s.credentials.Directory {
 			l.admit(s.id, e.Directory)
 		}
 	})
@@ -232,7 +232,7 @@ func (l *Leader) rosterSettled() bool {
 	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
 }
 
-// admitted reports whether a synchronised learner may start to serve. A learner that serves clients therefore also counts for quorums.
+// admitted reports whether a synchronised learner may start to serve. A follower that serves clients therefore also counts for quorums.
 func (l *Leader) admitted(s *learnerState) bool {
-	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.saved == l.roster.published.Serial)
+	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.observer || s.saved == l.roster.published.Serial)
 }
