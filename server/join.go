@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
+	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/join"
@@ -33,37 +34,40 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	if !o.Config.Pending() {
 		return o, nil
 	}
-	if m, observer, ok, err := joinedBefore(o); ok || err != nil {
-		id, idErr := readID(o)
-		if err = errors.Join(err, idErr); err != nil {
-			return o, err
-		}
-		o.Config = o.Config.AsMember(id, m)
-		o.Config.Join.Observer = o.Config.Join.Observer || observer
-		return o, nil
-	}
-	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
-	id, m, err := s.findEnsemble(ctx)
-	if err != nil {
-		return o, fmt.Errorf("join: %w", err)
-	}
-	if err := rememberEnsemble(o, id, m); err != nil {
-		return o, fmt.Errorf("remember the ensemble in %s: %w", o.Config.Data.Dir, err)
-	}
-	o.Config = o.Config.AsMember(id, m)
-	return o, nil
-}
-
-// joinedBefore reads what an earlier start has kept. A configuration that was loaded from real files has it already.
-func joinedBefore(o Options) (m messages.Membership, observer, ok bool, err error) {
 	text, err := disk.ReadSmallFile(o.FS, o.Config.JoinedPath(), joinedLimit)
 	if errors.Is(err, fs.ErrNotExist) {
-		return m, false, false, nil
+		text, err = findAndRemember(ctx, o)
 	}
+	if err != nil {
+		return o, err
+	}
+	// A configuration that was loaded from real files after an earlier start is not pending: it has read the file itself.
+	id, err := readID(o)
+	if err != nil {
+		return o, err
+	}
+	joined, err := o.Config.AsJoined(id, string(text))
 	if err == nil {
-		m, observer, err = config.ParseJoined(string(text))
+		o.Config = joined
 	}
-	return m, observer, err == nil, err
+	return o, err
+}
+
+// findAndRemember finds the ensemble, stores it, and returns the text of the file joined.
+func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
+	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
+	j := o.Config.Join
+	c := &join.Candidate{Hosts: j.Hosts, Observer: j.Observer, BootstrapExpect: j.BootstrapExpect, Clock: o.Clock, Log: s.joinLog()}
+	id, m, err := s.findEnsemble(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("join: %w", err)
+	}
+	j.BootstrapExpect = c.BootstrapExpect
+	text := []byte(j.Text(m))
+	if err := rememberEnsemble(o, id, m.Version == 0, text); err != nil {
+		return nil, fmt.Errorf("remember the ensemble in %s: %w", o.Config.Data.Dir, err)
+	}
+	return text, nil
 }
 
 const joinedLimit = 1 << 20
@@ -79,27 +83,30 @@ func readID(o Options) (messages.ServerID, error) {
 	return messages.ServerID(id), err
 }
 
-// rememberEnsemble writes the id first: the other file makes this server a member.
-func rememberEnsemble(o Options, id messages.ServerID, m messages.Membership) error {
-	if err := o.FS.MkdirAll(o.Config.Data.Dir); err != nil {
+// rememberEnsemble writes the file joined last: it makes this server a member. An interrupted attempt may have left the other files.
+func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []byte) error {
+	if err := disk.MkdirDurable(o.FS, o.Config.Data.Dir); err != nil {
 		return err
 	}
-	if _, err := o.FS.Stat(idPath(o)); errors.Is(err, fs.ErrNotExist) {
+	if stored, err := readID(o); err != nil || stored != id {
 		if err := disk.WriteFileAtomic(o.FS, idPath(o), []byte(strconv.Itoa(int(id))+"\n")); err != nil {
 			return err
 		}
 	}
-	if self, _ := m.Member(id); self.Role == messages.Participant && len(m.Members) == 1 {
-		// It begins the ensemble. From the second start on an empty folder is one that was lost.
-		if err := disk.WriteFileAtomic(o.FS, filepath.Join(o.Config.Data.Dir, "initialize"), nil); err != nil {
-			return err
-		}
+	// Only a founder votes while it is empty, and only once: later an empty directory is one that was lost.
+	permit := filepath.Join(o.Config.Data.Dir, "initialize")
+	err := disk.RemoveIfExists(o.FS, permit)
+	if err == nil && founder {
+		err = disk.WriteFileAtomic(o.FS, permit, nil)
 	}
-	return disk.WriteFileAtomic(o.FS, o.Config.JoinedPath(), []byte(config.JoinedText(m, o.Config.Join.Observer)))
+	if err != nil {
+		return err
+	}
+	return disk.WriteFileAtomic(o.FS, o.Config.JoinedPath(), joined)
 }
 
 // findEnsemble asks the hosts of the configuration, with no more of a server than it takes to ask and to be asked.
-func (s *Server) findEnsemble(ctx context.Context) (id messages.ServerID, m messages.Membership, err error) {
+func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messages.ServerID, m messages.Membership, err error) {
 	// A port that somebody else has is told before anybody's members change.
 	ports, err := s.openClientPorts()
 	if err != nil {
@@ -116,18 +123,19 @@ func (s *Server) findEnsemble(ctx context.Context) (id messages.ServerID, m mess
 		s.stopLoops()
 		s.runtime.System.Shutdown()
 	}()
-	stopProbes := s.answerProbes()
+	stopProbes := s.answerProbes(c.Waits)
 	defer stopProbes()
-	process, err := s.process()
-	if err != nil {
+	if c.Process, err = s.process(); err != nil {
 		return 0, m, err
 	}
 	if line.Addresses[0].Host, err = s.ownHost(ctx, line.Addresses[0].Host); err != nil {
 		return 0, m, err
 	}
-	c := &join.Candidate{
-		Process: process, Calls: s.members, Hosts: s.config.Join.Hosts, Line: line, Standing: s.standing(), Pod: -1,
-		Log: s.log.With().Str("component", "join").Logger(),
+	c.Calls, c.Line, c.Standing = s.members, line, s.standing()
+	if c.Standing == join.Empty {
+		if c.Seed, err = s.seed(); err != nil {
+			return 0, m, err
+		}
 	}
 	if c.Pod = podNumber(s.config.Join); c.Pod >= 0 {
 		c.Line.ID = messages.ServerID(c.Pod + 1)
@@ -139,7 +147,7 @@ func (s *Server) findEnsemble(ctx context.Context) (id messages.ServerID, m mess
 	if err := s.openNetwork(); err != nil {
 		return 0, m, err
 	}
-	if err := s.listenForCalls(line.Addresses[0]); err != nil {
+	if err := s.listenForCalls(line.Addresses[0], c); err != nil {
 		return 0, m, err
 	}
 	return c.Find(ctx)
@@ -181,6 +189,22 @@ func (s *Server) standing() join.Standing {
 		return join.Stored
 	}
 	return join.Empty
+}
+
+// seed identifies the data that this server will load into its empty directory; "": none. Founders must agree on it, or two empty ones
+// could outvote the one with data.
+func (s *Server) seed() (string, error) {
+	if s.o.Restore != "" {
+		t, _, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
+		if err != nil {
+			return "", fmt.Errorf("begin with a backup: %w", err)
+		}
+		return fmt.Sprintf("backup %v %v", t.LastZxid(), t.Digest()), nil
+	}
+	if names, _ := s.o.FS.ReadDir(filepath.Join(s.config.Data.Dir, "version-2")); len(names) > 0 {
+		return "ZooKeeper", nil
+	}
+	return "", nil
 }
 
 // podNumber is the number at the end of a pod's name in a stateful set; -1: there is none. Outside of Kubernetes a name counts as such if
@@ -268,7 +292,7 @@ func fullName(ctx context.Context, name string, addresses []string) string {
 }
 
 // listenForCalls lets others ask this server at its election port, before it is a member.
-func (s *Server) listenForCalls(at messages.MemberAddress) error {
+func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) error {
 	self := link.Identity{Incarnation: 1}
 	pid, err := s.connectCalls(self, s.ports.network)
 	if err != nil {
@@ -290,7 +314,7 @@ func (s *Server) listenForCalls(at messages.MemberAddress) error {
 		return config.ListenError("join.address", address, err)
 	}
 	targets := []link.SetTarget{{Purpose: messages.ForCalls, Target: pid}}
-	props := link.NewListener(s.runtime, acceptor, self, targets, link.DefaultListenerOptions())
+	props := link.NewListener(s.runtime, c.Watch(acceptor), self, targets, link.DefaultListenerOptions())
 	s.listener, err = s.runtime.System.Root.SpawnNamed(props, "listener")
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -35,17 +34,15 @@ func (s *Server) keepMembers() error {
 	keeps, votes := c.KeepsPlace()
 	line, known := s.ownPlace()
 	k := &join.Keeper{Host: h, Seeks: keeps && known, Observer: !votes, Line: line, RemoveAfter: j.RemoveAfter}
-	ctx, cancel := context.WithCancel(context.Background())
-	var ended sync.WaitGroup
+	stop := func() {}
 	if h.Open && (k.Seeks || k.RemoveAfter > 0) {
-		ended.Go(func() { k.Run(ctx) })
+		stop = k.Reconciler().Start(s.runtime)
 	}
 	s.keeper = func() {
+		stop() // first, or it might request the membership again that this server gives up
 		if j.LeaveAtStop {
 			s.leaveVote(h)
 		}
-		cancel()
-		ended.Wait()
 	}
 	return nil
 }
@@ -84,7 +81,7 @@ func (s *Server) leaveVote(h *join.Host) {
 	defer cancel()
 	if err := h.Leave(ctx); err != nil {
 		log := s.joinLog()
-		log.Warn().Err(err).Msg("this server stops with its vote: the others may be no majority without it")
+		log.Warn().Err(err).Msg("could not leave the ensemble before shutdown; the remaining members may lose quorum")
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 
 // answerProbes lets the admin port say that this process lives and serves nobody, while it waits for its ensemble: a container that
 // answers nothing would be killed. The admin server proper takes the port when there is a member.
-func (s *Server) answerProbes() (stop func()) {
+func (s *Server) answerProbes(reason func() string) (stop func()) {
 	c := s.config.Admin
 	if !c.Enabled || c.Port == 0 || s.config.AdminTLS.Scheme() != "http" {
 		return func() {}
@@ -27,7 +27,11 @@ func (s *Server) answerProbes() (stop func()) {
 		if !lives[r.URL.Path] {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		_, _ = io.WriteString(w, "waits for its ensemble\n")
+		text := "waits for its ensemble"
+		if why := reason(); why != "" && !lives[r.URL.Path] {
+			text += ": " + why
+		}
+		_, _ = io.WriteString(w, text+"\n")
 	})
 	h := &http.Server{Handler: admin.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadHeaderTimeout: 10 * time.Second}
 	go func() { _ = h.Serve(l) }()

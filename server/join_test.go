@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -75,14 +76,22 @@ func (j *joiner) options(hosts ...string) Options {
 	return Options{Config: c, FS: j.fs}
 }
 
+// fastClock shortens the listening periods of a server that waits for its ensemble: ten seconds take half a second.
+type fastClock struct{ engine.Clock }
+
+func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
+
 // start starts the server and waits until it serves.
 func (j *joiner) start(ctx context.Context, hosts ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	o, err := Join(ctx, j.options(hosts...))
+	o := j.options(hosts...)
+	o.Clock = fastClock{engine.RealClock()}
+	o, err := Join(ctx, o)
 	if err != nil {
 		return err
 	}
+	o.Clock = nil
 	s, err := New(o)
 	if err != nil {
 		return err
@@ -145,6 +154,53 @@ func (j *joiner) await(voters, observers string) {
 		<-time.After(5 * time.Millisecond)
 	}
 	j.t.Fatalf("the members are %v, want voters %s and observers %s", m, voters, observers)
+}
+
+// mustWrite creates a node through this server, and retries while the ensemble elects a leader.
+func (j *joiner) mustWrite(path string) {
+	j.t.Helper()
+	j.retry("create "+path, func(ctx context.Context, c *client.Client) error {
+		if _, err := c.Create(ctx, path, nil, client.Persistent); !errors.Is(err, messages.ErrNodeExists) {
+			return err
+		}
+		return nil
+	})
+}
+
+// mustHave fails unless this server serves a node.
+func (j *joiner) mustHave(path string) {
+	j.t.Helper()
+	j.retry("read "+path, func(ctx context.Context, c *client.Client) error {
+		if err := c.Sync(ctx, "/"); err != nil {
+			return err
+		}
+		_, _, err := c.Get(ctx, path)
+		if errors.Is(err, messages.ErrNoNode) {
+			j.t.Fatalf("the server at %s serves a tree without %s", j.place(), path)
+		}
+		return err
+	})
+}
+
+func (j *joiner) retry(what string, try func(context.Context, *client.Client) error) {
+	j.t.Helper()
+	ctx, cancel := context.WithTimeout(j.t.Context(), patience)
+	defer cancel()
+	for {
+		c, err := client.Connect(ctx, client.Options{Servers: []string{j.address()}, Timeout: 4 * time.Second})
+		if err == nil {
+			err = try(ctx, c)
+			_ = c.Close()
+		}
+		if err == nil {
+			return
+		}
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-ctx.Done():
+			j.t.Fatalf("%s at %s: %v", what, j.place(), err)
+		}
+	}
 }
 
 // writer writes without a pause until stop, and notes what fails.
@@ -242,11 +298,11 @@ func TestConfiguredMemberComesBack(t *testing.T) {
 	list[0].await("[1 2 3 4]", "[]")
 }
 
-// TestConfiguredMemberLeavesForAWhile stops one of two servers that gives up its vote then. Its configuration, which follows the members,
-// doesn't name it when it starts again.
+// TestConfiguredMemberLeavesForAWhile stops one of four servers while another is down. It removes itself, and only itself, so that the
+// others keep a quorum. Its configuration, which follows the members, doesn't name it when it starts again.
 func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 	t.Parallel()
-	list := newJoiners(t, 2)
+	list := newJoiners(t, 4)
 	for i, j := range list {
 		j.keys["myid"], j.keys["reconfigEnabled"], j.keys["members.leaveAtStop"] = strconv.Itoa(i+1), "true", "true"
 		j.keys["standaloneEnabled"] = "false"
@@ -255,11 +311,13 @@ func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 		}
 	}
 	mustStartAll(t, list)
+	list[3].stop()
+	list[1].mustWrite("/three-of-four")
 	list[1].stop()
-	list[0].await("[1]", "[]")
+	list[0].await("[1 3 4]", "[]")
 	delete(list[1].keys, "server.2")
 	list[1].mustStart()
-	list[0].await("[1 2]", "[]")
+	list[0].await("[1 2 3 4]", "[]")
 }
 
 // TestLostMemberIsReplaced gives the place of a member that is gone to a server with an empty disk: first by its id, then by its address.
@@ -321,7 +379,7 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 	first.await("[1 2]", "[]")
 }
 
-// TestAllBeginOneEnsemble starts all servers at once, with the same words, and stops all but one of them in turn: the last one serves.
+// TestAllBeginOneEnsemble starts all servers at once, with the same words, and stops all but one of them in turn: none is removed.
 // Servers prove to each other who they are, and one that can't is not let in.
 func TestAllBeginOneEnsemble(t *testing.T) {
 	t.Parallel()
@@ -347,7 +405,9 @@ func TestAllBeginOneEnsemble(t *testing.T) {
 	if voters := list[0].server.board.Status().Members.Voters(); len(voters) != 3 {
 		t.Errorf("a restart of one of three changes the members: voters %v", voters)
 	}
-	list[1].stop()
-	list[0].await("[1]", "[]")
 	w.stop(t)
+	list[1].stop()
+	if voters := list[0].server.board.Status().Members.Voters(); len(voters) != 3 {
+		t.Errorf("two stops leave the voters %v", voters)
+	}
 }

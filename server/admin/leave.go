@@ -16,22 +16,31 @@ type Left struct {
 	Observers []messages.ServerID `json:"observers"`
 }
 
-// leaveRoute removes a member: ?member=3, or without it the server that is asked.
+// leaveRoute removes a member: ?member=3 or ?member=host. A request without any parameter removes the server that receives it.
 func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
-	id := a.env.Members.Self()
-	if text := r.URL.Query().Get("member"); text != "" {
-		n, err := strconv.ParseUint(text, 10, 8)
-		if err != nil {
-			http.Error(w, "member is the id of a member", http.StatusBadRequest)
-			return
-		}
+	id, host := a.env.Members.Self(), ""
+	text := r.URL.Query().Get("member")
+	switch n, err := strconv.ParseInt(text, 10, 64); {
+	case text == "" && r.URL.RawQuery == "" && r.ContentLength == 0:
+	case err == nil && n >= 0 && n <= messages.MaxServerID:
 		id = messages.ServerID(n)
+	case err == nil || text == "": // a misspelt parameter must not remove this server
+		http.Error(w, "the query parameter member must be the id or the host of a member", http.StatusBadRequest)
+		return
+	default:
+		host = text
 	}
 	if a.env.Board == nil {
 		http.Error(w, "this server runs alone: there is no ensemble to leave", http.StatusConflict)
 		return
 	}
-	m, err := join.Remove(r.Context(), a.env.Members, id)
+	var m messages.Membership
+	var err error
+	if host == "" {
+		m, err = join.Remove(r.Context(), a.env.Members, id)
+	} else {
+		id, m, err = join.RemoveHost(r.Context(), a.env.Members, a.env.Board.Status().Members, host)
+	}
 	by := access.CallerOf(r.Context())
 	a.env.Audit.Operator(by.IDs, by.Address, "leave", err != nil)
 	if err != nil {

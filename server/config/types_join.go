@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,7 +22,7 @@ type Join struct {
 	Joined      bool          // the members come from the file that an earlier start with Hosts has left
 	Pod         bool          // this server runs in a pod of Kubernetes
 	RemoveAfter time.Duration // a member that has been away for so long is removed; 0: never
-	LeaveAtStop bool          // a server that stops gives up its vote if no majority would be left
+	LeaveAtStop bool          // a server that stops removes itself if the others would lose their quorum
 	// BootstrapExpect is how many servers must meet before they bootstrap an ensemble; 0: not set.
 	BootstrapExpect int
 }
@@ -74,6 +75,38 @@ func JoinedText(m messages.Membership, observer bool) string {
 		role = messages.Observer
 	}
 	return joinedIntro + "peerType=" + role.String() + "\n" + m.String() + "\n"
+}
+
+// expectComment precedes bootstrapExpect in the file. It is a comment because the previous release rejects unknown keys there.
+const expectComment = "# bootstrapExpect="
+
+// Text is JoinedText with bootstrapExpect, which limits automatic removal also after a start without the key.
+func (j *Join) Text(m messages.Membership) string {
+	text := JoinedText(m, j.Observer)
+	if j.BootstrapExpect > 0 {
+		text += expectComment + strconv.Itoa(j.BootstrapExpect) + "\n"
+	}
+	return text
+}
+
+// storedExpect returns the bootstrapExpect of the file; 0: it has none.
+func storedExpect(text string) int {
+	_, rest, _ := strings.Cut(text, expectComment)
+	value, _, _ := strings.Cut(rest, "\n")
+	n, _ := strconv.Atoi(value)
+	return n
+}
+
+// AsJoined is AsMember with the members and settings in the text of the file.
+func (c *Config) AsJoined(id messages.ServerID, text string) (*Config, error) {
+	m, observer, err := ParseJoined(text)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", c.JoinedPath(), err)
+	}
+	next := c.AsMember(id, m)
+	next.Join.Observer = next.Join.Observer || observer
+	next.Join.BootstrapExpect = cmp.Or(next.Join.BootstrapExpect, storedExpect(text))
+	return next, nil
 }
 
 // ParseJoined reads it back.
@@ -229,6 +262,7 @@ func (l *loader) readJoined() {
 		return
 	}
 	c.Ensemble.Membership, c.Join.Joined = m, true
+	c.Join.BootstrapExpect = cmp.Or(c.Join.BootstrapExpect, storedExpect(string(text)))
 	if _, said := l.entries["peerType"]; !said {
 		c.Join.Observer = observer
 	}

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,11 +11,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/members"
@@ -30,118 +32,111 @@ type Candidate struct {
 	Pod      int // its number in a stateful set, which decides whether it may begin an ensemble; -1: it is in none
 	Log      zerolog.Logger
 
-	passes  atomic.Bool      // this server has found out that it may not begin an ensemble
-	begins  int64            // since when this server could begin an ensemble, in milliseconds; 0: it couldn't
-	missing map[string]int64 // since when names have had no address, in milliseconds
-	said    Calm
+	Observer bool   // it is never to vote
+	Seed     string // see Bootstrap.Seed
+	// BootstrapExpect is the number of founding voters; 0: not set. If it is 0 and a member admits this server, Find sets it to that member's.
+	BootstrapExpect int
+	Clock           engine.Clock // nil: the machine's
+
+	mu         sync.Mutex
+	bootstrap  Bootstrap
+	waits      string
+	overhearAt int64 // see watchedTransport
+	said       Calm
 }
 
 const (
 	// roundPause is the time between two rounds of questions.
-	roundPause = 300 * time.Millisecond
+	roundPause = 200 * time.Millisecond
 	// askPatience is how long one server may take to answer.
 	askPatience = time.Second
-	// missingPatience is how long a name may have no address before no pod is there, in milliseconds: headless services publish names late.
-	// Elsewhere a name that isn't known may be that of a member with data, and it is this server's resolver that fails.
-	missingPatience = 5000
 
 	usualElectionPort = "3888"
 	usualClientPort   = "2181"
 )
 
-// Listen lets others ask this server whether it waits, too.
+// Listen lets other servers query this one. Call it before Find.
 func (c *Candidate) Listen() {
-	c.missing = map[string]int64{}
-	c.passes.Store(c.Pod > 0)
-	c.Calls.Handle(callLook, func(_ context.Context, _ *members.Request, w io.Writer) error {
-		return json.NewEncoder(w).Encode(Presence{Process: c.Process, ID: c.Line.ID, Begins: !c.passes.Load()})
+	if c.Clock == nil {
+		c.Clock = engine.RealClock()
+	}
+	c.bootstrap = Bootstrap{
+		Process: c.Process, Hosts: c.Hosts, Line: c.Line, Standing: c.Standing, Seed: c.Seed, Observer: c.Observer,
+		Expect: c.BootstrapExpect, Pod: c.Pod,
+	}
+	c.Calls.Handle(callLook, func(_ context.Context, r *members.Request, w io.Writer) error {
+		var by, own Presence
+		if len(r.Arguments) > 0 {
+			if err := r.Read(&by); err != nil {
+				return err
+			}
+		}
+		c.decide(func(b *Bootstrap, now int64) { own = b.Asked(by, now) })
+		return json.NewEncoder(w).Encode(own)
 	})
 }
 
-// Find returns the ensemble that has taken this server in, or one that it is to begin.
+// decide gives f exclusive access to the bootstrap state.
+func (c *Candidate) decide(f func(b *Bootstrap, now int64)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f(&c.bootstrap, engine.MonoMs(c.Clock))
+}
+
+// Waits returns what Find is waiting for; "" before its first round. Any goroutine may call it.
+func (c *Candidate) Waits() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.waits
+}
+
+// Find returns the ensemble that has admitted this server, or a new one of which it is a founder. Only a new one has the version 0.
 func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.Membership, err error) {
-	began := time.Now()
+	warned := false
 	for {
-		now := time.Since(began).Milliseconds()
-		list := c.look(ctx, now)
-		first := c.mayBegin(list)
-		c.passes.Store(!first)
-		v := judge(list, first)
-		if !v.begin {
-			c.begins = 0
-		}
+		round := c.look(ctx)
+		var d Decision
+		c.decide(func(b *Bootstrap, now int64) { d = b.Step(round, now) })
 		switch {
-		case v.begin && c.settled(now):
-			return c.begin()
-		case v.begin:
-			v.waits = "there seems to be none: it waits a moment for pods that have no address yet"
-		case v.fails != "":
-			return 0, m, errors.New(v.fails)
-		case v.member != "":
-			id, m, err = c.enter(ctx, v.member)
+		case ctx.Err() != nil: // the round is incomplete
+			return 0, m, fmt.Errorf("no ensemble was found: %s: %w", c.Waits(), ctx.Err())
+		case d.ID != 0:
+			c.Log.Info().Uint8("id", uint8(d.ID)).Str("members", d.Members.Lines()).Msg("bootstrapping a new ensemble")
+			return d.ID, d.Members, nil
+		case d.Fails != "":
+			return 0, m, errors.New(d.Fails)
+		case d.Enter != "":
+			id, m, err = c.enter(ctx, d.Enter)
 			var p problem
 			if err == nil || errors.As(err, &p) && p.final {
 				return id, m, err
 			}
-			v.waits = err.Error()
+			d.Waits = "an ensemble exists, but cannot admit this server yet: " + err.Error()
+		case d.Waits == waitsAlone && !warned:
+			warned = true
+			c.Log.Warn().Msg("bootstrapExpect is not set: if this server lost its disk and cannot reach its members, it starts a second " +
+				"ensemble. The safe form is --bootstrap-expect with the number of voters, on all servers")
 		}
-		c.said.Say(&c.Log, now, "this server waits for its ensemble: "+v.waits)
-		select {
-		case <-time.After(roundPause):
-		case <-ctx.Done():
-			return 0, m, fmt.Errorf("no ensemble was found: %s: %w", v.waits, ctx.Err())
-		}
+		c.decide(func(*Bootstrap, int64) { c.waits = d.Waits })
+		c.said.Say(&c.Log, engine.MonoMs(c.Clock), "this server waits for its ensemble: "+d.Waits)
+		c.pause(ctx)
 	}
 }
 
-// podPatience is how long pod 0 waits, in milliseconds, before it begins an ensemble. When all pods start again, the others may get their
-// addresses later, and have data.
-const podPatience = 5000
-
-// settled tells whether this server has found nobody for long enough.
-func (c *Candidate) settled(now int64) bool {
-	if c.begins == 0 {
-		c.begins = max(now, 1)
+func (c *Candidate) pause(ctx context.Context) {
+	over := make(chan struct{})
+	defer c.Clock.After(roundPause, func() { close(over) }).Stop()
+	select {
+	case <-over:
+	case <-ctx.Done():
 	}
-	return c.Pod < 0 || now-c.begins >= podPatience
-}
-
-// mayBegin tells whether this server is the first: pod 0, or outside of stateful sets the first host, if that name is this server alone.
-func (c *Candidate) mayBegin(list []finding) bool {
-	if c.Pod >= 0 {
-		return c.Pod == 0
-	}
-	own := false
-	for _, f := range list {
-		if f.where == c.Hosts[0] {
-			if f.kind != self {
-				return false
-			}
-			own = true
-		}
-	}
-	return own
-}
-
-func (c *Candidate) begin() (messages.ServerID, messages.Membership, error) {
-	line := c.Line
-	line.Role = messages.Participant
-	if line.ID == 0 {
-		line.ID = 1
-	}
-	c.Log.Info().Uint8("id", uint8(line.ID)).Msg("there is no ensemble yet: this server begins one")
-	return line.ID, messages.Membership{Members: []messages.Member{line}}, nil
 }
 
 // enter asks a member for a place.
 func (c *Candidate) enter(ctx context.Context, address string) (id messages.ServerID, m messages.Membership, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*changePatience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	line := c.Line
-	line.Role = messages.Observer
-	a, err := ask[Answer](ctx, c.Calls, address, callEnter, Request{
-		Process: c.Process, ID: c.Line.ID, Line: line.String(), Standing: c.Standing,
-	})
+	a, err := ask[Answer](ctx, c.Calls, address, callEnter, c.bootstrap.Request())
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
 		return 0, m, never("the member at %s runs an earlier release, which takes nobody in: upgrade all members first", address)
@@ -150,43 +145,50 @@ func (c *Candidate) enter(ctx context.Context, address string) (id messages.Serv
 	case a.Problem != "":
 		return a.ID, m, problem{a.Problem, a.Final}
 	}
-	m, err = messages.ParseMembership(a.Members)
+	if m, err = messages.ParseMembership(a.Members); err == nil && m.Version == 0 {
+		return 0, m, notYet("the leader has not committed its first membership yet")
+	}
+	c.BootstrapExpect = cmp.Or(c.BootstrapExpect, a.BootstrapExpect)
 	return a.ID, m, err
 }
 
-// look asks all hosts, each at all of its addresses.
-func (c *Candidate) look(ctx context.Context, now int64) []finding {
-	results := make(chan []finding)
-	for _, host := range c.Hosts {
-		go func() { results <- c.lookAt(ctx, host) }()
+// look runs one round: it queries all hosts at all of their addresses, and the servers that this one has learned of.
+func (c *Candidate) look(ctx context.Context) []Sighting {
+	var addresses []string
+	c.decide(func(b *Bootstrap, _ int64) { addresses = b.Addresses() })
+	results := make([][]Sighting, len(c.Hosts)+len(addresses))
+	var all sync.WaitGroup
+	for i, host := range c.Hosts {
+		all.Go(func() { results[i] = c.lookAt(ctx, host) })
 	}
-	var list []finding
-	for range c.Hosts {
-		list = append(list, <-results...)
+	for i, address := range addresses {
+		all.Go(func() { results[len(c.Hosts)+i] = []Sighting{c.query(ctx, address)} })
 	}
-	c.awaitNames(list, now)
-	return list
+	all.Wait()
+	return slices.Concat(results...)
 }
 
-// awaitNames makes of names without an address something that isn't known, as long as they may get one.
-func (c *Candidate) awaitNames(list []finding, now int64) {
-	for i := range list {
-		f := &list[i]
-		if f.kind != nobody {
-			delete(c.missing, f.where)
-			continue
-		}
-		if since, known := c.missing[f.where]; !known {
-			c.missing[f.where] = now
-		} else if c.Pod >= 0 && now-since >= missingPatience {
-			continue
-		}
-		f.kind, f.text = unclear, "this name has no address yet"
+func (c *Candidate) presence() (p Presence) {
+	c.decide(func(b *Bootstrap, _ int64) { p = b.Presence() })
+	return p
+}
+
+// query exchanges presences with the server at an election address.
+func (c *Candidate) query(ctx context.Context, address string) Sighting {
+	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	defer cancel()
+	p, err := ask[Presence](ctx, c.Calls, address, callLook, c.presence())
+	switch {
+	case errors.Is(err, members.ErrEarlierRelease):
+		return Sighting{Address: address, Final: true, Problem: "runs an earlier release, which takes nobody in: upgrade all members first"}
+	case err != nil:
+		return Sighting{Address: address, Problem: address + ":" + lastPart(err)}
 	}
+	return Sighting{Address: address, Presence: p}
 }
 
 // lookAt asks at one host.
-func (c *Candidate) lookAt(ctx context.Context, host string) []finding {
+func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
 	ctx, cancel := context.WithTimeout(ctx, 3*askPatience)
 	defer cancel()
 	name, port, err := net.SplitHostPort(host)
@@ -194,26 +196,26 @@ func (c *Candidate) lookAt(ctx context.Context, host string) []finding {
 		name, port = strings.Trim(host, "[]"), ""
 	}
 	addresses, err := net.DefaultResolver.LookupHost(ctx, name)
-	var dns *net.DNSError
-	switch {
-	case errors.As(err, &dns) && dns.IsNotFound:
-		return []finding{{where: host, kind: nobody}}
-	case err != nil:
-		return []finding{{where: host, text: err.Error()}}
+	if err != nil {
+		var dns *net.DNSError
+		return []Sighting{{Host: host, Problem: err.Error(), Unresolved: errors.As(err, &dns) && dns.IsNotFound}}
 	}
 	own, _ := net.DefaultResolver.LookupHost(ctx, c.Line.Addresses[0].Host)
-	var list []finding
-	for _, address := range addresses {
-		here := slices.Contains(own, address) || address == "::1" && slices.Contains(own, "127.0.0.1")
-		f := c.lookPort(ctx, address, port, here)
-		f.where = host
-		list = append(list, f)
+	list := make([]Sighting, len(addresses))
+	var all sync.WaitGroup
+	for i, address := range addresses {
+		all.Go(func() {
+			here := slices.Contains(own, address) || address == "::1" && slices.Contains(own, "127.0.0.1")
+			list[i] = c.lookPort(ctx, address, port, here)
+			list[i].Host = host
+		})
 	}
+	all.Wait()
 	return list
 }
 
 // lookPort asks at one port, of which it isn't known whether it is for elections or for clients. Without one the usual ones are tried.
-func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) finding {
+func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) Sighting {
 	address, clients := net.JoinHostPort(host, port), net.JoinHostPort(host, port)
 	if port == "" {
 		address, clients = net.JoinHostPort(host, usualElectionPort), net.JoinHostPort(host, usualClientPort)
@@ -223,27 +225,18 @@ func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) 
 		n, _ := strconv.Atoi(text)
 		return here && (n == c.Line.ClientPort || n == c.Line.Addresses[0].ElectionPort)
 	}
+	own := Sighting{Address: address, Presence: c.presence()}
 	if isOwn(address) {
-		return finding{kind: self}
+		return own
 	}
-	asked, cancel := context.WithTimeout(ctx, askPatience)
-	defer cancel()
-	p, err := Look(asked, c.Calls, address)
+	s := c.query(ctx, address)
 	switch {
-	case errors.Is(err, members.ErrEarlierRelease):
-		return finding{kind: hopeless, text: "runs an earlier release, which takes nobody in: upgrade all members first"}
-	case err != nil && isOwn(clients):
-		return finding{kind: self}
-	case err != nil:
-		return c.lookAsClient(ctx, clients, errors.New(address+":"+lastPart(err)))
-	case p.Process == c.Process:
-		return finding{kind: self}
-	case p.Members != "":
-		return finding{kind: member, address: address}
-	case p.Begins:
-		return finding{kind: beginner}
+	case s.Problem == "" || s.Final:
+		return s
+	case isOwn(clients):
+		return own
 	}
-	return finding{kind: waiting}
+	return c.lookAsClient(ctx, clients, s)
 }
 
 // lastPart is what an error says behind all that tells the way there.
@@ -252,35 +245,35 @@ func lastPart(err error) string {
 	return text[strings.LastIndexByte(text, ':')+1:]
 }
 
-// lookAsClient reads who the members are where clients read it.
-func (c *Candidate) lookAsClient(ctx context.Context, address string, was error) finding {
+// lookAsClient reads the members where clients read them. silent is the result at the election port.
+func (c *Candidate) lookAsClient(ctx context.Context, address string, silent Sighting) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()
 	session, err := client.Connect(ctx, client.Options{Servers: []string{address}, Timeout: 4 * askPatience})
 	if err != nil {
-		return finding{text: was.Error()}
+		return silent
 	}
 	defer session.Close() //nolint:errcheck // its session ends by itself otherwise
 	text, _, err := session.Config(ctx, false)
 	if err != nil {
-		return finding{text: err.Error()}
+		return Sighting{Address: silent.Address, Problem: err.Error()}
 	}
 	m, err := messages.ParseMembership(string(text))
 	if err != nil {
-		return finding{kind: hopeless, text: "runs alone: restart it with --join and its own host name, and it takes others in; its data stay"}
+		const remedy = "runs alone: restart it with --join and its own host name, and it takes others in; its data stay"
+		return Sighting{Address: silent.Address, Final: true, Problem: remedy}
 	}
 	for _, o := range m.Members {
 		if len(o.Addresses) == 0 || o.Addresses[0].ElectionPort == 0 {
 			continue
 		}
-		p, err := Look(ctx, c.Calls, electionAddress(o))
-		if err == nil && p.Members != "" {
-			return finding{kind: member, address: electionAddress(o)}
+		s := c.query(ctx, electionAddress(o))
+		if s.Final {
+			s.Problem = fmt.Sprintf("belongs to an ensemble whose server %d runs an earlier release: upgrade all members first", o.ID)
 		}
-		if errors.Is(err, members.ErrEarlierRelease) {
-			text := fmt.Sprintf("belongs to an ensemble whose server %d runs an earlier release: upgrade all members first", o.ID)
-			return finding{kind: hopeless, text: text}
+		if s.Final || isMember(s) {
+			return s
 		}
 	}
-	return finding{text: "it is a member of an ensemble, but no election port of that answers"}
+	return Sighting{Address: silent.Address, Problem: "it is a member of an ensemble, but no election port of that answers"}
 }

@@ -1,9 +1,12 @@
-// Package join lets servers become members of an ensemble, and leave it, without anybody editing a file.
+// Package join bootstraps an ensemble, and adds and removes members, without changes to configuration files.
 //
-// A server that starts with the key join asks the hosts that it names (Candidate) until a member takes it in, or until it is clear that
-// there is no ensemble and that this server is the one to begin it. The leader decides (Host, Plan): the newcomer becomes an observer, and
-// once it is in step it asks for its vote (Keeper). Each step is one ordinary change of members, so that an interrupted one leaves members
-// that work, and asking again goes on from there. The leader also removes members that have been away for too long (Lost).
+// A server that starts with the key join queries its hosts (Candidate) until a member admits it or it may found an ensemble (Bootstrap).
+// The leader decides about admission (Host, Plan): a new server becomes an observer and requests its vote once it is in sync
+// (Reconciler). Each step is one ordinary reconfiguration, so an interrupted join leaves a working membership and a retry continues it.
+// The leader also removes members on request (PlanLeave) and after a long absence (Lost).
 //
-// Two servers never begin two ensembles: only the first one may (judge), and only when every other host has said that it waits too.
+// With bootstrapExpect, silence never creates an ensemble. No removal leaves the voters without a healthy quorum, and automatic removal
+// never leaves fewer voters than bootstrapExpect, or than three.
+//
+// Bootstrap, Reconciler, Plan and PlanLeave do no I/O, so the simulation runs them as they are.
 package join

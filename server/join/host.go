@@ -50,26 +50,40 @@ const (
 func (h *Host) Listen() {
 	h.turn, h.leaving, h.lost = make(chan struct{}, 1), map[messages.ServerID]uint64{}, map[messages.ServerID]messages.Zxid{}
 	h.Calls.Handle(callLook, func(_ context.Context, _ *members.Request, w io.Writer) error {
-		s := h.Status()
-		return json.NewEncoder(w).Encode(Presence{Process: h.Process, ID: s.ID, Members: s.Members.String()})
+		return json.NewEncoder(w).Encode(PresenceOf(h.Process, h.Status(), h.Open))
 	})
 	h.Calls.Handle(callEnter, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var q Request
 		if err := r.Read(&q); err != nil {
 			return err
 		}
-		return json.NewEncoder(w).Encode(answerOf(h.enter(ctx, q)))
+		a := AnswerOf(h.enter(ctx, q))
+		a.BootstrapExpect = h.BootstrapExpect
+		return json.NewEncoder(w).Encode(a)
 	})
 	h.Calls.Handle(callLeave, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var d Departure
 		if err := r.Read(&d); err != nil {
 			return err
 		}
-		return json.NewEncoder(w).Encode(answerOf(h.leave(ctx, d)))
+		return json.NewEncoder(w).Encode(AnswerOf(h.leave(ctx, d)))
 	})
 }
 
-func answerOf(id messages.ServerID, m messages.Membership, err error) Answer {
+// PresenceOf returns what a member publishes. open reports whether reconfiguration is enabled.
+func PresenceOf(process uint64, s cluster.Status, open bool) Presence {
+	p := Presence{
+		Process: process, ID: s.ID, Members: s.Members.String(),
+		Revision: revision, Ensemble: s.Ensemble, Leader: s.Leader, Excluded: s.Excluded != nil,
+	}
+	if c := s.Candidacy; open && c != nil && s.State == messages.Looking && s.Members.Version == 0 && c.Current == 0 && c.Last.Epoch() == 0 {
+		p.Pristine, p.Seeded = true, c.Last != 0
+	}
+	return p
+}
+
+// AnswerOf returns the answer to a request that ended with these results. It keeps whether an error of Plan or PlanLeave is final.
+func AnswerOf(id messages.ServerID, m messages.Membership, err error) Answer {
 	if err == nil {
 		return Answer{ID: id, Members: m.String()}
 	}
@@ -146,18 +160,19 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	}
 	defer release()
 	s := h.Status()
-	if _, member := s.Members.Member(r.ID); r.Removed && !member && h.lost[r.ID] <= r.Last {
-		return 0, m, never("the place of server %d among the members was taken away; it asks for it again at its next start", r.ID)
-	}
 	c, id, err := Plan(r, Situation{
-		Members: s.Members, Former: h.Former(), Taken: h.taken(ctx, r, s),
+		Members: s.Members, Former: h.Former(), Taken: h.taken(ctx, r, s), AutoRemoved: h.lost[r.ID],
 		InStep: func(id messages.ServerID) bool { return acknowledges(s, id) },
 	})
 	if err != nil || c == nil {
 		return id, s.Members, err
 	}
 	err = h.change(ctx, *c, fmt.Sprintf("server %d joins", id))
-	return id, h.Status().Members, err
+	m = h.Status().Members
+	if _, member := m.Member(id); err == nil && !member {
+		err = notYet("the leader changed before server %d was added", id)
+	}
+	return id, m, err
 }
 
 // closed is why nobody joins or leaves.
@@ -215,7 +230,7 @@ func (h *Host) stays(ctx context.Context, id messages.ServerID) bool {
 	defer cancel()
 	poll := time.NewTicker(leavePause)
 	defer poll.Stop()
-	for InStep(h.Status(), id) {
+	for connected(h.Status(), id) {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
@@ -246,127 +261,3 @@ func ask[T any](ctx context.Context, calls *members.Calls, address, name string,
 	}
 	return answer, err
 }
-
-// present asks all members whether they are there, and will be: one that has stopped a moment ago may still seem to follow.
-func (h *Host) present(ctx context.Context) map[messages.ServerID]bool {
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
-	defer cancel()
-	there := map[messages.ServerID]bool{}
-	for _, a := range members.AskAll[Presence](ctx, h.Calls, callLook, nil) {
-		there[a.ID] = a.Err == nil && a.Value.Process != h.leaving[a.ID] || errors.Is(a.Err, members.ErrEarlierRelease)
-	}
-	return there
-}
-
-// leave removes who has to go so that a server can stop.
-func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
-	if !h.Open {
-		return 0, m, h.closed()
-	}
-	if !leads(h.Status()) {
-		passed := d.Passed
-		d.Passed = true
-		return h.toLeader(ctx, callLeave, d, passed)
-	}
-	release, err := h.wait(ctx)
-	if err != nil {
-		return 0, m, err
-	}
-	defer release()
-	if _, member := h.Status().Members.Member(d.ID); d.Always && !member {
-		return 0, m, never("server %d is no member", d.ID)
-	}
-	there := h.present(ctx)
-	for {
-		s := h.Status()
-		inStep := func(id messages.ServerID) bool { return there[id] && InStep(s, id) }
-		absent := func(id messages.ServerID) bool { return !there[id] && !InStep(s, id) } // a slow one still follows
-		gone, err := Leave(s.Members, inStep, absent, d.ID)
-		if err != nil {
-			return d.ID, m, err
-		}
-		if gone == 0 && d.Always {
-			gone = d.ID
-		}
-		if gone == 0 {
-			h.leaving[d.ID] = d.Process
-			return d.ID, s.Members, nil
-		}
-		c := messages.MembershipChange{Leaving: strconv.Itoa(int(gone)), Expected: int64(s.Members.Version)}
-		if err := h.change(ctx, c, fmt.Sprintf("server %d is removed, so that server %d can stop", gone, d.ID)); err != nil {
-			return d.ID, m, err
-		}
-		if gone == d.ID {
-			return d.ID, h.Status().Members, nil
-		}
-	}
-}
-
-// removeLost removes a member that has been away for as long as a limit, if there is one; away is how long each one has been. It doesn't
-// wait while another server joins or leaves: who was away may be back by then.
-func (h *Host) removeLost(ctx context.Context, away map[messages.ServerID]int64, limit int64) (gone messages.ServerID, err error) {
-	select {
-	case h.turn <- struct{}{}:
-		defer func() { <-h.turn }()
-	default:
-		return 0, nil
-	}
-	s := h.Status()
-	gone = Lost(s.Members, func(id messages.ServerID) bool { return InStep(s, id) }, away, limit)
-	voters := s.Members.Voters()
-	if gone == 0 || !leads(s) || slices.Contains(voters, gone) && len(voters) <= max(h.BootstrapExpect, 3) {
-		return 0, nil
-	}
-	c := messages.MembershipChange{Leaving: strconv.Itoa(int(gone)), Expected: int64(s.Members.Version)}
-	err = h.change(ctx, c, fmt.Sprintf("server %d has been away for too long and is removed (members.removeAfter)", gone))
-	if err != nil {
-		return 0, fmt.Errorf("server %d has been away for too long and can't be removed: %w", gone, err)
-	}
-	h.lost[gone] = h.Status().Members.Version
-	return gone, nil
-}
-
-// Leave lets this server stop: whoever has to go before that is removed. It tries until ctx ends, because the leader may be stopping, too.
-func (h *Host) Leave(ctx context.Context) error {
-	return insist(ctx, func() error {
-		_, _, err := h.leave(ctx, Departure{Process: h.Process, ID: h.Status().ID})
-		return err
-	})
-}
-
-// Remove takes a member out of the ensemble of a server, whether it is there or not. Lost members go first, if no majority would be left
-// otherwise.
-func Remove(ctx context.Context, calls *members.Calls, id messages.ServerID) (left messages.Membership, err error) {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
-	defer cancel()
-	err = insist(ctx, func() error {
-		a, err := members.Ask[Answer](ctx, calls, calls.Self(), callLeave, Departure{ID: id, Always: true})
-		if err == nil && a.Problem != "" {
-			err = problem{a.Problem, a.Final}
-		}
-		if err == nil {
-			left, err = messages.ParseMembership(a.Members)
-		}
-		return err
-	})
-	return left, err
-}
-
-// insist tries again until it is done, will never be, or ctx ends.
-func insist(ctx context.Context, try func() error) error {
-	for {
-		err := try()
-		var p problem
-		if err == nil || errors.As(err, &p) && p.final || ctx.Err() != nil {
-			return err
-		}
-		select {
-		case <-time.After(leavePause):
-		case <-ctx.Done():
-			return err
-		}
-	}
-}
-
-// leavePause is the time between two attempts to leave.
-const leavePause = 50 * time.Millisecond

@@ -219,7 +219,7 @@ func TestPlaceIsSoughtAgain(t *testing.T) {
 func TestWhoIsAway(t *testing.T) {
 	const v = "participant"
 	m := membership(t, line(1, v), line(2, v), line(3, v), line(4, v))
-	step := int64(keeperPause / time.Millisecond)
+	step := int64(reconcileInterval / time.Millisecond)
 	for name, c := range map[string]struct {
 		there   func(now int64) (connected, synced bool) // server 4
 		pause   int64                                    // in which the leader can't look, from 3000 on
@@ -245,13 +245,13 @@ func TestWhoIsAway(t *testing.T) {
 			},
 		}
 		h.Listen()
-		k := &Keeper{Host: h, RemoveAfter: 10 * time.Second}
+		k := (&Keeper{Host: h, RemoveAfter: 10 * time.Second}).Reconciler()
 		for ; now <= 25_000 && removed == 0; now += step {
 			s.Learners = []zab.LearnerStatus{{ID: 2, Synced: true}, {ID: 3, Synced: true}}
 			if connected, synced := c.there(now); connected {
 				s.Learners = append(s.Learners, zab.LearnerStatus{ID: 4, Synced: synced})
 			}
-			k.measureLost(t.Context(), now)
+			k.step(t.Context(), now)
 			if now == 3000 {
 				now += c.pause
 			}
@@ -265,11 +265,11 @@ func TestWhoIsAway(t *testing.T) {
 // A name without an address may be that of a member with data. Only pods get their names late, and don't wait for those that never come.
 func TestNamesWithoutAddress(t *testing.T) {
 	for pod, begins := range map[int]bool{-1: false, 0: true} {
-		c := &Candidate{Pod: pod, Hosts: []string{"a", "b"}, missing: map[string]int64{}}
+		c := &Bootstrap{Pod: pod, Hosts: []string{"a", "b"}}
 		for _, now := range []int64{0, missingPatience - 1, missingPatience, 100 * missingPatience} {
 			list := []finding{{where: "a", kind: self}, {where: "b", kind: nobody}}
 			c.awaitNames(list, now)
-			if got, want := judge(list, c.mayBegin(list)).begin, begins && now >= missingPatience; got != want {
+			if got, want := judge(list, c.isFirst(list)).begin, begins && now >= missingPatience; got != want {
 				t.Errorf("pod %d after %d ms: begins an ensemble: %v", pod, now, got)
 			}
 		}
@@ -296,9 +296,9 @@ func TestWhoIsBackAtItsRemoval(t *testing.T) {
 		},
 	}
 	h.Listen()
-	k := &Keeper{Host: h, RemoveAfter: time.Second}
-	k.measureLost(t.Context(), 0)
-	k.measureLost(t.Context(), 1000)
+	k := (&Keeper{Host: h, RemoveAfter: time.Second}).Reconciler()
+	k.step(t.Context(), 0)
+	k.step(t.Context(), 1000)
 	if _, member := s.Members.Member(4); member {
 		t.Fatal("server 4 is away and not removed")
 	}
@@ -311,7 +311,7 @@ func TestWhoIsBackAtItsRemoval(t *testing.T) {
 	if _, _, err := h.enter(t.Context(), back); err != nil {
 		t.Errorf("a server that was back when it was removed: %v", err)
 	}
-	k.measureLost(t.Context(), 1250) // it begins its new role, and has no link yet
+	k.step(t.Context(), 1250) // it begins its new role, and has no link yet
 	if _, member := s.Members.Member(4); !member {
 		t.Error("a server that has only just come back is removed")
 	}

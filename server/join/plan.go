@@ -17,6 +17,8 @@ type Situation struct {
 	Former  messages.Membership          // who was a member before: those ids are given away last
 	Taken   map[messages.ServerID]bool   // of Affected: another process than the one that asks answers there
 	InStep  func(messages.ServerID) bool // whether a server follows, acknowledges and is up to date
+	// AutoRemoved is the version of the membership in which this leader removed the requesting server for its absence; 0: it did not.
+	AutoRemoved messages.Zxid
 }
 
 // problem is why a request is rejected. A final one is so for ever.
@@ -63,32 +65,39 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	if len(s.Members.Groups) > 0 {
 		return nil, 0, never("the ensemble has groups, so nobody can join by itself: add this server by troupe cli reconfig")
 	}
-	c = &messages.MembershipChange{Expected: int64(s.Members.Version)}
-	for _, o := range Affected(r, s.Members) {
-		switch {
-		case s.Taken[o.ID] && o.ID == r.ID:
-			return nil, 0, never("server %d is there and answers at %s: choose another id (--myid), or stop that one first", o.ID, o.Addresses[0])
-		case s.Taken[o.ID]:
-			return nil, 0, never("%s is the address of server %d, which answers there: choose another one (--join-address)", own.Addresses[0], o.ID)
-		case r.ID == 0:
-			own.ID = o.ID
-		case o.ID != r.ID:
-			c.Leaving = fmt.Sprint(o.ID) // it was at this address, and is no more
-		}
+	if _, member := s.Members.Member(r.ID); r.Removed && !member && s.AutoRemoved <= r.Last {
+		return nil, 0, never("server %d was removed from the ensemble; it joins again at its next start", r.ID)
 	}
-	if own.ID == 0 {
+	replaced, err := replacedMember(r, own, s)
+	if err != nil {
+		return nil, 0, err
+	}
+	c = &messages.MembershipChange{Expected: int64(s.Members.Version)}
+	switch {
+	case own.ID == 0 && replaced.ID != 0:
+		own.ID = replaced.ID
+	case own.ID == 0:
 		if own.ID = freeID(s); own.ID == 0 {
 			return nil, 0, never("all ids from 1 to %d are taken", mostID)
 		}
+	case replaced.ID != 0 && replaced.ID != own.ID:
+		c.Leaving = fmt.Sprint(replaced.ID)
 	}
 	present, member := s.Members.Member(own.ID)
 	stays := member && sameAddress(own, present)
-	if r.Standing == Stored && !stays {
-		return nil, 0, never("there are data of another life, and this ensemble has no such member: remove the folder troupe in dataDir, " +
-			"and this server gets the ensemble's")
-	}
 	switch {
-	case own.Role == messages.Participant && (!member || !stays):
+	case r.Standing == Stored && !stays:
+		return nil, 0, never("this server has data, and this ensemble has no such member: remove the directory troupe in dataDir, " +
+			"and it receives the ensemble's data")
+	case r.Standing == Following && member && !stays:
+		return nil, own.ID, notYet("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
+	case r.Standing == Empty && r.Voter && replaced.ID != 0 && replaced.Role == messages.Participant:
+		// The number of voters stays the same even if this server never starts; it abstains until it is in sync. The change is proposed
+		// although it may change no line: its commit proves that this leader has a quorum without the lost disk.
+		own.Role = messages.Participant
+		c.Joining = fmt.Sprintf("server.%d=%s", own.ID, own)
+		return c, own.ID, nil
+	case own.Role == messages.Participant && !stays:
 		own.Role = messages.Observer // the vote comes later
 	case own.Role == messages.Participant && present.Role == messages.Observer && !s.InStep(own.ID):
 		return nil, own.ID, notYet("server %d is not in step yet", own.ID)
@@ -100,6 +109,27 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	}
 	c.Joining = fmt.Sprintf("server.%d=%s", own.ID, own)
 	return c, own.ID, nil
+}
+
+// replacedMember returns the one member whose id or address a request claims; its ID is 0 if there is none.
+func replacedMember(r Request, own messages.Member, s Situation) (none messages.Member, err error) {
+	list := Affected(r, s.Members)
+	for _, o := range list {
+		switch {
+		case s.Taken[o.ID] && o.ID == r.ID:
+			return none, never("server %d is there and answers at %s: choose another id (--myid), or stop that one first", o.ID, o.Addresses[0])
+		case s.Taken[o.ID]:
+			return none, never("%s is the address of server %d, which answers there: choose another one (--join-address)", own.Addresses[0], o.ID)
+		}
+	}
+	switch len(list) {
+	case 0:
+		return none, nil
+	case 1:
+		return list[0], nil
+	}
+	return none, never("this server's id and address belong to different members, %d and %d, and it can replace only one: "+
+		"correct --myid, or remove the other with troupe leave", list[0].ID, list[1].ID)
 }
 
 // freeID is the lowest id that nobody has, and if possible nobody had: who was removed may come back.
@@ -145,9 +175,55 @@ func Lost(m messages.Membership, inStep func(messages.ServerID) bool, away map[m
 	return 0
 }
 
-// Leave says whom to remove so that a server can stop without the loss of the majority: first those that are absent, then the server
-// itself. Nobody has to go if the others are a majority without it, or if there is nobody else who votes and is in step. One that is
-// neither absent nor in step may be so in a moment: then it can't be said yet.
+// minVoters is the number of voters below which no member is removed automatically.
+func minVoters(bootstrapExpect int) int { return max(bootstrapExpect, 3) }
+
+// lostAboveFloor is Lost, but keeps the voters if minVoters would stop the removals before the quorum has become smaller.
+func lostAboveFloor(m messages.Membership, inSync func(messages.ServerID) bool, away map[messages.ServerID]int64, limit int64,
+	bootstrapExpect int,
+) messages.ServerID {
+	gone, voters := Lost(m, inSync, away, limit), m.Voters()
+	if left := len(voters) - 1 - len(voters)%2; slices.Contains(voters, gone) && left < minVoters(bootstrapExpect) {
+		return 0
+	}
+	return gone
+}
+
+// PlanLeave returns the change that a departure needs; nil: none. It removes no member but d.ID, and that only if a quorum of the
+// remaining voters is healthy. A server that merely stops stays a member unless the others would lose their quorum, and unless enough
+// voters remain. A member that is neither healthy nor absent is catching up, so the error is then not final.
+func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages.ServerID) bool, bootstrapExpect int,
+) (*messages.MembershipChange, error) {
+	who, member := m.Member(d.ID)
+	voters := m.Voters()
+	others := slices.DeleteFunc(slices.Clone(voters), func(id messages.ServerID) bool { return id == d.ID })
+	unhealthy := slices.DeleteFunc(slices.Clone(others), healthy)
+	n := len(others) - len(unhealthy)
+	votes := len(others) < len(voters)
+	switch {
+	case !d.Always && (!votes || len(m.Groups) > 0 || 2*n > len(voters) || len(others) < minVoters(bootstrapExpect)):
+		return nil, nil
+	case !member:
+		return nil, never("server %d is no member", d.ID)
+	case d.Address != "" && d.Address != electionAddress(who):
+		return nil, never("server %d has moved from %s to %s and was not removed", d.ID, d.Address, electionAddress(who))
+	case len(m.Groups) > 0:
+		return nil, never("the ensemble has groups: remove server %d with troupe cli reconfig", d.ID)
+	case len(others) == 0:
+		return nil, never("server %d is the only voter and cannot be removed", d.ID)
+	case 2*n > len(others):
+		return &messages.MembershipChange{Leaving: fmt.Sprint(d.ID), Expected: int64(m.Version)}, nil
+	}
+	return nil, problem{
+		text: fmt.Sprintf("server %d was not removed: no healthy quorum would remain, because of the voters %v, %v are unreachable or not "+
+			"in sync; start or remove those first", d.ID, others, unhealthy),
+		final: !slices.ContainsFunc(unhealthy, func(id messages.ServerID) bool { return !absent(id) }),
+	}
+}
+
+// Leave returns the member that a leader without Presence.Revision removes first when a server departs: an absent voter if the others
+// would have no quorum, else the server itself; 0 if they keep their quorum, or if no other voter is in sync. It fails while a voter is
+// catching up. Members use it to predict such a leader, and forward no departure that would remove another member. See PlanLeave.
 func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, who messages.ServerID) (messages.ServerID, error) {
 	voters := m.Voters()
 	others := 0

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,9 +21,10 @@ func New() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "leave <member>",
 		Short: "Take a member out of its ensemble",
-		Long: "Take the member with an id out of its ensemble, before it is stopped for good, or when it is lost. Any member can be asked.\n" +
+		Long: "Remove one member, named by its id or its host (host or host:port), before it is stopped permanently or when it is lost.\n" +
+			"Any member can be asked. The command refuses if no healthy quorum would remain, and exits with 0 once the change is committed.\n" +
 			"The others need no new configuration. A server that was started with --join comes back with its next start.",
-		Example: "  troupe leave 3\n  troupe leave 3 --server zk1:2181 --yes",
+		Example: "  troupe leave 3\n  troupe leave zk3 --server zk1:2181 --yes",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return run(cmd, f, args[0]) },
 	}
@@ -31,8 +33,8 @@ func New() *cobra.Command {
 }
 
 func run(cmd *cobra.Command, f *operate.Flags, member string) error {
-	if id, err := strconv.Atoi(member); err != nil || id < 1 || id > messages.MaxServerID {
-		return operate.UsageError{Err: fmt.Errorf("%q is not the id of a member; allowed: 1 to %d", member, messages.MaxServerID)}
+	if id, err := strconv.Atoi(member); member == "" || err == nil && (id < 1 || id > messages.MaxServerID) {
+		return operate.UsageError{Err: fmt.Errorf("%q is not a member: name its host, or its id from 1 to %d", member, messages.MaxServerID)}
 	}
 	ctx, stop := operate.Context(cmd)
 	defer stop()
@@ -46,6 +48,9 @@ func run(cmd *cobra.Command, f *operate.Flags, member string) error {
 	var left admin.Left
 	if err := port.Post(ctx, "/leave", url.Values{"member": {member}}, &left); err != nil {
 		return err
+	}
+	if slices.Contains(left.Voters, left.Removed) || slices.Contains(left.Observers, left.Removed) {
+		return fmt.Errorf("server %d is still a member, because the leader changed meanwhile: run the command again", left.Removed)
 	}
 	return f.Print(cmd, left, func(w io.Writer) {
 		fmt.Fprintf(w, "server %d is no member any more\nvoters     %s\n", left.Removed, list(left.Voters))

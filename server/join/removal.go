@@ -1,0 +1,201 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// leavePause is the time between two attempts to leave.
+const leavePause = 50 * time.Millisecond
+
+// survey queries all members, because one that stopped a moment ago may still seem to follow. Unreachable members are missing from the
+// result.
+func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
+	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	defer cancel()
+	all := map[messages.ServerID]Presence{}
+	for _, a := range members.AskAll[Presence](ctx, h.Calls, callLook, nil) {
+		if a.Err == nil || errors.Is(a.Err, members.ErrEarlierRelease) {
+			all[a.ID] = a.Value
+		}
+	}
+	return all
+}
+
+// leave handles a departure, and returns the membership after it.
+func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
+	if !h.Open {
+		return 0, m, h.closed()
+	}
+	if !leads(h.Status()) {
+		return h.forwardLeave(ctx, d)
+	}
+	release, err := h.wait(ctx)
+	if err != nil {
+		return 0, m, err
+	}
+	defer release()
+	all := h.survey(ctx)
+	s := h.Status()
+	there := func(id messages.ServerID) bool {
+		p, answers := all[id]
+		return answers && (p.Process == 0 || p.Process != h.leaving[id])
+	}
+	healthy := func(id messages.ServerID) bool { return there(id) && !all[id].Excluded && InStep(s, id) }
+	absent := func(id messages.ServerID) bool { return !there(id) && !InStep(s, id) } // a slow one still follows
+	c, err := PlanLeave(d, s.Members, healthy, absent, h.BootstrapExpect)
+	if !d.Always {
+		h.leaving[d.ID] = d.Process
+	}
+	if err != nil || c == nil {
+		return d.ID, s.Members, err
+	}
+	err = h.change(ctx, *c, fmt.Sprintf("server %d leaves the ensemble", d.ID))
+	return d.ID, h.Status().Members, err
+}
+
+// forwardLeave passes a departure to the leader. A leader of the previous release removes further members to keep a quorum, and knows no
+// minimum of voters, so it receives only those departures that it handles as this release would.
+func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
+	passed := d.Passed
+	d.Passed = true
+	s := h.Status()
+	if passed || s.Leader == 0 || s.Leader == s.ID {
+		return 0, m, notYet("server %d knows no leader at the moment", s.ID)
+	}
+	all := h.survey(ctx)
+	leader, answers := all[s.Leader]
+	if !answers || h.Status().Leader != s.Leader {
+		return 0, m, notYet("the leader, server %d, does not respond", s.Leader)
+	}
+	if leader.Revision == 0 {
+		there := func(id messages.ServerID) bool { _, ok := all[id]; return ok }
+		absent := func(id messages.ServerID) bool { return !there(id) }
+		if c, err := PlanLeave(d, s.Members, there, absent, h.BootstrapExpect); err != nil || c == nil {
+			return d.ID, s.Members, err
+		}
+		if gone, _ := Leave(s.Members, there, absent, d.ID); gone != 0 && gone != d.ID {
+			return 0, m, never("server %d was not removed: the leader runs an earlier release, which would also remove server %d; "+
+				"start or remove that one first", d.ID, gone)
+		}
+	}
+	return h.toLeader(ctx, callLeave, d, false)
+}
+
+// removeLost commits the removal of an unreachable member. It does not wait for another change: the member may be back by then.
+func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.MembershipChange) error {
+	select {
+	case h.turn <- struct{}{}:
+		defer func() { <-h.turn }()
+	default:
+		return errors.New("another server is joining or leaving")
+	}
+	if err := h.change(ctx, c, fmt.Sprintf("server %d has been away for too long and is removed (members.removeAfter)", id)); err != nil {
+		return err
+	}
+	h.lost[id] = h.Status().Members.Version
+	return nil
+}
+
+// Leave removes this server before it stops, if PlanLeave says so. It retries until ctx ends, because the leader may be stopping too.
+func (h *Host) Leave(ctx context.Context) error {
+	return insist(ctx, func() error {
+		_, _, err := h.leave(ctx, Departure{Process: h.Process, ID: h.Status().ID})
+		return err
+	})
+}
+
+// Remove removes one member, reachable or not, from the ensemble of a server, and returns the committed membership without it. It fails
+// if no healthy quorum would remain.
+func Remove(ctx context.Context, calls *members.Calls, id messages.ServerID) (left messages.Membership, err error) {
+	return remove(ctx, calls, Departure{ID: id, Always: true})
+}
+
+// RemoveHost is Remove for the one member of m that is at a host, written as host or host:port.
+func RemoveHost(ctx context.Context, calls *members.Calls, m messages.Membership, host string,
+) (id messages.ServerID, left messages.Membership, err error) {
+	who, err := memberAt(m, host)
+	if err != nil {
+		return 0, left, err
+	}
+	left, err = remove(ctx, calls, Departure{ID: who.ID, Always: true, Address: electionAddress(who)})
+	return who.ID, left, err
+}
+
+func remove(ctx context.Context, calls *members.Calls, d Departure) (left messages.Membership, err error) {
+	ctx, cancel := context.WithTimeout(ctx, changePatience)
+	defer cancel()
+	err = insist(ctx, func() error {
+		a, err := members.Ask[Answer](ctx, calls, calls.Self(), callLeave, d)
+		switch {
+		case err != nil:
+			return err
+		case a.Problem != "":
+			return problem{a.Problem, a.Final}
+		}
+		if left, err = messages.ParseMembership(a.Members); err != nil {
+			return err
+		}
+		if _, member := left.Member(d.ID); member {
+			return notYet("server %d is still a member", d.ID)
+		}
+		return nil
+	})
+	return left, err
+}
+
+// memberAt finds a member by its host name, or by the first label of that, and optionally by any of its ports.
+func memberAt(m messages.Membership, text string) (messages.Member, error) {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil {
+		host, port = strings.Trim(text, "[]"), ""
+	}
+	var found []messages.Member
+	var all []string
+	for _, o := range m.Members {
+		all = append(all, fmt.Sprintf("%d at %s", o.ID, o.Addresses[0]))
+		if slices.ContainsFunc(o.Addresses, func(a messages.MemberAddress) bool {
+			short, _, _ := strings.Cut(a.Host, ".")
+			named := strings.EqualFold(host, a.Host) || net.ParseIP(a.Host) == nil && strings.EqualFold(host, short)
+			n, _ := strconv.Atoi(port)
+			return named && (port == "" || n != 0 && slices.Contains([]int{a.QuorumPort, a.ElectionPort, o.ClientPort, o.SecurePort}, n))
+		}) {
+			found = append(found, o)
+		}
+	}
+	if len(found) != 1 {
+		return messages.Member{}, fmt.Errorf("%q matches %d members, not one: name the member by its id (%s)",
+			text, len(found), strings.Join(all, ", "))
+	}
+	return found[0], nil
+}
+
+// insist retries until try succeeds, its error is final, or ctx ends. It then returns the last reason that the leader gave, if any.
+func insist(ctx context.Context, try func() error) error {
+	var reason error
+	for {
+		err := try()
+		var p problem
+		refused := errors.As(err, &p)
+		if err == nil || refused && p.final {
+			return err
+		}
+		if reason == nil || ctx.Err() == nil {
+			reason = err
+		}
+		select {
+		case <-time.After(leavePause):
+		case <-ctx.Done():
+			return reason
+		}
+	}
+}
