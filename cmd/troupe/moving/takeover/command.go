@@ -36,7 +36,7 @@ runs in a shell, once for each step and member, several at once, and returns whe
   MEMBER_CLIENT  its port for clients, as host:port
   MEMBER_ID      its id, if that is known
 
-Exit code: 0 taken over, or with --dry-run: ready; 1 not; 2 used wrongly.`
+Exit code: 0 taken over, the ensemble accepts writes and ZooKeeper is not running, or with --dry-run: ready; 1 not; 2 used wrongly.`
 
 // command is one call of troupe takeover.
 type command struct {
@@ -96,7 +96,10 @@ func (c *command) run() error {
 	}
 	show(out, l)
 	switch {
-	case l.Stage == TakenOver, c.dryRun && l.Stage == Ready:
+	case l.Stage == TakenOver:
+		err := m.verify(ctx, l, c.dryRun)
+		return errors.Join(c.document(outcome{Look: l}), err)
+	case c.dryRun && l.Stage == Ready:
 		return c.document(outcome{Look: l})
 	case c.dryRun, l.Stage != Ready && l.Stage != Ended:
 		return errors.Join(c.document(outcome{Look: l}), operate.ExitCode(1))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
@@ -91,8 +92,24 @@ func (m *mover) staysGone(ctx context.Context) error {
 		select {
 		case <-time.After(restartPause):
 		case <-ctx.Done():
-			return nil
+			fmt.Fprintln(m.out, "interrupted before it was verified that ZooKeeper stays down: run troupe takeover again")
+			return operate.Interrupted
 		}
+	}
+	return nil
+}
+
+// verify checks a takeover that an earlier run has completed. A dry run does not try a write.
+func (m *mover) verify(ctx context.Context, l *Look, dryRun bool) error {
+	if m.lives(l.ZooKeeper) {
+		return errors.New("ZooKeeper is running again, so clients may see two different trees: stop all of its members and disable them")
+	}
+	at, known := l.Troupe.Ended()
+	if dryRun || !known {
+		return nil
+	}
+	if _, err := m.ours.step(ctx, takeover.StepFinish, at); err != nil {
+		return fmt.Errorf("verify that the ensemble accepts writes: %w", err)
 	}
 	return nil
 }

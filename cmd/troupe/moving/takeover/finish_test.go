@@ -1,0 +1,47 @@
+package takeover
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+)
+
+func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
+	for name, c := range map[string]struct {
+		script func(w *world)
+		want   string // in the error; "": none
+	}{
+		"all is well":          {func(w *world) { w.kill("zk1", "zk2", "zk3") }, ""},
+		"writes fail":          {func(w *world) { w.kill("zk1", "zk2", "zk3"); w.refuses = 1 }, "accepts writes"},
+		"ZooKeeper runs again": {func(*world) {}, "ZooKeeper is running again"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := newWorld()
+				w.taken[1], w.taken[2], w.taken[3] = true, true, true
+				c.script(w)
+				l, err := w.look(t.Context(), all, 0)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := w.verify(t.Context(), l, false); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+					t.Errorf("got %v, want %q", err, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestInterruptedVerificationIsNoSuccess(t *testing.T) {
+	w := newWorld()
+	w.kill("zk1", "zk2", "zk3")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := w.staysGone(ctx); !errors.Is(err, operate.Interrupted) {
+		t.Errorf("got %v", err)
+	}
+}
