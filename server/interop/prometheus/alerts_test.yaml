@@ -23,12 +23,20 @@ tests:
       - {series: 'process_max_fds{job="troupe",instance="a"}', values: '1000x100'}
       - {series: 'troupe_ensemble_lookings_total{job="troupe",instance="a"}', values: '1x100'}
       - {series: 'troupe_actor_panics_total{job="troupe",instance="a"}', values: '0x100'}
+      - {series: 'troupe_ensemble_voters_expected{job="troupe",instance="a"}', values: '3x100'}
+      - {series: 'troupe_ensemble_info{job="troupe",instance="a",ensemble_id="01"}', values: '1x100'}
+      - {series: 'troupe_ensemble_info{job="troupe",instance="b",ensemble_id="01"}', values: '1x100'}
+      - {series: 'troupe_ensemble_refused_peers{job="troupe",instance="a"}', values: '0x100'}
+      - {series: 'troupe_ensemble_second_leaders{job="troupe",instance="a"}', values: '0x100'}
+      - {series: 'troupe_ensemble_excluded{job="troupe",instance="a",server="1",reason="digest_mismatch"}', values: '0x100'}
+      - {series: 'troupe_disk_full{job="troupe",instance="a"}', values: '0x100'}
     promql_expr_test: [{expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{value: 0, labels: '{}'}]}]
 
   - name: everything is wrong
     interval: 1m
     input_series:
       - {series: 'up{job="troupe",instance="a"}', values: '0x150'}
+      - {series: 'up{job="troupe",instance="b"}', values: '1x150'}
       - {series: 'troupe_ensemble_leading{job="troupe",instance="b"}', values: '0x150'}
       - {series: 'ack_latency{job="troupe",instance="a",key="3",quantile="0.99"}', values: '4000x150'}
       - {series: 'troupe_requests_outstanding{job="troupe",instance="a"}', values: '2000x150'}
@@ -60,6 +68,7 @@ tests:
   - name: a member of three is lost
     interval: 1m
     input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
       - {series: 'troupe_serving{job="troupe",instance="a"}', values: '1x20'}
       - {series: 'troupe_ensemble_leading{job="troupe",instance="a"}', values: '1x20'}
       - {series: 'troupe_ensemble_leading{job="troupe",instance="b"}', values: '0x20'}
@@ -70,3 +79,127 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples: [{value: 1, labels: '{alertname="TroupeOneMoreLossStopsWrites"}'}]
+
+  - name: all servers are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '0x20'}
+      - {series: 'up{job="troupe",instance="b"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeAllServersDown"}'}, {value: 2, labels: '{alertname="TroupeServerDown"}'}]
+
+  - name: service discovery finds no server
+    interval: 1m
+    input_series: []
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeAllServersDown"}'}]
+
+  - name: a deposed leader steps down, and later two lead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_leading{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_leading{job="troupe",instance="b"}', values: '1 0 0 1x17'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeTwoLeaders"}'}]
+
+  - name: a server that a recovery gave up leads
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_second_leaders{job="troupe",instance="a"}', values: '0 1x19'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeSecondLeaderAfterRecovery"}'}]
+
+  - name: two ensemble ids
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_info{job="troupe",instance="a",ensemble_id="01"}', values: '1x20'}
+      - {series: 'troupe_ensemble_info{job="troupe",instance="b",ensemble_id="02"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeEnsembleConflict"}'}]
+
+  - name: a server that is not scraped is refused
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_refused_peers{job="troupe",instance="a"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeEnsembleConflict"}'}]
+
+  - name: a new data directory is not admitted
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_excluded{job="troupe",instance="a",server="1",reason="new_directory"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeMemberExcluded"}'}]
+
+  - name: one voter is left of three, and a stale member still counts three
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_leading{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_voters{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_voters_expected{job="troupe",instance="a"}', values: '3x20'}
+      - {series: 'troupe_ensemble_leading{job="troupe",instance="b"}', values: '0x20'}
+      - {series: 'troupe_ensemble_voters{job="troupe",instance="b"}', values: '3x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeFewerVotersThanExpected"}'}]
+
+  - name: a disk is full
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_disk_full{job="troupe",instance="a"}', values: '0 1x19'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeDiskFull"}'}]
+
+  - name: a digest differs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_ensemble_excluded{job="troupe",instance="c",server="3",reason="digest_mismatch"}', values: '1x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeDigestMismatch"}'}]
+    alert_rule_test:
+      - alertname: TroupeDigestMismatch
+        eval_time: 0m
+        exp_alerts:
+          - exp_labels: {job: troupe, instance: c, server: "3", reason: digest_mismatch, severity: critical}
+            exp_annotations:
+              summary: "The tree of server 3 (c) differs from that of the other members, and it serves no clients."
+              action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the remedy in troupe status"

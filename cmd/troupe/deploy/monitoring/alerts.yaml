@@ -11,6 +11,67 @@ groups:
           summary: "{{ $labels.instance }} doesn't answer."
           action: "Look at its log (journalctl -u troupe) and start it. The others go on as long as a majority is up: troupe status --server OTHER:2181"
 
+      # Without any server there are no metrics, so no other critical alert can fire.
+      - alert: TroupeAllServersDown
+        expr: max by (job) (up{job="troupe"}) == 0 or absent(up{job="troupe"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No server of the ensemble can be scraped."
+          action: "Start the servers with their data directories, and check that Prometheus reaches them: troupe status --server HOST:2181"
+
+      # A deposed leader steps down within syncLimit ticks.
+      - alert: TroupeTwoLeaders
+        expr: sum by (job) (troupe_ensemble_leading{job="troupe"}) > 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} servers lead: clients may see different data."
+          action: "Name all servers in troupe status --server, and stop the side that clients should not use. Save a backup from it first"
+
+      - alert: TroupeSecondLeaderAfterRecovery
+        expr: max by (job) (troupe_ensemble_second_leaders{job="troupe"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A server that troupe recover gave up serves clients under another leader."
+          action: "troupe status names it. Stop it, and save a backup from it first if its writes are needed"
+
+      - alert: TroupeEnsembleConflict
+        expr: >
+          count by (job) (count by (job, ensemble_id) (troupe_ensemble_info{job="troupe"})) > 1
+          or max by (job) (troupe_ensemble_refused_peers{job="troupe"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Servers have different ensemble ids, or a replaced data directory has returned."
+          action: "troupe status names the server. Stop it, and start it with its own data directory or an empty one"
+
+      - alert: TroupeDigestMismatch
+        expr: troupe_ensemble_excluded{job="troupe",reason="digest_mismatch"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The tree of server {{ $labels.server }} ({{ $labels.instance }}) differs from that of the other members, and it serves no clients."
+          action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the remedy in troupe status"
+
+      # A new data directory is excluded while it synchronises.
+      - alert: TroupeMemberExcluded
+        expr: troupe_ensemble_excluded{job="troupe",reason!="digest_mismatch"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) does not vote: {{ $labels.reason }}."
+          action: "troupe status gives the reason and the remedy"
+
+      - alert: TroupeFewerVotersThanExpected
+        expr: >
+          min by (job) (troupe_ensemble_voters{job="troupe"} and troupe_ensemble_leading == 1)
+          < max by (job) (troupe_ensemble_voters_expected{job="troupe"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The ensemble has only {{ $value }} voters, fewer than expected."
+          action: "Add servers with --join. If the smaller size is intended, set bootstrapExpect to it on all members"
+
       - alert: TroupeNoLeader
         expr: sum by (job) (troupe_ensemble_leading{job="troupe"}) == 0
         for: 30s
@@ -55,8 +116,15 @@ groups:
           summary: "An fsync takes {{ $value | humanizeDuration }} at {{ $labels.instance }}, and each write waits for it."
           action: "Give the transaction log a disk of its own (dataLogDir), and see who else writes to this one: iostat -x 1"
 
+      - alert: TroupeDiskFull
+        expr: troupe_disk_full{job="troupe"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, and that server acknowledges no writes."
+          action: "Free space or enlarge the disk; the server resumes by itself. Never delete log files by hand"
+
       - alert: TroupeDiskFullInADay
-        expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) < 0 or troupe_disk_full{job="troupe"} == 1
+        expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) < 0
         for: 30m
         labels: {severity: critical}
         annotations:
