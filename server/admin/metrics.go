@@ -59,7 +59,9 @@ func (c *metricsCollector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- r.desc
 	}
 	describeStages(ch)
-	for _, d := range []*prometheus.Desc{buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, busyDesc} {
+	for _, d := range []*prometheus.Desc{
+		buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, busyDesc, ensembleInfoDesc, excludedDesc,
+	} {
 		ch <- d
 	}
 }
@@ -85,9 +87,13 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	if free, err := c.env.DiskFree(); err == nil {
 		ch <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(free))
 	}
+	if id := c.env.EnsembleID(); id != 0 {
+		ch <- prometheus.MustNewConstMetric(ensembleInfoDesc, prometheus.GaugeValue, 1, id.String())
+	}
 	if status, ok := c.env.Ensemble(); ok {
 		s.status = status
 		send(ensembleMetrics)
+		collectExclusions(ch, status)
 		if f := status.Following; f != nil && f.Phase != zookeeper.PhaseTakenOver {
 			send(followingMetrics)
 		}

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"strconv"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/troupekeeper/troupe/cluster"
@@ -25,6 +27,17 @@ var ensembleMetrics = []metricRow{
 	ensembleGauge("ensemble_voters", "Members that vote.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Voters()))
 	}),
+	gauge("ensemble_voters_expected", "bootstrapExpect if it is set, otherwise the voters before a recovery or automatic removal, or 0.",
+		func(s *metricSources) float64 {
+			if s.env.ExpectedVoters == nil {
+				return 0
+			}
+			return float64(s.env.ExpectedVoters())
+		}),
+	gauge("ensemble_refused_peers", "Servers that are being refused because of their ensemble id or data directory.",
+		func(s *metricSources) float64 { return float64(len(s.env.Refusals())) }),
+	gauge("ensemble_second_leaders", "Servers that a recovery gave up and that serve clients under another leader.",
+		func(s *metricSources) float64 { return float64(len(s.env.Recovery.SecondLeaders())) }),
 	ensembleGauge("ensemble_observers", "Members that only follow.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Observers()))
 	}),
@@ -60,4 +73,21 @@ var followingMetrics = []metricRow{
 
 func ensembleGauge(name, help string, value func(cluster.Status) float64) metricRow {
 	return gauge(name, help, func(s *metricSources) float64 { return value(s.status) })
+}
+
+var (
+	ensembleInfoDesc = metricDesc("ensemble_info", "Always 1; the label is the id of this server's ensemble. Absent until it has one.",
+		"ensemble_id")
+	excludedDesc = metricDesc("ensemble_excluded", "1 while this server is kept from voting or serving for the reason in the label.",
+		"server", "reason")
+)
+
+// collectExclusions sends one series for each kind of exclusion.
+func collectExclusions(ch chan<- prometheus.Metric, s cluster.Status) {
+	for _, kind := range []cluster.ExclusionKind{
+		cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedOlderEnsemble, cluster.ExcludedDigest,
+	} {
+		excluded := s.Excluded != nil && s.Excluded.Kind == kind
+		ch <- prometheus.MustNewConstMetric(excludedDesc, prometheus.GaugeValue, oneIf(excluded), strconv.Itoa(int(s.ID)), string(kind))
+	}
 }

@@ -64,6 +64,7 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
 	a.stopTimer = beginPeriods(env.Runtime.Metrics)
 	a.status = status.Start(env, a.metricsText)
+	env.ExpectedVoters = a.status.ExpectedVoters
 	a.answerHistory()
 	if env.Config.Console.Enabled {
 		a.console = console.Start(env, a.status)
@@ -226,6 +227,9 @@ func (w httpErrors) Write(line []byte) (int, error) {
 	engine.Limited(w.a.env.Runtime).On(&w.a.log, zerolog.WarnLevel, text).Msg(text)
 	return len(line), nil
 }
+
+// VotersRemoved records that this leader has reduced the number of voters from before without an operator's request.
+func (a *Server) VotersRemoved(before int) { a.status.VotersRemoved(before) }
 
 // Address is where the admin server listens, "" when it is off.
 func (a *Server) Address() string {

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +24,8 @@ type Answer struct {
 	Facts   *Facts // nil: nothing
 	Problem string // why not
 	Earlier bool   // because it runs a release that doesn't know the question
+	// RecentContact is true if the queried server was connected to this member within the last minute.
+	RecentContact bool
 }
 
 // assessment is a Report in the making.
@@ -48,6 +49,7 @@ func Assess(q Question, answers []Answer) *Report {
 		a.answers[answer.ID] = answer
 	}
 	a.sum()
+	a.identify()
 	if a.follows() {
 		a.following()
 	} else if len(q.Members.Members) == 0 {
@@ -60,6 +62,7 @@ func Assess(q Question, answers []Answer) *Report {
 			a.resources(m)
 		}
 	}
+	a.strangers()
 	a.backups()
 	a.conclude()
 	return a.Report
@@ -123,6 +126,8 @@ func (a *assessment) ensemble() {
 		a.Members = append(a.Members, a.member(id))
 	}
 	a.quorum()
+	a.fullFollowers()
+	a.shrunken()
 	for i := range a.Members {
 		a.aboutMember(&a.Members[i])
 	}
@@ -137,7 +142,7 @@ func (f *Facts) established() bool { return f.Phase == zab.PhaseBroadcast.String
 func (a *assessment) findLeader() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
-		if f == nil || f.State != Leader || !f.established() {
+		if f == nil || f.State != Leader || !f.established() || a.foreign(f) {
 			continue
 		}
 		if a.leader != nil {
@@ -145,9 +150,12 @@ func (a *assessment) findLeader() {
 			if second.Epoch > first.Epoch {
 				first, second = second, first
 			}
-			a.find(TwoLeaders, Degraded, second.ID, bundleCommand,
-				"server %d and server %d both lead, of epochs %d and %d: the older one can't write and should notice within seconds",
-				first.ID, second.ID, first.Epoch, second.Epoch)
+			consequence := "the older one can't write and should notice within seconds"
+			if first.Membership != second.Membership {
+				consequence = "their memberships differ, so both may accept writes; stop the side that clients should not use"
+			}
+			a.find(TwoLeaders, Degraded, second.ID, bundleCommand, "server %d and server %d both lead, of epochs %d and %d: %s",
+				first.ID, second.ID, first.Epoch, second.Epoch, consequence)
 			f = first
 		}
 		a.leader = f
@@ -157,7 +165,7 @@ func (a *assessment) findLeader() {
 		return
 	}
 	for _, id := range a.ids() {
-		if f := a.answers[id].Facts; f != nil && f.Leader != 0 && f.established() && f.Epoch >= a.Epoch {
+		if f := a.answers[id].Facts; f != nil && f.Leader != 0 && f.established() && f.Epoch >= a.Epoch && !a.foreign(f) {
 			a.Leader, a.Epoch = f.Leader, f.Epoch
 		}
 	}
@@ -168,7 +176,7 @@ func (a *assessment) findLeader() {
 func (a *assessment) inStep(id messages.ServerID) bool {
 	answer := a.answers[id]
 	switch {
-	case a.Leader == 0:
+	case a.Leader == 0 || a.outsider(id):
 		return false
 	case answer.Facts != nil:
 		return answer.Facts.Leader == a.Leader && answer.Facts.established() && answer.Facts.Responsive
@@ -202,9 +210,13 @@ func (a *assessment) quorum() {
 	}
 	a.OneMoreLoss = !a.spares(a.inStep)
 	leads := a.answers[a.Leader]
+	met, expected, waits := a.awaitsBootstrap()
 	switch {
+	case waits:
+		a.find(AwaitsBootstrap, Down, 0, watchCommand, "waiting for bootstrap: %d of %d servers have met (bootstrapExpect); start the others",
+			met, expected)
 	case a.Leader != 0 && leads.Facts == nil && !leads.Earlier:
-		a.find(LeaderSilent, Down, a.Leader, "troupe status --watch", "server %d leads and doesn't answer (%s), so nothing can be written "+
+		a.find(LeaderSilent, Down, a.Leader, watchCommand, "server %d leads and doesn't answer (%s), so nothing can be written "+
 			"until it does or the others have elected another", a.Leader, leads.Problem)
 	case a.Leader != 0 && a.rule.Quorum(a.inStep):
 		a.Writable = a.leader == nil || !a.leader.LogFull
@@ -217,12 +229,31 @@ func (a *assessment) quorum() {
 			a.find(NoSpare, Note, 0, "troupe help operating", "the loss of one of %d voters stops writes, also when all are there: "+
 				"three or five of them survive a loss", a.Voters)
 		}
-	case a.rule.Quorum(func(id messages.ServerID) bool { return a.answers[id].Facts != nil || a.answers[id].Earlier }):
-		a.find(NoLeader, Down, 0, "troupe status --watch", "nobody leads%s: nothing can be written until the members have elected a leader",
+	case a.rule.Quorum(a.available):
+		a.find(NoLeader, Down, 0, watchCommand, "nobody leads%s: nothing can be written until the members have elected a leader",
 			a.lookingFor())
 	default:
-		a.find(NoQuorum, Down, 0, "troupe recover --dry-run", "%s: nothing can be written until enough of them are back; start them, "+
-			"or go on without them if they are lost for good", a.missing())
+		a.noQuorum()
+	}
+}
+
+// available reports whether a member answers and may vote.
+func (a *assessment) available(id messages.ServerID) bool {
+	return (a.answers[id].Facts != nil || a.answers[id].Earlier) && !a.outsider(id)
+}
+
+// fullFollowers corrects the figures of the quorum for followers whose disk is full. They serve reads, but acknowledge no writes.
+func (a *assessment) fullFollowers() {
+	acknowledges := func(id messages.ServerID) bool {
+		f := a.answers[id].Facts
+		return a.inStep(id) && (id == a.Leader || f == nil || !f.LogFull)
+	}
+	for _, id := range a.rule.Voters() {
+		if a.inStep(id) && !acknowledges(id) {
+			a.VotersInStep--
+			a.OneMoreLoss = !a.spares(acknowledges)
+			a.Writable = a.Writable && a.rule.Quorum(acknowledges)
+		}
 	}
 }
 
@@ -236,12 +267,16 @@ func (a *assessment) spares(has func(messages.ServerID) bool) bool {
 // missing says which voters don't answer.
 func (a *assessment) missing() string {
 	var ids []string
+	problem := "don't answer"
 	for _, id := range a.rule.Voters() {
-		if answer := a.answers[id]; answer.Facts == nil && !answer.Earlier {
+		if !a.available(id) {
 			ids = append(ids, fmt.Sprint(id))
 		}
+		if a.outsider(id) {
+			problem = "don't answer or cannot vote"
+		}
 	}
-	return fmt.Sprintf("%d of %d voters don't answer (%s)", len(ids), len(a.rule.Voters()), strings.Join(ids, ", "))
+	return fmt.Sprintf("%d of %d voters %s (%s)", len(ids), len(a.rule.Voters()), problem, strings.Join(ids, ", "))
 }
 
 // lookAtMissing shows the first voter that isn't in step.
@@ -256,7 +291,7 @@ func (a *assessment) lookAtMissing() string {
 			return lookAt(id)
 		}
 	}
-	return "troupe status --watch"
+	return watchCommand
 }
 
 func lookAt(id messages.ServerID) string { return fmt.Sprintf("troupe status %d", id) }
@@ -277,10 +312,7 @@ func (a *assessment) lookingFor() string {
 
 // conclude sorts the findings and sums them up.
 func (a *assessment) conclude() {
-	order := []Severity{Down, Degraded, Note}
-	slices.SortStableFunc(a.Findings, func(x, y Finding) int {
-		return cmp.Compare(slices.Index(order, x.Severity), slices.Index(order, y.Severity))
-	})
+	slices.SortStableFunc(a.Findings, compareFindings)
 	a.Verdict = OK
 	var worst []string
 	for _, f := range a.Findings {

@@ -88,7 +88,7 @@ func (a *assessment) followed(m *Member, others bool) bool {
 	case f == nil:
 		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s doesn't follow ZooKeeper, and others do", m.name())
 	case f.Phase == zookeeper.PhaseStopped:
-		a.find(MemberOut, Degraded, m.ID, "troupe help moving", "%s follows ZooKeeper no more, and serves nobody: %s", m.name(), f.Reason)
+		a.stopped(m)
 	case f.Phase == zookeeper.PhaseCopying:
 		a.find(MemberBehind, Note, m.ID, "troupe status --watch", "%s has been copying ZooKeeper's data for %s", m.name(),
 			spanOfSeconds(f.PhaseSeconds))
@@ -102,4 +102,10 @@ func (a *assessment) followed(m *Member, others bool) bool {
 		return f.Phase == zookeeper.PhaseFollowing
 	}
 	return false
+}
+
+// stopped reports a member that serves no clients, because its tree is not ZooKeeper's.
+func (a *assessment) stopped(m *Member) {
+	a.find(MemberOut, Degraded, m.ID, "troupe help moving", "%s does not follow ZooKeeper and serves nobody: %s", m.name(),
+		m.Facts.Following.Reason)
 }

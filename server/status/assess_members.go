@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -98,6 +99,10 @@ func (a *assessment) aboutMember(m *Member) {
 // place compares where a member that answers stands with where it should.
 func (a *assessment) place(m *Member) {
 	f := m.Facts
+	if a.outsider(m.ID) {
+		a.exclusion(m)
+		return
+	}
 	switch {
 	case !f.Responsive:
 		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s doesn't answer", m.name())
@@ -105,6 +110,8 @@ func (a *assessment) place(m *Member) {
 	case f.Leader == a.Leader:
 		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been getting in step with the leader (%s) for %s", m.name(), f.Phase,
 			spanOfSeconds(f.StateSeconds))
+	case f.Following != nil && f.Following.Phase == zookeeper.PhaseStopped:
+		a.stopped(m)
 	case f.Following != nil:
 		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, and the others have a leader of their own: they "+
 			"have taken over without it, or their configuration lacks followZookeeper", m.name())

@@ -64,11 +64,16 @@ func (a *assessment) resources(m *Member) {
 
 func (a *assessment) disks(f *Facts, name string) {
 	if f.LogFull {
-		severity := Degraded
-		if f.ID == a.Leader {
+		severity, consequence := Degraded, ""
+		switch {
+		case f.ID == a.Leader || a.Leader != 0 && !a.Writable:
 			severity = Down
+		case f.State == Follower && a.OneMoreLoss:
+			consequence = ": it serves reads but counts toward no quorum, so one more loss stops writes"
+		case f.State == Follower:
+			consequence = ": it serves reads but counts toward no quorum"
 		}
-		a.find(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes", name)
+		a.find(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
 		return
 	}
 	for _, d := range f.Disks {
@@ -125,7 +130,7 @@ func (a *assessment) backups() {
 			up = max(up, f.UptimeSeconds)
 		}
 	}
-	if a.Backup.Failures > 0 || up > int64(late/time.Second) {
-		a.find(NoBackup, Degraded, 0, next, "backups are configured, and there is no good one yet")
+	if a.Backup.Failures > 0 || up > int64(firstBackupLate/time.Second) {
+		a.find(NoBackup, Degraded, 0, next, "backups are configured, and this ensemble has no good one yet in backup.dir")
 	}
 }

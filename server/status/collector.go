@@ -16,7 +16,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/recovery"
 )
 
 const (
@@ -36,16 +38,18 @@ type Collector struct {
 	env     *command.Environment
 	metrics func() []byte // all of them, in Prometheus' format; nil: there are none
 	admin   atomic.Value  // string: the address of its HTTP port
-	stop    context.CancelFunc
-	done    chan struct{}
+	task    *periodic.Task
+	rounds  int       // of the task, which alone uses this and the following
+	stored  shortfall // as it is on disk
 
-	mu     sync.Mutex
-	load   *load
-	course Course
-	trail  trail
-	disks  []disk
-	zxid   messages.Zxid // the last that was in the tree
-	follow followTrail
+	mu        sync.Mutex
+	load      *load
+	course    Course
+	trail     trail
+	disks     []disk
+	zxid      messages.Zxid // the last that was in the tree
+	follow    followTrail
+	shortfall shortfall
 }
 
 // disk is a folder whose room is watched.
@@ -58,8 +62,8 @@ type disk struct {
 // Start watches a server until Close, and answers the calls of other members. metrics gives all metrics in Prometheus' format; nil: there
 // are none.
 func Start(env *command.Environment, metrics func() []byte) *Collector {
-	ctx, stop := context.WithCancel(context.Background())
-	c := &Collector{env: env, metrics: metrics, stop: stop, done: make(chan struct{}), course: newCourse()}
+	c := &Collector{env: env, metrics: metrics, course: newCourse()}
+	c.loadShortfall()
 	c.admin.Store("")
 	c.load = newLoad(env.Runtime.Metrics, env.Runtime.Clock.MonoUs())
 	data := env.Config.Data
@@ -77,7 +81,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		})
 		c.answerCourse()
 	}
-	go c.run(ctx)
+	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: lookEvery, Immediately: true, Run: c.round})
 	return c
 }
 
@@ -94,31 +98,32 @@ func (c *Collector) SetAdmin(address string) { c.admin.Store(address) }
 
 // Close ends the watch.
 func (c *Collector) Close() {
-	c.stop()
-	<-c.done
+	c.task.Stop()
+	c.saveShortfall()
 }
 
-func (c *Collector) run(ctx context.Context) {
-	defer close(c.done)
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	c.lookAtDisks()
-	for n := 1; ; n++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		c.look()
-		if n%int(loadEvery/lookEvery) == 0 {
-			now := c.env.Runtime.Clock.MonoUs()
-			c.mu.Lock()
-			c.course.add(c.load.since(c.load.marks[1], now))
-			c.load.mark(now)
-			c.mu.Unlock()
-			c.lookAtDisks()
-		}
+// round takes the periodic measurements.
+func (c *Collector) round(context.Context) {
+	n := c.rounds
+	c.rounds++
+	c.look()
+	c.countVoters()
+	c.saveShortfall()
+	if n%int(loadEvery/lookEvery) != 0 {
+		return
 	}
+	if n > 0 {
+		c.markLoad()
+	}
+	c.lookAtDisks()
+}
+
+func (c *Collector) markLoad() {
+	now := c.env.Runtime.Clock.MonoUs()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.course.add(c.load.since(c.load.marks[1], now))
+	c.load.mark(now)
 }
 
 // look notes where a leader stands.
@@ -140,11 +145,15 @@ func (c *Collector) lookAtDisks() {
 	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
 	for i := range c.disks {
 		if free, err := c.disks[i].free(); err == nil {
-			c.mu.Lock()
-			c.disks[i].trend.look(minute, free)
-			c.mu.Unlock()
+			c.addToTrend(&c.disks[i].trend, minute, free)
 		}
 	}
+}
+
+func (c *Collector) addToTrend(t *trend, minute, free int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t.look(minute, free)
 }
 
 // Facts are those of this server. They are there within a second or so, also if its pipeline hangs.
@@ -161,9 +170,8 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 		Connections: int64(env.Runtime.Conns.Len()), OutstandingRequests: max(env.Runtime.Outstanding(), 0),
 		MemoryBytes: memoryBytes(), Certificates: []Certificate{},
 	}
-	if f.State == Leader || f.State == Standalone { // others don't decide about writes, and the figure is from when they last did
-		f.LogFull = env.Runtime.Metrics.DiskFull.Load()
-	}
+	f.LogFull = env.Runtime.Metrics.DiskFull.Load()
+	c.identity(f)
 	if env.SecureAddress != nil {
 		f.SecureClientAddress = env.SecureAddress()
 	}
@@ -201,6 +209,31 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 		}
 	}
 	return f
+}
+
+// identity adds which ensemble the server belongs to, and its conflicts with other servers.
+func (c *Collector) identity(f *Facts) {
+	f.EnsembleID, f.Refusals, f.SecondLeaders = idText(c.env.EnsembleID()), []Refusal{}, []recovery.SecondLeader{}
+	s, ok := c.env.Ensemble()
+	if !ok {
+		return
+	}
+	f.ExpectedVoters = c.ExpectedVoters()
+	f.AwaitsBootstrap = c.env.Config.Join.BootstrapExpect > 0 && s.Ensemble == 0 && s.Candidacy != nil && s.Candidacy.Current == 0
+	if s.Excluded != nil {
+		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason}
+	}
+	for _, r := range c.env.Refusals() {
+		f.Refusals = append(f.Refusals, Refusal{Server: r.Server, EnsembleID: idText(r.Ensemble), Reason: r.Reason})
+	}
+	f.SecondLeaders = append(f.SecondLeaders, c.env.Recovery.SecondLeaders()...)
+}
+
+func idText(id messages.EnsembleID) string {
+	if id == 0 {
+		return ""
+	}
+	return id.String()
 }
 
 // measured adds what was watched.
@@ -304,10 +337,20 @@ func (c *Collector) Report(ctx context.Context) *Report {
 		answer := Answer{ID: a.ID, Facts: a.Value}
 		if a.Err != nil {
 			answer = Answer{ID: a.ID, Earlier: errors.Is(a.Err, members.ErrEarlierRelease), Problem: members.Problem(a.Err, askPatience)}
+			answer.RecentContact = c.recentContact(a.ID)
 		}
 		answers = append(answers, answer)
 	}
 	return Assess(q, answers)
+}
+
+// recentContact reports whether the election link to a member was up within recoverAfter.
+func (c *Collector) recentContact(id messages.ServerID) bool {
+	if c.env.Board == nil {
+		return false
+	}
+	contact, ok := c.env.Board.Contact(id)
+	return ok && (contact.Up || c.env.Runtime.Clock.WallMs()-contact.AtMs < recoverAfter.Milliseconds())
 }
 
 // FactsOf asks one member.

@@ -75,7 +75,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 		t.Errorf("with a member gone: %+v", r)
 	}
 	e.StopServer(leader)
-	if r := await(t, e.Server(left), status.Down, status.NoQuorum); r.Writable || r.Findings[0].Next != "troupe recover --dry-run" {
+	if r := await(t, e.Server(left), status.Down, status.NoQuorum); r.Writable || r.Findings[0].Next != "troupe status --watch" {
 		t.Errorf("with two members gone: %+v", r)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/recovery"
 )
 
 // State is what a server does at the moment.
@@ -49,6 +50,13 @@ type Facts struct {
 	Membership   string            `json:"membership"` // in effect, in the form of /zookeeper/config; "" if it runs alone
 	Learners     []Learner         `json:"learners"`   // of a leader: who follows it, and who did
 
+	EnsembleID      string                  `json:"ensemble_id"`      // 16 hexadecimal digits; "": it has none yet
+	Excluded        *Exclusion              `json:"excluded"`         // null unless it is kept from voting or serving
+	Refusals        []Refusal               `json:"refusals"`         // servers that it is refusing because of their identity
+	SecondLeaders   []recovery.SecondLeader `json:"second_leaders"`   // servers that a recovery gave up and that serve clients
+	ExpectedVoters  int                     `json:"expected_voters"`  // see Collector.ExpectedVoters
+	AwaitsBootstrap bool                    `json:"awaits_bootstrap"` // it has bootstrapExpect, and has never had a leader
+
 	Following *Following `json:"following"` // the ZooKeeper ensemble that it is to take over from; null: none
 
 	Znodes              int64  `json:"znodes"`
@@ -61,12 +69,25 @@ type Facts struct {
 
 	Load         Load          `json:"load"`
 	Disks        []Disk        `json:"disks"`
-	LogFull      bool          `json:"log_full"`     // of who accepts writes: they are rejected, because the log has no room
+	LogFull      bool          `json:"log_full"`     // the log has no free space: the server acknowledges no writes
 	MemoryBytes  int64         `json:"memory_bytes"` // that the process has from the system
 	FilesOpen    int64         `json:"files_open"`   // -1 where the system doesn't tell, as the next
 	FilesAllowed int64         `json:"files_allowed"`
 	Certificates []Certificate `json:"certificates"`
 	Backup       Backup        `json:"backup"`
+}
+
+// Exclusion explains why a server does not vote or serve.
+type Exclusion struct {
+	Kind   string `json:"kind"`   // a cluster.ExclusionKind
+	Reason string `json:"reason"` // includes the remedy
+}
+
+// Refusal is a server whose connections are refused because of its identity.
+type Refusal struct {
+	Server     messages.ServerID `json:"server"`
+	EnsembleID string            `json:"ensemble_id"` // of that server; "": it has none
+	Reason     string            `json:"reason"`
 }
 
 // Learner is what a leader knows of a server that follows it, or has done so under this leader.

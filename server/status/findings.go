@@ -30,6 +30,14 @@ const (
 	OldBackup        = "old_backup"
 	NoZooKeeper      = "no_zookeeper" // the servers follow one, and none of them reaches its leader
 	FollowsZooKeeper = "follows_zookeeper"
+	AwaitsBootstrap  = "awaits_bootstrap"
+	EnsembleIDs      = "ensemble_ids_differ"
+	PeerRefused      = "peer_refused"
+	SecondLeader     = "second_leader"    // a server that a recovery gave up serves clients
+	ServersDisagree  = "servers_disagree" // the servers that the operator named are not one ensemble
+	DigestMismatch   = "digest_mismatch"
+	MemberExcluded   = "member_excluded"
+	FewVoters        = "few_voters"
 )
 
 const (
@@ -50,7 +58,16 @@ const (
 	endsSoon, endsLater = 14 * 24 * time.Hour, 30 * 24 * time.Hour
 	// backupLate is by how much a backup may be late: it takes its time, and a server that has just begun to lead may begin anew.
 	backupLate = time.Hour
+	// firstBackupLate is how long after its start an ensemble may be without a backup. The first one starts within seconds.
+	firstBackupLate = 5 * time.Minute
+	// recoverAfter is how long a majority must have been gone before a recovery is suggested. Restarts and elections take less.
+	recoverAfter = time.Minute
 )
 
 // bundleCommand packs what others need to find out more.
 const bundleCommand = "troupe status --bundle troupe-status.tar.gz"
+
+const (
+	watchCommand   = "troupe status --watch"
+	recoverCommand = "troupe recover --dry-run"
+)

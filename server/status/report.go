@@ -24,6 +24,9 @@ type Report struct {
 	Time    time.Time         `json:"time"`    // by the clock of the server that was asked
 	Asked   messages.ServerID `json:"asked"`   // who has asked the others; 0: a server that runs alone
 
+	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; "": no member that answers has one
+	ExpectedVoters int    `json:"expected_voters"` // the highest number that any member expects; 0: none does
+
 	Leader        messages.ServerID `json:"leader"` // 0: nobody leads, or the server runs alone
 	Epoch         uint32            `json:"epoch"`
 	Voters        int               `json:"voters"`

@@ -37,6 +37,9 @@ func find(r *status.Report, name string) (*status.Member, error) {
 
 // one shows the member that was named.
 func (c *command) one(r *status.Report) error {
+	if len(r.Members) == 0 { // the server has no ensemble yet
+		return c.Print(c.cmd, r, func(w io.Writer) { c.write(w, r) })
+	}
 	m, err := find(r, c.member)
 	if err != nil {
 		return err
@@ -73,11 +76,18 @@ func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
 	fmt.Fprintln(w, "    systemctl status troupe        # does it run? Or: docker ps, kubectl get pods")
 	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines say why it has ended")
 	fmt.Fprintln(w, "    systemctl restart troupe       # or: troupe serve zoo.cfg")
-	without := fmt.Sprintf("troupe leave %d", m.ID)
-	if !r.Writable { // members are changed by a write
-		without = "troupe recover --dry-run"
+	without := ""
+	if r.Writable { // members are changed by a write
+		without = fmt.Sprintf("troupe leave %d", m.ID)
 	}
-	fmt.Fprintf(w, "  if it is lost for good: %s\n", printable(c.next(without)))
+	for _, f := range r.Findings {
+		if strings.HasPrefix(f.Next, "troupe recover") { // the report knows when that is appropriate
+			without = f.Next
+		}
+	}
+	if without != "" {
+		fmt.Fprintf(w, "  if it is permanently lost: %s\n", printable(c.next(without)))
+	}
 }
 
 // details are all that is known of a member, in rows of a name and a text.
@@ -98,6 +108,7 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("follows", "ZooKeeper at %s, epoch %d: %s for %s", orDash(z.Leader), z.Epoch, z.Phase, seconds(z.PhaseSeconds))
 		add("writes", "%d wait for ZooKeeper", z.Waiting)
 	}
+	add("ensemble id", "%s", orDash(f.EnsembleID))
 	add("host", "%s", f.Host)
 	add("HTTP at", "%s", orDash(f.AdminAddress))
 	add("release", "%s", f.Version)

@@ -59,6 +59,7 @@ func (c *command) nobody(ctx context.Context, err error) error {
 type answered struct {
 	there bool
 	text  string
+	mode  string // as srvr reports it; empty if the server does not serve
 }
 
 // words asks the servers with a four-letter word that each of them answers.
@@ -85,8 +86,8 @@ func word(ctx context.Context, server string) answered {
 	}
 	for line := range strings.Lines(text) {
 		if mode, ok := strings.CutPrefix(strings.TrimSpace(line), "Mode: "); ok {
-			return answered{true, fmt.Sprintf("%s, for clients: serves as %s", server, mode)}
+			return answered{true, fmt.Sprintf("%s, for clients: serves as %s", server, mode), mode}
 		}
 	}
-	return answered{true, server + ", for clients: it runs, and doesn't serve: there may be no quorum"}
+	return answered{there: true, text: server + ", for clients: it runs, and doesn't serve: there may be no quorum"}
 }

@@ -111,23 +111,6 @@ func exit(r *status.Report) error {
 	return exitDown
 }
 
-// ask gets a report from any member. Where several servers are named and the one that answers has no quorum, another may be on the other
-// side of a broken network and know better.
-func (c *command) ask(ctx context.Context) (*status.Report, error) {
-	r, err := report(ctx, c.port)
-	if err != nil || r.Verdict != status.Down || c.port.Admin != "" {
-		return r, err
-	}
-	for server := range strings.SplitSeq(c.port.Servers, ",") {
-		one := c.port
-		one.Servers = server
-		if other, err := report(ctx, one); err == nil && other.Verdict != status.Down {
-			return other, nil
-		}
-	}
-	return r, nil
-}
-
 func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerPatience)
 	defer cancel()

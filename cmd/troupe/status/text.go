@@ -16,6 +16,9 @@ import (
 func (c *command) write(w io.Writer, r *status.Report) {
 	fmt.Fprintf(w, "%s: %s\n", r.Verdict, printable(headline(r)))
 	c.findings(w, r.Findings)
+	if len(r.Members) == 0 { // the server has no ensemble yet
+		return
+	}
 	fmt.Fprintln(w)
 	table(w, r)
 	fmt.Fprintln(w)
@@ -102,7 +105,11 @@ func figures(r *status.Report) []string {
 	if r.FsyncP99Ms != nil {
 		load = append(load, "fsync p99 "+millis(*r.FsyncP99Ms))
 	}
-	lines := []string{strings.Join(load, " · "), "disk: " + disk(r)}
+	var lines []string
+	if r.EnsembleID != "" {
+		lines = append(lines, "ensemble id: "+r.EnsembleID)
+	}
+	lines = append(lines, strings.Join(load, " · "), "disk: "+disk(r))
 	switch at := r.Backup.LastGood; {
 	case at != nil:
 		lines = append(lines, "last good backup: "+status.Span(r.Time.Sub(*at))+" ago")

@@ -81,6 +81,9 @@ type Environment struct {
 	LastBackup     func() (at time.Time, ok bool) // the last good one, ok false: there is none yet; nil: none are configured
 	BackupFailures func() int64                   // how many scheduled ones have failed; nil as LastBackup
 
+	// ExpectedVoters returns how many voters the ensemble should have, or 0 if that is unknown. It may be nil.
+	ExpectedVoters func() int
+
 	// Restart lets this server stop in good order and its process go on as the program that lies in its place now. It returns at once;
 	// nil: the server is a part of another program.
 	Restart func() error

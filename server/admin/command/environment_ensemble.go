@@ -2,6 +2,7 @@ package command
 
 import (
 	"sync"
+	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
@@ -19,6 +20,35 @@ func (env *Environment) Ensemble() (cluster.Status, bool) {
 		return cluster.Status{}, false
 	}
 	return s, true
+}
+
+// EnsembleID returns the id of this server's ensemble, or 0 if no quorum has confirmed one yet.
+func (env *Environment) EnsembleID() messages.EnsembleID {
+	if s, ok := env.Ensemble(); ok {
+		return s.Ensemble
+	}
+	if env.Store == nil {
+		return 0
+	}
+	return env.Store.EnsembleID()
+}
+
+// refusalWindow is how long a refusal counts. A refused server that is still running retries much sooner.
+const refusalWindow = 15 * time.Second
+
+// Refusals returns the servers that are currently being refused because of their identity.
+func (env *Environment) Refusals() (current []cluster.Refusal) {
+	if env.Board == nil {
+		return nil
+	}
+	for _, r := range env.Board.Refusals() {
+		contact, _ := env.Board.Contact(r.Server)
+		repaired := contact.Up && contact.AtMs > r.AtMs
+		if !repaired && env.Runtime.Clock.WallMs()-r.AtMs < refusalWindow.Milliseconds() {
+			current = append(current, r)
+		}
+	}
+	return current
 }
 
 // member is ensemble for what only a server with a role can tell: not while it looks, also if it serves reads then.

@@ -7,7 +7,7 @@ import { latency, noun, span, visible } from "../lib/format.js";
  * @typedef {{verdict: "ok" | "degraded" | "down", summary: string, time: string, asked: number, leader: number, epoch: number, voters: number,
  *   voters_in_step: number, writable: boolean, znodes: number, connections: number, reads_per_second: number, writes_per_second: number,
  *   read_p99_ms: number | null, write_p99_ms: number | null, fsync_p99_ms: number | null, disk_full_in_hours: number | null,
- *   backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[], course: Course}} Report
+ *   ensemble_id: string, backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[], course: Course}} Report
  * @typedef {{code: string, severity: string, member: number, text: string, next: string}} Finding
  * @typedef {{id: number, role: string, state: string, addresses: string[] | null, client_address: string, answered: boolean,
  *   earlier_release: boolean, problem: string, lag_zxids: number | null, lag_seconds: number | null, away_seconds: number | null,

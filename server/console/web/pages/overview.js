@@ -41,6 +41,7 @@ export function Overview() {
       <${Verdict} report=${report} />
       <${Figures} report=${report} />
       <${Members} report=${report} />
+      ${report.ensemble_id && html`<p class="dim">Ensemble id <code>${visible(report.ensemble_id)}</code></p>`}
     </div>`;
 }
 

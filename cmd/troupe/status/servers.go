@@ -1,0 +1,115 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/status"
+)
+
+// viewTimeout bounds the query of each named server. A server gives the other members two seconds.
+const viewTimeout = 3 * time.Second
+
+// ask gets a report from any member, and compares it with what each server of --server says: the sides of a split ensemble may both look
+// healthy. If the first server has no quorum, one on the other side of a partition may have the better report.
+func (c *command) ask(ctx context.Context) (*status.Report, error) {
+	var views []status.View
+	var both sync.WaitGroup
+	both.Go(func() { views = c.views(ctx) })
+	r, err := report(ctx, c.port)
+	both.Wait()
+	for _, v := range views {
+		if c.port.Admin == "" && v.Report != nil && (err != nil || r.Verdict == status.Down && v.Report.Verdict != status.Down) {
+			r, err = v.Report, nil
+		}
+	}
+	if err != nil {
+		return waiting(err)
+	}
+	r.Reconcile(views)
+	return r, nil
+}
+
+// views queries the servers of --server, if it names several.
+func (c *command) views(ctx context.Context) []status.View {
+	servers, _, err := client.ParseServers(c.port.Servers)
+	if err != nil || len(servers) < 2 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+	defer cancel()
+	views, addresses := make([]status.View, len(servers)), make([][]string, len(servers))
+	var all sync.WaitGroup
+	for i, server := range servers {
+		views[i].Server = server
+		all.Go(func() { views[i].Report = c.reportOf(ctx, server) })
+		all.Go(func() { views[i].Mode = status.State(word(ctx, server).mode) })
+		all.Go(func() { addresses[i] = resolve(ctx, server) })
+	}
+	all.Wait()
+	var distinct []status.View
+	var seen []string
+	for i, v := range views { // one server under two names is not two leaders
+		if !slices.ContainsFunc(addresses[i], func(a string) bool { return slices.Contains(seen, a) }) {
+			distinct = append(distinct, v)
+		}
+		seen = append(seen, addresses[i]...)
+	}
+	return distinct
+}
+
+// resolve returns the IP addresses of a server, each with its port.
+func resolve(ctx context.Context, server string) (addresses []string) {
+	host, port, _ := net.SplitHostPort(server)
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // a server that cannot be resolved does not answer either
+	for _, ip := range ips {
+		addresses = append(addresses, net.JoinHostPort(ip, port))
+	}
+	return addresses
+}
+
+// reportOf returns the report of one named server, or nil. With --admin, its HTTP port is assumed to have the same number.
+func (c *command) reportOf(ctx context.Context, server string) *status.Report {
+	one := c.port
+	one.Servers = server
+	host, clientPort, _ := net.SplitHostPort(server)
+	if one.Admin != "" {
+		scheme, address, found := strings.Cut(one.Admin, "://")
+		if !found {
+			scheme, address = "http", one.Admin
+		}
+		address, _, _ = strings.Cut(address, "/")
+		_, port, _ := net.SplitHostPort(address)
+		one.Admin = scheme + "://" + net.JoinHostPort(host, port)
+	}
+	r, err := report(ctx, one)
+	// Another ensemble on the same host may own that HTTP port.
+	if err != nil || !slices.ContainsFunc(r.Members, func(m status.Member) bool {
+		return m.Facts != nil && (strings.HasSuffix(m.Facts.ClientAddress, ":"+clientPort) ||
+			strings.HasSuffix(m.Facts.SecureClientAddress, ":"+clientPort))
+	}) {
+		return nil
+	}
+	return r
+}
+
+// waiting turns the response of a server that has not found its ensemble yet into a report. It returns any other error unchanged.
+func waiting(err error) (*status.Report, error) {
+	var response *adminport.Error
+	if !errors.As(err, &response) || response.Status != http.StatusServiceUnavailable || !strings.HasPrefix(response.Text, "wait") {
+		return nil, err
+	}
+	text := "the server is not a member of an ensemble yet: " + response.Text
+	return &status.Report{
+		Verdict: status.Down, Summary: text, Time: time.Now().UTC(), Members: []status.Member{},
+		Findings: []status.Finding{{Code: status.AwaitsBootstrap, Severity: status.Down, Text: text, Next: "troupe status --watch"}},
+	}, nil
+}

@@ -1,0 +1,153 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// splitHelp leads to the procedure for an ensemble that is split.
+const splitHelp = "troupe help operating"
+
+// identify finds the ensemble's id: the one that most answers have, and in a tie that of the queried server.
+func (a *assessment) identify() {
+	count := map[string]int{}
+	for _, id := range a.ids() {
+		if f := a.answers[id].Facts; f != nil && f.EnsembleID != "" {
+			count[f.EnsembleID] += 2
+			if id == a.Asked {
+				count[f.EnsembleID]++
+			}
+			if count[f.EnsembleID] > count[a.EnsembleID] {
+				a.EnsembleID = f.EnsembleID
+			}
+		}
+	}
+}
+
+// foreign reports whether a server belongs to another ensemble. A server without an id may belong to this one.
+func (a *assessment) foreign(f *Facts) bool {
+	return f.EnsembleID != "" && f.EnsembleID != a.EnsembleID
+}
+
+// outsider reports whether a server answers but cannot vote, because of its identity or its data.
+func (a *assessment) outsider(id messages.ServerID) bool {
+	f := a.answers[id].Facts
+	return f != nil && (f.Excluded != nil || a.foreign(f))
+}
+
+// exclusion reports why an outsider cannot vote.
+func (a *assessment) exclusion(m *Member) {
+	switch f := m.Facts; {
+	case f.Excluded == nil:
+		a.find(EnsembleIDs, Degraded, m.ID, splitHelp, "%s belongs to ensemble %s, not to %s: stop it, and start it with its own data "+
+			"directory or an empty one", m.name(), f.EnsembleID, a.EnsembleID)
+	case f.Excluded.Kind == string(cluster.ExcludedDigest):
+		a.find(DigestMismatch, Degraded, m.ID, bundleCommand, "%s has a different tree digest and serves no clients: %s", m.name(),
+			f.Excluded.Reason)
+	default:
+		a.find(MemberExcluded, Degraded, m.ID, lookAt(m.ID), "%s does not vote: %s", m.name(), f.Excluded.Reason)
+	}
+}
+
+// strangers reports servers that members have refused or found leading. Most of them are not members, so nothing else would show them.
+func (a *assessment) strangers() {
+	for _, id := range a.ids() {
+		f := a.answers[id].Facts
+		if f == nil || a.foreign(f) { // a foreign server refuses all members, and is reported itself
+			continue
+		}
+		for _, l := range f.SecondLeaders {
+			if !a.has(SecondLeader, l.Server) {
+				a.find(SecondLeader, Degraded, l.Server, splitHelp, "the ensemble is split: server %d, which a recovery gave up, serves "+
+					"clients at %s under another leader; stop it, and save a backup from it first if its writes are needed", l.Server, l.Address)
+			}
+		}
+		for _, r := range f.Refusals {
+			if !a.has(PeerRefused, r.Server) && !a.outsider(r.Server) {
+				a.find(PeerRefused, Degraded, r.Server, splitHelp, "server %d refuses a server that connects as server %d: %s", id, r.Server,
+					r.Reason)
+			}
+		}
+	}
+}
+
+// shrunken reports an ensemble that has fewer voters than it should.
+func (a *assessment) shrunken() {
+	for _, answer := range a.answers {
+		if f := answer.Facts; f != nil && !a.foreign(f) {
+			a.ExpectedVoters = max(a.ExpectedVoters, f.ExpectedVoters)
+		}
+	}
+	if a.Voters < a.ExpectedVoters {
+		a.find(FewVoters, Degraded, 0, "troupe help operating", "only %d of %d expected voters are members: add servers with --join, or set "+
+			"bootstrapExpect=%d on all members if the smaller size is intended", a.Voters, a.ExpectedVoters, a.Voters)
+	}
+}
+
+// awaitsBootstrap returns how many servers have met, and whether all of them are empty and wait for more.
+func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
+	for _, id := range a.rule.Voters() {
+		answer := a.answers[id]
+		if answer.Earlier || answer.Facts != nil && !answer.Facts.AwaitsBootstrap {
+			return 0, 0, false
+		}
+		if answer.Facts != nil {
+			met, expected = met+1, max(expected, answer.Facts.ExpectedVoters)
+		}
+	}
+	return met, expected, met < expected
+}
+
+// noQuorum reports that too few voters are available. It suggests a recovery only if that is unlikely to create a second leader.
+func (a *assessment) noQuorum() {
+	if a.majorityGone() {
+		a.find(NoQuorum, Down, 0, recoverCommand, "%s: nothing can be written until enough of them are back; start them, or continue "+
+			"without them if they are permanently lost", a.missing())
+		return
+	}
+	a.find(NoQuorum, Down, 0, watchCommand, "%s: nothing can be written until enough of them are back; start them, and check the network "+
+		"between the members", a.missing())
+}
+
+// majorityGone reports whether no server has seen a leader, or any of the missing members, for recoverAfter.
+func (a *assessment) majorityGone() bool {
+	for _, answer := range a.answers {
+		f := answer.Facts
+		if f == nil {
+			if answer.Earlier || answer.RecentContact {
+				return false
+			}
+			continue
+		}
+		looks := f.State == Looking || f.State == ReadOnly
+		if !looks || f.StateSeconds < int64(recoverAfter/time.Second) || a.foreign(f) || len(f.Refusals)+len(f.SecondLeaders) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *Report) has(code string, member messages.ServerID) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == code && f.Member == member })
+}
+
+// showsSplit reports whether a finding means that clients may see different data. These come first among findings of one severity.
+func (f *Finding) showsSplit() bool {
+	return slices.Contains([]string{TwoLeaders, SecondLeader, EnsembleIDs, PeerRefused, DigestMismatch, ServersDisagree}, f.Code)
+}
+
+// compareFindings orders findings by urgency.
+func compareFindings(x, y Finding) int {
+	rank := func(f Finding) int {
+		n := 2 * slices.Index([]Severity{Down, Degraded, Note}, f.Severity)
+		if !f.showsSplit() {
+			n++
+		}
+		return n
+	}
+	return cmp.Compare(rank(x), rank(y))
+}

@@ -1,0 +1,137 @@
+package status
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	files "github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// shortfallFile holds a shortfall as JSON. It only affects reports, so a damaged file is ignored.
+const shortfallFile = "expectedVoters"
+
+// shortfall remembers that an ensemble has lost voters without an operator's decision: by recovery, automatic removal or replacement.
+// The membership alone cannot distinguish that from a deliberate change. It is enough that one member remembers: while that member does
+// not answer, the verdict is not ok anyway.
+type shortfall struct {
+	Expected int    `json:"expected"` // voters before the loss; 0: none are missing
+	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
+	Recovery uint32 `json:"recovery"` // epoch of the last recovery that was accounted for
+}
+
+// lost records an unplanned change from one number of voters to another.
+func (s *shortfall) lost(before, now int) {
+	s.Expected, s.Voters = max(s.Expected, before), now
+	s.observe(now)
+}
+
+// observe ends the shortfall when the voters are back, or when an operator removes another one and so chooses a smaller size.
+func (s *shortfall) observe(voters int) {
+	if voters >= s.Expected || voters < s.Voters {
+		s.Expected, voters = 0, 0
+	}
+	s.Voters = voters
+}
+
+// recovered accounts for a recovery, once.
+func (s *shortfall) recovered(mark *messages.RecoveryMark, voters int) {
+	if mark.Epoch == s.Recovery {
+		return
+	}
+	s.Recovery = mark.Epoch
+	before := min(voters, len(mark.Survivors))
+	for _, line := range mark.Lost {
+		key, value, _ := strings.Cut(line, "=")
+		id, _ := strconv.ParseUint(strings.TrimPrefix(key, "server."), 10, 8) // ParseMember does not need a valid id
+		if m, err := messages.ParseMember(messages.ServerID(id), value); err == nil && m.Role == messages.Participant {
+			before++
+		}
+	}
+	s.lost(before, voters)
+}
+
+// VotersRemoved records that this leader has reduced the number of voters from before without an operator's request.
+func (c *Collector) VotersRemoved(before int) {
+	if s, ok := c.env.Ensemble(); ok {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.shortfall.lost(before, len(s.Members.Voters()))
+	}
+}
+
+// ExpectedVoters returns bootstrapExpect if it is set, and otherwise the number of voters before an unplanned loss; 0 if there is neither.
+func (c *Collector) ExpectedVoters() int {
+	if n := c.env.Config.Join.BootstrapExpect; n > 0 {
+		return n
+	}
+	c.countVoters()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.shortfall.Expected
+}
+
+// countVoters updates the shortfall from the membership and the recovery mark.
+func (c *Collector) countVoters() {
+	view := c.env.View()
+	if c.env.Board == nil || view == nil {
+		return
+	}
+	var mark *messages.RecoveryMark
+	view.Tree.Read(func(t *tree.Tree) {
+		if n, ok := t.LookupString(messages.RecoveryPath); ok {
+			mark, _ = messages.ParseRecoveryMark(n.Data()) // nil if it is invalid
+		}
+	})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.env.Board.Status() // read under the lock, so that an older count never follows a newer one
+	voters := len(s.Members.Voters())
+	c.shortfall.observe(voters)
+	if mark != nil && mark.Survived(s.ID) {
+		c.shortfall.recovered(mark, voters)
+	}
+}
+
+func (c *Collector) shortfallPath() string {
+	return path.Join(c.env.Store.Dir().EpochDir, shortfallFile)
+}
+
+func (c *Collector) loadShortfall() {
+	if c.env.Board == nil || c.env.Store == nil {
+		return
+	}
+	const limit = 1024
+	text, err := files.ReadSmallFile(c.env.FS, c.shortfallPath(), limit)
+	if err == nil {
+		err = json.Unmarshal(text, &c.stored)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.env.Runtime.Log.Warn().Err(err).Str("file", c.shortfallPath()).Msg("reading the expected number of voters failed; it is ignored")
+	}
+	c.shortfall = c.stored
+}
+
+// saveShortfall writes the shortfall if it has changed. Calls must not overlap.
+func (c *Collector) saveShortfall() {
+	c.mu.Lock()
+	s := c.shortfall
+	c.mu.Unlock()
+	if s == c.stored || c.env.Store == nil {
+		return
+	}
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = files.WriteFileAtomic(c.env.FS, c.shortfallPath(), text)
+	}
+	if err != nil {
+		c.env.Runtime.Log.Debug().Err(err).Msg("writing the expected number of voters failed; it will be retried")
+		return
+	}
+	c.stored = s
+}
