@@ -78,7 +78,7 @@ func ensembleGauge(name, help string, value func(cluster.Status) float64) metric
 var (
 	ensembleInfoDesc = metricDesc("ensemble_info", "Always 1; the label is the id of this server's ensemble. Absent until it has one.",
 		"ensemble_id")
-	excludedDesc = metricDesc("ensemble_excluded", "1 while this server is kept from voting or serving for the reason in the label.",
+	excludedDesc = metricDesc("member_excluded", "1 while this server is kept from voting or serving for the reason in the label.",
 		"server", "reason")
 )
 

@@ -145,10 +145,17 @@ func TestEnsembleMetrics(t *testing.T) {
 	env.Board.PutLeader(zab.LeaderStatus{Learners: []zab.LearnerStatus{
 		{ID: 2, Synced: true}, {ID: 3}, {ID: 4, Observer: true, Synced: true},
 	}})
+	env.ExpectedVoters = func() int { return 5 }
+	now := env.Runtime.Clock.WallMs()
+	env.Board.PutRefusal(cluster.Refusal{Server: 3, AtMs: now})
+	env.Board.PutRefusal(cluster.Refusal{Server: 8, AtMs: now - 60_000}) // it has stopped trying
+	env.Board.PutRefusal(cluster.Refusal{Server: 2, AtMs: now - 1000})   // it has connected since
+	env.Board.PutContact(2, cluster.Contact{Up: true, AtMs: now})
 	v := values(t, env, "troupe_ensemble_")
 	for name, want := range map[string]float64{
 		"leading": 1, "looking": 0, "established": 1, "leader_id": 1, "epoch": 1, "voters": 3, "observers": 1, "learners": 3,
 		"followers_synced": 1, "observers_synced": 1, "election_last_seconds": 0.3, "lookings_total": 3,
+		"voters_expected": 5, "refused_peers": 1, "second_leaders": 0,
 	} {
 		if got, ok := v[name]; !ok || got != want {
 			t.Errorf("%s is %v, want %v", name, got, want)

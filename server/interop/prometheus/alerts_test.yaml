@@ -28,7 +28,7 @@ tests:
       - {series: 'troupe_ensemble_info{job="troupe",instance="b",ensemble_id="01"}', values: '1x100'}
       - {series: 'troupe_ensemble_refused_peers{job="troupe",instance="a"}', values: '0x100'}
       - {series: 'troupe_ensemble_second_leaders{job="troupe",instance="a"}', values: '0x100'}
-      - {series: 'troupe_ensemble_excluded{job="troupe",instance="a",server="1",reason="digest_mismatch"}', values: '0x100'}
+      - {series: 'troupe_member_excluded{job="troupe",instance="a",server="1",reason="digest_mismatch"}', values: '0x100'}
       - {series: 'troupe_disk_full{job="troupe",instance="a"}', values: '0x100'}
     promql_expr_test: [{expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{value: 0, labels: '{}'}]}]
 
@@ -150,7 +150,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
-      - {series: 'troupe_ensemble_excluded{job="troupe",instance="a",server="1",reason="new_directory"}', values: '1x20'}
+      - {series: 'troupe_member_excluded{job="troupe",instance="a",server="1",reason="new_directory"}', values: '1x20'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -190,7 +190,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
-      - {series: 'troupe_ensemble_excluded{job="troupe",instance="c",server="3",reason="digest_mismatch"}', values: '1x20'}
+      - {series: 'troupe_member_excluded{job="troupe",instance="c",server="3",reason="digest_mismatch"}', values: '1x20'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 0m

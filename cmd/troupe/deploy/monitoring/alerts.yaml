@@ -47,7 +47,7 @@ groups:
           action: "troupe status names the server. Stop it, and start it with its own data directory or an empty one"
 
       - alert: TroupeDigestMismatch
-        expr: troupe_ensemble_excluded{job="troupe",reason="digest_mismatch"} == 1
+        expr: troupe_member_excluded{job="troupe",reason="digest_mismatch"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The tree of server {{ $labels.server }} ({{ $labels.instance }}) differs from that of the other members, and it serves no clients."
@@ -55,7 +55,7 @@ groups:
 
       # A new data directory is excluded while it synchronises.
       - alert: TroupeMemberExcluded
-        expr: troupe_ensemble_excluded{job="troupe",reason!="digest_mismatch"} == 1
+        expr: troupe_member_excluded{job="troupe",reason!="digest_mismatch"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
