@@ -15,7 +15,10 @@ import (
 func (s *Server) startBackups() error {
 	s.backups = backup.New(backup.Options{
 		Members: s.members, Root: s.runtime.System.Root, View: s.view.Load, Leader: s.leader, Release: Version,
+		Store: s.store, FS: s.o.FS, Clock: s.o.Clock, Sync: s.syncWithLeader,
 	})
+	stopTracking := s.backups.TrackTimelines(s.runtime)
+	s.stopSchedule = stopTracking
 	b := s.config.Backup
 	if b.Dir == "" {
 		return nil
@@ -29,21 +32,22 @@ func (s *Server) startBackups() error {
 		return s.config.Wrong("backup.keep", err.Error())
 	}
 	s.schedule = s.newSchedule(b.Dir, every, keep)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		s.schedule.Run(ctx)
-	}()
+	stop := s.schedule.Start(s.runtime)
 	s.stopSchedule = func() {
-		cancel()
-		select {
-		case <-done:
-		case <-time.After(stopPatience): // a folder on another machine may hang
-			s.log.Warn().Str("component", "backup").Msg("a backup under way doesn't end, and is left behind")
-		}
+		stop()
+		stopTracking()
 	}
 	return nil
+}
+
+// syncWithLeader syncs in a session of its own, which succeeds only if this server's leader has a quorum.
+func (s *Server) syncWithLeader(ctx context.Context) error {
+	c, err := s.inside.Connect(ctx, "127.0.0.1", nil)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Sync(ctx, messages.RootPath)
 }
 
 func (s *Server) newSchedule(dir string, every config.Schedule, keep config.Retention) *backup.Schedule {

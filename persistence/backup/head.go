@@ -41,6 +41,21 @@ type Info struct {
 	DataSize   uint64 // bytes of all paths and all data, as ZooKeeper's approximate_data_size counts them
 	// FileBytes is the size of the file. It isn't written.
 	FileBytes int64
+
+	Ensemble messages.EnsembleID // 0 if the ensemble had no id yet
+	Timeline Timeline            // the one that Zxid belongs to
+	// Incomplete marks a backup that no quorum has confirmed. It may lack acknowledged writes, and contain writes that were never
+	// acknowledged.
+	Incomplete bool
+}
+
+// Timeline is a part of an ensemble's history that starts at a recovery from the loss of its majority, or at a restore. The zero value
+// is the initial timeline.
+type Timeline struct {
+	Start  messages.Zxid `json:"start"`   // its first zxid, which also identifies it
+	Parent messages.Zxid `json:"parent"`  // Start of the preceding timeline
+	Fork   messages.Zxid `json:"fork"`    // the last transaction of the parent that precedes it; 0 if unknown, or if there is none
+	TimeMs int64         `json:"time_ms"` // when it started, in milliseconds since 1970; 0 if unknown
 }
 
 // Of is the Info of a tree, or of an image of one.
@@ -51,13 +66,24 @@ func Of(s tree.Summary, at time.Time, release, members string) Info {
 	}
 }
 
-// infoValues is the number of values in the record of version 1. A later release may add others behind them, which are passed over.
-const infoValues = 8
+// The record of version 1 has infoValues values, optionally followed by originValues more. A reader skips values that it does not know.
+const (
+	infoValues   = 8
+	originValues = 6
+)
 
 // AppendHead appends what a backup begins with. The bytes of the snapshot of the same zxid belong behind it.
 func AppendHead(dst []byte, i Info) []byte {
-	record := msgpack.Buffer(nil).Array(infoValues).Uint(uint64(i.Zxid)).Int(i.Time.UnixMilli()).Str(i.Release).Str(i.Members).
+	values := infoValues
+	if i.Ensemble != 0 || i.Timeline != (Timeline{}) || i.Incomplete {
+		values += originValues
+	}
+	record := msgpack.Buffer(nil).Array(values).Uint(uint64(i.Zxid)).Int(i.Time.UnixMilli()).Str(i.Release).Str(i.Members).
 		Uint(i.Nodes).Uint(i.Ephemerals).Uint(i.Sessions).Uint(i.DataSize)
+	if t := i.Timeline; values > infoValues {
+		record = record.Uint(uint64(i.Ensemble)).Uint(uint64(t.Start)).Uint(uint64(t.Parent)).Uint(uint64(t.Fork)).Int(t.TimeMs).
+			Bool(i.Incomplete)
+	}
 	head := make([]byte, headerSize)
 	copy(head, magic)
 	binary.BigEndian.PutUint32(head[8:], formatVersion)
@@ -110,10 +136,15 @@ func decodeInfo(record []byte) (i Info, err error) {
 	values := d.List(1)
 	i = Info{Zxid: messages.Zxid(d.Uint()), Time: time.UnixMilli(d.Int()).UTC(), Release: string(d.Str()), Members: string(d.Str()),
 		Nodes: d.Uint(), Ephemerals: d.Uint(), Sessions: d.Uint(), DataSize: d.Uint()}
+	if values >= infoValues+originValues {
+		i.Ensemble = messages.EnsembleID(d.Uint())
+		i.Timeline = Timeline{Start: messages.Zxid(d.Uint()), Parent: messages.Zxid(d.Uint()), Fork: messages.Zxid(d.Uint()), TimeMs: d.Int()}
+		i.Incomplete = d.Bool()
+	}
 	if d.Err() == nil && values < infoValues {
 		err = fmt.Errorf("it has %d values, at least %d belong there", values, infoValues)
 	}
-	if d.Err() != nil || values == infoValues {
+	if d.Err() != nil || values == infoValues || values == infoValues+originValues {
 		err = d.End()
 	}
 	return i, err

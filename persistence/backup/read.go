@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -66,6 +67,11 @@ func ofBackup(err error) error {
 
 // Info is what the head says.
 func (r *Reader) Info() Info { return r.info }
+
+// Directory returns the id of the data directory whose snapshot the backup contains.
+func (r *Reader) Directory() messages.DirectoryID {
+	return messages.DirectoryID(r.snapshot.Info().DatabaseID)
+}
 
 // Progress tells how many bytes of how many have been read.
 func (r *Reader) Progress() (done, total int64) { return r.snapshot.Progress() }

@@ -23,9 +23,14 @@ func (a *Server) streams() map[string]http.HandlerFunc {
 	return map[string]http.HandlerFunc{"snapshot": a.snapshotCommand(), "restore": a.restoreCommand()}
 }
 
-// backupRoute answers with a backup of the ensemble.
+// backupRoute answers with a backup of the ensemble. If that fails, ?allow_incomplete falls back to this server's own data.
 func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
-	stream, err := a.takeBackup(w, r)
+	allowIncomplete, err := flag(r.URL.Query(), "allow_incomplete")
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	stream, err := a.takeBackup(w, r, allowIncomplete)
 	if err != nil {
 		http.Error(w, err.Error(), backupStatus(err))
 		return
@@ -34,12 +39,30 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	a.sendBackup(w, stream)
 }
 
+// ensembleRoute answers GET /restore?ensemble with the id of the ensemble that a restore would write to; "" if it has none yet.
+func (a *Server) ensembleRoute(w http.ResponseWriter) {
+	id := ""
+	if a.env.Store != nil && a.env.Store.EnsembleID() != 0 {
+		id = a.env.Store.EnsembleID().String()
+	}
+	a.writeJSON(w, http.StatusOK, map[string]string{"ensemble": id})
+}
+
 // takeBackup has a backup made, however long that takes, and notes in the audit log who has asked for it.
-func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request) (*backup.Stream, error) {
+func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncomplete bool) (*backup.Stream, error) {
 	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
 	stream, err := a.env.Backups.Take(r.Context())
+	switch {
+	case err == nil || r.Context().Err() != nil:
+	case allowIncomplete:
+		a.log.Warn().Err(err).Msg("no confirmed backup could be taken; sending this server's own data, marked as possibly incomplete")
+		stream, err = a.env.Backups.TakeIncomplete()
+	case a.env.Board != nil:
+		err = fmt.Errorf("%w. To save this server's own data, which may lack acknowledged writes: "+
+			"troupe backup save --allow-incomplete (or GET /backup?allow_incomplete)", err)
+	}
 	about, _ := command.Find("snapshot")
 	caller := access.CallerOf(r.Context())
 	command.Audit(a.env, about, command.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
@@ -62,6 +85,9 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(stream.Bytes, 10))
 	h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s"`, backup.FileName(stream.Info)))
+	if stream.Info.Incomplete {
+		h.Set("Troupe-Possibly-Incomplete", "true")
+	}
 	backupHeaders(h, stream)
 	control := http.NewResponseController(w)
 	part := make([]byte, 256<<10)
@@ -110,7 +136,7 @@ func (a *Server) snapshotCommand() http.HandlerFunc {
 				fmt.Sprintf("too soon: once in %v is allowed (admin.rateLimiterIntervalInMS); `troupe backup save` has no such limit", limit.interval))
 			return
 		}
-		stream, err := a.takeBackup(w, r)
+		stream, err := a.takeBackup(w, r, false)
 		if err != nil {
 			a.writeCommand(w, about, backupStatus(err), err.Error())
 			return

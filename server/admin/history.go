@@ -46,7 +46,7 @@ func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 		a.fail(w, http.StatusServiceUnavailable, errors.New("this server isn't serving at the moment"))
 		return history.Source{}, false
 	}
-	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir}, true
+	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree}, true
 }
 
 // fail answers with an error as JSON.

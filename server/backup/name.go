@@ -3,16 +3,33 @@ package backup
 import (
 	"fmt"
 
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 )
 
 // FileName is the name that a backup gets if nobody says another one: its time in UTC, so that names are sorted by it, and its zxid.
-func FileName(i file.Info) string { return fileName("troupe-", i) }
+// The name of a possibly incomplete backup starts differently, so that a pattern for complete ones does not match it.
+func FileName(i file.Info) string {
+	if i.Incomplete {
+		return fileName("incomplete-", i, "")
+	}
+	return fileName("troupe-", i, "")
+}
 
 // scheduledPrefix begins the names of those that the schedule saves. It removes no others.
 const scheduledPrefix = "scheduled-"
 
-func fileName(prefix string, i file.Info) string {
-	return fmt.Sprintf("%s%s-%v%s", prefix, i.Time.UTC().Format("20060102T150405Z"), i.Zxid, archive.Suffix)
+// scheduledName includes the ensemble id, or else the directory id: two ensembles may save the same zxid in the same second.
+func scheduledName(i file.Info, store *persistence.Store) string {
+	owner := i.Ensemble.String()
+	if i.Ensemble == 0 {
+		owner = messages.DirectoryID(store.Dir().DatabaseID).String()
+	}
+	return fileName(scheduledPrefix, i, owner+"-")
+}
+
+func fileName(prefix string, i file.Info, owner string) string {
+	return fmt.Sprintf("%s%s-%s%v%s", prefix, i.Time.UTC().Format("20060102T150405Z"), owner, i.Zxid, archive.Suffix)
 }

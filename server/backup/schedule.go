@@ -10,13 +10,15 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
 )
 
 const (
@@ -40,11 +42,11 @@ type ScheduleOptions struct {
 }
 
 // Schedule saves backups on time, copies finished log files to where they are, and removes old ones. In a folder that several servers share
-// each does what the others haven't done.
+// each does what the others haven't done. It counts and removes only this ensemble's files.
 type Schedule struct {
 	o         ScheduleOptions
 	service   *Service
-	index     archive.Index
+	cache     lineage.Cache
 	copier    archive.Copier
 	notBefore time.Time // of the next try
 
@@ -52,10 +54,10 @@ type Schedule struct {
 	failures atomic.Int64
 }
 
-// NewSchedule makes one; Run lets it work.
+// NewSchedule makes one; Start lets it work.
 func NewSchedule(s *Service, o ScheduleOptions) *Schedule { return &Schedule{o: o, service: s} }
 
-// Last is when the newest good backup was made; false: there is none.
+// Last is when this ensemble's newest good backup was made; false: there is none.
 func (s *Schedule) Last() (at time.Time, ok bool) {
 	ms := s.last.Load()
 	return time.UnixMilli(ms), ms != 0
@@ -64,7 +66,14 @@ func (s *Schedule) Last() (at time.Time, ok bool) {
 // Failures counts backups, and copies of log files, that have failed since the start.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 
+// Start runs the schedule as a supervised actor on the runtime's clock, until stop is called.
+func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
+	return periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check}).Stop
+}
+
 // Run works until ctx ends.
+//
+// Deprecated: use Start, which survives a panic and follows the runtime's clock.
 func (s *Schedule) Run(ctx context.Context) {
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
@@ -84,75 +93,70 @@ func (s *Schedule) Check(ctx context.Context) {
 	if now.Before(s.notBefore) {
 		return
 	}
+	failed := true // a panic is a failure too
+	defer func() {
+		if failed {
+			s.failures.Add(1)
+			s.notBefore = now.Add(retryAfter)
+		}
+	}()
 	err := s.check(ctx, now)
-	if err == nil || ctx.Err() != nil {
-		return
+	if failed = err != nil && ctx.Err() == nil; failed {
+		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("the scheduled backup failed; it is tried again in %v", retryAfter)
 	}
-	s.failures.Add(1)
-	s.notBefore = now.Add(retryAfter)
-	s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("the scheduled backup failed; it is tried again in %v", retryAfter)
 }
 
 func (s *Schedule) check(ctx context.Context, now time.Time) error {
-	files, err := s.list()
-	if err != nil || !s.o.Leads() {
+	place, h, err := s.list()
+	if err != nil || place.Upto == lineage.Unlimited || !s.o.Leads() {
 		return err
 	}
-	due, err := s.due(files, now)
-	if err != nil {
-		return err
-	}
-	if due {
+	if s.due(h, now) {
 		if err := s.save(ctx); err != nil {
 			return err
 		}
-		if files, err = s.list(); err != nil {
+		if place, h, err = s.list(); err != nil || place.Upto == lineage.Unlimited {
 			return err
 		}
-		if err := s.prune(files, now); err != nil {
+		if err := s.prune(place, scheduled(h.Backups), now); err != nil {
+			return err
+		}
+		if place, h, err = s.list(); err != nil || place.Upto == lineage.Unlimited {
 			return err
 		}
 	}
-	oldest := scheduled(files)
-	if len(oldest) == 0 {
+	own := scheduled(h.Backups)
+	if len(own) == 0 {
 		return nil
 	}
-	place := archive.Place{FS: s.o.FS, Backups: s.o.Dir, Store: s.o.Store, Upto: s.o.Applied()}
-	if _, err := s.copier.Copy(place, oldest[0].Info.Zxid); err != nil {
+	if _, err := s.copier.Copy(place, own[0].Info.Zxid); err != nil {
 		return fmt.Errorf("copy the transaction log: %w", err)
 	}
 	return nil
 }
 
-// list reads the folder, and notes the newest backup.
-func (s *Schedule) list() ([]archive.File, error) {
-	files, _, err := s.index.List(s.o.FS, s.o.Dir)
+// list selects this ensemble's files in the directory, and notes the newest backup. Upto is unlimited while the server does not serve.
+func (s *Schedule) list() (archive.Place, *lineage.History, error) {
+	p := archive.Place{FS: s.o.FS, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
+	if view := s.service.o.View(); view != nil {
+		p.Upto, p.Tree = s.o.Applied(), view.Tree
+	}
+	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: &s.cache})
+	if err != nil {
+		return p, nil, err
+	}
 	newest := int64(0)
-	for _, f := range files {
+	for _, f := range h.Backups {
 		newest = max(newest, f.Info.Time.UnixMilli())
 	}
-	if err == nil {
-		s.last.Store(newest)
-	}
-	return files, err
+	s.last.Store(newest)
+	return p, h, nil
 }
 
-// due tells whether it is time: by the clock, or because a restore has brought a state to which no copied log leads.
-func (s *Schedule) due(files []archive.File, now time.Time) (bool, error) {
+// due reports whether a backup is due: by the clock, or because the present timeline has none yet.
+func (s *Schedule) due(h *lineage.History, now time.Time) bool {
 	last, ok := s.Last()
-	if !ok || Due(s.o.Every, last, now) {
-		return true, nil
-	}
-	snapshots, err := snapshot.List(s.o.FS, s.o.Store.Dir().SnapshotDir)
-	if err != nil {
-		return false, err
-	}
-	for _, f := range snapshots {
-		if zxid := messages.Zxid(f.Zxid); persistence.IsRestore(zxid) && zxid > files[len(files)-1].Info.Zxid {
-			return true, nil
-		}
-	}
-	return false, nil
+	return !ok || Due(s.o.Every, last, now) || h.Backups[len(h.Backups)-1].Info.Zxid < h.Current().Start
 }
 
 // Due tells whether a backup must be made now, when the last one is of that time.
@@ -178,7 +182,7 @@ func (s *Schedule) save(ctx context.Context) error {
 		return err
 	}
 	defer stream.Close()
-	name := path.Join(s.o.Dir, fileName(scheduledPrefix, stream.Info))
+	name := path.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
 	info, err := file.Save(paced{s.o.FS}, name, stream, nil)
 	if err != nil {
 		return err
@@ -188,7 +192,7 @@ func (s *Schedule) save(ctx context.Context) error {
 }
 
 // scheduled are the backups that the schedule has made, and may remove.
-func scheduled(files []archive.File) (own []archive.File) {
+func scheduled(files []lineage.Backup) (own []lineage.Backup) {
 	for _, f := range files {
 		if strings.HasPrefix(path.Base(f.Path), scheduledPrefix) {
 			own = append(own, f)
@@ -198,8 +202,7 @@ func scheduled(files []archive.File) (own []archive.File) {
 }
 
 // prune removes old backups and the copied log files that only they need. It runs when a new one was saved, which always stays.
-func (s *Schedule) prune(files []archive.File, now time.Time) error {
-	own := scheduled(files)
+func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
 	if len(own) == 0 {
 		return nil
 	}
@@ -210,7 +213,7 @@ func (s *Schedule) prune(files []archive.File, now time.Time) error {
 		}
 		removed++
 	}
-	logs, err := archive.RemoveLog(s.o.FS, s.o.Dir, own[removed].Info.Zxid)
+	logs, err := place.RemoveLog(own[removed].Info.Zxid)
 	if removed+logs > 0 {
 		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("old backups removed (backup.keep)")
 	}

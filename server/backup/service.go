@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/members"
@@ -29,17 +31,28 @@ type Options struct {
 	View    func() *actors.View                    // nil while nothing is served
 	Leader  func() (id messages.ServerID, ok bool) // false: there is none at the moment
 	Release string                                 // of this server
+
+	Store *persistence.Store // nil: backups name no ensemble and no timeline
+	FS    disk.FS            // of Store
+	Clock engine.Clock       // nil: the machine's
+	// Sync opens a session on this server and syncs. It confirms the backups of a leader of an earlier release; nil: they are rejected.
+	Sync func(ctx context.Context) error
 }
 
 // Service makes backups. Any goroutine may use it.
 type Service struct {
-	o Options
+	o         Options
+	timelines sync.Mutex // serialises updates of the timelines in the data directory
 }
 
 // New makes the Service of a server, which from then on answers the other members.
 func New(o Options) *Service {
+	if o.Clock == nil {
+		o.Clock = engine.RealClock()
+	}
 	s := &Service{o: o}
 	o.Members.Handle(callName, s.answer)
+	o.Members.Handle(callTimelines, s.answerTimelines)
 	return s
 }
 
@@ -49,6 +62,8 @@ type Stream struct {
 	Info   file.Info
 	Bytes  int64 // of the whole file
 	answer io.Closer
+
+	confirmed bool // by a quorum round of the leader
 }
 
 // Close gives up what has not been read.
@@ -57,7 +72,8 @@ func (s *Stream) Close() error { return s.answer.Close() }
 // ErrNoLeader tells that nobody can make a backup at the moment.
 var ErrNoLeader = errors.New("the ensemble has no leader at the moment, or follows a ZooKeeper; try again, or see `troupe status`")
 
-// Take asks the leader for a backup of now. It returns when the leader has written its snapshot.
+// Take asks the leader for a backup that contains every write acknowledged before the call. It returns when the leader has written its
+// snapshot. The error matches ErrNoLeader if no quorum has confirmed that.
 func (s *Service) Take(ctx context.Context) (*Stream, error) { return s.take(ctx, order{}) }
 
 // TakeAtOnce is Take for when clients are about to be interrupted anyhow: it doesn't spare them.
@@ -75,21 +91,26 @@ func (s *Service) take(ctx context.Context, o order) (*Stream, error) {
 	if !ok {
 		return nil, ErrNoLeader
 	}
+	view := s.o.View()
 	answer, err := s.o.Members.Call(ctx, leader, callName, o, nil)
 	if err != nil {
 		return nil, err
 	}
 	stream, err := open(answer)
+	if err == nil && !stream.confirmed {
+		err = s.confirmEarlierRelease(ctx, view)
+	}
 	if err != nil {
 		_ = answer.Close()
-		return nil, err
+		return nil, typed(err)
 	}
 	return stream, nil
 }
 
 // preamble is a line of JSON before the file, for what is known only when the snapshot is written.
 type preamble struct {
-	Bytes int64 `json:"bytes"`
+	Bytes     int64 `json:"bytes"`
+	Confirmed bool  `json:"confirmed,omitempty"` // by a quorum round, which earlier releases do not run
 }
 
 // open reads as much of an answer as tells what comes.
@@ -108,7 +129,9 @@ func open(answer io.ReadCloser) (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, answer: answer}, nil
+	return &Stream{
+		Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, answer: answer, confirmed: begin.Confirmed,
+	}, nil
 }
 
 // counted turns an early end into an error.
@@ -146,7 +169,7 @@ func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writ
 	if err := r.Read(&o); err != nil {
 		return err
 	}
-	taken, members, err := s.snapshot(ctx)
+	taken, info, err := s.snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -155,8 +178,7 @@ func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writ
 	if err != nil {
 		return err
 	}
-	info := file.Of(taken.Summary, time.UnixMilli(taken.Time), s.o.Release, members)
-	line, err := json.Marshal(preamble{Bytes: file.Size(size, info)})
+	line, err := json.Marshal(preamble{Bytes: file.Size(size, info), Confirmed: true})
 	if err != nil {
 		return err
 	}

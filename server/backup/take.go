@@ -7,51 +7,91 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// watchInterval is how often a request looks whether the snapshotter that it waits for is still there.
+// watchInterval is how often a request checks that the pipeline that it waits for still exists.
 const watchInterval = time.Second
 
-var (
-	errNoLeader = errors.New("it doesn't lead any more; try again")
-	errAnew     = errors.New("it began anew while the snapshot was being written; try again")
-)
+var errAnew = errors.New("it began anew while the snapshot was being written; try again")
 
-// snapshot has a snapshot written, if this server leads. members is the ensemble's membership.
-func (s *Service) snapshot(ctx context.Context) (taken *final.TakenSnapshot, members string, err error) {
+// snapshot has a snapshot written, if this server leads and a quorum confirms that.
+func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info, error) {
 	view := s.o.View()
-	if view == nil || view.Role != stage.RoleLeader && view.Role != stage.RoleStandalone {
-		return nil, "", errNoLeader
+	if !leads(view) {
+		return nil, file.Info{}, unconfirmed("this server no longer leads")
+	}
+	if err := s.confirm(ctx, view); err != nil {
+		return nil, file.Info{}, err
+	}
+	timelines, err := s.recordTimelines(view, nil) // before the snapshot, which may purge the files that show them
+	if err != nil {
+		return nil, file.Info{}, err
 	}
 	r := &request{done: make(chan outcome, 1)}
 	defer r.leave()
 	s.o.Root.Send(view.Snapshotter, final.TakeSnapshot{Done: r.finish})
-	watch := time.NewTicker(watchInterval)
-	defer watch.Stop()
-	for {
+	o, err := await(ctx, s, view, r.done)
+	if err != nil {
+		return nil, file.Info{}, err
+	}
+	if o.err != nil {
+		return nil, file.Info{}, fmt.Errorf("take a snapshot: %w", o.err)
+	}
+	return o.taken, s.describe(o.taken.Summary, o.taken.Time, view.Tree, timelines), nil
+}
+
+func leads(view *actors.View) bool {
+	return view != nil && (view.Role == stage.RoleLeader || view.Role == stage.RoleStandalone)
+}
+
+// describe returns the header of a backup. The members are those of the given tree.
+func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared, timelines []file.Timeline) file.Info {
+	info := file.Of(summary, time.UnixMilli(atMs), s.o.Release, "")
+	state.Read(func(t *tree.Tree) {
+		if n, ok := t.LookupString(messages.ConfigPath); ok {
+			info.Members = string(n.Data())
+		}
+	})
+	if s.o.Store != nil {
+		info.Ensemble = s.o.Store.EnsembleID()
+	}
+	if len(timelines) > 0 {
+		info.Timeline = timelines[len(timelines)-1]
+	}
+	return info
+}
+
+// await returns the value from a channel, unless ctx or the view's pipeline ends first.
+func await[T any](ctx context.Context, s *Service, view *actors.View, result <-chan T) (value T, err error) {
+	for err == nil {
+		check := make(chan struct{})
+		timer := s.o.Clock.After(watchInterval, func() { close(check) })
 		select {
-		case o := <-r.done:
-			if o.err != nil {
-				return nil, "", fmt.Errorf("take a snapshot: %w", o.err)
-			}
-			view.Tree.Read(func(t *tree.Tree) {
-				if n, ok := t.LookupString(messages.ConfigPath); ok {
-					members = string(n.Data())
-				}
-			})
-			return o.taken, members, nil
+		case value = <-result:
+			timer.Stop()
+			return value, nil
 		case <-ctx.Done():
-			return nil, "", ctx.Err()
-		case <-watch.C:
-			if now := s.o.View(); now == nil || now.Generation != view.Generation {
-				return nil, "", errAnew
+			timer.Stop()
+			err = context.Cause(ctx)
+		case <-check:
+			if !s.stillServes(view) {
+				err = errAnew
 			}
 		}
 	}
+	return value, err
+}
+
+// stillServes reports whether the pipeline of a view is still the server's.
+func (s *Service) stillServes(view *actors.View) bool {
+	now := s.o.View()
+	return view != nil && now != nil && now.Generation == view.Generation
 }
 
 // request waits for a snapshot. Who leaves before it is there, or is told of none at all, leaves no open file.

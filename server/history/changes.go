@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // What has happened to a node.
@@ -75,9 +76,9 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 	}
 	defer r.close()
 	l := &lister{Query: q, reader: r}
-	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn})
-	if err == nil && !q.Below && !l.complete && len(r.bases) > 0 {
-		err = l.fromSnapshot(r.bases[0], true)
+	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap})
+	if err == nil && !q.Below && !l.complete && len(r.line.Bases) > 0 {
+		err = l.fromSnapshot(r.line.Bases[0], true)
 	}
 	if err != nil {
 		return nil, err
@@ -126,8 +127,15 @@ func (l *lister) txn(t *txn) error {
 	})
 }
 
+// noteGap points out missing transactions. Those before the oldest log are not missing, nor are those that the log is about to get.
+func (l *lister) noteGap(g gap) {
+	if l.first != 0 && g.upto < l.Upto {
+		l.notes = append(l.notes, g.String()+": their changes are not listed")
+	}
+}
+
 // fromSnapshot adds what a snapshot has and the log hasn't. Below a path only the changes of a gap in the log are told.
-func (l *lister) fromSnapshot(f base, first bool) error {
+func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 	if l.Below && first {
 		return nil
 	}
@@ -142,7 +150,7 @@ func (l *lister) fromSnapshot(f base, first bool) error {
 	l.complete = l.complete || len(nodes) > 0 || first
 	if !first && l.Below {
 		l.notes = append(l.notes, fmt.Sprintf("a restore, or a snapshot of the leader's, has replaced this server's data at %v: "+
-			"what that has deleted isn't listed", f.zxid))
+			"what that has deleted isn't listed", f.Zxid))
 	}
 	was := l.newest
 	for i := range nodes {
@@ -157,13 +165,13 @@ func (l *lister) fromSnapshot(f base, first bool) error {
 			c.Change = Created
 		}
 		if !first && n.Mzxid <= was { // an earlier value is back
-			c.Zxid, c.TimeMs, c.PutBack = f.zxid, 0, true
+			c.Zxid, c.TimeMs, c.PutBack = f.Zxid, 0, true
 		}
 		l.newest = max(l.newest, n.Mzxid)
 		l.add(c, n.Data)
 	}
 	if len(nodes) == 0 && l.exists && !l.Below {
-		l.add(Change{Zxid: f.zxid, Path: l.Path, Change: Deleted, FromSnapshot: true}, nil)
+		l.add(Change{Zxid: f.Zxid, Path: l.Path, Change: Deleted, FromSnapshot: true}, nil)
 	}
 	l.exists = len(nodes) > 0
 	return nil
@@ -272,9 +280,13 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, err
 	}
 	defer r.close()
+	if err := r.line.Abandoned(at); err != nil {
+		return nil, err
+	}
 	var data []byte
+	var missing *gap // the last one before at
 	known, exists := false, false
-	take := func(f base) error {
+	take := func(f lineage.Base) error {
 		nodes, err := r.snapshotNodes(f, path, false)
 		if known, exists = true, len(nodes) > 0; exists {
 			data = nodes[0].Data
@@ -282,8 +294,13 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return err
 	}
 	first, err := r.visit(visitor{
-		snapshot: func(f base, _ bool) error {
-			if f.zxid > at {
+		gap: func(g gap) {
+			if g.after < at {
+				known, exists, missing = false, false, &g
+			}
+		},
+		snapshot: func(f lineage.Base, _ bool) error {
+			if f.Zxid > at {
 				return errDone
 			}
 			return take(f)
@@ -301,7 +318,10 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		},
 	})
 	if err == nil && !known { // unchanged since the log began: any snapshot has it whose node is old enough
-		for _, f := range r.bases {
+		for _, f := range r.line.Bases {
+			if missing != nil && f.Zxid <= missing.after {
+				continue
+			}
 			nodes, failed := r.snapshotNodes(f, path, false)
 			if err = failed; err != nil || len(nodes) > 0 && nodes[0].Mzxid <= at {
 				known, exists = err == nil, err == nil
@@ -317,6 +337,8 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, err
 	case !known && at < first:
 		return nil, fmt.Errorf("%w: %s at %v; this server's log begins with %v", ErrNoValue, path, at, first)
+	case !known && missing != nil && missing.after != 0:
+		return nil, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
 	case !exists:
 		return nil, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)
 	}

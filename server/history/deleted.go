@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // Subtree is what there was at and below a path at some moment, without ephemerals.
@@ -52,6 +53,8 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 		begun, found.At, found.TimeMs, found.Session = run.first, run.last, run.timeMs, run.session
 	} else if at > s.Upto {
 		return nil, fmt.Errorf("%v is not there yet: this server has applied %v", at, s.Upto)
+	} else if err := r.line.Abandoned(at); err != nil {
+		return nil, err
 	}
 	b := &builder{path: path, nodes: map[string]*Node{}, deletion: found, begun: begun}
 	if err := r.build(b, begun-1); err != nil {
@@ -66,6 +69,9 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 	}
 	found.Bytes = b.bytes
 	if len(found.Nodes) == 0 || found.Nodes[0].Path != path {
+		if b.missing.after != 0 {
+			return nil, fmt.Errorf("%s at %v cannot be rebuilt: %v; restore the subtree from a backup instead", path, found.At, b.missing)
+		}
 		return nil, fmt.Errorf("%w: %s at %v, as far as this server's files reach back", ErrNoValue, path, found.At)
 	}
 	return found, nil
@@ -83,7 +89,8 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 	var last *run
 	runs := map[messages.SessionID]*run{}
 	first, err := r.visit(visitor{
-		snapshot: func(base, bool) error { return nil },
+		gap:      func(gap) { clear(runs) },
+		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
 		txn: func(t *txn) error {
 			return eachChange(t, func(c Change, _ []byte) error {
 				switch {
@@ -123,13 +130,14 @@ type builder struct {
 	bytes    int64
 	deletion *Subtree
 	begun    messages.Zxid // from here on what the session of the deletion deletes stays
+	missing  gap           // the last gap that no snapshot has filled; zero if there is none
 }
 
 // build begins with the newest snapshot up to a zxid that can be read, or else with nothing, and goes on to the end of b.
 func (r *reader) build(b *builder, upto messages.Zxid) error {
 	var after messages.Zxid
-	for _, f := range slices.Backward(r.bases) {
-		if f.zxid > upto {
+	for _, f := range slices.Backward(r.line.Bases) {
+		if f.Zxid > upto {
 			continue
 		}
 		nodes, err := r.snapshotNodes(f, b.path, true)
@@ -137,15 +145,21 @@ func (r *reader) build(b *builder, upto messages.Zxid) error {
 			return r.ctx.Err()
 		}
 		if err == nil {
-			after = f.zxid
+			after = f.Zxid
 			b.replace(nodes)
 			break
 		}
 	}
 	_, err := r.visit(visitor{
 		after: after,
-		snapshot: func(f base, _ bool) error {
-			if f.zxid > b.deletion.At {
+		gap: func(g gap) {
+			if g.after < b.deletion.At { // the subtree is complete only if it is created after this
+				b.replace(nil)
+				b.missing = g
+			}
+		},
+		snapshot: func(f lineage.Base, _ bool) error {
+			if f.Zxid > b.deletion.At {
 				return errDone
 			}
 			nodes, err := r.snapshotNodes(f, b.path, true)
@@ -168,7 +182,7 @@ func (r *reader) build(b *builder, upto messages.Zxid) error {
 
 func (b *builder) replace(nodes []Node) {
 	clear(b.nodes)
-	b.bytes = 0
+	b.bytes, b.missing = 0, gap{}
 	for i := range nodes {
 		if n := &nodes[i]; !n.Owner.IsEphemeral() {
 			b.put(n)

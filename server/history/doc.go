@@ -2,7 +2,8 @@
 //
 // It reads files alone, as they are on disk, while the server serves: in one pass, a part at a time with pauses between, and with the
 // memory of its answer. Store.Hold keeps the files from being purged meanwhile. Transactions that the server hasn't applied are left out,
-// because they may never have happened.
+// because they may never have happened. So are other ensembles' files and abandoned branches, see server/internal/lineage. A value or a
+// subtree is never rebuilt across missing transactions.
 //
 // How far back it reaches is decided by purging: the log begins before the oldest snapshot that is kept.
 package history

@@ -3,22 +3,28 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // Recent tells of all changes of the transactions behind a zxid up to s.Upto, as this server's log has them. The log is read from the file
 // on that has the first of them, so it is for transactions that have just been made. The log may end a moment behind s.Upto.
 func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change)) error {
+	defer s.Store.Hold()()
 	own := s.Store.Dir()
-	r := &reader{Source: s, ctx: ctx, release: s.Store.Hold(), logs: []logDir{{own.LogDir, own.DatabaseID}}}
-	defer r.close()
-	log := &records{reader: r, at: after}
-	defer log.close()
-	for log.at < s.Upto {
-		rec, err := log.next()
-		if errors.Is(err, io.EOF) {
+	log, err := txnlog.OpenReader(txnlog.ReaderOptions{
+		FS: s.FS, Dir: own.LogDir, DatabaseID: own.DatabaseID, After: uint64(after), AnyStart: true,
+	})
+	if err != nil {
+		return fmt.Errorf("read the transaction log: %w", err)
+	}
+	defer log.Close()
+	for at := after; at < s.Upto; {
+		rec, err := log.Next()
+		if at = messages.Zxid(rec.Zxid); errors.Is(err, io.EOF) || at > s.Upto {
 			return nil
 		}
 		if err == nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // Node is all that a node had at some moment.
@@ -26,7 +27,7 @@ type Node struct {
 
 // snapshotNodes reads the node of a path from a snapshot, and with below those under it. The file is read twice: first to learn which
 // records are meant, because a node's record names its parent by a number, and parents may come after their children.
-func (r *reader) snapshotNodes(b base, path string, below bool) ([]Node, error) {
+func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node, error) {
 	s := &selection{names: strings.Split(strings.Trim(path, "/"), "/"), below: below, named: map[uint32]string{}}
 	if path == messages.RootPath {
 		s.names = nil
@@ -70,15 +71,15 @@ type recordReader interface {
 	Close() error
 }
 
-func (r *reader) openBase(b base) (recordReader, error) {
-	if b.backup {
-		return backup.Open(r.FS, b.path)
+func (r *reader) openBase(b lineage.Base) (recordReader, error) {
+	if b.Backup {
+		return backup.Open(r.FS, b.Path)
 	}
-	return snapshot.Open(r.FS, b.path, r.Store.Dir().DatabaseID)
+	return snapshot.Open(r.FS, b.Path, r.Store.Dir().DatabaseID)
 }
 
 // eachRecord passes the records of a snapshot on. Each is valid until the next one.
-func (r *reader) eachRecord(b base, add func(record any)) error {
+func (r *reader) eachRecord(b lineage.Base, add func(record any)) error {
 	in, err := r.openBase(b)
 	if err != nil {
 		return err

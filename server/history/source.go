@@ -1,17 +1,16 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
-	"slices"
+	"fmt"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // Source is where the history of a server lies.
@@ -21,43 +20,27 @@ type Source struct {
 	Upto  messages.Zxid // the last transaction that the server has applied
 	// Archive is a folder of backups with the logs of their ensemble, see package server/backup/archive; "": there is none.
 	Archive string
-}
-
-// base is a whole state on disk: a snapshot, or a backup.
-type base struct {
-	path   string
-	zxid   messages.Zxid
-	backup bool
+	// Tree is the server's present state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
+	Tree *tree.Shared
 }
 
 // reader goes through what there is, from the oldest transaction on.
 type reader struct {
 	Source
 	ctx     context.Context //nolint:containedctx // it is the life of one answer
-	bases   []base          // the oldest first
-	logs    []logDir        // the server's own first
+	line    *lineage.History
 	release func()
 	pace    pace
 }
 
 func (s Source) open(ctx context.Context) (*reader, error) {
-	r := &reader{Source: s, ctx: ctx, release: s.Store.Hold()}
-	own := s.Store.Dir()
-	files, err := snapshot.List(s.FS, own.SnapshotDir)
-	for _, f := range files {
-		r.bases = append(r.bases, base{path: f.Path, zxid: messages.Zxid(f.Zxid)})
-	}
-	r.logs = []logDir{{own.LogDir, own.DatabaseID}}
-	if err == nil && s.Archive != "" {
-		err = r.addArchive()
-	}
+	release := s.Store.Hold()
+	line, err := lineage.Open(lineage.Options{FS: s.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree})
 	if err != nil {
-		r.release()
+		release()
 		return nil, err
 	}
-	r.bases = slices.DeleteFunc(r.bases, func(b base) bool { return b.zxid > s.Upto })
-	slices.SortStableFunc(r.bases, func(a, b base) int { return cmp.Compare(a.zxid, b.zxid) })
-	return r, nil
+	return &reader{Source: s, ctx: ctx, line: line, release: release}, nil
 }
 
 func (r *reader) close() { r.release() }
@@ -74,8 +57,19 @@ type txn struct {
 // restore has brought, before the transactions that follow them.
 type visitor struct {
 	after    messages.Zxid
-	snapshot func(b base, first bool) error
+	snapshot func(b lineage.Base, first bool) error
 	txn      func(t *txn) error
+	// gap is called where transactions are missing, before the snapshot that may follow. What the visitor knows of the tree is invalid
+	// after that.
+	gap func(g gap)
+}
+
+// gap is the transactions in (after, upto], which are in no log.
+type gap struct{ after, upto messages.Zxid }
+
+// String describes the gap in notes and errors.
+func (g gap) String() string {
+	return fmt.Sprintf("the transactions after %v up to %v are in no remaining log", g.after, g.upto)
 }
 
 // errDone ends a visit early.
@@ -83,52 +77,58 @@ var errDone = errors.New("enough was seen")
 
 // visit returns the first zxid whose transaction it has seen; 0: none.
 func (r *reader) visit(v visitor) (first messages.Zxid, err error) {
-	log := &records{reader: r, at: v.after}
-	defer log.close()
-	ahead := r.bases
-	for len(ahead) > 0 && v.after > 0 && ahead[0].zxid <= v.after {
-		ahead = ahead[1:]
+	log := r.line.Cursor()
+	defer log.Close()
+	log.MoveTo(v.after)
+	if b := r.line.BaseAt(0); b != nil && v.after == 0 {
+		err = v.snapshot(*b, true)
 	}
-	last, seen := v.after, int64(0)
-	// bring shows the snapshots before a zxid that no transaction has led to.
-	bring := func(before messages.Zxid) error {
-		for ; len(ahead) > 0 && ahead[0].zxid < before; ahead = ahead[1:] {
-			if at := ahead[0].zxid; at > last || first == 0 && v.after == 0 {
-				if err := v.snapshot(ahead[0], first == 0); err != nil {
-					return err
-				}
-				last = max(last, at)
-			}
-		}
-		return nil
-	}
-	for {
-		rec, err := log.next()
-		if errors.Is(err, io.EOF) {
-			return first, notDone(bring(r.Upto + 1))
-		}
-		if err == nil {
-			err = r.pace.rest(r.ctx, len(rec.Body))
-		}
-		if err == nil {
-			err = bring(messages.Zxid(rec.Zxid))
+	for seen := int64(0); err == nil; {
+		rec, ok := log.Next()
+		if !ok {
+			err = r.skip(log, v, first == 0)
+			continue
 		}
 		t := txn{}
-		if err == nil {
+		if err = r.pace.rest(r.ctx, len(rec.Body)); err == nil {
 			t.TxnHeader, t.Body, err = messages.ViewTxn(rec.Body)
 		}
 		if err == nil {
 			seen = max(seen, t.Made())
-			t.Seen, last = seen, t.Zxid
+			t.Seen = seen
 			if first == 0 {
 				first = t.Zxid
 			}
 			err = v.txn(&t)
 		}
-		if err != nil {
-			return first, notDone(err)
-		}
 	}
+	return first, notDone(err)
+}
+
+// skip moves a cursor that has stopped to the next known state. It returns errDone at the end.
+func (r *reader) skip(log *lineage.Cursor, v visitor, first bool) error {
+	at := log.At()
+	next, more := log.Resume()
+	switch {
+	case !more && at >= r.Upto:
+		return errDone
+	case !more && log.Damage() != nil:
+		return fmt.Errorf("read the transaction log: %w", log.Damage())
+	case !more:
+		v.gap(gap{at, r.Upto})
+		return errDone
+	}
+	b := r.line.BaseAt(next)
+	if restore, ok := r.line.RestoreAfter(at); !ok || restore.Start != next {
+		v.gap(gap{at, next})
+	} else if b == nil {
+		v.gap(gap{next - 1, next}) // only the restored state itself is missing
+	}
+	log.MoveTo(next)
+	if b == nil {
+		return nil
+	}
+	return v.snapshot(*b, first)
 }
 
 func notDone(err error) error {

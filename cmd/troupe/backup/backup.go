@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
 )
 
@@ -37,12 +38,54 @@ type document struct {
 	Sessions   uint64   `json:"sessions"`
 	DataBytes  uint64   `json:"data_bytes"` // of all paths and all data
 	FileBytes  int64    `json:"file_bytes"`
+
+	Ensemble   string   `json:"ensemble"` // "" if the ensemble had no id yet
+	Timeline   timeline `json:"timeline"`
+	Incomplete bool     `json:"possibly_incomplete"`
 }
+
+// timeline is a backup.Timeline with hexadecimal zxids.
+type timeline struct {
+	ID        string `json:"id"`         // its first zxid; 0x0 for the initial timeline
+	StartedBy string `json:"started_by"` // bootstrap, recover or restore
+	Parent    string `json:"parent,omitempty"`
+	Fork      string `json:"fork,omitempty"` // the parent's last transaction before it, if that is known
+}
+
+func timelineOf(t backup.Timeline) timeline {
+	if t.Start == 0 {
+		return timeline{ID: t.Start.String(), StartedBy: "bootstrap"}
+	}
+	d := timeline{ID: t.Start.String(), StartedBy: "recover", Parent: t.Parent.String()}
+	if persistence.IsRestore(t.Start) {
+		d.StartedBy = "restore"
+	}
+	if t.Fork != 0 {
+		d.Fork = t.Fork.String()
+	}
+	return d
+}
+
+// String describes the timeline in one line.
+func (t timeline) String() string {
+	text := t.ID + ", started by " + t.StartedBy
+	if t.Fork != "" {
+		text += fmt.Sprintf("; forked from timeline %s after transaction %s", t.Parent, t.Fork)
+	}
+	return text
+}
+
+// incompleteText explains backup.Info.Incomplete.
+const incompleteText = "possibly incomplete: it was saved without a quorum, so it may lack acknowledged writes and contain unacknowledged ones"
 
 func documentOf(file string, i backup.Info) document {
 	d := document{
 		File: file, Zxid: i.Zxid.String(), Time: i.Time.UTC().Format(time.RFC3339Nano), Release: i.Release, Members: []string{},
 		Nodes: i.Nodes, Ephemerals: i.Ephemerals, Sessions: i.Sessions, DataBytes: i.DataSize, FileBytes: i.FileBytes,
+		Timeline: timelineOf(i.Timeline), Incomplete: i.Incomplete,
+	}
+	if i.Ensemble != 0 {
+		d.Ensemble = i.Ensemble.String()
 	}
 	for _, line := range strings.Split(i.Members, "\n") {
 		if strings.HasPrefix(line, "server.") {
@@ -59,6 +102,15 @@ func (d *document) write(w io.Writer) {
 		fmt.Fprintf(w, "  %-9s %s\n", name, messages.Printable(fmt.Sprintf(format, args...)))
 	}
 	row("state", "after transaction %s, %s", d.Zxid, at.Local().Format("2006-01-02 15:04:05 MST"))
+	if d.Incomplete {
+		row("warning", "%s", incompleteText)
+	}
+	if d.Ensemble == "" {
+		row("ensemble", "unknown: it was saved before the ensemble had an id")
+	} else {
+		row("ensemble", "%s", d.Ensemble)
+		row("timeline", "%v", d.Timeline)
+	}
 	row("nodes", "%d, of which %d ephemeral; %s of paths and data", d.Nodes, d.Ephemerals, dump.Size(int64(d.DataBytes)))
 	row("sessions", "%d", d.Sessions)
 	row("file", "%s, written by Troupe %s", dump.Size(d.FileBytes), d.Release)

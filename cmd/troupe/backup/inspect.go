@@ -63,7 +63,11 @@ func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
 	d := documentOf(file, info)
 	answer := inspection{document: &d, Subtrees: largest(t)}
 	return flags.Print(cmd, answer, func(w io.Writer) {
-		fmt.Fprintf(w, "%s is whole\n", shown(file))
+		if d.Incomplete {
+			fmt.Fprintf(w, "%s is undamaged, but possibly incomplete\n", shown(file))
+		} else {
+			fmt.Fprintf(w, "%s is whole\n", shown(file))
+		}
 		d.write(w)
 		if len(answer.Subtrees) > 0 {
 			fmt.Fprintf(w, "\n  largest subtrees\n")

@@ -7,8 +7,10 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
@@ -26,10 +28,14 @@ FILE gets its name when all of it is on the disk and has been read back; until t
 there before stays. A folder means a new file in it, whose name has the time; without FILE that is the current one. With -
 the backup goes to standard output, and is not read back.
 
+A quorum confirms that the backup contains every write acknowledged before the command; otherwise nothing is saved. If the
+majority is lost, --allow-incomplete saves the data of the member that is asked instead, marked as possibly incomplete.
+
 Exit code: 0 saved; 1 not saved; 2 used wrongly.`
 
 func newSave() *cobra.Command {
 	var flags *operate.Flags
+	var allowIncomplete bool
 	c := &cobra.Command{
 		Use:   "save [FILE|-]",
 		Short: "Save the data of a running ensemble",
@@ -44,14 +50,15 @@ func newSave() *cobra.Command {
 			if len(args) == 1 {
 				file = args[0]
 			}
-			return save(ctx, cmd, flags, file)
+			return save(ctx, cmd, flags, file, allowIncomplete)
 		},
 	}
 	flags = operate.Add(c, false)
+	c.Flags().BoolVar(&allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's data, which may lack acknowledged writes")
 	return c
 }
 
-func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file string) error {
+func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file string, allowIncomplete bool) error {
 	if file == "-" && isatty.IsTerminal(os.Stdout.Fd()) {
 		return operate.UsageError{Err: errors.New("a backup is no text for a terminal: name a file, or send it on with | or >")}
 	}
@@ -62,11 +69,18 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	if err != nil {
 		return err
 	}
-	answer, err := port.Do(ctx, http.MethodGet, "/backup", nil, nil)
+	query := url.Values{}
+	if allowIncomplete {
+		query.Set("allow_incomplete", "true")
+	}
+	answer, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
 		return fmt.Errorf("nothing was saved: %w", err)
 	}
 	defer answer.Body.Close()
+	if answer.Header.Get("Troupe-Possibly-Incomplete") != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this backup is", incompleteText)
+	}
 	p := newProgress(cmd)
 	defer p.done()
 	in := &stream{body: answer.Body, total: answer.ContentLength}
@@ -103,6 +117,10 @@ func place(file string, answer *http.Response) (string, error) {
 	if err != nil || name == "." || name == string(filepath.Separator) {
 		return "", fmt.Errorf("%s is a folder, and the server gives the backup no name: name a file", file)
 	}
+	// Two ensembles may save the same zxid to one directory in the same second.
+	for n, base := 2, name; exists(filepath.Join(file, name)); n++ {
+		name = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(base, filepath.Ext(base)), n, filepath.Ext(base))
+	}
 	return filepath.Join(file, name), nil
 }
 
@@ -119,6 +137,11 @@ func plain(file string) error {
 func isSpecial(name string) bool {
 	about, err := os.Stat(name)
 	return err == nil && !about.IsDir() && !about.Mode().IsRegular()
+}
+
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
 }
 
 func isFolder(name string) bool {

@@ -32,7 +32,7 @@ versions, counters, times and zxids stay. DIR is a dataDir for ZooKeeper: a new 
 
 Without --data any member of a running ensemble is asked, and nobody waits for that; it needs the role admin. What is written later isn't in
 the folder, and ZooKeeper keeps out clients that have seen more than it has. So to leave, stop all servers, and export the last state from
-their data folders with --data: of several, the one that has most is taken.
+their data folders with --data: of several, the one with the newest history is taken; they must be of one ensemble.
 
 Sessions live on whose password ZooKeeper knows: those that were opened there, and here with session.passwords=zookeeper, which is
 usual where the data come from a ZooKeeper.
@@ -60,6 +60,7 @@ type exporting struct {
 	every   time.Duration
 	ask     adminport.Options // how members are asked; made once, as a person may be asked for a password
 	last    string            // the snapshot that was written last
+	before  backup.Info       // of that export
 	pace    pace
 	line    *terminal.Progress
 }
@@ -184,6 +185,9 @@ type state struct {
 	at   time.Time // when it was the ensemble's; zero: the server has ended
 	from string    // whose it is
 	myID []byte    // the file, if the data folder has one
+
+	ensemble messages.EnsembleID // 0: it has none
+	epoch    uint32              // of the last leader that a stopped server was synchronised with
 }
 
 // once exports the data as they are now.
@@ -205,7 +209,7 @@ func (e *exporting) once(ctx context.Context) (*exported, error) {
 	if err != nil {
 		return nil, err
 	}
-	e.last = d.Snapshot
+	e.last, e.before = d.Snapshot, backup.Info{Ensemble: s.ensemble, Zxid: s.tree.LastZxid()}
 	if e.myID != 0 {
 		s.myID = strconv.AppendUint(nil, uint64(e.myID), 10)
 	}
@@ -237,6 +241,9 @@ func (e *exporting) load(ctx context.Context) (state, error) {
 	if err != nil {
 		return state{}, err
 	}
+	if err := continues(e.before, in.Info()); err != nil {
+		return state{}, errors.Join(err, in.Close())
+	}
 	if e.isThere(in.Info().Zxid) {
 		return state{}, errors.Join(errUnchanged, in.Close())
 	}
@@ -244,7 +251,7 @@ func (e *exporting) load(ctx context.Context) (state, error) {
 		e.pace.rest(ctx)
 		e.line.Show("reading: %d %%", done*100/max(total, 1))
 	})
-	return state{tree: t, at: info.Time, from: port.String()}, err
+	return state{tree: t, at: info.Time, from: port.String(), ensemble: info.Ensemble}, err
 }
 
 // isThere tells whether the state after a transaction was written before, and is still there.
@@ -265,23 +272,6 @@ type arriving struct {
 // Size implements snapshot.Source.
 func (a *arriving) Size() (int64, error) { return a.size, nil }
 
-// loadStopped takes the data folder that has most.
-func (e *exporting) loadStopped() (best state, err error) {
-	for _, name := range e.data {
-		s, err := e.loadFolder(name)
-		if err != nil {
-			return state{}, err
-		}
-		if best.tree == nil || s.tree.LastZxid() > best.tree.LastZxid() {
-			best = s
-		}
-	}
-	if len(e.data) > 1 {
-		best.myID = nil // the folder is for all members
-	}
-	return best, nil
-}
-
 func (e *exporting) loadFolder(name string) (state, error) {
 	data, log := name, ""
 	if about, err := os.Stat(name); err == nil && !about.IsDir() {
@@ -301,7 +291,10 @@ func (e *exporting) loadFolder(name string) (state, error) {
 	if stopped.DataLost {
 		e.warn(data + " is that of a member that has lost data: another member's has more")
 	}
-	s := state{tree: t, from: data}
+	s := state{tree: t, from: data, epoch: stopped.Current}
+	if s.ensemble, err = persistence.ReadEnsembleID(disk.OSFS{}, filepath.ToSlash(data)); err != nil {
+		return state{}, errors.Join(err, stopped.Close())
+	}
 	if id, err := os.ReadFile(filepath.Join(data, "myid")); err == nil {
 		s.myID = bytes.TrimSpace(messages.DecodeText(id))
 	}

@@ -17,6 +17,10 @@ import (
 
 const backups = "/backups"
 
+func logDir(backups string, databaseID uint64) string {
+	return fmt.Sprintf("%s/log/%016x", backups, databaseID)
+}
+
 // moment is what the real tree was after a transaction.
 type moment struct {
 	zxid   messages.Zxid

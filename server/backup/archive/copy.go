@@ -5,87 +5,58 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"io/fs"
 	"path"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // Copier copies finished log files to where the backups are. One goroutine uses it.
 type Copier struct {
-	ends map[string]messages.Zxid // last transactions of files that don't change any more, by path
+	cache lineage.Cache
 }
 
 // Copy copies the finished log files of p.Store that reach beyond a zxid, that of the oldest backup. It begins where the copies of a server
-// that has led before end. Only files whose transactions are all applied are copied, so that nothing gets there that never became part of
+// that has led before end. Only files whose transactions are all committed are copied, so that nothing gets there that never became part of
 // history. It returns how many it has copied.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	defer p.Store.Hold()()
-	own := p.Store.Dir()
-	segments, err := txnlog.ListSegments(p.FS, own.LogDir)
+	h, err := p.open(&c.cache)
 	if err != nil {
 		return 0, err
 	}
-	others, err := c.reach(p)
+	to, err := h.Claim()
 	if err != nil {
 		return 0, err
 	}
-	after = max(after, others)
-	to := logDir(p.Backups, own.DatabaseID)
-	for i := 0; i+1 < len(segments); i++ {
-		next := messages.Zxid(segments[i+1].First) // all in this file is before it
-		if next <= after+1 || next > p.Upto {
+	for _, l := range h.Archived {
+		if l.Dir == to || len(l.Segments) == 0 {
 			continue
 		}
-		name := path.Join(to, path.Base(segments[i].Path))
+		if end := l.Last(len(l.Segments) - 1); h.Usable(l, end) {
+			after = max(after, end)
+		}
+	}
+	own := h.Own
+	for i := 0; i+1 < len(own.Segments); i++ {
+		next := own.Segments[i+1].First
+		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
+			continue
+		}
+		name := path.Join(to, path.Base(own.Segments[i].Path))
 		if _, err := p.FS.Stat(name); err == nil {
 			continue
 		}
 		if err := disk.MkdirDurable(p.FS, to); err != nil {
 			return copied, err
 		}
-		if err := copyFile(p.FS, segments[i].Path, name); err != nil {
+		if err := copyFile(p.FS, own.Segments[i].Path, name); err != nil {
 			return copied, err
 		}
 		copied++
 	}
 	return copied, nil
-}
-
-// reach is the last transaction that is in the copies of other servers' logs.
-func (c *Copier) reach(p Place) (reach messages.Zxid, err error) {
-	own := p.Store.Dir().DatabaseID
-	p.Store = nil
-	logs, err := p.logs()
-	if err != nil {
-		return 0, err
-	}
-	for _, l := range logs {
-		segments, err := txnlog.ListSegments(p.FS, l.dir)
-		if err != nil {
-			return 0, err
-		}
-		if l.databaseID == own || len(segments) == 0 {
-			continue
-		}
-		newest := segments[len(segments)-1].Path
-		end, known := c.ends[newest]
-		if !known {
-			last, err := txnlog.LastZxid(p.FS, l.dir, l.databaseID)
-			if err != nil {
-				return 0, err
-			}
-			if c.ends == nil {
-				c.ends = map[string]messages.Zxid{}
-			}
-			end = messages.Zxid(last)
-			c.ends[newest] = end
-		}
-		reach = max(reach, end)
-	}
-	return reach, nil
 }
 
 // copyFile makes a durable copy and reads it back.
@@ -137,28 +108,24 @@ func compare(fsys disk.FS, name string, want uint32) error {
 	return err
 }
 
-// RemoveLog removes the copies of log files that reach no further than a zxid, that of the oldest backup that is left.
+// RemoveLog is Place.RemoveLog for a directory that only one ensemble uses.
 func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, err error) {
-	p := Place{FS: fsys, Backups: backups}
-	logs, err := p.logs()
+	return Place{FS: fsys, Backups: backups}.RemoveLog(upto)
+}
+
+// RemoveLog removes the copies of log files that reach no further than a zxid, that of the oldest backup that is left. Files of other
+// ensembles and of abandoned branches stay.
+func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
+	h, err := p.open(nil)
 	if err != nil {
 		return 0, err
 	}
-	for _, l := range logs {
-		segments, err := txnlog.ListSegments(fsys, l.dir)
-		if err != nil {
-			return removed, err
-		}
-		for i, s := range segments {
-			if i+1 == len(segments) {
-				last, err := txnlog.LastZxid(fsys, l.dir, l.databaseID)
-				if err != nil || messages.Zxid(last) > upto {
-					break
-				}
-			} else if messages.Zxid(segments[i+1].First) > upto+1 {
-				break
+	for _, l := range h.Archived {
+		for i, s := range l.Segments {
+			if last := l.Last(i); last == 0 || last > upto || !h.Usable(l, last) {
+				continue
 			}
-			if err := fsys.Remove(s.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := disk.RemoveIfExists(p.FS, s.Path); err != nil {
 				return removed, fmt.Errorf("remove an old log file: %w", err)
 			}
 			removed++

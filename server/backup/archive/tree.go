@@ -34,21 +34,37 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	if p.Store != nil {
 		defer p.Store.Hold()()
 	}
-	w := &walker{place: &p}
-	defer w.close()
-	var err error
-	if w.bases, err = p.bases(); err != nil {
+	for attempt := 1; ; attempt++ {
+		s, err := treeAt(ctx, p, when, progress)
+		if !errors.Is(err, errLogBehind) || attempt == logAttempts {
+			return s, err
+		}
+		select {
+		case <-time.After(logRetryInterval):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// A log that is behind the tree is read this often, at this interval, before its end counts as missing.
+const (
+	logAttempts      = 5
+	logRetryInterval = 100 * time.Millisecond
+)
+
+func treeAt(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
+	line, err := p.open(nil)
+	if err != nil {
 		return nil, err
 	}
-	if w.logs, err = p.logs(); err != nil {
-		return nil, err
-	}
+	w := &walker{place: p, line: line, log: line.Cursor()}
+	defer w.log.Close()
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
 		if zxid, newest, err = w.find(when.Time); err != nil {
 			return nil, fmt.Errorf("the state of %s: %w", when.Time.Local().Format(shownTime), err)
 		}
-		w.close()
 	}
 	s, err := w.build(ctx, zxid, progress)
 	if err != nil {
@@ -60,13 +76,16 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 
 // build makes the tree after a transaction from the newest state that is whole and not beyond it.
 func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(persistence.Progress)) (*State, error) {
+	if err := w.line.Abandoned(zxid); err != nil {
+		return nil, fmt.Errorf("%w; a backup of that branch can be restored by name", err)
+	}
 	err := w.tooOld("from before")
-	for i := len(w.bases) - 1; i >= 0; i-- {
-		b := &w.bases[i]
-		if b.zxid > zxid {
+	for i := len(w.line.Bases) - 1; i >= 0; i-- {
+		b := &w.line.Bases[i]
+		if b.Zxid > zxid {
 			continue
 		}
-		t, bad := b.load(progress)
+		t, bad := w.place.load(b, progress)
 		if errors.Is(bad, disk.ErrDamaged) {
 			err = bad
 			continue // the one before it and the log give the same
@@ -74,7 +93,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 		if bad != nil {
 			return nil, bad
 		}
-		w.at = b.zxid
+		w.log.MoveTo(b.Zxid)
 		return w.apply(ctx, t, zxid, progress)
 	}
 	return nil, err
@@ -98,10 +117,12 @@ func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, pr
 			return nil, err
 		case s.zxid() > zxid:
 			return &State{Tree: t}, nil // there is none of that very zxid
-		case s.base != nil:
-			t, err = s.base.load(progress)
-		default:
+		case s.restore == nil:
 			err = t.Apply(&s.header, s.body, &result)
+		case w.line.BaseAt(s.zxid()) == nil:
+			err = fmt.Errorf("it follows the restore at %v, and no snapshot or backup between the two is left", s.zxid())
+		default:
+			t, err = w.place.load(w.line.BaseAt(s.zxid()), progress)
 		}
 		if err != nil {
 			return nil, err

@@ -7,39 +7,35 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// walker goes through the transactions behind a zxid, from log to log.
+// walker goes through the transactions and restores of one line of ancestry.
 type walker struct {
-	place *Place
-	logs  []log
-	bases []base
-	at    messages.Zxid // the last one that was seen
-
-	reader *txnlog.Reader
-	upto   messages.Zxid // of the log that is being read
+	place Place
+	line  *lineage.History
+	log   *lineage.Cursor
 }
 
-// step is a transaction, or a state that a restore has brought.
+// step is a transaction or a restore.
 type step struct {
-	header messages.TxnHeader
-	body   messages.TxnBody
-	base   *base // of a restore; nil: it is a transaction
+	header  messages.TxnHeader
+	body    messages.TxnBody
+	restore *backup.Timeline // nil: it is a transaction
 }
 
 // made is when it was made, in milliseconds since 1970; 0: not known.
 func (s *step) made() int64 {
-	if s.base != nil {
-		return s.base.time.UnixMilli()
+	if s.restore != nil {
+		return s.restore.TimeMs
 	}
 	return s.header.Made()
 }
 
 func (s *step) zxid() messages.Zxid {
-	if s.base != nil {
-		return s.base.zxid
+	if s.restore != nil {
+		return s.restore.Start
 	}
 	return s.header.Zxid
 }
@@ -62,111 +58,37 @@ func (e *gapError) Error() string {
 // Unwrap lets the reason be found.
 func (e *gapError) Unwrap() error { return e.reason }
 
+// errLogBehind reports that the logs end before the server's tree. That is normal for a moment, as a quorum of the others can commit a
+// transaction before this server has written it.
+var errLogBehind = errors.New("the log ends before the last applied transaction")
+
 // next returns io.EOF when no later transaction is known, and a *gapError when some are missing.
 func (w *walker) next() (*step, error) {
-	rec, err := w.record()
-	if err != nil {
-		return nil, err
-	}
-	if rec == nil {
-		b, err := w.restored()
-		if err != nil {
-			return nil, err
+	rec, ok := w.log.Next()
+	if ok {
+		s := &step{}
+		var err error
+		if s.header, s.body, err = messages.DecodeTxn(rec.Body); err != nil {
+			return nil, fmt.Errorf("%s, byte %d: %w", rec.File, rec.Offset, err)
 		}
-		w.at = b.zxid
-		return &step{base: b}, nil
+		return s, nil
 	}
-	s := &step{}
-	if s.header, s.body, err = messages.DecodeTxn(rec.Body); err != nil {
-		return nil, fmt.Errorf("%s, byte %d: %w", rec.File, rec.Offset, err)
+	at := w.log.At()
+	if t, ok := w.line.RestoreAfter(at); ok && t.TimeMs != 0 {
+		w.log.MoveTo(t.Start)
+		return &step{restore: &t}, nil
 	}
-	w.at = s.header.Zxid
-	return s, nil
-}
-
-// record reads the next transaction; nil: no log goes on here.
-func (w *walker) record() (*txnlog.Record, error) {
-	if w.reader != nil {
-		if rec, err := w.reader.Next(); err == nil && messages.Zxid(rec.Zxid) <= w.upto {
-			return &rec, nil
+	if next, more := w.log.Resume(); more {
+		return nil, &gapError{after: at, next: next}
+	}
+	if w.place.Store != nil && at < w.place.Upto {
+		reason := w.log.Damage()
+		if reason == nil {
+			reason = errLogBehind
 		}
-		w.close()
+		return nil, &gapError{after: at, next: w.place.Upto, reason: reason}
 	}
-	for _, l := range w.logs {
-		r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: w.place.FS, Dir: l.dir, DatabaseID: l.databaseID, After: uint64(w.at)})
-		if err != nil {
-			continue // it begins later, or is damaged; nothing is believed that doesn't follow
-		}
-		rec, err := r.Next()
-		if err == nil && messages.Zxid(rec.Zxid) <= l.upto {
-			w.reader, w.upto = r, l.upto
-			return &rec, nil
-		}
-		_ = r.Close()
-	}
-	return nil, nil //nolint:nilnil // said above
-}
-
-// restored finds the state to which the history has jumped from here by a restore.
-func (w *walker) restored() (*base, error) {
-	next := ^messages.Zxid(0)
-	for _, l := range w.logs {
-		segments, err := txnlog.ListSegments(w.place.FS, l.dir)
-		if err != nil {
-			return nil, err
-		}
-		for _, s := range segments {
-			first := messages.Zxid(s.First)
-			if first <= w.at || first > l.upto {
-				continue
-			}
-			next = min(next, first)
-			prev, chain, err := txnlog.ReadLinks(w.place.FS, s)
-			if err == nil && messages.Zxid(chain) == w.at && persistence.IsRestore(messages.Zxid(prev)) {
-				if b := w.base(messages.Zxid(prev)); b != nil {
-					return b, nil
-				}
-			}
-		}
-	}
-	for i := range w.bases {
-		b := &w.bases[i]
-		if b.zxid > w.at && b.zxid < next && persistence.IsRestore(b.zxid) && w.complete() {
-			return b, nil // nothing has been written since
-		}
-		if b.zxid > w.at {
-			next = min(next, b.zxid)
-		}
-	}
-	if next == ^messages.Zxid(0) {
-		return nil, io.EOF
-	}
-	return nil, &gapError{after: w.at, next: next}
-}
-
-// complete tells whether the server's own log ends here.
-func (w *walker) complete() bool {
-	if w.place.Store == nil {
-		return false
-	}
-	last, err := txnlog.LastZxid(w.place.FS, w.logs[0].dir, w.logs[0].databaseID)
-	return err == nil && messages.Zxid(last) == w.at
-}
-
-func (w *walker) base(zxid messages.Zxid) *base {
-	for i := range w.bases {
-		if w.bases[i].zxid == zxid {
-			return &w.bases[i]
-		}
-	}
-	return nil
-}
-
-func (w *walker) close() {
-	if w.reader != nil {
-		_ = w.reader.Close()
-		w.reader = nil
-	}
+	return nil, io.EOF
 }
 
 // clocksDiffer is how far the clocks of two leaders may be apart before a moment is searched for in the wrong part of the history.
@@ -175,17 +97,17 @@ const clocksDiffer = 10 * time.Minute
 // find returns the last transaction of a moment: the one before the first that was made later. newest tells that there is no later one.
 func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
-	for i := range w.bases {
-		if !w.bases[i].time.After(at.Add(-clocksDiffer)) || from < 0 && !w.bases[i].time.After(at) {
+	for i := range w.line.Bases {
+		if !w.line.Bases[i].Time.After(at.Add(-clocksDiffer)) || from < 0 && !w.line.Bases[i].Time.After(at) {
 			from = i
 		}
 	}
 	if from < 0 {
 		return 0, false, w.tooOld("of that time")
 	}
-	w.at = w.bases[from].zxid
+	w.log.MoveTo(w.line.Bases[from].Zxid)
 	for {
-		before := w.at
+		before := w.log.At()
 		s, err := w.next()
 		var gap *gapError
 		switch {
@@ -196,7 +118,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 			if b == nil {
 				return 0, false, err
 			}
-			w.at = b.zxid
+			w.log.MoveTo(b.Zxid)
 		case err != nil:
 			return 0, false, err
 		case s.made() > at.UnixMilli():
@@ -206,9 +128,9 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 }
 
 // beyond is the first state behind a zxid that isn't later than a moment.
-func (w *walker) beyond(zxid messages.Zxid, at time.Time) *base {
-	for i := range w.bases {
-		if b := &w.bases[i]; b.zxid > zxid && !b.time.After(at) {
+func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
+	for i := range w.line.Bases {
+		if b := &w.line.Bases[i]; b.Zxid > zxid && !b.Time.After(at) {
 			return b
 		}
 	}
@@ -219,10 +141,14 @@ func (w *walker) beyond(zxid messages.Zxid, at time.Time) *base {
 const shownTime = time.DateTime + " MST"
 
 func (w *walker) tooOld(what string) error {
-	if len(w.bases) == 0 {
-		return errors.New("there is no backup and no snapshot")
+	others := ""
+	if n := w.line.Foreign; n > 0 {
+		others = fmt.Sprintf("; %d backups in %s are not part of this ensemble's history, and can be restored only by name", n, w.place.Backups)
 	}
-	first := w.bases[0]
-	return fmt.Errorf("nothing is left %s: the oldest state is that at %v, of %s (%s)",
-		what, first.zxid, first.time.Local().Format(shownTime), first.path)
+	if len(w.line.Bases) == 0 {
+		return errors.New("there is no backup and no snapshot" + others)
+	}
+	first := w.line.Bases[0]
+	return fmt.Errorf("nothing is left %s: the oldest state is that at %v, of %s (%s)%s",
+		what, first.Zxid, first.Time.Local().Format(shownTime), first.Path, others)
 }

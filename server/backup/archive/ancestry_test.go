@@ -1,0 +1,178 @@
+package archive
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/history"
+)
+
+// member is a data directory that a test writes to, at the times that it chooses, in seconds after epochZero.
+type member struct {
+	t     *testing.T
+	fs    disk.FS
+	store *persistence.Store
+	state *persistence.Recovered
+}
+
+var epochZero = time.Now().Add(time.Hour).Truncate(time.Second)
+
+func second(n int) time.Time { return epochZero.Add(time.Duration(n) * time.Second) }
+
+func newMember(t *testing.T, fsys disk.FS, directory uint64, ensemble messages.EnsembleID) *member {
+	s, err := persistence.OpenStore(persistence.StoreOptions{FS: fsys, DataDir: fmt.Sprint("/server", directory), NewDatabaseID: directory})
+	disktest.Must(t, err)
+	r, err := s.Recover(func() int64 { return 0 }, nil)
+	disktest.Must(t, err)
+	m := &member{t, fsys, s, r}
+	m.identify(ensemble)
+	return m
+}
+
+func (m *member) identify(id messages.EnsembleID) {
+	disktest.Must(m.t, m.store.SetIdentity(persistence.Identity{Roster: messages.Roster{Ensemble: id}}))
+}
+
+// create logs a node in a segment of its own.
+func (m *member) create(epoch, counter uint32, at int, path string, data []byte) {
+	h := messages.TxnHeader{Zxid: messages.MakeZxid(epoch, counter), Time: second(at).UnixMilli(), Op: messages.OpCreate}
+	body := &messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(at)}
+	encoded, err := messages.EncodeTxn(&h, body)
+	disktest.Must(m.t, err)
+	disktest.Must(m.t, m.state.ApplyHistory([]messages.Proposal{{Header: h, Body: body, Encoded: encoded}}))
+	disktest.Must(m.t, m.state.Log.Sync())
+	disktest.Must(m.t, m.state.Log.Roll())
+}
+
+// archive saves a backup, and copies the finished log.
+func (m *member) archive(at int) {
+	info, directory := backup.Of(m.state.Tree.Summary(), second(at), "", ""), m.store.Dir().DatabaseID
+	info.Ensemble = m.store.EnsembleID()
+	_, err := backup.SaveTree(m.fs, fmt.Sprintf("%s/%d-%d%s", backups, directory, at, Suffix), m.state.Tree, directory, info)
+	disktest.Must(m.t, err)
+	_, err = new(Copier).Copy(m.place(), 0)
+	disktest.Must(m.t, err)
+}
+
+func (m *member) place() Place {
+	return Place{FS: m.fs, Backups: backups, Store: m.store, Upto: m.state.Tree.LastZxid(), Tree: tree.NewShared(m.state.Tree)}
+}
+
+func (m *member) source() history.Source {
+	p := m.place()
+	return history.Source{FS: p.FS, Store: p.Store, Upto: p.Upto, Archive: p.Backups, Tree: p.Tree}
+}
+
+// expect checks which of the nodes /a to /z existed at a time, or how the error reads if want starts with "!".
+func (m *member) expect(at int, want string) {
+	m.t.Helper()
+	s, err := TreeAt(m.t.Context(), m.place(), When{Time: second(at)}, nil)
+	if text, fails := strings.CutPrefix(want, "!"); fails || err != nil {
+		if !fails || err == nil || !strings.Contains(err.Error(), text) {
+			m.t.Errorf("second %d: error %v, want %q", at, err, want)
+		}
+		return
+	}
+	got := ""
+	for name := 'a'; name <= 'z'; name++ {
+		if _, ok := s.Tree.LookupString("/" + string(name)); ok {
+			got += string(name)
+		}
+	}
+	if got != want {
+		m.t.Errorf("second %d: nodes %q, want %q", at, got, want)
+	}
+}
+
+// Another ensemble's files have the same zxids, with or without an id. They are neither replayed nor removed.
+func TestEnsemblesShareADirectory(t *testing.T) {
+	for _, otherID := range []messages.EnsembleID{0, 0xb} {
+		fsys := disktest.New(t, backups)
+		ours, other := newMember(t, fsys, 1, 0), newMember(t, fsys, 2, otherID)
+		for i := range uint32(3) {
+			ours.create(1, i+1, int(10*i+10), "/"+string('a'+rune(i)), nil)
+			other.create(1, i+1, int(10*i+10), "/"+string('x'+rune(i)), nil)
+			other.archive(int(10*i + 11))
+		}
+		ours.archive(31)
+		ours.identify(0xa) // an upgrade: the files without an id stay ours
+		disktest.Must(t, fsys.Remove(ours.store.Dir().LogDir+"/log.0000000100000002"))
+		ours.expect(25, "ab")
+		if changes, err := history.Read(t.Context(), ours.source(), history.Query{Path: "/y", Limit: 9}); err != nil || len(changes.Changes) > 0 {
+			t.Errorf("history of the other ensemble's node: %+v, %v", changes, err)
+		}
+		removed, err := ours.place().RemoveLog(ours.state.Tree.LastZxid())
+		if left, _ := txnlog.ListSegments(fsys, logDir(backups, 2)); err != nil || removed != 2 || len(left) != 2 {
+			t.Errorf("removed %d segments, and left %d of the other ensemble: %v", removed, len(left), err)
+		}
+	}
+}
+
+// The lost majority had committed and archived more than the survivor has.
+func TestAbandonedBranchIsNotReplayed(t *testing.T) {
+	fsys := disktest.New(t, backups)
+	survivor, lost := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)
+	survivor.create(1, 1, 10, "/a", nil)
+	lost.create(1, 1, 10, "/a", nil)
+	lost.create(1, 2, 20, "/x", nil)
+	lost.create(2, 1, 30, "/y", nil)
+	lost.archive(31)
+	mark := messages.RecoveryMark{Epoch: messages.RecoveryEpoch(1), LastZxid: messages.MakeZxid(1, 1)}
+	survivor.create(mark.Epoch, 1, 40, "/b", nil)
+	survivor.create(mark.Epoch, 2, 40, messages.RecoveryPath, mark.Encode())
+	survivor.create(mark.Epoch, 3, 50, "/c", nil)
+	for at, want := range map[int]string{15: "a", 25: "a", 35: "a", 45: "ab", 2000: "abc"} {
+		survivor.expect(at, want)
+	}
+	abandoned := messages.MakeZxid(2, 1)
+	if _, err := TreeAt(t.Context(), survivor.place(), When{Zxid: abandoned}, nil); err == nil || !strings.Contains(err.Error(), "abandoned") {
+		t.Errorf("a zxid of the abandoned branch: %v", err)
+	}
+	if changes, err := history.Read(t.Context(), survivor.source(), history.Query{Path: "/x", Limit: 9}); err != nil || len(changes.Changes) > 0 {
+		t.Errorf("history of an abandoned node: %+v, %v", changes, err)
+	}
+}
+
+// A deposed leader keeps its uncommitted proposals when it catches up by a snapshot. They are neither archived nor replayed.
+func TestUncommittedTailIsNotReplayed(t *testing.T) {
+	fsys := disktest.New(t, backups)
+	deposed, leader := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)
+	deposed.create(1, 1, 10, "/a", nil)
+	deposed.create(1, 2, 20, "/x", nil)
+	leader.create(1, 1, 10, "/a", nil)
+	leader.create(2, 1, 30, "/b", nil)
+	leader.create(2, 2, 40, "/c", nil)
+	leader.create(2, 3, 41, "/d", nil)
+	leader.archive(41)
+	deposed.state.Tree = leader.state.Tree
+	disktest.Must(t, deposed.state.Log.StartAfter(uint64(leader.state.Tree.LastZxid())))
+	deposed.create(2, 4, 50, "/e", nil)
+	deposed.archive(51)
+	deposed.expect(25, "a")
+	deposed.expect(35, "ab")
+}
+
+// Neither a state nor a value nor a subtree is built across a missing segment.
+func TestGapIsNotCrossed(t *testing.T) {
+	m := newMember(t, disktest.New(t, backups), 1, 0xa)
+	for i, path := range []string{"/a", "/a/child", "/b", "/c"} {
+		m.create(1, uint32(i+1), 10*i+10, path, nil)
+	}
+	disktest.Must(t, m.fs.Remove(m.store.Dir().LogDir+"/log.0000000100000002"))
+	m.expect(35, "!in no log")
+	if found, err := history.Find(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
+		t.Errorf("a subtree without its child: %+v", found)
+	}
+	if _, err := history.Value(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
+		t.Error("a value that the missing segment may have changed")
+	}
+}

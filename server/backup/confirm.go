@@ -1,0 +1,99 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+const (
+	// confirmTimeout limits the quorum round. A deposed leader may not notice before syncLimit that it has no followers.
+	confirmTimeout = 10 * time.Second
+	// applyInterval is how often the tree is checked for transactions that are committed and not applied yet.
+	applyInterval = time.Millisecond
+)
+
+// unconfirmedText starts the text of an unconfirmedError. Other members match it, because a call returns errors as text.
+const unconfirmedText = "no quorum has confirmed that the backup would contain every acknowledged write"
+
+// unconfirmedError reports that a leader could not prove that it still leads.
+type unconfirmedError struct{ text string }
+
+func unconfirmed(reason any) error {
+	return unconfirmedError{fmt.Sprintf("%s (%v); try again or ask another member", unconfirmedText, reason)}
+}
+
+// Error implements error.
+func (e unconfirmedError) Error() string { return e.text }
+
+// Is makes the error match ErrNoLeader.
+func (unconfirmedError) Is(target error) bool { return target == ErrNoLeader }
+
+// typed restores the type of an unconfirmedError that came from another member.
+func typed(err error) error {
+	if strings.Contains(err.Error(), unconfirmedText) {
+		return unconfirmedError{err.Error()}
+	}
+	return err
+}
+
+// limited runs a quorum round with a timeout on the server's clock.
+func (s *Service) limited(ctx context.Context, round func(ctx context.Context) error) error {
+	bounded, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer s.o.Clock.After(confirmTimeout, func() { cancel(fmt.Errorf("timed out after %v", confirmTimeout)) }).Stop()
+	switch err := round(bounded); {
+	case err == nil || ctx.Err() != nil:
+		return err
+	case errors.Is(err, errAnew):
+		return unconfirmed("the leader has changed or stepped down")
+	default:
+		return unconfirmed(err)
+	}
+}
+
+// confirm returns once the leader's tree has every write that was acknowledged before the call.
+func (s *Service) confirm(ctx context.Context, view *actors.View) error {
+	if view.Role == stage.RoleStandalone {
+		return nil // it applies a write before it acknowledges it
+	}
+	return s.limited(ctx, func(ctx context.Context) error {
+		result := make(chan error, 1)
+		var applied func(committed messages.Zxid, err error)
+		applied = func(committed messages.Zxid, err error) {
+			if err != nil || view.LastZxid() >= committed {
+				result <- err
+			} else if ctx.Err() == nil {
+				s.o.Clock.After(applyInterval, func() { applied(committed, nil) })
+			}
+		}
+		s.o.Root.Send(view.Leader, zab.ConfirmLeadership{Done: applied})
+		rejected, err := await(ctx, s, view, result)
+		if err != nil {
+			return err
+		}
+		return rejected
+	})
+}
+
+// confirmEarlierRelease runs the quorum round that a leader of an earlier release leaves out. If this server has followed that leader
+// since view, and a sync succeeds now, then the leader was not deposed when it wrote the snapshot.
+func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) error {
+	if s.o.Sync == nil {
+		return unconfirmed("the leader runs an earlier release")
+	}
+	return s.limited(ctx, func(ctx context.Context) error {
+		err := s.o.Sync(ctx)
+		if err == nil && !s.stillServes(view) {
+			return errAnew
+		}
+		return err
+	})
+}

@@ -1,0 +1,44 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+)
+
+// TakeIncomplete returns a backup of the data on this server's disk, marked as possibly incomplete. It needs neither a leader nor a
+// pipeline. The end of the log is included, because any transaction there may have been acknowledged. The backup is built in memory,
+// so that a full or failing disk is only read.
+func (s *Service) TakeIncomplete() (*Stream, error) {
+	if s.o.Store == nil {
+		return nil, errors.New("this server has no data directory to back up")
+	}
+	t, err := s.o.Store.ReadTree()
+	if err != nil {
+		return nil, fmt.Errorf("read this server's data: %w", err)
+	}
+	if t.LastZxid() == 0 {
+		return nil, errors.New("this server has no data to back up: ask a member that has")
+	}
+	state := tree.NewShared(t)
+	h, err := lineage.Open(lineage.Options{FS: s.o.FS, Store: s.o.Store, Upto: t.LastZxid(), Tree: state})
+	if err != nil {
+		return nil, err
+	}
+	info := s.describe(t.Summary(), s.o.Clock.WallMs(), state, h.Timelines)
+	info.Incomplete = true
+	const name = "/incomplete"
+	memory := disk.NewMemFS()
+	if info, err = file.SaveTree(memory, name, t, s.o.Store.Dir().DatabaseID, info); err != nil {
+		return nil, err
+	}
+	f, err := memory.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return &Stream{Reader: f, Info: info, Bytes: info.FileBytes, answer: f}, nil
+}

@@ -1,0 +1,113 @@
+package lineage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// Suffix ends the names of backups.
+const Suffix = ".backup"
+
+// Backup is a backup file.
+type Backup struct {
+	Path      string
+	Info      backup.Info
+	directory messages.DirectoryID // of the server that took it
+}
+
+// Cache keeps what was read from a backup directory, so that repeated scans open only new files. The zero value is empty. Only one
+// goroutine may use it.
+type Cache struct {
+	backups  map[string]cachedBackup
+	segments map[string]map[string]*Segment // by directory and path; archived segments never change
+}
+
+type cachedBackup struct {
+	Backup
+	err  error
+	stat disk.FileInfo
+}
+
+// Backups lists the backups of all ensembles in a directory, sorted by zxid. unreadable has the errors of other files with their
+// suffix. A missing directory is empty.
+func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []error, err error) {
+	names, err := fsys.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, nil
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("list backups in %s: %w", dir, err)
+	}
+	known := map[string]cachedBackup{}
+	for _, name := range names {
+		if !strings.HasSuffix(name, Suffix) {
+			continue
+		}
+		file := path.Join(dir, name)
+		stat, err := fsys.Stat(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // another server has removed it
+		}
+		e, ok := c.backups[name]
+		if !ok || e.stat != stat || err != nil {
+			e = cachedBackup{stat: stat}
+			e.Backup, e.err = readBackup(fsys, file)
+		}
+		known[name] = e
+		if e.err != nil {
+			unreadable = append(unreadable, e.err)
+		} else {
+			files = append(files, e.Backup)
+		}
+	}
+	c.backups = known
+	slices.SortFunc(files, func(a, b Backup) int {
+		return cmp.Or(cmp.Compare(a.Info.Zxid, b.Info.Zxid), a.Info.Time.Compare(b.Info.Time))
+	})
+	return files, unreadable, nil
+}
+
+func readBackup(fsys disk.FS, file string) (Backup, error) {
+	r, err := backup.Open(fsys, file)
+	if err != nil {
+		return Backup{}, err
+	}
+	defer r.Close()
+	return Backup{file, r.Info(), r.Directory()}, nil
+}
+
+// listSegments returns the segments in a directory whose headers can be read. A Cursor notices the others as a gap.
+func (c *Cache) listSegments(fsys disk.FS, dir string) ([]*Segment, error) {
+	files, err := txnlog.ListSegments(fsys, dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var list []*Segment
+	known := map[string]*Segment{}
+	for _, f := range files {
+		s := c.segments[dir][f.Path]
+		if s == nil {
+			prev, chain, err := txnlog.ReadLinks(fsys, f)
+			if err != nil {
+				continue
+			}
+			s = &Segment{Path: f.Path, First: messages.Zxid(f.First), prev: messages.Zxid(prev), chain: messages.Zxid(chain)}
+		}
+		list, known[f.Path] = append(list, s), s
+	}
+	if c.segments == nil {
+		c.segments = map[string]map[string]*Segment{}
+	}
+	c.segments[dir] = known
+	return list, nil
+}

@@ -1,0 +1,114 @@
+package lineage
+
+import (
+	"errors"
+	"io"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// Cursor reads the records of a History in order, from whichever log has the next one.
+type Cursor struct {
+	h      *History
+	at     messages.Zxid
+	log    *Log
+	reader *txnlog.Reader
+	damage error
+}
+
+// Cursor returns a cursor at zxid 0. The caller must close it.
+func (h *History) Cursor() *Cursor { return &Cursor{h: h} }
+
+// At returns the position: the zxid of the last record, or that of the last MoveTo.
+func (c *Cursor) At() messages.Zxid { return c.at }
+
+// MoveTo continues after a zxid.
+func (c *Cursor) MoveTo(zxid messages.Zxid) {
+	c.Close()
+	c.at, c.damage = zxid, nil
+}
+
+// Damage returns the error that a log with records up to the position had at that point, or nil.
+func (c *Cursor) Damage() error { return c.damage }
+
+// Next returns the record that directly follows the position, valid until the next call. It returns false at the end, at a restore
+// and at a gap.
+func (c *Cursor) Next() (txnlog.Record, bool) {
+	if c.reader != nil {
+		rec, err := c.reader.Next()
+		if err == nil && c.h.Usable(c.log, messages.Zxid(rec.Zxid)) {
+			c.at = messages.Zxid(rec.Zxid)
+			return rec, true
+		}
+		c.Close()
+	}
+	c.damage = nil
+	for _, l := range c.h.logs() {
+		if len(l.Segments) == 0 || l.Segments[0].prev > c.at {
+			continue
+		}
+		rec, err := c.enter(l)
+		if err == nil {
+			c.at = messages.Zxid(rec.Zxid)
+			return rec, true
+		}
+		c.Close()
+		if c.damage == nil && !errors.Is(err, io.EOF) {
+			c.damage = err
+		}
+	}
+	return txnlog.Record{}, false
+}
+
+// enter opens a log and returns the record that follows the position, or io.EOF if the log has none.
+func (c *Cursor) enter(l *Log) (rec txnlog.Record, err error) {
+	c.log = l
+	if c.reader, err = l.open(c.at); err != nil {
+		return rec, err
+	}
+	atSegmentStart := messages.Zxid(c.reader.LastZxid()) == c.at
+	if rec, err = c.reader.Next(); err != nil {
+		return rec, err
+	}
+	zxid := messages.Zxid(rec.Zxid)
+	if !c.h.Usable(l, zxid) || !zxid.Follows(c.at) {
+		return rec, io.EOF
+	}
+	if zxid == c.at+1 || atSegmentStart {
+		return rec, nil
+	}
+	// By its zxid, the first record of an epoch could follow anything. It follows the position only if this log has that record too.
+	_, found, err := txnlog.Find(l.fs, l.Dir, uint64(l.Directory), uint64(c.at))
+	if err == nil && !found {
+		err = io.EOF
+	}
+	return rec, err
+}
+
+// Resume returns the first zxid after the position at which there is a base, or after which a log continues. It returns false if
+// nothing later is known.
+func (c *Cursor) Resume() (messages.Zxid, bool) {
+	next := Unlimited
+	for _, b := range c.h.Bases {
+		if b.Zxid > c.at {
+			next = min(next, b.Zxid)
+		}
+	}
+	for _, l := range c.h.logs() {
+		for _, s := range l.Segments {
+			if s.prev > c.at && c.h.Usable(l, s.First) {
+				next = min(next, s.prev)
+			}
+		}
+	}
+	return next, next != Unlimited
+}
+
+// Close releases the open file. The cursor can still be used.
+func (c *Cursor) Close() {
+	if c.reader != nil {
+		_ = c.reader.Close()
+		c.reader = nil
+	}
+}

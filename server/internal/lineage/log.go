@@ -1,0 +1,94 @@
+package lineage
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// Log is the transaction log of one data directory, or an archived copy of a part of it.
+type Log struct {
+	Dir       string
+	Directory messages.DirectoryID
+	Segments  []*Segment // oldest first
+
+	fs          disk.FS
+	label       label
+	limit       messages.Zxid // later records are on another branch
+	unconfirmed []span
+}
+
+// Segment is one file of a Log.
+type Segment struct {
+	Path  string
+	First messages.Zxid
+
+	prev, chain      messages.Zxid // from the header: the state before First, and the last record of the preceding file
+	last             messages.Zxid // of a log's newest file, once it has been read
+	compared, shared bool          // the result of endsInOwnLog
+}
+
+// span is the zxids in (after, upto].
+type span struct{ after, upto messages.Zxid }
+
+// Last returns the last zxid of segment i, or a later one if the next segment is missing. It is 0 if the file cannot be read.
+func (l *Log) Last(i int) messages.Zxid {
+	if i+1 < len(l.Segments) {
+		return l.Segments[i+1].chain
+	}
+	s := l.Segments[i]
+	if s.last == 0 {
+		if last, err := txnlog.LastZxid(l.fs, l.Dir, uint64(l.Directory)); err == nil {
+			s.last = messages.Zxid(last)
+		}
+	}
+	return s.last
+}
+
+func (l *Log) open(after messages.Zxid) (*txnlog.Reader, error) {
+	return txnlog.OpenReader(txnlog.ReaderOptions{FS: l.fs, Dir: l.Dir, DatabaseID: uint64(l.Directory), After: uint64(after)})
+}
+
+// Usable reports whether the record with a zxid in a log is an ancestor of the present state.
+func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
+	return zxid <= l.limit && h.Contains(zxid) &&
+		!slices.ContainsFunc(l.unconfirmed, func(s span) bool { return s.after < zxid && zxid <= s.upto })
+}
+
+// findUnconfirmed finds the records that may never have been committed. A member that catches up by a snapshot can keep its old log,
+// including the proposals at its end. These records are committed only if a later state of the same epoch is known to be. Records of
+// earlier epochs were committed before that epoch started.
+func (h *History) findUnconfirmed(l *Log) {
+	jump := func(from, to messages.Zxid) {
+		confirmed := messages.MakeZxid(from.Epoch(), 0)
+		confirm := func(zxid messages.Zxid) {
+			if zxid.Epoch() == from.Epoch() && !isRestore(zxid) {
+				confirmed = max(confirmed, zxid)
+			}
+		}
+		confirm(to)
+		for _, b := range h.Bases {
+			confirm(b.Zxid)
+		}
+		for _, t := range h.Timelines {
+			confirm(t.Fork)
+		}
+		if confirmed < from {
+			l.unconfirmed = append(l.unconfirmed, span{confirmed, from})
+		}
+	}
+	for _, s := range l.Segments {
+		if s.prev != s.chain {
+			jump(s.chain, s.prev)
+		}
+	}
+	// No header shows the jump while nothing has been logged after the snapshot.
+	if n := len(l.Segments); l == h.Own && n > 0 && len(h.Bases) > 0 {
+		newest := h.Bases[len(h.Bases)-1].Zxid
+		if (isRestore(newest) || newest.Epoch() > l.Segments[n-1].First.Epoch()) && l.Last(n-1) < newest {
+			jump(l.Last(n-1), newest)
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package lineage
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+const (
+	logsName  = "log"       // in the backup directory; it has a subdirectory for each data directory
+	labelName = "timelines" // in each of those, and in the data directory
+	maxLabel  = 4 << 20     // bytes
+)
+
+// label records which ensemble and which timelines a log belongs to.
+type label struct {
+	Ensemble  messages.EnsembleID  `json:"ensemble"`
+	Directory messages.DirectoryID `json:"directory"`
+	Timelines []backup.Timeline    `json:"timelines,omitempty"`
+}
+
+// readLabel returns the zero label if the file is missing or invalid.
+func readLabel(fsys disk.FS, dir string) (label, error) {
+	text, err := disk.ReadSmallFile(fsys, path.Join(dir, labelName), maxLabel)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return label{}, err
+	}
+	var l label
+	if valid := json.Unmarshal(text, &l) == nil; !valid {
+		l = label{}
+	}
+	return l, nil
+}
+
+// replaceLabel writes next unless it says the same as old.
+func replaceLabel(fsys disk.FS, dir string, old, next label) error {
+	if old.Ensemble == next.Ensemble && slices.Equal(old.Timelines, next.Timelines) {
+		return nil
+	}
+	text, err := json.Marshal(next)
+	if err == nil {
+		err = disk.MkdirDurable(fsys, dir)
+	}
+	if err != nil {
+		return err
+	}
+	return disk.WriteFileAtomic(fsys, path.Join(dir, labelName), append(text, '\n'))
+}
+
+// readSaved returns the label in the data directory, unless it was left by other data.
+func (h *History) readSaved() label {
+	dir := h.o.Store.Dir()
+	l, err := readLabel(h.o.FS, dir.EpochDir)
+	if err != nil || uint64(l.Directory) != dir.DatabaseID || l.Ensemble != 0 && l.Ensemble != h.ensemble {
+		return label{}
+	}
+	return l
+}
+
+// Save records the timelines in the data directory, where they outlive the snapshots and log segments that they were derived from.
+func (h *History) Save() error {
+	if len(h.Timelines) == 0 {
+		return nil
+	}
+	return replaceLabel(h.o.FS, h.o.Store.Dir().EpochDir, h.saved, label{h.ensemble, h.Own.Directory, h.Timelines})
+}
+
+// Claim labels this ensemble's archived logs, and returns the directory for copies of the server's own log. The labels keep the proof
+// of ownership after a member has been replaced.
+func (h *History) Claim() (string, error) {
+	var own label
+	for _, l := range h.Archived {
+		if l.Dir == h.ownCopy {
+			own = l.label
+		} else if err := replaceLabel(h.o.FS, l.Dir, l.label, label{h.ensemble, l.Directory, l.label.Timelines}); err != nil {
+			return "", err
+		}
+	}
+	return h.ownCopy, replaceLabel(h.o.FS, h.ownCopy, own, label{h.ensemble, h.Own.Directory, h.Timelines})
+}
+
+// openDirectory lists this ensemble's files in the backup directory.
+func (h *History) openDirectory() error {
+	if h.o.Dir == "" {
+		return nil
+	}
+	backups, _, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // another backup may do for one that cannot be read
+	if err != nil {
+		return err
+	}
+	logs, err := h.listArchived()
+	if err == nil && h.o.Store == nil {
+		h.ensemble, err = soleEnsemble(h.o.Dir, backups, logs)
+	}
+	if err != nil {
+		return err
+	}
+	ours := h.directories(logs)
+	owns := func(ensemble messages.EnsembleID, directory messages.DirectoryID) bool {
+		if ensemble != 0 || h.o.Store == nil && h.ensemble == 0 {
+			return ensemble == h.ensemble
+		}
+		return ours[directory]
+	}
+	h.Archived = slices.DeleteFunc(logs, func(l *Log) bool { return !owns(l.label.Ensemble, l.Directory) })
+	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
+	h.Foreign = len(backups) - len(h.Backups)
+	if h.Own != nil {
+		h.ownCopy = path.Join(h.o.Dir, logsName, h.Own.Directory.String())
+		if !ours[h.Own.Directory] { // the data directory has archived logs for another ensemble before
+			h.ownCopy += "-" + h.ensemble.String()
+		}
+	}
+	return nil
+}
+
+// listArchived returns the archived logs of all ensembles.
+func (h *History) listArchived() (logs []*Log, err error) {
+	parent := path.Join(h.o.Dir, logsName)
+	names, err := h.o.FS.ReadDir(parent)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("list the archived logs: %w", err)
+	}
+	for _, name := range names {
+		digits, _, _ := strings.Cut(name, "-")
+		id, err := strconv.ParseUint(digits, 16, 64)
+		if err != nil || len(digits) != 16 {
+			continue
+		}
+		l := &Log{Dir: path.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.FS}
+		if l.label, err = readLabel(h.o.FS, l.Dir); err == nil {
+			l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir)
+		}
+		switch {
+		case err == nil:
+			logs = append(logs, l)
+		case h.Own != nil && l.Directory == h.Own.Directory: // others may belong to another user
+			return nil, err
+		}
+	}
+	return logs, nil
+}
+
+// soleEnsemble returns the only ensemble id in a backup directory, or 0 if there is none.
+func soleEnsemble(dir string, backups []Backup, logs []*Log) (messages.EnsembleID, error) {
+	ids := []messages.EnsembleID{0}
+	for _, b := range backups {
+		ids = append(ids, b.Info.Ensemble)
+	}
+	for _, l := range logs {
+		ids = append(ids, l.label.Ensemble)
+	}
+	slices.Sort(ids)
+	if ids = slices.Compact(ids); len(ids) > 2 {
+		return 0, fmt.Errorf("%s is shared by the ensembles %v: a server's data directory is needed to choose one", dir, ids[1:])
+	}
+	return ids[len(ids)-1], nil
+}
+
+// directories returns the data directories whose files without an ensemble id provably belong to this ensemble: the server's own, those
+// of admitted members, and those whose archived log is labelled with our id or ends with a record of the server's own log. A label of
+// another ensemble overrides all of these.
+func (h *History) directories(logs []*Log) map[messages.DirectoryID]bool {
+	ours := map[messages.DirectoryID]bool{}
+	if h.o.Store != nil {
+		ours[h.Own.Directory] = true
+		for _, e := range h.o.Store.Identity().Roster.Entries {
+			if e.Admitted && e.Directory != 0 {
+				ours[e.Directory] = true
+			}
+		}
+	}
+	for _, l := range logs {
+		if id := l.label.Ensemble; id != 0 && id == h.ensemble || id == 0 && !ours[l.Directory] && h.endsInOwnLog(l) {
+			ours[l.Directory] = true
+		}
+	}
+	for _, l := range logs {
+		if id := l.label.Ensemble; id != 0 && id != h.ensemble {
+			delete(ours, l.Directory)
+		}
+	}
+	return ours
+}
+
+// endsInOwnLog reports whether the last record of an archived log is in the server's own log, byte for byte. A record includes its time
+// and its session, so two histories do not produce the same one by chance.
+func (h *History) endsInOwnLog(l *Log) bool {
+	if h.Own == nil || len(l.Segments) == 0 {
+		return false
+	}
+	newest, last := l.Segments[len(l.Segments)-1], l.Last(len(l.Segments)-1)
+	if newest.compared || last == 0 || last > h.o.Upto {
+		return newest.shared
+	}
+	ours, found, err := txnlog.Find(h.o.FS, h.Own.Dir, uint64(h.Own.Directory), uint64(last))
+	if err != nil || !found {
+		newest.compared = h.o.Upto != Unlimited // otherwise the server may still be catching up
+		return false
+	}
+	theirs, _, err := txnlog.Find(h.o.FS, l.Dir, uint64(l.Directory), uint64(last))
+	newest.compared, newest.shared = err == nil, bytes.Equal(ours, theirs)
+	return newest.shared
+}
