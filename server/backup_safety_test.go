@@ -1,6 +1,8 @@
 package server
 
 import (
+	"context"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -34,9 +36,20 @@ func TestBackupWithoutAQuorum(t *testing.T) {
 			t.Errorf("%s: %d %.200q", route, status, body)
 		}
 	}
-	_, header, body := get(t, admin+"/backup?allow_incomplete")
+	e.StopServer(leader)
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	_ = e.StartServer(stopped, leader)                                                                  // it cannot become ready
+	response, err := http.Get("http://" + e.Server(leader).AdminAddress() + "/backup?allow_incomplete") // no credentials: / is open
+	disktest.Must(t, err)
+	defer response.Body.Close()
+	header := response.Header
+	if response.StatusCode != http.StatusOK {
+		text, _ := io.ReadAll(response.Body)
+		t.Fatalf("%s: %s", response.Status, text)
+	}
 	fsys := disktest.New(t, "/saved")
-	_, err = file.Save(fsys, "/saved/file", strings.NewReader(body), nil)
+	_, err = file.Save(fsys, "/saved/file", response.Body, nil)
 	disktest.Must(t, err)
 	tree, info, err := file.LoadTree(fsys, "/saved/file", nil)
 	disktest.Must(t, err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
@@ -39,6 +40,26 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	a.sendBackup(w, stream)
 }
 
+// storedRootACL returns the ACL of / on disk, for a request to save that data from a server that does not serve. Read-only mode would
+// decide by the same ACL.
+func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
+	if r.URL.Path != "/backup" || a.env.Store == nil || a.env.View() != nil {
+		return nil, false
+	}
+	if allowed, err := flag(r.URL.Query(), "allow_incomplete"); err != nil || !allowed {
+		return nil, false
+	}
+	t, err := a.env.Store.ReadTree()
+	if err != nil || t.LastZxid() == 0 {
+		return nil, false
+	}
+	root, _ := t.LookupString(messages.RootPath)
+	if acl := root.ACL(); len(acl) > 0 && !a.env.Config.Access.SkipACL {
+		return acl, true
+	}
+	return messages.WorldACL(messages.PermAll), true
+}
+
 // ensembleRoute answers GET /restore?ensemble with the id of the ensemble that a restore would write to; "" if it has none yet.
 func (a *Server) ensembleRoute(w http.ResponseWriter) {
 	id := ""
@@ -53,7 +74,10 @@ func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncompl
 	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
-	stream, err := a.env.Backups.Take(r.Context())
+	stream, err := (*backup.Stream)(nil), backup.ErrNoLeader
+	if !allowIncomplete || a.env.View() != nil { // the stored ACL of / authorises only the stored data
+		stream, err = a.env.Backups.Take(r.Context())
+	}
 	switch {
 	case err == nil || r.Context().Err() != nil:
 	case allowIncomplete:
@@ -85,6 +109,7 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(stream.Bytes, 10))
 	h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s"`, backup.FileName(stream.Info)))
+	h.Set("Troupe-Ensemble", stream.Info.Ensemble.String())
 	if stream.Info.Incomplete {
 		h.Set("Troupe-Possibly-Incomplete", "true")
 	}

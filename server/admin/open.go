@@ -13,6 +13,7 @@ func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
 	return access.New(access.Options{
 		Certificate: needCert,
 		Auth:        a.env.Auth, RootACL: a.env.RootACL, Closed: c.Required, ForwardedFor: c.ForwardedFor, Runtime: a.env.Runtime, Log: a.log,
+		StoredRootACL: a.storedRootACL,
 		Roles: access.Roles{
 			Viewers: config.Identities(c.Viewers), Operators: config.Identities(c.Operators), Admins: config.Identities(c.Admins),
 		},

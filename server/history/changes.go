@@ -318,19 +318,8 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		},
 	})
 	if err == nil && !known { // unchanged since the log began: any snapshot has it whose node is old enough
-		for _, f := range r.line.Bases {
-			if missing != nil && f.Zxid <= missing.after {
-				continue
-			}
-			nodes, failed := r.snapshotNodes(f, path, false)
-			if err = failed; err != nil || len(nodes) > 0 && nodes[0].Mzxid <= at {
-				known, exists = err == nil, err == nil
-				if exists {
-					data = nodes[0].Data
-				}
-				break
-			}
-		}
+		data, known, err = r.unchangedValue(path, at, missing)
+		exists = known
 	}
 	switch {
 	case err != nil:
@@ -343,4 +332,21 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)
 	}
 	return data, nil
+}
+
+// unchangedValue looks for a snapshot whose node was last changed at or before a zxid. Snapshots before a gap are outdated.
+func (r *reader) unchangedValue(path string, at messages.Zxid, missing *gap) (data []byte, found bool, err error) {
+	for _, f := range r.line.Bases {
+		if missing != nil && f.Zxid <= missing.after {
+			continue
+		}
+		nodes, err := r.snapshotNodes(f, path, false)
+		if err != nil {
+			return nil, false, err
+		}
+		if len(nodes) > 0 && nodes[0].Mzxid <= at {
+			return nodes[0].Data, true, nil
+		}
+	}
+	return nil, false, nil
 }

@@ -76,7 +76,7 @@ func (t timeline) String() string {
 }
 
 // incompleteText explains backup.Info.Incomplete.
-const incompleteText = "possibly incomplete: it was saved without a quorum, so it may lack acknowledged writes and contain unacknowledged ones"
+const incompleteText = "possibly incomplete: saved without a quorum, it may lack acknowledged writes and contain unacknowledged ones"
 
 func documentOf(file string, i backup.Info) document {
 	d := document{

@@ -54,7 +54,7 @@ func newSave() *cobra.Command {
 		},
 	}
 	flags = operate.Add(c, false)
-	c.Flags().BoolVar(&allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's data, which may lack acknowledged writes")
+	c.Flags().BoolVar(&allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's possibly incomplete data")
 	return c
 }
 
@@ -75,6 +75,9 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	answer, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
+		if !allowIncomplete && strings.Contains(err.Error(), " serving") { // rejected before the route could name the flag
+			err = fmt.Errorf("%w. Without a quorum, --allow-incomplete saves this server's own, possibly incomplete data", err)
+		}
 		return fmt.Errorf("nothing was saved: %w", err)
 	}
 	defer answer.Body.Close()
@@ -118,8 +121,8 @@ func place(file string, answer *http.Response) (string, error) {
 		return "", fmt.Errorf("%s is a folder, and the server gives the backup no name: name a file", file)
 	}
 	// Two ensembles may save the same zxid to one directory in the same second.
-	for n, base := 2, name; exists(filepath.Join(file, name)); n++ {
-		name = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(base, filepath.Ext(base)), n, filepath.Ext(base))
+	if id := answer.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
+		name = filepath.Base(id) + "-" + name
 	}
 	return filepath.Join(file, name), nil
 }
@@ -139,9 +142,14 @@ func isSpecial(name string) bool {
 	return err == nil && !about.IsDir() && !about.Mode().IsRegular()
 }
 
-func exists(name string) bool {
-	_, err := os.Lstat(name)
-	return err == nil
+// ofAnotherEnsemble reports whether a file is a backup with a different ensemble id.
+func ofAnotherEnsemble(file, id string) bool {
+	in, err := backup.Open(disk.OSFS{}, file)
+	if err != nil {
+		return false
+	}
+	defer in.Close()
+	return in.Info().Ensemble.String() != id
 }
 
 func isFolder(name string) bool {

@@ -19,6 +19,9 @@ type Options struct {
 	Auth *auth.Registry
 	// RootACL is that of the node /; false while nothing is served.
 	RootACL func() ([]messages.ACL, bool)
+	// StoredRootACL replaces RootACL while nothing is served, for requests from this machine. It returns false unless the request reads
+	// the stored data that the ACL belongs to. It may be nil.
+	StoredRootACL func(*http.Request) ([]messages.ACL, bool)
 	// Closed asks everybody for a role.
 	Closed bool
 	Roles  Roles
@@ -87,9 +90,31 @@ func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Reque
 	return r, nil
 }
 
+type storedRootKey struct{}
+
+// withStoredRootACL reads the stored ACL once per request. That is expensive, so remote callers cannot cause it.
+func (z *Authorizer) withStoredRootACL(r *http.Request) *http.Request {
+	if z.o.StoredRootACL == nil || !fromThisMachine(r) {
+		return r
+	}
+	if acl, ok := z.o.StoredRootACL(r); ok {
+		return r.WithContext(context.WithValue(r.Context(), storedRootKey{}, acl))
+	}
+	return r
+}
+
+// rootACL returns the ACL of / that decides a request; false if it is unknown.
+func (z *Authorizer) rootACL(r *http.Request) ([]messages.ACL, bool) {
+	if acl, serving := z.o.RootACL(); serving {
+		return acl, true
+	}
+	acl, ok := r.Context().Value(storedRootKey{}).([]messages.ACL)
+	return acl, ok
+}
+
 // reject says why a caller may not ask, nil if he may.
 func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
-	acl, serving := z.o.RootACL()
+	acl, serving := z.rootACL(r)
 	unproved := z.role(c.IDs[:1]) // as everybody at this address
 	has := z.role(c.IDs)
 	if c.proved && z.ownsRoot(r, c, acl) {
@@ -153,6 +178,7 @@ func (z *Authorizer) WrapRemote(need Role, next http.Handler) http.Handler {
 
 func (z *Authorizer) wrap(need Role, always bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r = z.withStoredRootACL(r)
 		r, rejection := z.Check(r, need, always && !z.trusts(r))
 		if rejection == nil {
 			next.ServeHTTP(w, r)

@@ -66,6 +66,6 @@ func (z *Authorizer) trusts(r *http.Request) bool {
 	if z.o.Closed || !fromThisMachine(r) || r.Header.Get("Authorization") != "" {
 		return false
 	}
-	acl, serving := z.o.RootACL()
+	acl, serving := z.rootACL(r)
 	return serving && z.ownsRoot(r, &Caller{}, acl)
 }

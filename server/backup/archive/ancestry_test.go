@@ -137,7 +137,8 @@ func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	if _, err := TreeAt(t.Context(), survivor.place(), When{Zxid: abandoned}, nil); err == nil || !strings.Contains(err.Error(), "abandoned") {
 		t.Errorf("a zxid of the abandoned branch: %v", err)
 	}
-	if changes, err := history.Read(t.Context(), survivor.source(), history.Query{Path: "/x", Limit: 9}); err != nil || len(changes.Changes) > 0 {
+	changes, err := history.Read(t.Context(), survivor.source(), history.Query{Path: "/x", Limit: 9})
+	if err != nil || len(changes.Changes) > 0 {
 		t.Errorf("history of an abandoned node: %+v, %v", changes, err)
 	}
 }
