@@ -81,10 +81,8 @@ type fastClock struct{ engine.Clock }
 
 func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
 
-// start starts the server and waits until it serves.
-func (j *joiner) start(ctx context.Context, hosts ...string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
+// launch starts the server, which may not serve yet.
+func (j *joiner) launch(ctx context.Context, hosts ...string) error {
 	o := j.options(hosts...)
 	o.Clock = fastClock{engine.RealClock()}
 	o, err := Join(ctx, o)
@@ -100,6 +98,17 @@ func (j *joiner) start(ctx context.Context, hosts ...string) error {
 		return err
 	}
 	j.server = s
+	return nil
+}
+
+// start starts the server and waits until it serves.
+func (j *joiner) start(ctx context.Context, hosts ...string) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if err := j.launch(ctx, hosts...); err != nil {
+		return err
+	}
+	s := j.server
 	select {
 	case <-s.Ready():
 		return nil

@@ -4,8 +4,8 @@
 x-server: &server
   build: ../../..
   image: troupe:dev
-  # The first host begins the ensemble, the others join it.
-  command: [serve, --join, "zk1,zk2,zk3"]
+  # The ensemble is created when all three have met and are empty.
+  command: [serve, --join, "zk1,zk2,zk3", --bootstrap-expect, "3"]
   restart: on-failure
   stop_grace_period: 30s
   read_only: true

@@ -1,8 +1,9 @@
 # An ensemble of three. Build the image, push it where your cluster finds it, put its name below, then
 #   kubectl apply -f kubernetes.yaml
-# Clients in the cluster reach troupe-client:2181. More or fewer members need nothing else than
+# Clients in the cluster reach troupe-client:2181. To add members:
 #   kubectl scale statefulset troupe --replicas 5
-# A single server is the same with replicas: 1, and can grow later.
+# To remove some, run `troupe leave` for each before scaling down: a stopped pod remains a member (see "Change members" in the manual).
+# For a single server set both replicas and --bootstrap-expect to 1, and raise both when it grows.
 apiVersion: v1
 kind: Service
 metadata:
@@ -69,7 +70,7 @@ metadata:
 spec:
   serviceName: troupe
   replicas: 3
-  # After a stop of all, each member needs the others to become ready.
+  # At the first start and after a stop of all, each pod needs the others to become ready, so none may wait for its predecessor.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: troupe}
@@ -100,8 +101,9 @@ spec:
       containers:
         - name: troupe
           image: troupe:dev
-          # The name of the service above: by it a pod finds the ensemble, or begins it.
-          args: [serve, --join, troupe]
+          # The name of the service above: by it the pods find each other. They create an ensemble only when pods 0 to 2 have met and
+          # all are empty, so a pod with a new volume never starts a second one.
+          args: [serve, --join, troupe, --bootstrap-expect, "3"]
           env:
             # A folder of its own: some volumes have a folder lost+found.
             - {name: TROUPE_DATA_DIR, value: /data/troupe}

@@ -2,6 +2,7 @@ package leave
 
 import (
 	"bytes"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -26,7 +27,19 @@ func TestLeave(t *testing.T) {
 	if _, err := tell("3"); err == nil || !strings.Contains(err.Error(), "--yes") {
 		t.Errorf("nobody was asked: %v", err)
 	}
-	if out, err := tell("3", "--yes"); err != nil || !strings.Contains(out, "server 3 is no member any more\nvoters     1, 2\n") {
+	if _, err := tell("127.0.0.1", "--yes"); err == nil || !strings.Contains(err.Error(), "matches 3 members") {
+		t.Errorf("a host of three members: %v", err)
+	}
+	for _, query := range []string{"?id=3", "?member=", "?member=256"} {
+		r, err := http.Post("http://"+e.Server(1).AdminAddress()+"/leave"+query, "", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _ = r.Body.Close(); r.StatusCode != http.StatusBadRequest {
+			t.Errorf("%s: %s", query, r.Status)
+		}
+	}
+	if out, err := tell(e.Address(3), "--yes"); err != nil || !strings.Contains(out, "server 3 is no member any more\nvoters     1, 2\n") {
 		t.Errorf("%v: %s", err, out)
 	}
 	if _, err := tell("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is no member") {
