@@ -28,7 +28,7 @@ func (s *Server) keepMembers() error {
 	h := &join.Host{
 		Process: process, Calls: s.members, Status: s.board.Status, Change: s.changeMembers, Former: s.formerMembers,
 		Open: c.Ensemble.ReconfigEnabled, Log: s.joinLog(),
-		Audit: s.audit.Server, BootstrapExpect: j.BootstrapExpect,
+		Audit: s.audit.Server, BootstrapExpect: j.BootstrapExpect, Shrunk: s.admin.VotersRemoved,
 	}
 	h.Listen()
 	keeps, votes := c.KeepsPlace()

@@ -32,6 +32,8 @@ type Host struct {
 	Log    zerolog.Logger
 	// BootstrapExpect is the configured number of founding voters; 0: not set. Automatic removal never leaves fewer, or fewer than three.
 	BootstrapExpect int
+	// Shrunk is called after a change that removed a voter without an operator's request, with the former number of voters. It may be nil.
+	Shrunk func(before int)
 
 	turn    chan struct{}                // one change at a time; who has it may use what follows
 	leaving map[messages.ServerID]uint64 // processes that may stop, and will be gone in a moment
@@ -167,7 +169,7 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	if err != nil || c == nil {
 		return id, s.Members, err
 	}
-	err = h.change(ctx, *c, fmt.Sprintf("server %d joins", id))
+	err = h.changeUnplanned(ctx, *c, fmt.Sprintf("server %d joins", id))
 	m = h.Status().Members
 	if _, member := m.Member(id); err == nil && !member {
 		err = notYet("the leader changed before server %d was added", id)
@@ -205,6 +207,16 @@ func (h *Host) change(ctx context.Context, c messages.MembershipChange, why stri
 	}
 	h.Log.Info().Str("joining", c.Joining).Str("leaving", c.Leaving).Msg(why)
 	return nil
+}
+
+// changeUnplanned is change for a reconfiguration that no operator has requested.
+func (h *Host) changeUnplanned(ctx context.Context, c messages.MembershipChange, why string) error {
+	before := len(h.Status().Members.Voters())
+	err := h.change(ctx, c, why)
+	if h.Shrunk != nil && len(h.Status().Members.Voters()) < before {
+		h.Shrunk(before)
+	}
+	return err
 }
 
 // taken finds out which of the places that a request asks for have somebody else.

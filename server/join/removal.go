@@ -59,7 +59,11 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 	if err != nil || c == nil {
 		return d.ID, s.Members, err
 	}
-	err = h.change(ctx, *c, fmt.Sprintf("server %d leaves the ensemble", d.ID))
+	change := h.changeUnplanned
+	if d.Always {
+		change = h.change
+	}
+	err = change(ctx, *c, fmt.Sprintf("server %d leaves the ensemble", d.ID))
 	return d.ID, h.Status().Members, err
 }
 
@@ -99,7 +103,8 @@ func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.
 	default:
 		return errors.New("another server is joining or leaving")
 	}
-	if err := h.change(ctx, c, fmt.Sprintf("server %d has been away for too long and is removed (members.removeAfter)", id)); err != nil {
+	why := fmt.Sprintf("server %d has been away for too long and is removed (members.removeAfter)", id)
+	if err := h.changeUnplanned(ctx, c, why); err != nil {
 		return err
 	}
 	h.lost[id] = h.Status().Members.Version
