@@ -120,7 +120,7 @@ func connected(s cluster.Status, id messages.ServerID) bool {
 func acknowledges(s cluster.Status, id messages.ServerID) bool {
 	for _, l := range s.Learners {
 		if l.ID == id {
-			return l.Synced && !l.Observer
+			return l.Synced && !l.Observer && !l.DiskFull
 		}
 	}
 	return id == s.ID

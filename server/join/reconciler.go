@@ -111,7 +111,7 @@ func (r *Reconciler) lost(s cluster.Status, now int64) messages.ServerID {
 		}
 		r.away[m.ID], durations[m.ID] = since, now-since
 	}
-	inSync := func(id messages.ServerID) bool { return InStep(s, id) }
+	inSync := func(id messages.ServerID) bool { return acknowledges(s, id) }
 	return lostAboveFloor(s.Members, inSync, durations, r.RemoveAfter.Milliseconds(), r.BootstrapExpect)
 }
 

@@ -50,7 +50,7 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 		p, answers := all[id]
 		return answers && (p.Process == 0 || p.Process != h.leaving[id])
 	}
-	healthy := func(id messages.ServerID) bool { return there(id) && !all[id].Excluded && InStep(s, id) }
+	healthy := func(id messages.ServerID) bool { return there(id) && !all[id].Excluded && acknowledges(s, id) }
 	absent := func(id messages.ServerID) bool { return !there(id) && !InStep(s, id) } // a slow one still follows
 	c, err := PlanLeave(d, s.Members, healthy, absent, h.BootstrapExpect)
 	if !d.Always {
