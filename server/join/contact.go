@@ -99,7 +99,8 @@ func (t *watchedTransport) greet(h *messages.Hello) {
 		if host, _, err := net.SplitHostPort(t.Remote()); err == nil && len(b.listed) == 0 {
 			b.met(net.JoinHostPort(host, strconv.Itoa(b.Line.Addresses[0].ElectionPort)), now) // most ensembles use one port everywhere
 		}
-		if now >= t.c.overhearAt {
+		// A founder knows its members already, and a new ensemble must not count it as present before it has started.
+		if now >= t.c.overhearAt && b.promise.Process == 0 {
 			t.done, t.c.overhearAt = false, now+overhearIntervalMs
 		}
 	})
