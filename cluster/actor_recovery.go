@@ -17,7 +17,8 @@ import (
 // survivors the members, with a version that is newer than any other. The others hear of these members as of any change that they have
 // missed, and copy its data. So there is one disk on which the step is made, and one moment.
 
-// Recover asks a server that looks for a leader to carry an order out. Answer is called once, by the peer actor, and must not wait.
+// Recover asks a server that looks for a leader to carry an order out. The sender has checked that no former member has a leader.
+// Answer is called once, by the peer actor, and must not wait.
 type Recover struct {
 	Order  *persistence.RecoveryOrder
 	Answer func(error)
@@ -26,18 +27,26 @@ type Recover struct {
 // ErrNotLooking is the answer of a server that isn't looking for a leader just now. It may be a moment later.
 var ErrNotLooking = errors.New("this server has a leader, or ends what it did with the last one: ask once more")
 
+// ErrOrderOutdated is the answer of a server whose history or promises have changed since the order was made.
+var ErrOrderOutdated = errors.New("the order is outdated")
+
 // recoverEnsemble carries out the order.
 func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
-	if last, mark := s.disk.Tree.LastZxid(), &m.Order.Mark; last != mark.LastZxid || s.epochs.current != mark.LastEpoch {
-		m.Answer(fmt.Errorf("this server's data end at %v of epoch %d by now, and the order is for %v of epoch %d: ask once more",
-			last, s.epochs.current, mark.LastZxid, mark.LastEpoch))
+	last, mark := s.disk.Tree.LastZxid(), &m.Order.Mark
+	if last != mark.LastZxid || s.epochs.current != mark.LastEpoch || s.epochs.accepted >= mark.Epoch {
+		m.Answer(fmt.Errorf("%w: it is for %v of epoch %d, but this server now has %v of epoch %d and has promised epoch %d; run troupe "+
+			"recover again", ErrOrderOutdated, mark.LastZxid, mark.LastEpoch, last, s.epochs.current, s.epochs.accepted))
 		return
 	}
 	if err := s.m.Store.OrderRecovery(m.Order); err != nil {
 		m.Answer(err)
 		return
 	}
-	if err := s.finishRecovery(s.disk); err != nil { // the next start finishes it
+	err := s.runRecovery(s.disk)
+	if err == nil {
+		err = s.finishRecovery(s.disk)
+	}
+	if err != nil { // the next start finishes it
 		s.closeLog(s.disk)
 		s.state = &halted{s.peerActor}
 		s.m.Failed(err)
@@ -48,8 +57,8 @@ func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	m.Answer(nil)
 }
 
-// finishRecovery carries out an order if there is one, reads both epochs, and notes whether the ensemble was ever recovered.
-func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
+// runRecovery carries out the stored order, or drops it if it belongs to another history.
+func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 	done, err := a.m.Store.FinishRecovery(disk, a.members.Kept().Configured)
 	if err == nil && done != nil {
 		a.log.Warn().Uint32("epoch", done.Mark.Epoch).Stringer("zxid", done.Mark.LastZxid).Str("members", done.Members.String()).
@@ -57,6 +66,16 @@ func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
 		a.members.Replace(done.Members)
 		a.untold = true
 		a.follow()
+	}
+	return err
+}
+
+// finishRecovery completes a recovery that a crash interrupted, reads both epochs, and notes whether the ensemble was ever recovered.
+// A stored order that has not begun waits for a Recover message, because the other members may have returned since it was written.
+func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
+	order, err := a.m.Store.StoredRecovery()
+	if order != nil && order.Mark.LastZxid != disk.Tree.LastZxid() {
+		err = a.runRecovery(disk)
 	}
 	if err == nil {
 		err = a.epochs.read(a.m.Store, disk.Tree.LastZxid())

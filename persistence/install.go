@@ -64,6 +64,9 @@ func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 	if err == nil && t.LastZxid() != p.zxid {
 		err = fmt.Errorf("it is of %v", t.LastZxid())
 	}
+	if err == nil {
+		err = keepsRecovered(r.Tree, t)
+	}
 	if err != nil {
 		p.Abort()
 		return nil, fmt.Errorf("the leader's snapshot at %v: %w", p.zxid, err)

@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// RecoveryFile is the name of the order to go on without the lost majority. It is there while the order is being carried out.
+// RecoveryFile is the name of the order to go on without the lost majority. It exists until the order is carried out or withdrawn.
 const RecoveryFile = "recovery"
 
 const recoveryLimit = 4 << 20
@@ -24,21 +24,23 @@ const recoveryLimit = 4 << 20
 type RecoveryOrder struct {
 	Mark    messages.RecoveryMark
 	Members messages.Membership // of the ensemble from now on; Version is (Mark.Epoch, 1)
+	// Clients are client addresses, host:port, that the operator named. They are checked again before a stored order runs.
+	Clients []string `json:",omitempty"`
 }
 
 // recoveryText is the order as a file.
 type recoveryText struct {
 	Mark    messages.RecoveryMark `json:"mark"`
 	Members string                `json:"members"`
+	Clients []string              `json:"clients,omitempty"`
 }
 
-// OrderRecovery notes the order durably, which is the point of no return: FinishRecovery carries it out, here or at the next start. After
-// an error nothing has changed.
+// OrderRecovery stores the order durably, for FinishRecovery to carry out. After an error nothing has changed.
 func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	if accepted, err := s.Epoch(AcceptedEpochFile); err != nil || accepted >= o.Mark.Epoch {
 		return errors.Join(err, fmt.Errorf("recover the ensemble in epoch %d: this server has promised epoch %d", o.Mark.Epoch, accepted))
 	}
-	text, err := json.Marshal(recoveryText{o.Mark, o.Members.String()})
+	text, err := json.Marshal(recoveryText{o.Mark, o.Members.String(), o.Clients})
 	if err != nil {
 		return err
 	}
@@ -49,8 +51,8 @@ func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	return nil
 }
 
-// recoveryOrder reads the order; nil: there is none.
-func (s *Store) recoveryOrder() (*RecoveryOrder, error) {
+// StoredRecovery returns the stored order, or nil if there is none. Any goroutine may call it.
+func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 	file := path.Join(s.dir.EpochDir, RecoveryFile)
 	b, err := disk.ReadSmallFile(s.o.FS, file, recoveryLimit)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,7 +69,7 @@ func (s *Store) recoveryOrder() (*RecoveryOrder, error) {
 	if err == nil {
 		err = json.Unmarshal([]byte(body), &text)
 	}
-	o := &RecoveryOrder{Mark: text.Mark}
+	o := &RecoveryOrder{Mark: text.Mark, Clients: text.Clients}
 	if err == nil {
 		o.Members, err = messages.ParseMembership(text.Members)
 	}
@@ -82,7 +84,7 @@ func (s *Store) recoveryOrder() (*RecoveryOrder, error) {
 // goes on. An order is dropped if this server has logged something else since: then it has found a majority after all. configured is what
 // this server's configuration says of the members: the recovered ones count until a person changes that.
 func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*RecoveryOrder, error) {
-	o, err := s.recoveryOrder()
+	o, err := s.StoredRecovery()
 	if o == nil || err != nil {
 		return nil, err
 	}
@@ -114,6 +116,15 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 		return nil, fmt.Errorf("recover the ensemble: %w", err)
 	}
 	return o, nil
+}
+
+// WithdrawRecovery removes an order, unless another one has replaced it. The caller must know that it has not begun to run.
+func (s *Store) WithdrawRecovery(o *RecoveryOrder) error {
+	stored, err := s.StoredRecovery()
+	if err != nil || stored == nil || stored.Mark.Epoch != o.Mark.Epoch {
+		return err
+	}
+	return s.dropRecoveryOrder(path.Join(s.dir.EpochDir, RecoveryFile))
 }
 
 func (s *Store) dropRecoveryOrder(file string) error {
@@ -164,6 +175,18 @@ func RecoveryMarkOf(t *tree.Tree) (*messages.RecoveryMark, error) {
 		return nil, nil
 	}
 	return messages.ParseRecoveryMark(n.Data())
+}
+
+// keepsRecovered refuses to replace a tree by a leader's if it was written to after a recovery that is not in the leader's history.
+// Those writes were acknowledged, and may exist nowhere else.
+func keepsRecovered(own, leaders *tree.Tree) error {
+	mark, _ := RecoveryMarkOf(own) // the peer logs a mark that is unreadable
+	other, _ := RecoveryMarkOf(leaders)
+	if other.Continues(mark) || own.LastZxid().Epoch() <= mark.Epoch {
+		return nil
+	}
+	return fmt.Errorf("it lacks the writes that this server acknowledged after troupe recover (epoch %d), so this server keeps its data; "+
+		"to discard them, stop it and move the directory troupe out of its dataDir and dataLogDir", mark.Epoch)
 }
 
 // TxnTime is when a transaction was made, in milliseconds since 1970; 0 if the log doesn't have it any more.

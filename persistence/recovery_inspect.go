@@ -11,7 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Stopped is what the data folder of a stopped member says. It stays locked until Close, and OrderRecovery is all that changes it.
+// Stopped is what the data folder of a stopped member says. It stays locked until Close, and only OrderRecovery and
+// WithdrawRecovery change it.
 type Stopped struct {
 	Accepted, Current uint32 // epochs, as Store.Epochs gives them
 	Last              messages.Zxid
@@ -19,6 +20,10 @@ type Stopped struct {
 	Members           messages.Membership
 	Proposed          messages.Membership // may be in effect; Version 0: there are none
 	DataLost          bool                // it has lost data, and doesn't vote
+
+	Identity Identity
+	Kept     Memberships            // as the server last stored them; they have the addresses of former members
+	Mark     *messages.RecoveryMark // of the last recovery in its history; nil: there was none
 
 	store *Store
 	lock  io.Closer
@@ -30,7 +35,14 @@ func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stoppe
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.read(func(Progress) {}); err != nil {
+	t, err := s.read(func(Progress) {})
+	if err == nil {
+		s.Mark, err = RecoveryMarkOf(t)
+	}
+	if err == nil {
+		s.Identity, _, err = readIdentity(fsys, s.store.dir.EpochDir)
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
@@ -112,7 +124,7 @@ func (s *Stopped) readMembers(r *Recovered) error {
 	if err != nil {
 		return err
 	}
-	s.Members, s.Proposed = kept.Current, kept.Proposed
+	s.Kept, s.Members, s.Proposed = kept, kept.Current, kept.Proposed
 	n, _ := r.Tree.LookupString(messages.ConfigPath)
 	if len(n.Data()) == 0 {
 		return nil
@@ -127,8 +139,20 @@ func (s *Stopped) readMembers(r *Recovered) error {
 	return nil
 }
 
-// OrderRecovery lets the next start of this server carry an order out.
+// OrderRecovery stores an order for the next start of this server, which checks it again.
 func (s *Stopped) OrderRecovery(o *RecoveryOrder) error { return s.store.OrderRecovery(o) }
+
+// WithdrawRecovery removes the stored order, and reports whether there was one. An order that has begun to run cannot be withdrawn.
+func (s *Stopped) WithdrawRecovery() (found bool, err error) {
+	o, err := s.store.StoredRecovery()
+	if o == nil || err != nil {
+		return false, err
+	}
+	if s.Last.Epoch() == o.Mark.Epoch {
+		return true, fmt.Errorf("the recovery in %s has already begun and cannot be withdrawn: the next start completes it", s.store.o.DataDir)
+	}
+	return true, s.store.WithdrawRecovery(o)
+}
 
 // Close unlocks the folder.
 func (s *Stopped) Close() error { return s.lock.Close() }

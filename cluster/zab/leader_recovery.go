@@ -28,11 +28,8 @@ func (l *Leader) keptOut(m *messages.LearnerInfo) string {
 
 // foreignHistory says why a learner's history may not be cut: it goes further than that with which the ensemble was recovered.
 func (l *Leader) foreignHistory(server messages.ServerID, m *messages.EpochAck) string {
-	r := l.recovery
-	if r == nil || m.CurrentEpoch >= r.Epoch || m.Last.Epoch() >= r.Epoch {
-		return ""
-	}
-	if newer := m.CurrentEpoch > r.LastEpoch; !newer && (m.Last <= r.LastZxid || m.CurrentEpoch < r.LastEpoch && m.CurrentEpoch != 0) {
+	r, forked := l.recovery.ForkedFrom(m.CurrentEpoch, m.Last)
+	if !forked {
 		return ""
 	}
 	return fmt.Sprintf("server %d has data up to %v of epoch %d, and this ensemble was recovered with those up to %v of epoch %d (troupe "+

@@ -24,6 +24,9 @@ import (
 // ErrEarlierRelease tells that a member runs a release that knows no calls, or not this one.
 var ErrEarlierRelease = errors.New("it runs an earlier release, which can't answer this")
 
+// ErrNotJoined reports that a server cannot answer a call because it is still waiting to join or bootstrap an ensemble.
+var ErrNotJoined = errors.New("it has not joined an ensemble yet")
+
 // Request is one call, as its handler sees it.
 type Request struct {
 	From      messages.ServerID
@@ -92,6 +95,9 @@ func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.W
 	c.mu.RLock()
 	h := c.handlers[name]
 	c.mu.RUnlock()
+	if h == nil && c.o.Self == 0 && c.actor.Load() != nil { // a standalone server takes no calls from others
+		return ErrNotJoined
+	}
 	if h == nil {
 		return fmt.Errorf("%s%q", noHandler, name)
 	}
@@ -225,6 +231,19 @@ func Ask[T any](ctx context.Context, c *Calls, to messages.ServerID, name string
 	if err != nil {
 		return answer, err
 	}
+	return readJSON[T](r)
+}
+
+// AskAt is Ask for the server that listens for elections at an address, host:port.
+func AskAt[T any](ctx context.Context, c *Calls, address, name string, arguments any) (answer T, err error) {
+	r, err := c.CallAt(ctx, address, name, arguments, nil)
+	if err != nil {
+		return answer, err
+	}
+	return readJSON[T](r)
+}
+
+func readJSON[T any](r io.ReadCloser) (answer T, err error) {
 	defer r.Close()
 	text, err := io.ReadAll(io.LimitReader(r, mostJSON))
 	if err == nil {

@@ -118,6 +118,8 @@ func (s *stream) next() {
 		s.err = io.EOF
 		if text := s.part.Failure; strings.HasPrefix(text, noHandler) {
 			s.err = fmt.Errorf("%s: %w", s.who, ErrEarlierRelease)
+		} else if text == ErrNotJoined.Error() {
+			s.err = fmt.Errorf("%s: %w", s.who, ErrNotJoined)
 		} else if text != "" {
 			s.err = fmt.Errorf("%s: %s", s.who, text)
 		}

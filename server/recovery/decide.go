@@ -4,30 +4,33 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Decide compares what the servers of an ensemble tell. The order is nil if there is nothing to recover, or if it can't be done; the report
-// says why. nowMs is the time since 1970.
+// Decide compares the states of an ensemble's servers. The order is nil if there is nothing to recover, or if it can't be done; the report
+// says why. A server without a state counts as lost. Of several states with one id the most informative counts, then the first, but
+// a leader in any of them prevents the recovery. nowMs is the time since 1970. Decide is pure.
 func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
-	d := &decision{states: states}
-	if err := d.readMembers(); err != nil {
+	d, err := compare(states)
+	if err != nil {
 		text := err.Error()
 		return Report{Obstacle: strings.ToUpper(text[:1]) + text[1:]}, nil
 	}
-	d.describe()
-	if d.report.Obstacle = d.obstacle(); d.report.Obstacle != "" {
+	if d.report.Obstacle = cmp.Or(d.leaderObstacle(), d.unsettled(), d.majorityObstacle(), d.dataObstacle()); d.report.Obstacle != "" {
 		return d.report, nil
 	}
-	o := d.order(nowMs)
+	o, obstacle := d.order(nowMs)
+	if d.report.Obstacle = obstacle; o == nil {
+		return d.report, nil
+	}
 	d.report.Possible, d.report.DataOf, d.report.Epoch = true, d.best.ID, o.Mark.Epoch
 	d.report.Missing = d.missing()
 	for i := range d.report.Servers {
@@ -39,11 +42,68 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 
 // decision is what Decide knows so far.
 type decision struct {
-	states  []State
+	states  []State             // of this ensemble, and of whatever else answers at the address of a member
 	members messages.Membership // the newest that anybody knows
 	rules   []quorum.Rule       // whose votes are needed to elect a leader
+	written bool                // some server of this ensemble has a transaction
 	best    *State
 	report  Report
+}
+
+// compare finds the ensemble, its members, and the server with the newest data.
+func compare(states []State) (*decision, error) {
+	id, err := ensembleOf(states)
+	if err != nil {
+		return nil, err
+	}
+	d := &decision{report: Report{Ensemble: id}}
+	for _, s := range states {
+		if !s.at.Former || !d.otherEnsemble(&s) { // an address that no member uses may have been reassigned
+			d.states = append(d.states, s)
+			d.written = d.written || s.Last != 0 && !d.otherEnsemble(&s)
+		}
+	}
+	if err := d.readMembers(); err != nil {
+		return nil, err
+	}
+	d.findBest()
+	d.describe()
+	return d, nil
+}
+
+// ensembleOf returns the id of the ensemble to recover: that of the servers that the operator named or, if those have no data, that of
+// the others. It is 0 if they have none.
+func ensembleOf(states []State) (messages.EnsembleID, error) {
+	for _, asked := range []bool{true, false} {
+		var first *State
+		for i := range states {
+			switch s := &states[i]; {
+			case s.Asked != asked || s.Ensemble == 0 || s.Last == 0 || s.Abstains || s.at.Former || s.Excluded == cluster.ExcludedOlderEnsemble:
+			case first == nil:
+				first = s
+			case s.Ensemble != first.Ensemble:
+				return 0, fmt.Errorf("server %d has data of ensemble %v and server %d of ensemble %v: name only servers of the ensemble to recover",
+					first.ID, first.Ensemble, s.ID, s.Ensemble)
+			}
+		}
+		if first != nil {
+			return first.Ensemble, nil
+		}
+	}
+	return 0, nil
+}
+
+func (d *decision) otherEnsemble(s *State) bool {
+	return s.Excluded == cluster.ExcludedOlderEnsemble || s.Ensemble != 0 && d.report.Ensemble != 0 && s.Ensemble != d.report.Ensemble
+}
+
+// foreign reports whether a server's data must not be mixed with the data that is recovered.
+func (d *decision) foreign(s *State) bool {
+	if d.best == nil || !s.reportsData() {
+		return d.otherEnsemble(s)
+	}
+	_, forked := d.best.Mark.ForkedFrom(s.Current, s.Last)
+	return forked || d.otherEnsemble(s)
 }
 
 // readMembers finds out whom the ensemble consists of.
@@ -51,7 +111,7 @@ func (d *decision) readMembers() error {
 	var proposed messages.Membership
 	for i := range d.states {
 		s := &d.states[i]
-		if s.Members == "" {
+		if s.Members == "" || d.otherEnsemble(s) {
 			continue
 		}
 		m, err := messages.ParseMembership(s.Members)
@@ -78,58 +138,127 @@ func (d *decision) readMembers() error {
 		}
 		d.rules = append(d.rules, rule)
 	}
-	if len(d.rules) == 0 {
+	if d.report.Members = d.members.String(); len(d.rules) == 0 {
 		return errors.New("nobody says who the members of the ensemble are")
 	}
 	return nil
 }
 
-func (d *decision) state(id messages.ServerID) *State {
+// state returns the most informative state of a server; nil if there is none.
+func (d *decision) state(id messages.ServerID) (found *State) {
+	rank := func(s *State) int {
+		switch {
+		case s.earlier, s.partial, d.otherEnsemble(s):
+			return 1
+		case s.answerErr != nil:
+			return 0
+		case s.unseen:
+			return 2
+		}
+		return 3
+	}
 	for i := range d.states {
-		if d.states[i].ID == id {
-			return &d.states[i]
+		if s := &d.states[i]; s.ID == id && (found == nil || rank(s) > rank(found)) {
+			found = s
 		}
 	}
-	return nil
+	return found
 }
 
-// survives tells whether a server has data with which an ensemble can go on.
-func survives(s *State) bool {
-	return s != nil && s.answerErr == nil && !s.Abstains
+// empty reports whether a server has lost its data.
+func (d *decision) empty(s *State) bool {
+	return s.Abstains || d.written && s.reportsData() && s.Last == 0 && s.Leader == 0 && s.State != Leaving
 }
 
-// describe fills in the servers, and finds the one that knows most.
+// survives reports whether a server has data with which the ensemble can continue.
+func (d *decision) survives(s *State) bool {
+	return s != nil && s.answerErr == nil && !s.partial && !d.empty(s) && !d.foreign(s)
+}
+
+// mayVote reports whether a server could help to elect a leader. If its data is unknown, it is assumed to be intact.
+func (d *decision) mayVote(s *State) bool {
+	return s.earlier || s.partial || d.survives(s) && s.Excluded == ""
+}
+
+// findBest chooses among members and former members. A tree that differs from the others' is the last resort.
+func (d *decision) findBest() {
+	var best *State
+	for i := range d.states {
+		s := &d.states[i]
+		if s != d.state(s.ID) || !d.survives(s) || s.unseen {
+			continue
+		}
+		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), prefer(s, best, d.isMember)) > 0 {
+			best = s
+		}
+	}
+	d.best = best
+}
+
+func intact(s *State) bool { return s.Excluded != cluster.ExcludedDigest }
+
+func (d *decision) isMember(s *State) bool {
+	_, ok := d.members.Member(s.ID)
+	return ok
+}
+
+// prefer compares two states by a property that is better to have.
+func prefer(a, b *State, has func(*State) bool) int {
+	switch {
+	case has(a) == has(b):
+		return 0
+	case has(a):
+		return 1
+	}
+	return -1
+}
+
+func compareHistories(a, b *State) int {
+	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last))
+}
+
+// describe fills in the servers of the report.
 func (d *decision) describe() {
 	for _, m := range d.members.Members {
-		s := d.state(m.ID)
-		r := Server{ID: m.ID, Role: m.Role.String(), Client: m.Client(), State: Lost}
-		switch {
-		case s == nil:
-		case s.earlier:
-			r.State = Earlier
-		case s.answerErr != nil:
-			r.Error = s.answerErr.Error()
-		case s.unseen:
-			r.State = Stopped
-		default:
-			r.State, r.CurrentEpoch, r.AcceptedEpoch, r.LastZxid, r.DataLost = s.State, s.Current, s.Accepted, s.Last.String(), s.Abstains
-			r.LastTime = timeOf(s.LastMs)
-			if s.Leader != 0 {
-				d.report.Leader = s.Leader
-			}
-		}
-		if r.State == Lost {
-			r.LastHeard = d.lastHeard(m.ID)
-		}
+		r := d.row(m.ID)
+		r.Role, r.Client = m.Role.String(), m.Client()
 		d.report.Servers = append(d.report.Servers, r)
-		if survives(s) && !s.unseen && (d.best == nil || knowsMore(s, d.best)) {
-			d.best = s
+	}
+	for i := range d.states {
+		s := &d.states[i]
+		if !d.isMember(s) && s == d.state(s.ID) && s.reportsData() {
+			r := d.row(s.ID)
+			r.Role = formerRole
+			d.report.Servers = append(d.report.Servers, r)
 		}
+		d.report.Leader = cmp.Or(d.report.Leader, s.Leader)
 	}
 }
 
-func knowsMore(a, b *State) bool {
-	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last)) > 0
+func (d *decision) row(id messages.ServerID) Server {
+	s, r := d.state(id), Server{ID: id, State: Lost}
+	switch {
+	case s == nil:
+	case s.earlier:
+		r.State = Earlier
+	case s.answerErr != nil:
+		r.Error = s.answerErr.Error()
+	case s.unseen, s.partial:
+		r.State = s.State
+	default:
+		r.State, r.CurrentEpoch, r.AcceptedEpoch, r.LastZxid, r.DataLost = s.State, s.Current, s.Accepted, s.Last.String(), d.empty(s)
+		r.LastTime, r.Excluded, r.Serving = timeOf(s.LastMs), s.Excluded, s.Leader != 0 && !s.Syncing
+		if s.Mark != nil {
+			r.Recovery = s.Mark.Epoch
+		}
+		if d.foreign(s) && s.Leader == 0 {
+			r.State = Foreign
+		}
+	}
+	if r.State == Lost {
+		r.LastHeard = d.lastHeard(id)
+	}
+	return r
 }
 
 func timeOf(ms int64) *time.Time {
@@ -161,27 +290,66 @@ func (d *decision) quorum(holds func(*State) bool) bool {
 	return true
 }
 
-// obstacle says why there is nothing to recover, or why it can't be done; "": it can.
-func (d *decision) obstacle() string {
-	if d.report.Leader != 0 {
-		return fmt.Sprintf("There is nothing to recover: server %d leads the ensemble", d.report.Leader)
-	}
+// leaderObstacle names a server that serves with a leader; "" if there is none.
+func (d *decision) leaderObstacle() string {
 	for i := range d.states {
-		if s := &d.states[i]; s.State == Leaving {
+		s := &d.states[i]
+		if !s.hasLeader() || s.Syncing {
+			continue
+		}
+		where := ""
+		if at := s.answeredAt(); at != "" {
+			where = " (the answer of " + at + ")"
+		}
+		switch {
+		case d.otherEnsemble(s):
+			return fmt.Sprintf("Server %d serves another ensemble, %v, at the address of a member%s: stop it first", s.ID, s.Ensemble, where)
+		case s.Leader != 0:
+			return fmt.Sprintf("There is nothing to recover: server %d leads the ensemble%s", s.Leader, where)
+		}
+		return fmt.Sprintf("There is nothing to recover: the server at %s serves clients (%s)", s.answeredAt(), s.State)
+	}
+	return ""
+}
+
+// unsettled names a server that is between two roles, so that its data and its leader are not known yet; "" if there is none.
+func (d *decision) unsettled() string {
+	for i := range d.states {
+		switch s := &d.states[i]; {
+		case s.Syncing:
+			return fmt.Sprintf("Server %d has just elected server %d: look again in a moment", s.ID, s.Leader)
+		case s.State == Leaving && s.Excluded == "" && !d.otherEnsemble(s):
 			return fmt.Sprintf("Server %d has just lost its leader: look again in a moment", s.ID)
 		}
 	}
-	if d.quorum(func(s *State) bool { return survives(s) || s.earlier }) {
-		return "There is nothing to recover: a majority of the ensemble is there, and can elect a leader by itself. " + d.inTheWay()
+	return ""
+}
+
+const majorityPresent = "There is nothing to recover: a majority of the ensemble is there, and can elect a leader by itself. "
+
+func (d *decision) majorityObstacle() string {
+	if !d.quorum(d.mayVote) {
+		return ""
 	}
+	return majorityPresent + d.inTheWay()
+}
+
+// dataObstacle says why no server's data can be chosen; "" if d.best can.
+func (d *decision) dataObstacle() string {
 	for i := range d.states {
-		if s := &d.states[i]; s.earlier {
+		if s := &d.states[i]; s.earlier && !s.at.Former {
 			return fmt.Sprintf("Server %d runs an earlier release, which can't say what it knows: stop it, and start this release with its data",
 				s.ID)
 		}
 	}
 	if d.best == nil {
 		return "None of the servers that are left has the ensemble's data. What is left is a backup"
+	}
+	for i := range d.states {
+		if s := &d.states[i]; !d.otherEnsemble(s) && !d.empty(s) && !d.best.Mark.Continues(s.Mark) {
+			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide whose data "+
+				"counts, then stop the other one and do not name it", d.best.ID, s.ID)
+		}
 	}
 	return ""
 }
@@ -197,9 +365,12 @@ func (d *decision) inTheWay() string {
 				apart = append(apart, fmt.Sprintf("%d and %d", s.ID, o.ID))
 			}
 		}
-		if s.State == Stopped {
-			return "Start these servers"
+		if s.partial && s == d.state(s.ID) && d.isMember(s) {
+			return unreachableRemedy(s)
 		}
+	}
+	if slices.ContainsFunc(d.states, func(s State) bool { return s.State == Stopped }) {
+		return "Start these servers"
 	}
 	if len(apart) > 0 {
 		return "In the way: no connection between the election ports of servers " + strings.Join(apart, ", ") +
@@ -208,16 +379,22 @@ func (d *decision) inTheWay() string {
 	return "They have just found each other, or their logs say what is wrong: look again in a moment"
 }
 
+// unreachableRemedy is the advice for a member that runs, but that the survivors cannot reach.
+func unreachableRemedy(s *State) string {
+	return fmt.Sprintf("Server %d answers at %s, but the others do not reach its election port: repair the connection or, if it has "+
+		"lost its data, stop it", s.ID, s.answeredAt())
+}
+
 // missing says what may be lost with the others.
 func (d *decision) missing() string {
 	var gone []string
 	for _, m := range d.members.Members {
-		if s := d.state(m.ID); !survives(s) && m.Role == messages.Participant {
+		if s := d.state(m.ID); !d.survives(s) && m.Role == messages.Participant {
 			gone = append(gone, strconv.Itoa(int(m.ID)))
 		}
 	}
 	for _, rule := range d.rules {
-		if !rule.Quorum(func(id messages.ServerID) bool { return !survives(d.state(id)) }) {
+		if !rule.Quorum(func(id messages.ServerID) bool { return !d.survives(d.state(id)) }) {
 			continue
 		}
 		after := d.best.Last.String()
@@ -227,52 +404,4 @@ func (d *decision) missing() string {
 		return fmt.Sprintf("writes after %s, if servers %s acknowledged any that reached none of the others", after, strings.Join(gone, ", "))
 	}
 	return ""
-}
-
-// order is for the server that knows most.
-func (d *decision) order(nowMs int64) *persistence.RecoveryOrder {
-	highest := d.members.Version.Epoch()
-	o := &persistence.RecoveryOrder{Mark: messages.RecoveryMark{
-		TimeMs: nowMs, Server: int(d.best.ID), LastEpoch: d.best.Current, LastZxid: d.best.Last, Lost: []string{},
-	}}
-	for i := range d.states {
-		s := &d.states[i]
-		highest = max(highest, s.Accepted, s.Current, s.Last.Epoch())
-	}
-	for _, m := range d.members.Members {
-		if !survives(d.state(m.ID)) {
-			o.Mark.Lost = append(o.Mark.Lost, fmt.Sprintf("server.%d=%s", m.ID, m))
-			continue
-		}
-		if m = d.reachable(m); m.ID == d.best.ID {
-			m.Role = messages.Participant // an observer may be all that is left
-		}
-		o.Members.Members = append(o.Members.Members, m)
-		o.Mark.Survivors = append(o.Mark.Survivors, int(m.ID))
-	}
-	o.Mark.Epoch = messages.RecoveryEpoch(highest)
-	o.Members.Version = messages.MakeZxid(o.Mark.Epoch, 1)
-	return o
-}
-
-// reachable is a member's line as others can use it: in its own configuration a server may stand with the address 0.0.0.0.
-func (d *decision) reachable(m messages.Member) messages.Member {
-	for i := range d.states {
-		if !unspecified(m) {
-			break
-		}
-		if other, err := messages.ParseMembership(d.states[i].Members); err == nil {
-			if line, ok := other.Member(m.ID); ok && !unspecified(line) {
-				m.Addresses = line.Addresses
-			}
-		}
-	}
-	return m
-}
-
-func unspecified(m messages.Member) bool {
-	return slices.ContainsFunc(m.Addresses, func(a messages.MemberAddress) bool {
-		ip, err := netip.ParseAddr(a.Host)
-		return err == nil && ip.IsUnspecified()
-	})
 }

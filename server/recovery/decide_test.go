@@ -91,3 +91,79 @@ func TestMembersOfRecoveredEnsemble(t *testing.T) {
 		t.Errorf("ordered %+v", order)
 	}
 }
+
+func serving(id messages.ServerID, mode string) State {
+	return *parseSrvr(Address{ID: id, Client: "h:2181"}, "Zxid: 0x500000009\nMode: "+mode+"\n")
+}
+
+func idle(id messages.ServerID) State {
+	return *parseSrvr(Address{ID: id, Client: "h:2181"}, "This ZooKeeper instance is not currently serving requests\n")
+}
+
+// TestOtherPortsRefuse: an answer at a client port prevents a recovery, whether the survivor or the command receives it, and stops a
+// stored order.
+func TestOtherPortsRefuse(t *testing.T) {
+	for name, seen := range map[string]State{"leader": serving(2, leader), "follower": serving(3, follower), "majority": idle(2)} {
+		t.Run(name, func(t *testing.T) {
+			if r, order := Decide(append(of(3, 7), seen), 3); order != nil {
+				t.Errorf("the survivor decided %+v", r)
+			}
+			r, order := Decide(of(3, 7), 3)
+			if r.Confirm([]State{idle(1)}); !r.Possible {
+				t.Fatalf("the survivor's own answer prevents the recovery: %+v", r)
+			}
+			if r.Confirm([]State{seen}); r.Possible || r.Obstacle == "" {
+				t.Errorf("the command decided %+v", r)
+			}
+			if obstacle, temporary := Recheck(order, append(of(3, 7), seen)); obstacle == "" || temporary {
+				t.Errorf("the stored order meets %q, temporary %v", obstacle, temporary)
+			}
+		})
+	}
+}
+
+func TestWhoseDataCounts(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(s []State) []State
+		voters []messages.ServerID // nil: refused
+	}{
+		"an empty directory":  {func(s []State) []State { s[1].Last, s[1].Current = 0, 0; return s }, []messages.ServerID{1}},
+		"another ensemble":    {func(s []State) []State { s[0].Asked, s[0].Ensemble, s[1].Ensemble = true, 1, 2; return s }, []messages.ServerID{1}},
+		"two named ensembles": {func(s []State) []State { s[0].Ensemble, s[1].Ensemble = 1, 2; return s }, nil},
+		"a removed member": {func(s []State) []State {
+			s[1].ID, s[1].Line = 9, "server.9=h9:1:2:observer"
+			return s
+		}, []messages.ServerID{1, 9}},
+		"separate recoveries": {func(s []State) []State {
+			for i := range 2 {
+				s[i].Current, _ = firstEpoch(6, s[i].ID, 3)
+				s[i].Mark = &messages.RecoveryMark{Epoch: s[i].Current, LastEpoch: 5}
+			}
+			return s
+		}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, order := Decide(c.change(of(5, 7, 9)), 3)
+			if (order == nil) != (c.voters == nil) || order != nil && !slices.Equal(order.Members.Voters(), c.voters) {
+				t.Errorf("decided %+v", r)
+			}
+		})
+	}
+}
+
+func TestEpochsOfRecoveriesDiffer(t *testing.T) {
+	seen := map[uint32]bool{}
+	for id := 1; id <= messages.MaxServerID; id++ {
+		for _, now := range []int64{0, 1000, timeSlots - 1} {
+			first, _ := firstEpoch(6, messages.ServerID(id), now)
+			second, _ := firstEpoch(first, messages.ServerID(id), now)
+			if seen[first] || seen[second] || first < 6+messages.RecoveryGap || second < first+messages.RecoveryGap {
+				t.Fatalf("server %d at %d gets epochs %d and %d", id, now, first, second)
+			}
+			seen[first], seen[second] = true, true
+		}
+	}
+	if epoch, ok := firstEpoch(1<<31-2, 1, 0); ok {
+		t.Errorf("epoch %d makes zxids negative", epoch)
+	}
+}

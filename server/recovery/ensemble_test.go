@@ -2,6 +2,7 @@ package recovery_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -266,5 +267,47 @@ func TestStoppedSurvivor(t *testing.T) {
 			t.Errorf("/kept is %q, %v; the members are %v", data, err, e.members(c))
 		}
 		e.StopServer(1)
+	}
+}
+
+// order stores an order in the directory of a stopped server, which it returns open.
+func (e *ensemble) order(n int) *persistence.Stopped {
+	e.t.Helper()
+	f, err := persistence.Inspect(disk.OSFS{}, filepath.Join(e.dir, strconv.Itoa(n)), "", func(text string) { e.t.Log(text) })
+	if err != nil {
+		e.t.Fatal(err)
+	}
+	r, order := recovery.Decide([]recovery.State{recovery.StateOf(messages.ServerID(n), f)}, time.Now().UnixMilli())
+	if order == nil {
+		e.t.Fatalf("the report is %+v", r)
+	}
+	if err := f.OrderRecovery(order); err != nil {
+		e.t.Fatal(err)
+	}
+	return f
+}
+
+// TestStoredOrder: an order can be withdrawn, and does not run while the others have a leader.
+func TestStoredOrder(t *testing.T) {
+	e := newEnsemble(t, 3, map[string]string{"reconfigEnabled": "true"})
+	if _, err := e.connect(1).Create(e.ctx, "/kept", nil, client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	e.StopServer(1)
+	f := e.order(1)
+	for _, want := range []bool{true, false} {
+		if found, err := f.WithdrawRecovery(); found != want || err != nil {
+			t.Errorf("withdrawing found an order: %v, %v; want %v", found, err, want)
+		}
+	}
+	if err := errors.Join(f.Close(), e.order(1).Close(), e.StartServer(e.ctx, 1)); err != nil {
+		t.Fatal(err)
+	}
+	e.eventually("the order is gone", func() bool {
+		_, err := os.Stat(filepath.Join(e.dir, "1", "troupe", persistence.RecoveryFile))
+		return errors.Is(err, os.ErrNotExist)
+	})
+	if voters := e.members(e.connect(1)); len(voters) != 3 {
+		t.Errorf("the voters are %v", voters)
 	}
 }

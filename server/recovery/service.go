@@ -1,15 +1,20 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/members"
@@ -21,9 +26,6 @@ const (
 	orderCall = "recovery.order"
 )
 
-// askPatience is how long the servers may take to answer; who doesn't is lost.
-const askPatience = 3 * time.Second
-
 // Options are what a Service knows its own server by.
 type Options struct {
 	Members *members.Calls
@@ -32,12 +34,20 @@ type Options struct {
 	TxnTime func(messages.Zxid) int64
 	Peer    func(cluster.Recover) // sends it to this server's quorum peer
 	Now     func() int64          // milliseconds since 1970
+
+	Store      *persistence.Store  // nil: there is no stored order, and no former address
+	Configured messages.Membership // as the configuration lists the members
+	ClientPort int                 // this server's, assumed for members whose line has none; 0: unknown
+	Admin      AdminPorts          // how the admin ports of other members are asked
+	Log        zerolog.Logger
 }
 
 // Service answers for one server of an ensemble, and asks the others.
 type Service struct {
 	o             Options
 	secondLeaders atomic.Pointer[[]SecondLeader]
+	ordered       atomic.Uint32 // the epoch of the stored order while it is being checked
+	watch         watch
 }
 
 // New makes the service and lets it answer the other members.
@@ -50,6 +60,10 @@ func New(o Options) *Service {
 		var order persistence.RecoveryOrder
 		if err := r.Read(&order); err != nil {
 			return err
+		}
+		// This server may reach members that the caller does not.
+		if obstacle, _ := Recheck(&order, s.survey(ctx, s.addresses(&order))); obstacle != "" {
+			return fmt.Errorf("%w: %s", ErrImpossible, obstacle)
 		}
 		if err := s.carryOut(ctx, &order); err != nil {
 			return err
@@ -90,11 +104,11 @@ func (s *Service) carryOut(ctx context.Context, order *persistence.RecoveryOrder
 func stateName(s messages.ServerState) string {
 	switch s {
 	case messages.Leading:
-		return "leader"
+		return leader
 	case messages.Following:
-		return "follower"
+		return follower
 	case messages.Observing:
-		return "observer"
+		return observer
 	}
 	return Looking
 }
@@ -104,7 +118,13 @@ func (s *Service) state() State {
 	now := s.o.Board.Status()
 	a := State{
 		ID: s.o.Members.Self(), State: stateName(now.State), Leader: now.Leader, Members: now.Members.String(),
-		Contacts: map[messages.ServerID]Contact{},
+		Contacts: map[messages.ServerID]Contact{}, Mark: now.Recovery, Ordered: s.ordered.Load(),
+		Syncing: now.State != messages.Looking && now.Phase != zab.PhaseBroadcast,
+	}
+	kept, identity := s.kept()
+	a.Ensemble, a.Line = identity.Roster.Ensemble, ownLine(a.ID, now.Members, s.o.Configured, kept.Configured, latest(kept.Former))
+	if now.Excluded != nil {
+		a.Excluded = now.Excluded.Kind
 	}
 	switch c := now.Candidacy; {
 	case now.State != messages.Looking:
@@ -112,6 +132,9 @@ func (s *Service) state() State {
 		a.State = Leaving
 	default:
 		a.Accepted, a.Current, a.Last, a.Abstains, a.LastMs = c.Accepted, c.Current, c.Last, c.Abstains, s.o.TxnTime(c.Last)
+		if c.Abstains && s.o.Store != nil && s.o.Store.MayVote() { // its data is intact, but its directory has no vote
+			a.Abstains, a.Excluded = false, cmp.Or(a.Excluded, cluster.ExcludedNewDirectory)
+		}
 		if c.Proposed.Version != 0 {
 			a.Proposed = c.Proposed.String()
 		}
@@ -124,22 +147,52 @@ func (s *Service) state() State {
 	return a
 }
 
-// Report asks all members and compares what they say.
-func (s *Service) Report(ctx context.Context) Report {
-	r, _ := s.decide(ctx)
-	return r
+// kept returns what the data directory records about the members. The peer reports a file that is unreadable.
+func (s *Service) kept() (m persistence.Memberships, id persistence.Identity) {
+	if s.o.Store != nil {
+		m, _, _ = s.o.Store.Membership()
+		id = s.o.Store.Identity()
+	}
+	return m, id
 }
 
-func (s *Service) decide(ctx context.Context) (Report, *persistence.RecoveryOrder) {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
-	defer cancel()
-	var states []State
-	for _, a := range members.AskAll[State](ctx, s.o.Members, stateCall, nil) {
-		a.Value.ID, a.Value.answerErr = a.ID, a.Err
-		a.Value.earlier = errors.Is(a.Err, members.ErrEarlierRelease)
-		states = append(states, a.Value)
+// addresses returns every address of a member that this server, or an order, knows. order may be nil.
+func (s *Service) addresses(order *persistence.RecoveryOrder) []Address {
+	now := s.o.Board.Status()
+	kept, identity := s.kept()
+	b := AddressBook{ClientPort: s.o.ClientPort}
+	b.addMembers(now.Members, false)
+	if now.Candidacy != nil {
+		b.addMembers(now.Candidacy.Proposed, false)
 	}
-	return Decide(states, s.o.Now())
+	if order != nil {
+		b.addLines(order.Mark.Lost, false)
+	}
+	b.addMembers(s.o.Configured, true)
+	b.addFormer(kept, identity, now.Recovery)
+	if order != nil {
+		b.addLines(order.Mark.GivenUp, true)
+		b.AddClients(order.Clients)
+	}
+	return b.Addresses
+}
+
+// survey returns this server's state, followed by the states found at the addresses.
+func (s *Service) survey(ctx context.Context, addresses []Address) []State {
+	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool { return a.ID == s.o.Members.Self() && !a.Former })
+	others := Survey(ctx, s.o.Members, s.o.Admin, addresses)
+	own := s.state() // last, because the others may take seconds
+	own.Asked = true
+	return append([]State{own}, others...)
+}
+
+// Report asks all members and former members, and compares their states.
+func (s *Service) Report(ctx context.Context) Report {
+	addresses := s.addresses(nil)
+	states := s.survey(ctx, addresses)
+	r, _ := Decide(states, s.o.Now())
+	r.Addresses, r.SecondLeaders = addresses, secondLeaders(s.o.Board.Status(), states[1:], s.o.Now())
+	return r
 }
 
 // ErrChanged tells that the ensemble is not any more what a person has agreed to.
@@ -150,14 +203,19 @@ var ErrImpossible = errors.New("nothing was changed")
 
 // Recover lets the ensemble go on with the survivors. agreed is the fingerprint of the report that a person has seen.
 func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
-	r, order := s.decide(ctx)
+	states := s.survey(ctx, s.addresses(nil))
+	r, order := Decide(states, s.o.Now())
 	switch {
 	case order == nil:
 		return r, fmt.Errorf("%w: %s", ErrImpossible, r.Obstacle)
 	case r.Fingerprint() != agreed:
 		return r, ErrChanged
 	}
-	_, err := members.Ask[bool](ctx, s.o.Members, r.DataOf, orderCall, order)
+	best := slices.IndexFunc(states, func(x State) bool { return x.ID == r.DataOf && x.reportsData() && x.Last == order.Mark.LastZxid })
+	if best == 0 {
+		return r, s.carryOut(ctx, order)
+	}
+	_, err := members.AskAt[bool](ctx, s.o.Members, states[best].at.Election, orderCall, order)
 	return r, err
 }
 

@@ -1,8 +1,182 @@
 package recovery
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 )
+
+// WatchInterval is the pause between two calls of Watch.
+const WatchInterval = time.Second
+
+const (
+	// orderChecks is how many consecutive checks a stored order must pass. Members that start together need a moment to listen.
+	orderChecks = 2
+	// probeRounds is the number of calls of Watch from one probe of the given-up addresses to the next.
+	probeRounds = 3
+	// alarmRepeatMs is the time between two log lines about the same second leader.
+	alarmRepeatMs = 60_000
+)
+
+// watch is the state that only Watch uses.
+type watch struct {
+	orderDone bool   // there is no stored order, or it has been run or withdrawn
+	passed    int    // consecutive checks that the stored order has passed
+	delayed   string // the last logged reason for which it waits
+	rounds    int
+	alarmedMs int64
+}
+
+// Watch does one round of the service's background work: it checks and runs an order that was stored while the server was stopped, and
+// probes the addresses that a recovery gave up. Calls must not overlap.
+func (s *Service) Watch(ctx context.Context) {
+	if !s.watch.orderDone && s.o.Store != nil {
+		s.watch.orderDone = s.checkStoredOrder(ctx)
+	}
+	if s.watch.rounds%probeRounds == 0 {
+		s.probeGivenUp(ctx)
+	}
+	s.watch.rounds++
+}
+
+// checkStoredOrder runs the stored order if the majority is still lost, and otherwise withdraws it: an order that stayed would run
+// at some later outage. It reports whether the order is dealt with.
+func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
+	order, err := s.o.Store.StoredRecovery()
+	if order == nil || err != nil { // the peer does not start with an unreadable order
+		s.ordered.Store(0)
+		return err == nil
+	}
+	if now := s.o.Board.Status(); now.Looking == 0 { // the data is still being loaded
+		return false
+	}
+	s.ordered.Store(order.Mark.Epoch)
+	obstacle, temporary := Recheck(order, s.survey(ctx, s.addresses(order)))
+	switch {
+	case ctx.Err() != nil: // the survey was cut short
+		return false
+	case temporary:
+		if s.watch.passed = 0; obstacle != s.watch.delayed {
+			s.watch.delayed = obstacle
+			s.o.Log.Warn().Str("reason", obstacle).Msg("the stored order of troupe recover waits")
+		}
+		return false
+	case obstacle == "":
+		if s.watch.passed++; s.watch.passed < orderChecks {
+			return false
+		}
+		if obstacle = s.runStoredOrder(ctx, order); obstacle == "" {
+			return false // the next round finds the order gone, or tries again
+		}
+	}
+	s.o.Log.Error().Str("reason", obstacle).Msg("the stored order of troupe recover is withdrawn; this server's data is unchanged")
+	if err := s.o.Store.WithdrawRecovery(order); err != nil {
+		s.o.Log.Error().Err(err).Msg("failed to remove the order: stop this server and run troupe recover --withdraw")
+	}
+	s.ordered.Store(0)
+	return true
+}
+
+// runStoredOrder passes the order to the peer. It returns the reason if the order has not begun and never will.
+func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder) (obstacle string) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	err := s.carryOut(ctx, order)
+	if s.watch.passed = 0; errors.Is(err, cluster.ErrOrderOutdated) {
+		return err.Error()
+	}
+	if err != nil {
+		s.o.Log.Warn().Err(err).Msg("the stored order of troupe recover has not completed; checking it again")
+	}
+	return ""
+}
+
+// probeGivenUp asks the addresses that a recovery gave up, and raises the alarm if one of them serves with another leader.
+func (s *Service) probeGivenUp(ctx context.Context) {
+	now := s.o.Board.Status()
+	if now.Recovery == nil {
+		s.secondLeaders.Store(nil)
+		return
+	}
+	b := AddressBook{ClientPort: s.o.ClientPort}
+	b.addMembers(now.Members, false)
+	b.addLines(givenUpBy(now.Recovery), true)
+	addresses := slices.DeleteFunc(b.Addresses, func(a Address) bool { return !a.Former })
+	states := askAll(ctx, s.o.Members, AdminPorts{}, addresses)
+	if ctx.Err() == nil {
+		s.raiseAlarm(secondLeaders(s.o.Board.Status(), states, s.o.Now()))
+	}
+}
+
+func (s *Service) raiseAlarm(found []SecondLeader) {
+	before, now := s.SecondLeaders(), s.o.Now()
+	repeat := now-s.watch.alarmedMs >= alarmRepeatMs
+	for i, x := range found {
+		known := slices.IndexFunc(before, func(y SecondLeader) bool { return y.Server == x.Server })
+		if known >= 0 {
+			found[i].SinceMs = before[known].SinceMs
+		}
+		if known < 0 || repeat {
+			s.watch.alarmedMs = now
+			s.o.Log.Error().Uint8("server", uint8(x.Server)).Str("address", x.Address).Msg("split brain: a server that troupe recover " +
+				"gave up serves clients under a second leader; stop it, and keep its data if its writes are needed")
+		}
+	}
+	if len(found) == 0 && len(before) > 0 {
+		s.o.Log.Info().Msg("no second leader answers any more")
+	}
+	s.secondLeaders.Store(&found)
+}
+
+// secondLeaders returns the servers at former addresses that serve outside the recovered ensemble of own.
+func secondLeaders(own cluster.Status, states []State, nowMs int64) (found []SecondLeader) {
+	for i := range states {
+		s := &states[i]
+		listed := slices.ContainsFunc(found, func(x SecondLeader) bool { return x.Server == s.ID })
+		if own.Recovery != nil && s.at.Former && s.hasLeader() && !s.Syncing && !listed && servesElsewhere(own, s) {
+			found = append(found, SecondLeader{Server: s.at.ID, Address: s.answeredAt(), SinceMs: nowMs})
+		}
+	}
+	slices.SortFunc(found, func(a, b SecondLeader) int { return cmp.Compare(a.Server, b.Server) })
+	return found
+}
+
+// epochSlack is by how many elections a server of this ensemble may be ahead of what this server has just read.
+const epochSlack = 4
+
+// servesElsewhere reports whether a server that has a leader has another one than this ensemble.
+func servesElsewhere(own cluster.Status, s *State) bool {
+	if s.partial { // only the epoch of its last transaction is known
+		epoch, established := s.Last.Epoch(), own.State != messages.Looking && own.Phase == zab.PhaseBroadcast
+		return epoch < own.Recovery.Epoch || established && epoch > own.Epoch+epochSlack
+	}
+	theirs, err := messages.ParseMembership(s.Members)
+	if err != nil {
+		return true
+	}
+	if s.Ensemble != 0 && own.Ensemble != 0 && s.Ensemble != own.Ensemble {
+		// The address may have been reassigned. Only an ensemble that claims one of this ensemble's servers competes with it.
+		return sharesServer(own.Members, theirs)
+	}
+	if s.Mark != nil {
+		return s.Mark.Epoch != own.Recovery.Epoch
+	}
+	return theirs.Version.Epoch() < own.Recovery.Epoch || !sharesServer(own.Members, theirs) // the previous release reports no mark
+}
+
+func sharesServer(a, b messages.Membership) bool {
+	return slices.ContainsFunc(a.Members, func(m messages.Member) bool {
+		other, _ := b.Member(m.ID)
+		return slices.ContainsFunc(m.Addresses, func(at messages.MemberAddress) bool { return slices.Contains(other.Addresses, at) })
+	})
+}
 
 // SecondLeader is a server that a recovery gave up and that serves clients outside this ensemble: it leads, or follows another leader.
 type SecondLeader struct {

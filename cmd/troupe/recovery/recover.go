@@ -15,28 +15,32 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
 const long = `Lets an ensemble go on that has lost the majority of its servers for good. It compares those that are left, says which
 one knows most and what may be missing, and, when you agree, makes them the ensemble, with the data of that one. Clients keep
-their sessions. Where a majority is there after all it changes nothing, and says what is in the way.
+their sessions. It first asks every member and former member at every known address, from this machine and from the
+survivor. If one of them has a leader, or a majority answers, it changes nothing and says what is in the way.
 
 The lost servers can't join with their old data. One that comes back with an empty data folder copies the data and votes again.
 First make sure that they are off: a majority of them that finds itself, and none of the others, would go on by itself.
 
 Servers that run are asked by --server. For servers that are stopped name the data folder or the zoo.cfg of each; if the
 folders are on several machines, run the command on each of them, and where the most is known once more with --with.
+That stores an order, which the server checks again and runs at its next start. --withdraw removes it.
 
 Exit code: 0 done, or it can be done; 1 it can't; 2 used wrongly.`
 
 type command struct {
 	*operate.Flags
-	cmd     *cobra.Command
-	dryRun  bool
-	folders []string
-	with    []uint
+	cmd      *cobra.Command
+	dryRun   bool
+	withdraw bool
+	folders  []string
+	with     []uint
 }
 
 // New makes the command.
@@ -48,26 +52,40 @@ func New() *cobra.Command {
 		Long:  long,
 		Example: `  troupe recover --server zk1:2181,zk2:2181 --dry-run
   troupe recover --server zk1:2181,zk2:2181
-  troupe recover --data-dir /var/lib/troupe --with 2`,
+  troupe recover --data-dir /var/lib/troupe --with 2
+  troupe recover --data-dir /var/lib/troupe --withdraw`,
 		RunE: func(_ *cobra.Command, args []string) error { return c.run(args) },
 	}
 	c.Flags = operate.Add(c.cmd, true)
 	c.cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only look")
 	c.cmd.Flags().StringArrayVar(&c.folders, "data-dir", nil, "the `dataDir` of a stopped server; may be repeated")
 	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of other servers that still have their data, which are stopped and elsewhere")
+	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the order that was stored in the data directory of a stopped server")
 	return c.cmd
 }
 
 func (c *command) run(args []string) error {
-	if len(args)+len(c.folders) > 0 {
-		return c.stopped(args)
-	}
-	if len(c.with) > 0 {
-		return operate.UsageError{Err: errors.New("recover: --with goes with the data folder of a stopped server")}
-	}
 	ctx, cancel := operate.Context(c.cmd)
 	defer cancel()
-	port, err := c.Port(ctx, c.cmd)
+	stopped := len(args)+len(c.folders) > 0
+	switch {
+	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun):
+		return operate.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
+	case stopped:
+		return c.stopped(ctx, args)
+	case len(c.with) > 0:
+		return operate.UsageError{Err: errors.New("recover: --with goes with the data folder of a stopped server")}
+	}
+	return c.running(ctx)
+}
+
+// running recovers through a survivor that runs.
+func (c *command) running(ctx context.Context) error {
+	access, err := c.HTTP(c.cmd)
+	if err != nil {
+		return err
+	}
+	port, err := adminport.Find(ctx, access)
 	if err != nil {
 		return fmt.Errorf("recover: %w; if all servers are stopped, name their data folders: troupe recover --data-dir DIR", err)
 	}
@@ -75,18 +93,43 @@ func (c *command) run(args []string) error {
 	if err := port.Get(ctx, "/recovery", nil, &r); err != nil {
 		return err
 	}
-	agreed, err := c.agree(&r, strings.Split(c.Servers, ",")[0])
+	var book recovery.AddressBook
+	book.AddReport(&r)
+	book.AddClients(c.namedServers())
+	confirm := func() error {
+		if !r.Possible {
+			return nil
+		}
+		seen, err := survey(ctx, nil, access, book.Addresses)
+		r.Confirm(seen)
+		return err
+	}
+	agreed, err := c.agree(ctx, &r, func() string { return strings.Split(c.Servers, ",")[0] }, confirm)
 	if err != nil || !agreed {
 		return err
 	}
-	if err := port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &r); err != nil {
+	var announced recovery.Report
+	if err := port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &announced); err != nil {
 		return err
 	}
-	return c.await(ctx, port)
+	return c.await(ctx, port, &announced)
 }
 
-// agree shows what is left, and finds out whether to go on. word is what a person has to type.
-func (c *command) agree(r *recovery.Report, word string) (bool, error) {
+// namedServers returns the addresses of --server. Its default may belong to any server, so that is left out.
+func (c *command) namedServers() []string {
+	if !c.cmd.Flags().Changed("server") && c.Servers == operate.DefaultServer {
+		return nil
+	}
+	servers, _, _ := client.ParseServers(c.Servers) // an invalid list names no address
+	return servers
+}
+
+// agree shows what is left, and finds out whether to go on. word returns what a person has to type. check asks the members and updates r. It
+// runs again after the prompt, which may have been open for a long time.
+func (c *command) agree(ctx context.Context, r *recovery.Report, word func() string, check func() error) (bool, error) {
+	if err := check(); err != nil {
+		return false, err
+	}
 	acts := r.Possible && !c.dryRun && (c.Yes || isatty.IsTerminal(os.Stdin.Fd()))
 	if !c.JSON || !acts {
 		if err := c.Print(c.cmd, r, func(w io.Writer) { show(w, r, !acts) }); err != nil {
@@ -99,12 +142,35 @@ func (c *command) agree(r *recovery.Report, word string) (bool, error) {
 	case !acts, c.Yes:
 		return acts, nil
 	}
-	fmt.Fprintf(c.cmd.ErrOrStderr(), "\nTo recover the ensemble type %s: ", word)
-	answer, _ := bufio.NewReader(os.Stdin).ReadString('\n')
-	if strings.TrimSpace(answer) != word {
-		return false, errors.New("nothing was changed")
+	shown := r.Fingerprint()
+	fmt.Fprintf(c.cmd.ErrOrStderr(), "\nTo recover the ensemble type %s: ", word())
+	if readLine(ctx) != word() {
+		return false, recovery.ErrImpossible
+	}
+	switch err := check(); {
+	case err != nil:
+		return false, err
+	case !r.Possible:
+		return false, fmt.Errorf("%w: %s", recovery.ErrImpossible, r.Obstacle)
+	case r.Fingerprint() != shown:
+		return false, recovery.ErrChanged
 	}
 	return true, nil
+}
+
+// readLine returns the next line of standard input, or "" after Ctrl-C.
+func readLine(ctx context.Context) string {
+	typed := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+		typed <- strings.TrimSpace(line)
+	}()
+	select {
+	case line := <-typed:
+		return line
+	case <-ctx.Done():
+		return ""
+	}
 }
 
 const (
@@ -112,23 +178,29 @@ const (
 	leaderPause    = 200 * time.Millisecond
 )
 
-// await returns when the ensemble has a leader.
-func (c *command) await(ctx context.Context, port *adminport.Port) error {
+// await returns when the survivors serve the recovered data, and fails if a second leader answers.
+func (c *command) await(ctx context.Context, port *adminport.Port, announced *recovery.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderPatience)
 	defer cancel()
 	look := time.NewTicker(leaderPause)
 	defer look.Stop()
-	for {
+	for pending := "the survivor does not answer"; ; {
 		var r recovery.Report
-		if err := port.Get(ctx, "/recovery", nil, &r); err == nil && r.Leader != 0 {
-			return c.Print(c.cmd, r, func(w io.Writer) {
-				fmt.Fprintf(w, "\nServer %d leads, and the ensemble serves again. See how it is: troupe status\n", r.Leader)
-			})
+		if err := port.Get(ctx, "/recovery", nil, &r); err == nil {
+			if len(r.SecondLeaders) > 0 {
+				return fmt.Errorf("the ensemble is recovered, but server %d at %s serves clients under a second leader: stop it now",
+					r.SecondLeaders[0].Server, r.SecondLeaders[0].Address)
+			}
+			if pending = r.Pending(announced); pending == "" {
+				return c.Print(c.cmd, r, func(w io.Writer) {
+					fmt.Fprintf(w, "\nServer %d leads, and the ensemble serves again. See how it is: troupe status\n", r.Leader)
+				})
+			}
 		}
 		select {
 		case <-look.C:
 		case <-ctx.Done():
-			return fmt.Errorf("the ensemble is recovered, but its servers have elected no leader within %v; their logs say why", leaderPatience)
+			return fmt.Errorf("the recovery was carried out, but is not verified within %v: %s; the servers' logs say why", leaderPatience, pending)
 		}
 	}
 }

@@ -1,11 +1,14 @@
 package recovery
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
@@ -22,18 +26,23 @@ import (
 type folder struct {
 	id        messages.ServerID
 	data, log string
+	conf      *config.Config // nil if only the directory was named
 	*persistence.Stopped
 }
 
 // stopped compares data folders, and leaves the order in the best one.
-func (c *command) stopped(configs []string) error {
+func (c *command) stopped(ctx context.Context, configs []string) error {
+	for _, id := range c.with {
+		if id == 0 || id > messages.MaxServerID {
+			return operate.UsageError{Err: fmt.Errorf("recover: --with %d: the ids of servers are 1 to %d", id, messages.MaxServerID)}
+		}
+	}
 	var folders []*folder
 	defer func() {
 		for _, f := range folders {
 			_ = f.Close()
 		}
 	}()
-	var states []recovery.State
 	for _, find := range c.places(configs) {
 		f, err := find()
 		if err == nil {
@@ -43,35 +52,106 @@ func (c *command) stopped(configs []string) error {
 			return fmt.Errorf("recover: %w", err)
 		}
 		folders = append(folders, f)
-		states = append(states, recovery.StateOf(f.id, f.Stopped))
-	}
-	for _, id := range c.with {
-		if id == 0 || id > messages.MaxServerID {
-			return operate.UsageError{Err: fmt.Errorf("recover: --with %d: the ids of servers are 1 to %d", id, messages.MaxServerID)}
+		if i := slices.IndexFunc(folders, func(o *folder) bool { return o.id == f.id }); folders[i] != f {
+			return operate.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: name one", folders[i].data, f.data, f.id)}
 		}
-		states = append(states, recovery.Unseen(messages.ServerID(id)))
 	}
-	r, order := recovery.Decide(states, time.Now().UnixMilli())
+	if c.withdraw {
+		return c.withdrawOrders(folders)
+	}
+	return c.storeOrder(ctx, folders)
+}
+
+func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
+	access, err := c.HTTP(c.cmd)
+	if err != nil {
+		return err
+	}
+	var r recovery.Report
+	var order *persistence.RecoveryOrder
 	var best *folder
-	for _, f := range folders {
-		if f.id == r.DataOf {
-			best = f
+	decide := func() error {
+		states, err := c.states(ctx, folders, access)
+		r, order = recovery.Decide(states, time.Now().UnixMilli())
+		if i := slices.IndexFunc(folders, func(f *folder) bool { return f.id == r.DataOf }); i >= 0 {
+			best = folders[i]
+		} else if r.Possible {
+			r.Possible = false
+			r.Obstacle = fmt.Sprintf("Server %d runs and has the newest data: start the stopped servers, then use troupe recover --server", r.DataOf)
 		}
+		return err
 	}
-	word := ""
-	if best != nil {
-		word = best.data
-	}
-	agreed, err := c.agree(&r, word)
+	agreed, err := c.agree(ctx, &r, func() string { return best.data }, decide)
 	if err != nil || !agreed {
 		return err
 	}
+	order.Clients = c.namedServers()
 	if err := best.OrderRecovery(order); err != nil {
 		return err
 	}
 	return c.Print(c.cmd, r, func(w io.Writer) {
 		fmt.Fprintf(w, "\nIt is noted in %s. Leave all zoo.cfg as they are, start server %d with this release, then the others that stay.\n",
 			best.data, best.id)
+		fmt.Fprintln(w, "The server asks the lost members again before it runs the order. Until it starts, --withdraw removes the order.")
+	})
+}
+
+// states returns the states of the directories, of the members that answer at any known address, and of those named by --with.
+func (c *command) states(ctx context.Context, folders []*folder, access adminport.Options) (states []recovery.State, err error) {
+	var book recovery.AddressBook
+	var conf *config.Config
+	for _, f := range folders {
+		own, _ := f.Members.Member(f.id)
+		book.ClientPort = cmp.Or(book.ClientPort, own.ClientPort)
+		if f.conf != nil {
+			conf, book.ClientPort = f.conf, cmp.Or(book.ClientPort, f.conf.Client.Port)
+			f.Kept.Configured = f.conf.Ensemble.Membership
+		}
+		states = append(states, recovery.StateOf(f.id, f.Stopped))
+	}
+	book.ClientPort = cmp.Or(book.ClientPort, defaultClientPort)
+	book.AddStopped(stoppedOf(folders)...)
+	book.AddClients(c.namedServers())
+	seen, err := survey(ctx, conf, access, book.Addresses)
+	states = append(states, seen...)
+	for _, id := range c.with {
+		states = append(states, recovery.Unseen(messages.ServerID(id)))
+	}
+	return states, err
+}
+
+// defaultClientPort is assumed for members whose port neither their line nor a zoo.cfg gives.
+const defaultClientPort = 2181
+
+func stoppedOf(folders []*folder) (all []*persistence.Stopped) {
+	for _, f := range folders {
+		all = append(all, f.Stopped)
+	}
+	return all
+}
+
+// withdrawn is what --withdraw --json prints.
+type withdrawn struct {
+	Directories []string `json:"withdrawn"` // that held an order
+}
+
+// withdrawOrders removes stored orders. It fails if there is none, because the order is then elsewhere or has already run.
+func (c *command) withdrawOrders(folders []*folder) error {
+	var done withdrawn
+	for _, f := range folders {
+		found, err := f.WithdrawRecovery()
+		if err != nil {
+			return fmt.Errorf("recover: %w", err)
+		}
+		if found {
+			done.Directories = append(done.Directories, f.data)
+		}
+	}
+	if len(done.Directories) == 0 {
+		return errors.New("recover: no stored order was found: it is in another server's directory, has already run, or was withdrawn")
+	}
+	return c.Print(c.cmd, done, func(w io.Writer) {
+		fmt.Fprintf(w, "The order in %s is withdrawn. The data is unchanged.\n", strings.Join(done.Directories, ", "))
 	})
 }
 
@@ -85,7 +165,7 @@ func (c *command) places(configs []string) (find []func() (*folder, error)) {
 			if err != nil {
 				return nil, operate.UsageError{Err: err}
 			}
-			return &folder{id: messages.ServerID(conf.Ensemble.MyID), data: conf.Data.Dir, log: conf.Data.LogDir}, nil
+			return &folder{id: messages.ServerID(conf.Ensemble.MyID), data: conf.Data.Dir, log: conf.Data.LogDir, conf: conf}, nil
 		})
 	}
 	for _, dir := range c.folders {

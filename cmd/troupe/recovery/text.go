@@ -38,6 +38,9 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		fmt.Fprintln(t, strings.Join(row(&r.Servers[i]), "\t"))
 	}
 	_ = t.Flush() // the output's own errors are found at the end
+	for _, second := range r.SecondLeaders {
+		fmt.Fprintf(w, "\nServer %d at %s serves clients under a second leader: stop it.\n", second.Server, messages.Printable(second.Address))
+	}
 	if r.Leader != 0 {
 		fmt.Fprintln(w, "\nHow the ensemble is: troupe status")
 	}
@@ -69,8 +72,14 @@ func row(s *recovery.Server) []string {
 	switch {
 	case s.State == recovery.Lost && s.LastHeard != nil:
 		state = "lost, last heard of " + local(s.LastHeard)
+	case s.State == recovery.Foreign:
+		state = "has data of another ensemble or history"
+	case s.State == recovery.Running:
+		state = "runs, but its data cannot be compared"
 	case s.DataLost:
 		state += ", has lost data"
+	case s.Excluded != "":
+		state += ", has no vote (" + string(s.Excluded) + ")"
 	case s.State == recovery.Stopped && s.LastZxid == "":
 		state += ", not compared"
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,8 @@ func New() *cobra.Command {
 		Short: "Restart an ensemble one by one, for example as a new version",
 		Long: "Restart the members one by one: first those that aren't ready, last the leader, which lets another member lead before.\n" +
 			"Each has to be in step again, and the next has to be safe to stop, before the next one restarts. If a member doesn't\n" +
-			"return, nothing more is restarted.\n\n" +
+			"return, or another one is missing, nothing more is restarted. The exit code is 0 only if every member runs as a new\n" +
+			"process and is in sync at the end.\n\n" +
 			"A member stops in good order, and its process goes on as the program file that lies in its place now, with the same\n" +
 			"arguments. To restart members in another way, name a command with --hook: it runs in a shell, with the variables\n" +
 			"MEMBER_ID, MEMBER_HOST and MEMBER_CLIENT (host:port for clients).\n\n" +
@@ -57,7 +59,7 @@ func New() *cobra.Command {
 			return err
 		}
 		if dry {
-			return flags.Print(cmd, plan, func(w io.Writer) { printPlan(w, plan) })
+			return errors.Join(flags.Print(cmd, plan, func(w io.Writer) { printPlan(w, plan) }), incomplete(plan))
 		}
 		if err := flags.Confirm(cmd, question(plan)); err != nil {
 			return err
@@ -69,6 +71,17 @@ func New() *cobra.Command {
 		return err
 	}
 	return cmd
+}
+
+// incomplete returns the error of a dry run: a member is unreachable, or no leader reports who is in sync.
+func incomplete(plan *probes.Plan) error {
+	if i := slices.IndexFunc(plan.Members, unreachable); i >= 0 {
+		return fmt.Errorf("server %d is unreachable: %s", plan.Members[i].ID, plan.Members[i].NotReady)
+	}
+	if plan.Error != "" {
+		return errors.New(plan.Error)
+	}
+	return nil
 }
 
 // outcome is what --json prints at the end.

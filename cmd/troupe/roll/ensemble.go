@@ -2,8 +2,10 @@ package roll
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -46,7 +48,18 @@ func (e *ensemble) ask(ctx context.Context, question func(p *adminport.Port) err
 
 func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	plan := &probes.Plan{}
-	return plan, e.ask(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) })
+	if err := e.ask(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
+		return nil, err
+	}
+	if len(plan.Members) == 0 {
+		return nil, errors.New("the server lists no members")
+	}
+	for i, m := range plan.Members {
+		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release, whose clock is assumed to agree with this one
+			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
+		}
+	}
+	return plan, nil
 }
 
 func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool) error {

@@ -1,10 +1,12 @@
 package roll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -45,50 +47,64 @@ type restarted struct {
 	TookMs  int64             `json:"took_ms"`
 }
 
-// roll restarts all members of the plan. The order is found anew for each, as the leader may change meanwhile. If the context ends, the
-// present member still comes back, and no other one restarts.
+// progress maps each member that belongs to the roll to whether it has been restarted.
+type progress map[messages.ServerID]bool
+
+// roll restarts all members of the plan, and any that join meanwhile. The order is found anew for each, as the leader may change. If the
+// context ends, the present member still comes back, and no other one restarts. Success means that a final check found every member
+// restarted and in sync.
 func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted, err error) {
-	left := map[messages.ServerID]bool{}
+	all := progress{}
 	for _, m := range plan.Members {
-		left[m.ID] = true
+		all[m.ID] = false
 	}
-	for len(left) > 0 && err == nil && ctx.Err() == nil {
-		var m probes.Planned
-		if m, err = r.next(ctx, left); err != nil {
+	for err == nil && ctx.Err() == nil {
+		var m *probes.Planned
+		if m, err = r.next(ctx, all); err != nil {
 			break
 		}
+		if m == nil {
+			fmt.Fprintln(r.out, "all servers were restarted and are in step")
+			return done, nil
+		}
 		var one restarted
-		if one, err = r.restartOne(context.WithoutCancel(ctx), m); err == nil {
+		if one, err = r.restartOne(context.WithoutCancel(ctx), *m); err == nil {
 			done = append(done, one)
-			delete(left, m.ID)
+			all[m.ID] = true
 		}
 	}
-	summary := fmt.Sprintf("%d of %d servers were restarted", len(done), len(done)+len(left))
-	switch {
-	case len(left) == 0:
-		fmt.Fprintln(r.out, "all servers were restarted and are in step")
-		return done, nil
-	case ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err())):
+	summary := fmt.Sprintf("%d of %d servers were restarted", len(done), len(all))
+	if ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err())) {
 		fmt.Fprintln(r.out, "interrupted: "+summary)
 		return done, operate.Interrupted
 	}
 	return done, fmt.Errorf("%w\n%s. When that is mended, begin again with troupe roll", err, summary)
 }
 
-// next waits until the first one that is left is safe to stop. If it leads, another member does then.
-func (r *roller) next(ctx context.Context, left map[messages.ServerID]bool) (m probes.Planned, err error) {
-	leads := false
+// absenceChecks is in how many consecutive plans a member must be missing to end the roll. A busy member may miss a single question.
+const absenceChecks = 3
+
+// next waits until the restarted members are in sync and the first one that is left is safe to stop. If it leads, another member does
+// then. The member is nil if none is left.
+func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err error) {
+	leads, absences := false, 0
 	err = r.until(ctx, func() error {
 		plan, err := r.ensemble.plan(ctx)
 		if err != nil {
 			return err
 		}
-		m = plan.Members[slices.IndexFunc(plan.Members, func(m probes.Planned) bool { return left[m.ID] })]
+		if err := r.absent(plan, all); err != nil {
+			if absences++; absences >= absenceChecks {
+				return final(err)
+			}
+			return err
+		}
+		absences = 0
+		if m, err = firstLeft(plan, all); m == nil {
+			return err
+		}
 		leads = plan.Leader == m.ID && len(plan.Members) > 1
-		switch {
-		case m.StartedMs == 0 && r.hook == "":
-			return final(fmt.Errorf("server %d can't be asked to restart (%s): start it by hand, or name a command with --hook", m.ID, m.NotReady))
-		case m.SafeToStop, r.force, len(plan.Members) == 1: // who restarts the only server knows that its clients wait
+		if m.SafeToStop || r.force || len(plan.Members) == 1 { // who restarts the only server knows that its clients wait
 			return nil
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
@@ -97,13 +113,58 @@ func (r *roller) next(ctx context.Context, left map[messages.ServerID]bool) (m p
 		}
 		return err
 	})
-	if err == nil && leads {
+	if err == nil && m != nil && leads {
 		fmt.Fprintf(r.out, "server %d leads: another one takes over\n", m.ID)
 		if err = r.ensemble.moveLeader(ctx); err != nil && r.force {
 			err = nil
 		}
 	}
 	return m, err
+}
+
+// absent returns an error for a member that has left the plan or does not answer. A hook may start one that has not had its turn.
+func (r *roller) absent(plan *probes.Plan, all progress) error {
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if _, err := find(plan, id); err != nil {
+			return fmt.Errorf("server %d is missing: %w", id, err)
+		}
+	}
+	for _, m := range plan.Members {
+		switch {
+		case all[m.ID] && unreachable(m):
+			return fmt.Errorf("server %d was restarted, but is now unreachable: %s", m.ID, m.NotReady)
+		case !all[m.ID] && m.StartedMs == 0 && r.hook == "":
+			return fmt.Errorf("server %d can't be asked to restart (%s): start it by hand, or name a command with --hook", m.ID, m.NotReady)
+		}
+	}
+	return nil
+}
+
+// firstLeft returns the first member of the plan that has not been restarted, or an error while a restarted one is not in sync.
+func firstLeft(plan *probes.Plan, all progress) (first *probes.Planned, err error) {
+	for i, m := range plan.Members {
+		switch {
+		case all[m.ID] && !inSync(plan, m):
+			return nil, fmt.Errorf("server %d was restarted, but is no longer in sync: %s", m.ID, cmp.Or(m.NotReady, plan.Error, "it lags"))
+		case !all[m.ID]:
+			all[m.ID], first = false, cmp.Or(first, &plan.Members[i])
+		}
+	}
+	return first, nil
+}
+
+func find(plan *probes.Plan, id messages.ServerID) (probes.Planned, error) {
+	i := slices.IndexFunc(plan.Members, func(m probes.Planned) bool { return m.ID == id })
+	if i < 0 {
+		return probes.Planned{}, errors.New("the ensemble no longer lists it as a member")
+	}
+	return plan.Members[i], nil
+}
+
+func unreachable(m probes.Planned) bool { return m.StartedMs == 0 && !m.EarlierRelease }
+
+func inSync(plan *probes.Plan, m probes.Planned) bool {
+	return m.InStep || len(plan.Members) == 1 && m.Ready
 }
 
 func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, error) {
@@ -113,7 +174,7 @@ func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, e
 	if err != nil {
 		return restarted{}, err
 	}
-	now, err := r.returned(ctx, m)
+	now, err := r.returned(ctx, m, begun)
 	if err != nil {
 		return restarted{}, fmt.Errorf("server %d has not come back within %v: %w\nIts log says why. No other server was touched since",
 			m.ID, r.wait, err)
@@ -142,23 +203,26 @@ func (r *roller) begin(ctx context.Context, m probes.Planned) error {
 }
 
 // returned waits until a member runs as another process than before, or as the same one that has begun anew, and is in step.
-func (r *roller) returned(ctx context.Context, before probes.Planned) (now probes.Planned, err error) {
+func (r *roller) returned(ctx context.Context, before probes.Planned, begun time.Time) (now probes.Planned, err error) {
 	err = r.until(ctx, func() error {
 		plan, err := r.ensemble.plan(ctx)
 		if err != nil {
 			return err
 		}
-		for _, now = range plan.Members {
-			if now.ID == before.ID {
-				break
-			}
+		if now, err = find(plan, before.ID); err != nil {
+			return err
 		}
 		switch {
-		case now.StartedMs == before.StartedMs && now.StartedMs != 0:
+		case unreachable(now):
+			return errors.New(now.NotReady)
+		case now.StartedMs == 0 && before.StartedMs == 0:
+			return errors.New("it still runs an earlier release, which does not report whether it has restarted")
+		case now.StartedMs == before.StartedMs,
+			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // it was only cut off
 			return errors.New("it has not stopped")
 		case !now.Ready:
 			return errors.New(now.NotReady)
-		case !now.InStep && len(plan.Members) > 1:
+		case !inSync(plan, now):
 			return errors.New("it is behind the others")
 		}
 		return nil

@@ -137,3 +137,34 @@ func TestRollMissing(t *testing.T) {
 		t.Errorf("%q, %q, %v", ran, out, err)
 	}
 }
+
+// TestRollVerifies: no roll succeeds unless every member has restarted and is still there.
+func TestRollVerifies(t *testing.T) {
+	for name, c := range map[string]struct {
+		hook, says string
+		after      int // restarts before the change
+		change     func(f *fakeMembers)
+	}{
+		"a hook that does nothing": {hook: "true", says: "it has not stopped", change: func(*fakeMembers) {}},
+		"removed while it restarts": {says: "no longer lists it", after: 1, change: func(f *fakeMembers) {
+			f.now.Members = slices.DeleteFunc(f.now.Members, func(m probes.Planned) bool { return m.ID == 3 })
+		}},
+		"lost after its restart": {says: "server 3 was restarted, but is now unreachable", after: 3, change: func(f *fakeMembers) {
+			f.now.Members[0].StartedMs = 0
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, restarts, now := newFake(3), 0, time.Time{}
+			f.during = func() { restarts++ }
+			f.look = func() {
+				if now = now.Add(time.Minute); restarts >= c.after {
+					c.change(f)
+				}
+			}
+			out, err := f.roll(t.Context(), func(r *roller) { r.hook, r.now = c.hook, func() time.Time { return now } })
+			if err == nil || !strings.Contains(err.Error(), c.says) {
+				t.Errorf("%q, %v", out, err)
+			}
+		})
+	}
+}

@@ -13,11 +13,11 @@ import (
 
 // Prober answers for one server. Any goroutine may use it.
 type Prober struct {
-	env       *command.Environment
-	startedMs int64
-	patience  time.Duration // with a mailbox
-	live      shared[[]Check]
-	standing  shared[standingFound]
+	env      *command.Environment
+	started  time.Time     // has the monotonic clock
+	patience time.Duration // with a mailbox
+	live     shared[[]Check]
+	standing shared[standingFound]
 }
 
 // The names of the calls between members.
@@ -30,7 +30,7 @@ const (
 
 // New makes the prober of a server, and lets it answer the other members.
 func New(env *command.Environment) *Prober {
-	p := &Prober{env: env, startedMs: time.Now().UnixMilli(), patience: stagePatience}
+	p := &Prober{env: env, started: time.Now(), patience: stagePatience}
 	if env.Members == nil {
 		return p
 	}
@@ -61,6 +61,7 @@ func answer[A any](calls *members.Calls, name string, do func(ctx context.Contex
 // process is what a member tells of itself.
 type process struct {
 	StartedMs int64             `json:"started_ms"` // since 1970
+	UptimeMs  int64             `json:"uptime_ms"`  // 0 from the previous release
 	Release   string            `json:"release"`
 	Commit    string            `json:"commit"` // "" if the program doesn't know it
 	Leader    messages.ServerID `json:"leader"` // whom it follows, itself when it leads; 0: none
@@ -69,7 +70,10 @@ type process struct {
 }
 
 func (p *Prober) process() process {
-	x := process{StartedMs: p.startedMs, Release: p.env.Build.Version, Commit: p.env.Build.Commit, Ready: true}
+	x := process{
+		StartedMs: p.started.UnixMilli(), UptimeMs: max(time.Since(p.started).Milliseconds(), 1),
+		Release: p.env.Build.Version, Commit: p.env.Build.Commit, Ready: true,
+	}
 	if s, member := p.env.Ensemble(); member && s.State != messages.Looking {
 		x.Leader = s.Leader
 	}

@@ -29,6 +29,7 @@ type Planned struct {
 	StartedMs int64  `json:"started_ms"` // since 1970; 0: it has not told
 	Release   string `json:"release"`    // of its program; "": it has not told
 	Commit    string `json:"commit"`
+	UptimeMs  int64  `json:"uptime_ms"` // 0: it has not answered, or its release does not report this
 	// EarlierRelease tells that its program doesn't know these questions. It is ready if it is in step.
 	EarlierRelease bool `json:"earlier_release"`
 	// NotReady says why it isn't ready, or why it has told nothing.
@@ -48,6 +49,11 @@ func (p *Prober) Plan(ctx context.Context) *Plan {
 	for _, one := range told {
 		plan.Members = append(plan.Members, p.planned(one, s, err))
 	}
+	for _, m := range s.Members { // this server may have missed a change of members
+		if !slices.ContainsFunc(plan.Members, func(x Planned) bool { return x.ID == m.ID }) {
+			plan.Members = append(plan.Members, Planned{Member: m, NotReady: "the server that was asked does not know this member yet"})
+		}
+	}
 	plan.sort()
 	return plan
 }
@@ -55,7 +61,7 @@ func (p *Prober) Plan(ctx context.Context) *Plan {
 func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error) Planned {
 	x := Planned{
 		Member: Member{ID: one.ID, Role: messages.Participant.String()}, Ready: one.Value.Ready, NotReady: one.Value.NotReady,
-		StartedMs: one.Value.StartedMs, Release: one.Value.Release, Commit: one.Value.Commit,
+		StartedMs: one.Value.StartedMs, UptimeMs: one.Value.UptimeMs, Release: one.Value.Release, Commit: one.Value.Commit,
 		EarlierRelease: errors.Is(one.Err, members.ErrEarlierRelease),
 	}
 	if one.Err != nil {
@@ -72,7 +78,7 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	case unknown != nil:
 		x.Reason = unknown.Error()
 	case !listed:
-		x.SafeToStop = true // nobody counts on it
+		x.SafeToStop = !s.NoQuorum // nobody counts on it
 	}
 	x.Ready = x.Ready || x.EarlierRelease && x.InStep
 	return x
@@ -99,6 +105,8 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 	}
 	m := s.member(id)
 	switch {
+	case m == nil && s.NoQuorum:
+		return fmt.Errorf("no quorum answers server %d, which leads, so its list of members may be outdated", s.Leader)
 	case m == nil:
 		return nil // nobody counts on a server that isn't a member
 	case !m.SafeToStop:

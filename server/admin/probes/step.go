@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,8 @@ import (
 type Standing struct {
 	Leader  messages.ServerID `json:"leader"` // 0: a server that runs alone
 	Members []Member          `json:"members"`
+	// NoQuorum means that no quorum is in sync with the leader, which may therefore have been replaced.
+	NoQuorum bool `json:"no_quorum,omitempty"`
 }
 
 // Member is one of them.
@@ -45,7 +48,7 @@ func judge(m messages.Membership, leader messages.ServerID, inStep map[messages.
 	if err != nil {
 		return nil, err
 	}
-	s := &Standing{Leader: leader}
+	s := &Standing{Leader: leader, NoQuorum: !rule.Quorum(func(id messages.ServerID) bool { return inStep[id] })}
 	for _, one := range m.Members {
 		stays := func(id messages.ServerID) bool { return id != one.ID && inStep[id] }
 		x := Member{ID: one.ID, Role: one.Role.String(), InStep: inStep[one.ID], SafeToStop: rule.Quorum(stays)}
@@ -95,6 +98,8 @@ func servers(ids []messages.ServerID) string {
 const (
 	// stepPatience is how long learners may take to answer a heartbeat and to acknowledge what is committed.
 	stepPatience = 2 * time.Second
+	// confirmTimeout is the same for the second heartbeat, which goes to learners that have just answered.
+	confirmTimeout = time.Second
 	// stepPoll is how often the leader's view of them is read. The leader renews it a little more often, so that a link that was closed
 	// before the question is not taken for one that answers.
 	stepPoll = 30 * time.Millisecond
@@ -109,15 +114,36 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 			Role: messages.Participant.String(), InStep: p.env.View() != nil, Reason: "it runs alone: nobody serves while it is away",
 		}}}, nil
 	}
+	// A learner may have answered the first heartbeat and gone silent while the leader waited for another one, and a leader that was
+	// suspended first reads what was sent long ago. So only learners that also answer a second heartbeat count.
+	s, answered, err := p.heartbeat(ctx, stepPatience, nil)
+	if err == nil {
+		s, answered, err = p.heartbeat(ctx, confirmTimeout, answered)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range s.Learners { // a voter that does not log proposals is no part of a quorum
+		if m, _ := s.Members.Member(l.ID); m.Role == messages.Participant && (l.DiskFull || l.Observer) {
+			answered[l.ID] = false
+		}
+	}
+	return judge(s.Members, s.ID, answered)
+}
+
+// heartbeat returns the members that are in sync, once all connected learners have answered a new heartbeat or the timeout has passed.
+// Unless among is nil, only those learners count.
+func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool,
+) (s cluster.Status, inSync map[messages.ServerID]bool, err error) {
 	asked := p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader counts milliseconds
 	first, v := p.env.Board.Status(), p.env.View()
 	if v == nil || !leads(first) {
-		return nil, errNotLeading
+		return s, nil, errNotLeading
 	}
 	committed := v.LastZxid()
 	// The heartbeat that answers a sync goes out at once. Nobody waits for this one's answer.
 	p.env.Runtime.System.Root.Send(v.Leader, &messages.SyncRequests{Items: []messages.SyncRequest{{}}})
-	deadline := time.NewTimer(stepPatience)
+	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
 	poll := time.NewTicker(stepPoll)
 	defer poll.Stop()
@@ -127,14 +153,17 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 		case <-deadline.C:
 			over = true
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return s, nil, ctx.Err()
 		}
-		s := p.env.Board.Status()
+		s = p.env.Board.Status()
 		if !leads(s) || s.Epoch != first.Epoch {
-			return nil, errNotLeading
+			return s, nil, errNotLeading
+		}
+		if among != nil {
+			s.Learners = slices.DeleteFunc(slices.Clone(s.Learners), func(l zab.LearnerStatus) bool { return !among[l.ID] })
 		}
 		if inStep, all := followersInStep(s, asked, committed); all || over {
-			return judge(s.Members, s.ID, inStep)
+			return s, inStep, nil
 		}
 	}
 }

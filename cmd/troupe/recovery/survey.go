@@ -1,0 +1,84 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/call"
+	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/recovery"
+)
+
+// survey asks at the addresses from this machine. conf has the credentials for election ports; with nil, those that require any refuse,
+// and only client and admin ports answer.
+func survey(ctx context.Context, conf *config.Config, access adminport.Options, addresses []recovery.Address) ([]recovery.State, error) {
+	network, err := memberNetwork(conf, addresses)
+	if err != nil {
+		return nil, fmt.Errorf("recover: load the credentials for connections to members: %w", err)
+	}
+	loops, stopLoops := engine.NewLoops(0)
+	defer stopLoops()
+	rt := engine.NewRuntime(engine.World{
+		Clock: engine.RealClock(), Random: rand.Reader, Dispatchers: loops, Log: zerolog.Nop(), Fatal: func(error) {},
+	})
+	defer rt.System.Shutdown()
+	calls := members.New(members.Options{})
+	defer calls.Close()
+	pid, err := rt.System.Root.SpawnNamed(call.NewActor(rt, call.Options{Self: link.Identity{Incarnation: 1}, Network: network}), "calls")
+	if err != nil {
+		return nil, fmt.Errorf("recover: start asking the members: %w", err)
+	}
+	calls.Connect(rt.System.Root, pid)
+	states := recovery.Survey(ctx, calls, adminPorts(conf, access), addresses)
+	_ = rt.System.Root.StopFuture(pid).Wait() // only connections that are no longer needed are left
+	return states, ctx.Err()                  // after Ctrl-C every member looks lost
+}
+
+func memberNetwork(conf *config.Config, addresses []recovery.Address) (link.Network, error) {
+	if conf == nil {
+		return link.NewTCP(link.DefaultTCPOptions()), nil
+	}
+	hosts := func() (all []string) {
+		for _, a := range addresses {
+			if host, _, err := net.SplitHostPort(a.Election); err == nil {
+				all = append(all, host)
+			}
+		}
+		return all
+	}
+	links := conf.QuorumTLS
+	var err error
+	if links.SASL, err = conf.QuorumLogin(hosts, func(error) {}); err != nil {
+		return nil, err
+	}
+	return links.Network(hosts)
+}
+
+// adminPorts assumes that all members have the admin port of the configuration, else that of --admin, else the default.
+func adminPorts(conf *config.Config, access adminport.Options) recovery.AdminPorts {
+	p := recovery.AdminPorts{HTTP: access.HTTP, Scheme: "http", Port: adminport.DefaultPort}
+	if conf != nil {
+		p.Scheme, p.Port = conf.AdminTLS.Scheme(), strconv.Itoa(conf.Admin.Port)
+		return p
+	}
+	named := access.Admin
+	if !strings.Contains(named, "://") {
+		named = "http://" + named
+	}
+	if u, err := url.Parse(named); err == nil {
+		p.Scheme, p.Port = u.Scheme, cmp.Or(u.Port(), p.Port)
+	}
+	return p
+}

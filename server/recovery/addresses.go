@@ -1,0 +1,142 @@
+package recovery
+
+import (
+	"net"
+	"slices"
+	"strconv"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+// Address is one location at which a member is, or once was.
+type Address struct {
+	ID       messages.ServerID `json:"id"`                 // 0: an address that the operator named and that matches no member
+	Election string            `json:"election,omitempty"` // host:port
+	Client   string            `json:"client,omitempty"`   // host:port
+	// Guessed means that the line has no client port, so Client has the asking server's. Another server may listen there.
+	Guessed bool `json:"guessed,omitempty"`
+	// Former means that no current member has this address.
+	Former bool `json:"former,omitempty"`
+}
+
+func (a Address) host() string {
+	host, _, err := net.SplitHostPort(a.Election)
+	if err != nil {
+		host, _, _ = net.SplitHostPort(a.Client)
+	}
+	return host
+}
+
+// AddressBook collects the addresses of members and former members, without duplicates. Current members must be added first.
+type AddressBook struct {
+	ClientPort int // assumed for lines without one; 0: none is assumed
+	Addresses  []Address
+}
+
+// AddStopped adds the addresses in the data directories of stopped servers.
+func (b *AddressBook) AddStopped(all ...*persistence.Stopped) {
+	for _, f := range all {
+		b.addMembers(f.Members, false)
+		b.addMembers(f.Proposed, false)
+	}
+	for _, f := range all {
+		b.addFormer(f.Kept, f.Identity, f.Mark)
+	}
+}
+
+// AddReport adds the addresses that a survivor knows.
+func (b *AddressBook) AddReport(r *Report) {
+	for _, a := range r.Addresses {
+		b.add(a)
+	}
+	for _, s := range r.Servers { // the previous release reports nothing else
+		if host, _, err := net.SplitHostPort(s.Client); err == nil && !wildcard(host) {
+			b.add(Address{ID: s.ID, Client: s.Client})
+		}
+	}
+}
+
+// AddClients adds client addresses, host:port. One on the host of exactly one member whose client port is unknown is that member's.
+func (b *AddressBook) AddClients(clients []string) {
+	for _, client := range clients {
+		named := Address{Client: client}
+		var onHost []Address
+		for _, a := range b.Addresses {
+			if a.host() == named.host() && !a.Former && a.ID != 0 {
+				onHost = append(onHost, a)
+			}
+		}
+		if len(onHost) == 1 && (onHost[0].Guessed || onHost[0].Client == "") {
+			named.ID, named.Election = onHost[0].ID, onHost[0].Election
+		}
+		b.add(named)
+	}
+}
+
+func (b *AddressBook) addFormer(kept persistence.Memberships, identity persistence.Identity, mark *messages.RecoveryMark) {
+	b.addMembers(kept.Configured, true)
+	b.addLines(givenUpBy(mark), true)
+	b.addMembers(kept.Former, true)
+	for _, e := range identity.Roster.Entries {
+		if a := (Address{ID: e.Server, Election: e.Address, Former: true}); a.host() != "" && !wildcard(a.host()) {
+			b.add(a)
+		}
+	}
+}
+
+func (b *AddressBook) addLines(lines []string, former bool) {
+	for _, line := range lines {
+		if m, ok := parseLine(line); ok {
+			b.addMembers(messages.Membership{Members: []messages.Member{m}}, former)
+		}
+	}
+}
+
+func (b *AddressBook) addMembers(all messages.Membership, former bool) {
+	for _, m := range all.Members {
+		for _, at := range m.Addresses {
+			if wildcard(at.Host) { // a server's own line
+				continue
+			}
+			a := Address{ID: m.ID, Election: net.JoinHostPort(at.Host, strconv.Itoa(at.ElectionPort)), Former: former}
+			switch {
+			case m.ClientPort != 0 && m.ClientAddress != "" && !wildcard(m.ClientAddress) && !loopbackOnly(m.ClientAddress, at.Host):
+				a.Client = m.Client()
+			case m.ClientPort != 0:
+				a.Client = net.JoinHostPort(at.Host, strconv.Itoa(m.ClientPort))
+			case b.ClientPort != 0:
+				a.Client, a.Guessed = net.JoinHostPort(at.Host, strconv.Itoa(b.ClientPort)), true
+			}
+			b.add(a)
+		}
+	}
+}
+
+// loopbackOnly reports whether a member on another machine listens for clients on its loopback address, which means nothing here.
+func loopbackOnly(client, host string) bool {
+	local := func(name string) bool { return name == "localhost" || net.ParseIP(name).IsLoopback() }
+	return local(client) && !local(host)
+}
+
+// add merges an address into an entry for the same election port, or appends what is new about it.
+func (b *AddressBook) add(a Address) {
+	if slices.ContainsFunc(b.Addresses, func(o Address) bool { return o.Client == a.Client && !o.Guessed }) {
+		a.Client, a.Guessed = "", false
+	}
+	i := slices.IndexFunc(b.Addresses, func(o Address) bool { return o.Election == a.Election })
+	if i >= 0 && a.Election != "" {
+		known := &b.Addresses[i]
+		if a.Client == "" || a.Guessed {
+			return
+		}
+		if known.Client == "" || known.Guessed {
+			known.Client, known.Guessed = a.Client, false
+			return
+		}
+		a.Election = ""
+	}
+	if a.Election != "" || a.Client != "" {
+		b.Addresses = append(b.Addresses, a)
+	}
+}

@@ -1,0 +1,133 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+// Recheck returns why an order must not run now, or "" if it may. states include that of the server that has the order, with Asked
+// set. temporary means that some server is between two roles, so that a later check may pass. Recheck is pure.
+func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string, temporary bool) {
+	d, err := compare(states)
+	if err != nil {
+		return err.Error(), false
+	}
+	if obstacle := d.leaderObstacle(); obstacle != "" {
+		return obstacle, false
+	}
+	if obstacle := d.unsettled(); obstacle != "" {
+		return obstacle, true
+	}
+	return cmp.Or(d.majorityObstacle(), d.superseded(order)), false
+}
+
+// superseded names a server that should be recovered instead. Of two servers with equal data and an order each, the lower epoch yields.
+func (d *decision) superseded(order *persistence.RecoveryOrder) string {
+	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
+	for i := range d.states {
+		s := &d.states[i]
+		if !d.survives(s) || !intact(s) || int(s.ID) == order.Mark.Server {
+			continue
+		}
+		switch newer := compareHistories(s, ordered); {
+		case newer > 0:
+			return fmt.Sprintf("Server %d has newer data (%v of epoch %d): run troupe recover again", s.ID, s.Last, s.Current)
+		case newer == 0 && s.Ordered > order.Mark.Epoch:
+			return fmt.Sprintf("Server %d has the same data and an order of its own", s.ID)
+		}
+	}
+	return ""
+}
+
+// Confirm adds the result of a Survey from another machine to a survivor's report. The recovery becomes impossible if that machine
+// reaches a leader, or a majority, that the survivor is cut off from.
+func (r *Report) Confirm(seen []State) {
+	if !r.Possible {
+		return
+	}
+	states := []State{{Members: r.membership().String(), Ensemble: r.Ensemble, Last: 1, Asked: true, unseen: true}}
+	for _, row := range r.Servers {
+		if row.State == Running || row.Stays {
+			states = append(states, Unseen(row.ID))
+		}
+	}
+	var cutOff *State
+	for i, s := range seen {
+		row := slices.IndexFunc(r.Servers, func(x Server) bool { return x.ID == s.ID && x.State == Lost })
+		if row >= 0 && s.answerErr == nil {
+			r.Servers[row].State, r.Servers[row].LastHeard = Running, nil
+			if !s.Abstains {
+				cutOff = &seen[i]
+			}
+		}
+		if row >= 0 || s.hasLeader() { // of the others the survivor knows more
+			states = append(states, s)
+		}
+	}
+	d, err := compare(states)
+	switch {
+	case err != nil:
+		r.Obstacle = err.Error()
+	case d.report.Leader != 0 || d.leaderObstacle() != "":
+		r.Obstacle, r.Leader = cmp.Or(d.leaderObstacle(), d.unsettled()), d.report.Leader
+	case cutOff != nil && d.quorum(d.mayVote):
+		r.Obstacle = majorityPresent + unreachableRemedy(cutOff)
+	default:
+		return
+	}
+	r.Possible, r.DataOf, r.Epoch, r.Missing = false, 0, 0, ""
+	for i := range r.Servers {
+		row := &r.Servers[i]
+		if s := d.state(row.ID); s != nil && s.hasLeader() {
+			row.State = s.State
+		}
+		row.Stays = false
+	}
+}
+
+// membership returns the members. A report of the previous release has only their ids and roles.
+func (r *Report) membership() messages.Membership {
+	m, err := messages.ParseMembership(r.Members)
+	if err == nil && len(m.Members) > 0 {
+		return m
+	}
+	for _, row := range r.Servers {
+		placeholder := messages.MemberAddress{Host: fmt.Sprint("server", row.ID), QuorumPort: 1, ElectionPort: 2}
+		one := messages.Member{ID: row.ID, Addresses: []messages.MemberAddress{placeholder}}
+		if row.Role == messages.Observer.String() {
+			one.Role = messages.Observer
+		}
+		m = m.With(one)
+	}
+	return m
+}
+
+// Pending returns what this report lacks of the outcome that an earlier one announced, or "" if nothing: one of the servers that were
+// to stay leads with the recovered history, and the others are in sync with it.
+func (r *Report) Pending(announced *Report) string {
+	previousRelease := r.Members == "" // it reports neither Serving nor Recovery
+	leads := false
+	for _, was := range announced.Servers {
+		if !was.Stays {
+			continue
+		}
+		i := slices.IndexFunc(r.Servers, func(now Server) bool { return now.ID == was.ID })
+		if i < 0 {
+			return fmt.Sprintf("server %d is not a member", was.ID)
+		}
+		now := r.Servers[i]
+		serving := now.Serving || previousRelease && slices.Contains([]string{leader, follower, observer}, now.State)
+		if !serving || now.Recovery != 0 && now.Recovery != announced.Epoch {
+			return fmt.Sprintf("server %d does not serve the recovered data (%s)", was.ID, now.State)
+		}
+		leads = leads || now.State == leader
+	}
+	if !leads || !previousRelease && r.membership().Version.Epoch() < announced.Epoch {
+		return "none of the remaining servers leads the recovered ensemble"
+	}
+	return ""
+}
