@@ -127,8 +127,11 @@ func TestWhoseDataCounts(t *testing.T) {
 		change func(s []State) []State
 		voters []messages.ServerID // nil: refused
 	}{
-		"an empty directory":  {func(s []State) []State { s[1].Last, s[1].Current = 0, 0; return s }, []messages.ServerID{1}},
-		"another ensemble":    {func(s []State) []State { s[0].Asked, s[0].Ensemble, s[1].Ensemble = true, 1, 2; return s }, []messages.ServerID{1}},
+		"an empty directory": {func(s []State) []State { s[1].Last, s[1].Current = 0, 0; return s }, []messages.ServerID{1}},
+		"another ensemble": {func(s []State) []State {
+			s[0].Asked, s[0].Ensemble, s[1].Ensemble = true, 1, 2
+			return s
+		}, []messages.ServerID{1}},
 		"two named ensembles": {func(s []State) []State { s[0].Ensemble, s[1].Ensemble = 1, 2; return s }, nil},
 		"a removed member": {func(s []State) []State {
 			s[1].ID, s[1].Line = 9, "server.9=h9:1:2:observer"

@@ -124,8 +124,8 @@ func (c *command) namedServers() []string {
 	return servers
 }
 
-// agree shows what is left, and finds out whether to go on. word returns what a person has to type. check asks the members and updates r. It
-// runs again after the prompt, which may have been open for a long time.
+// agree shows what is left, and finds out whether to go on. word returns what a person has to type. check asks the members and updates r.
+// It runs again after the prompt, which may have been open for a long time.
 func (c *command) agree(ctx context.Context, r *recovery.Report, word func() string, check func() error) (bool, error) {
 	if err := check(); err != nil {
 		return false, err
