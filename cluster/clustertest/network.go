@@ -94,6 +94,11 @@ func (n *Network) HealAll() {
 // Refuse turns away, or no longer turns away, dials from one host to the other. Connections that exist stay.
 func (n *Network) Refuse(from, to string, refuse bool) { n.path(from, to).refused = refuse }
 
+// Reachable reports whether a dial from one host would get a response from the other.
+func (n *Network) Reachable(from, to string) bool {
+	return !n.Host(from).vanished && !n.Host(to).vanished && !n.path(from, to).stalled && !n.path(to, from).stalled
+}
+
 // Conns are the connections that have not ended on both sides, in the order in which they were dialled.
 func (n *Network) Conns() []*Conn { return slices.Clone(n.conns) }
 

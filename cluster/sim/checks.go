@@ -77,6 +77,9 @@ func (w *World) looked(s *server) {
 	l.epoch = epoch
 	w.trace.say(s.name, "serves as %v in epoch %d from %v on", view.Role, epoch, view.Tree.LastZxid())
 	w.stats.add("served as " + view.Role.String())
+	if w.operator != nil {
+		w.operator.startsServing(s, view)
+	}
 	w.established(s, view, epoch, kept)
 }
 

@@ -19,5 +19,7 @@
 //	expiry   whether sessions end too early
 //	history  what has happened by all that was ever applied, and what clients must be told because of it
 //	checks   what every server must agree to
+//	operator the procedures of the manual and the usual mistakes: bootstrap, join, replace, leave, recover, backup, restore, wrong disks
+//	invariants what must hold in spite of them: one identity, one bootstrap, no removal by silence, rising counters, true successes
 //	trace    the last events as text, and a hash of all of them
 package sim

@@ -63,18 +63,3 @@ func TestEmptiedMajority(t *testing.T) {
 		})
 	}
 }
-
-// oneLife lets some servers serve, writes to each, and kills them.
-func (w *World) oneLife(servers []*server) {
-	defer func(all []*server) { w.servers = all }(w.servers)
-	w.servers = servers
-	for _, s := range servers {
-		s.start()
-	}
-	w.await("they serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == len(servers) })
-	w.probe()
-	w.dismiss()
-	for _, s := range servers {
-		s.kill("is killed")
-	}
-}

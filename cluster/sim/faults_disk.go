@@ -27,12 +27,17 @@ const (
 // newDisk is that of a server that has never run. Where an empty folder is distrusted it has the permit to vote once.
 func (w *World) newDisk() *disk.MemFS {
 	m := disk.NewMemFS()
-	if w.plan.distrustEmpty {
-		if err := errors.Join(disk.MkdirDurable(m, dataFolder), disk.WriteFileAtomic(m, permitFile, nil)); err != nil {
-			w.fail("harness", "%v", err)
-		}
+	if w.plan.distrustEmpty && !w.plan.joins {
+		w.permit(m)
 	}
 	return m
+}
+
+// permit lets an empty directory vote.
+func (w *World) permit(m *disk.MemFS) {
+	if err := errors.Join(disk.MkdirDurable(m, dataFolder), disk.WriteFileAtomic(m, permitFile, nil)); err != nil {
+		w.fail("harness", "%v", err)
+	}
 }
 
 // loseSync lets an fsync of a file or a folder fail as Linux does: until the power goes, reads show what isn't on the disk.

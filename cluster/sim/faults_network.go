@@ -33,9 +33,15 @@ func (w *World) isolate() bool {
 }
 
 func (w *World) part() bool {
+	if len(w.servers) < 2 {
+		return false
+	}
 	bits := 1 + w.rand.IntN(1<<len(w.servers)-2)
-	side := w.names(func(s *server) bool { return bits>>(s.id-1)&1 == 1 })
-	return w.partition(side, w.names(func(s *server) bool { return bits>>(s.id-1)&1 == 0 }))
+	var sides [2][]string
+	for i, s := range w.servers {
+		sides[bits>>i&1] = append(sides[bits>>i&1], s.name)
+	}
+	return w.partition(sides[1], sides[0])
 }
 
 func (w *World) oneWay() bool {

@@ -130,6 +130,9 @@ func (h *history) append(by string, prev messages.Zxid, encoded []byte) {
 		h.entries = append(h.entries, entry{header: header, encoded: append([]byte(nil), encoded...), by: by})
 		h.w.trace.mix(uint64(z))
 		h.add(&header, body)
+		if o := h.w.operator; o != nil && header.Op == messages.OpReconfig {
+			o.checkRemovals(prev, z)
+		}
 	}
 }
 

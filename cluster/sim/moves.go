@@ -17,7 +17,7 @@ func (w *World) move() {
 		if f.do(w) {
 			w.stats.add("fault: " + f.name)
 		}
-	case w.plan.reconfig && w.rand.IntN(w.plan.changeEvery) == 0:
+	case w.plan.reconfig && w.operator == nil && w.rand.IntN(w.plan.changeEvery) == 0:
 		w.changeMembers()
 	default:
 		w.act()

@@ -48,6 +48,10 @@ type plan struct {
 	trapEvery         int   // moves between two traps, on average; 0: there are none
 	trapMoments       []moment
 	trapStrikes       []string
+	procedures        []string      // that the operator carries out after the bootstrap, in this order
+	joins             bool          // servers find their ensemble with --join, not in a list of members
+	bootstrapExpect   int           // 0: not set
+	removeAfter       time.Duration // members.removeAfter
 }
 
 func newPlan(r *rand.Rand) plan {

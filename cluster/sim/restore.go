@@ -111,6 +111,9 @@ func (h *history) restore(by string, z, backup messages.Zxid) {
 		switch {
 		case path == messages.ConfigPath:
 			continue
+		case path == messages.RecoveryPath: // the ensemble's own mark is created again
+			now := h.at(path, z)
+			s = nodeState{exists: now.exists, data: now.data, czxid: z, mzxid: z}
 		case s.owner != 0:
 			s = nodeState{}
 		}

@@ -33,15 +33,22 @@ type server struct {
 	name string
 	host *clustertest.Host
 	disk *disk.MemFS
-	skew int64
-	rate int64 // of its clock
+	// volume identifies the disk across power cuts, which replace it with a copy.
+	volume *volume
+	skew   int64
+	rate   int64 // of its clock
 	// configured is what its configuration says of the members.
 	configured messages.Membership
 	lag        time.Duration // of its network
 	mounted    *disk.MemFS   // the disk with its log, until it serves without, or refuses to; nil: it has its log
 
-	life     *life // nil: it is down
+	// myid is the id that a server with --join asks for until it has joined; 0: any.
+	myid messages.ServerID
+
+	waiting  *process // of a server with --join that has no membership yet; it has no life then
+	life     *life    // nil: it is down
 	lives    int
+	off      bool // the operator has switched it off, and no fault starts it again
 	vanished bool // its machine was switched off: nobody is told
 	applied  messages.Zxid
 }
@@ -80,6 +87,12 @@ const (
 
 func (s *server) address(port int) string { return fmt.Sprintf("%s:%d", s.name, port) }
 
+// ownLine returns the server's entry in a membership, as a voter.
+func (s *server) ownLine() messages.Member {
+	at := messages.MemberAddress{Host: s.name, QuorumPort: quorumPort, ElectionPort: electionPort}
+	return messages.Member{ID: s.id, Addresses: []messages.MemberAddress{at}, ClientAddress: s.name, ClientPort: clientPort}
+}
+
 func (s *server) up() bool { return s.life != nil }
 
 // serving tells whether its pipeline runs, and is going to.
@@ -94,7 +107,7 @@ func (s *server) leads() bool {
 
 // start begins a life with what is on disk.
 func (s *server) start() {
-	if s.life != nil {
+	if s.life != nil || s.waiting != nil || s.off {
 		return
 	}
 	s.lives++
@@ -103,7 +116,16 @@ func (s *server) start() {
 		s.host.Boot()
 	}
 	s.w.trace.say(s.name, "starts, life %d", s.lives)
-	l := &life{process: &process{w: s.w, skew: s.skew, rate: s.rate}, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}}
+	p := &process{w: s.w, skew: s.skew, rate: s.rate}
+	if s.w.plan.joins {
+		if s.volume.id == 0 {
+			s.waiting = p
+			s.w.operator.commands.discover(s)
+			return
+		}
+		s.id, s.configured = s.volume.id, s.volume.members
+	}
+	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}}
 	s.life = l
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
 		s.kill("can't start, its disk is full")
@@ -174,6 +196,10 @@ func (s *server) assemble(l *life) (err error) {
 		Actors: &l.options, Auth: reg, Store: l.store, Listeners: []*actor.PID{l.listener, s.admission(l)}, Board: l.board,
 		Failed: func(err error) { s.mustEnd(l, err) },
 	}
+	if op := s.w.operator; op != nil {
+		o.SeekVote, o.BootstrapExpect = p.joins, p.bootstrapExpect
+		op.commands.starting(s, &o)
+	}
 	l.peer, err = root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())
 	return err
 }
@@ -230,6 +256,10 @@ func (s *server) mustEnd(l *life, err error) {
 
 // kill ends the process at once. The disk keeps what was written, synced or not.
 func (s *server) kill(why string) {
+	if s.waiting != nil {
+		s.w.trace.say(s.name, "%s", why)
+		s.waiting.dead, s.waiting = true, nil
+	}
 	l := s.life
 	if l == nil {
 		return

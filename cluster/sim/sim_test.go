@@ -59,14 +59,30 @@ func (f *figures) String() string {
 //
 //	go test ./cluster/sim -run TestEnsembles -seeds 1000000 -from N -timeout 0 -v
 func TestEnsembles(t *testing.T) {
+	runSeeds(t, 8, func(o sim.Options) sim.Options { return o })
+}
+
+// TestOperator runs seeds with operator actions, and takes the same flags. The statistics show how often each action took effect. One
+// process uses one core, so 5,000 fresh seeds on two cores are
+//
+//	go test -c -o sim.test ./cluster/sim
+//	first=$(date +%s)000
+//	for from in $first $((first + 2500)); do
+//		GOMAXPROCS=1 ./sim.test -test.run '^TestOperator$' -test.v -seeds 2500 -from $from >sim.$from.out &
+//	done; wait
+func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator) }
+
+// runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short.
+func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
+	t.Helper()
 	first, n := *from, *seeds
 	switch {
 	case *seed != 0:
 		first, n = *seed, 1
 	case n == 0 && testing.Short():
-		n = 4
+		n = usual / 2
 	case n == 0:
-		n = 8
+		n = usual
 	}
 	var log io.Writer
 	if *all != "" {
@@ -85,7 +101,7 @@ func TestEnsembles(t *testing.T) {
 	defer signal.Stop(stop)
 	sum := figures{began: time.Now()}
 	for i := first; i < first+n && len(stop) == 0; i++ {
-		o := sim.Options{Seed: i, Moves: *moves, Tail: *tail, Log: log}
+		o := kind(sim.Options{Seed: i, Moves: *moves, Tail: *tail, Log: log})
 		r := sim.Run(o)
 		sum.add(&r)
 		if r.Property != "" {
@@ -121,6 +137,9 @@ func TestSameSeedSameRun(t *testing.T) {
 	for _, n := range []uint64{1, 2, 3} {
 		o := sim.Options{Seed: n, Moves: 300}
 		r := sim.Run(o)
+		sameAgain(t, o, &r)
+		o = sim.WithOperator(o)
+		r = sim.Run(o)
 		sameAgain(t, o, &r)
 	}
 }

@@ -113,14 +113,3 @@ func (w *World) allServe(when string) {
 	w.probe()
 	w.dismiss()
 }
-
-// dismiss ends all clients: what follows is not for them to see.
-func (w *World) dismiss() {
-	for _, c := range w.clients {
-		c.gone = true
-		if c.visit != nil {
-			c.visit.close()
-		}
-	}
-	w.clients = nil
-}

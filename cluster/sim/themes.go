@@ -103,7 +103,7 @@ func (p *plan) drawTheme(r *rand.Rand) {
 func (p *plan) only(names ...string) {
 	p.faults, p.faultEvery = nil, 12
 	for _, name := range names {
-		for _, list := range [][]fault{allFaults, diskFaults, restoreFaults} {
+		for _, list := range [][]fault{allFaults, diskFaults, restoreFaults, operatorFaults} {
 			if i := slices.IndexFunc(list, func(f fault) bool { return f.name == name }); i >= 0 {
 				p.faults = append(p.faults, &list[i])
 			}

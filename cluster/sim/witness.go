@@ -60,6 +60,12 @@ func (a *witness) Receive(ctx actor.Context) {
 	if w.plan.trapEvery > 0 {
 		a.noticed(msg)
 	}
+	a.check(given)
+}
+
+// check looks at what the actor has done with a message. given are the deliveries that a final processor has received.
+func (a *witness) check(given []messages.Delivery) {
+	w := a.s.w
 	switch a.kind {
 	case "final":
 		if given != nil {
@@ -68,6 +74,9 @@ func (a *witness) Receive(ctx actor.Context) {
 	case engine.PeerActor:
 		w.looked(a.s)
 		w.membersOf(a.s)
+		if w.operator != nil {
+			w.operator.checkIdentity(a.s)
+		}
 	}
 }
 

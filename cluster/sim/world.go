@@ -26,7 +26,8 @@ type Options struct {
 
 	Stages []stage.Custom // in every server's pipeline
 
-	tune func(*plan) // of tests that are after something
+	tune     func(*plan) // of tests that are after something
+	commands *commands   // if set, an operator works on the ensemble with them
 }
 
 // Result is what has come of a run.
@@ -57,12 +58,14 @@ type World struct {
 	servers    []*server
 	clients    []*client
 	history    *history
+	operator   *operator // nil: the run has no operator actions
 
 	leaders      map[uint32]string // by epoch
 	restores     restores
 	kept         []messages.Zxid // restores that were reported as done
 	told         messages.Zxid   // the newest transaction that any client was told of, or has seen by a read
 	lost         []messages.SessionID
+	machines     int
 	serial       int
 	clientSerial int
 	visits       int
@@ -101,7 +104,11 @@ func Run(o Options) (res Result) {
 		}
 		res = w.result(o)
 	}()
-	w.live(o.Moves)
+	if w.operator != nil {
+		w.operator.work()
+	} else {
+		w.live(o.Moves)
+	}
 	return res
 }
 
@@ -122,9 +129,13 @@ func newWorld(o Options) *World {
 	w.trace = newTrace(w, max(4*o.Tail, 2000), o.Log)
 	w.plan = newPlan(w.rand)
 	w.plan.drawSpares(rand.New(rand.NewPCG(o.Seed, 4)))
+	if o.commands != nil {
+		w.operator = newOperator(w, o.commands)
+		w.plan.drawOperations(rand.New(rand.NewPCG(o.Seed, 9)))
+	}
 	if o.tune != nil {
 		o.tune(&w.plan)
-	} else {
+	} else if o.commands == nil {
 		w.plan.drawTheme(rand.New(rand.NewPCG(o.Seed, 6)))
 		if o.Seed >= laterSeeds {
 			w.plan.drawLaterTheme(rand.New(rand.NewPCG(o.Seed, 8)))
@@ -138,19 +149,26 @@ func newWorld(o Options) *World {
 	rates := rand.New(rand.NewPCG(o.Seed, 5))
 	for i := range w.plan.voters + w.plan.observers + w.plan.spares {
 		id := messages.ServerID(i + 1)
-		s := &server{w: w, id: id, name: fmt.Sprintf("s%d", id), disk: w.newDisk(), skew: int64(w.rand.IntN(20_000)) - 10_000}
-		s.rate = 1000 - w.plan.drift + rates.Int64N(2*w.plan.drift+1)
-		s.host = w.net.Host(s.name)
-		m := messages.Member{ID: id, Addresses: []messages.MemberAddress{{Host: s.name, QuorumPort: quorumPort, ElectionPort: electionPort}},
-			ClientAddress: s.name, ClientPort: clientPort}
+		s := w.newServer(id, rates)
+		m := s.ownLine()
 		if i >= w.plan.voters && i < w.plan.voters+w.plan.observers {
 			m.Role = messages.Observer
 		}
 		w.membership.Members = append(w.membership.Members, m)
-		w.servers = append(w.servers, s)
 	}
 	w.configure()
 	return w
+}
+
+// newServer adds a machine that has never run. Its clock rate is drawn from rates.
+func (w *World) newServer(id messages.ServerID, rates *rand.Rand) *server {
+	w.machines++
+	s := &server{w: w, id: id, name: fmt.Sprintf("s%d", w.machines), disk: w.newDisk(), volume: &volume{}}
+	s.skew = int64(w.rand.IntN(20_000)) - 10_000
+	s.rate = 1000 - w.plan.drift + rates.Int64N(2*w.plan.drift+1)
+	s.host = w.net.Host(s.name)
+	w.servers = append(w.servers, s)
+	return s
 }
 
 // live goes through the phases of a run.

@@ -1,0 +1,234 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+// commands connect the simulation to the code that runs above package cluster, which this package must not import: its tests supply
+// them. None of them blocks. A test plants a bug by replacing one.
+type commands struct {
+	// discover runs a server that has no membership yet. It calls s.joined when it has one.
+	discover func(s *server)
+	// starting is called before a member's peer starts with the options. It starts the member's background actors.
+	starting func(s *server, o *cluster.Options)
+	// leave asks a leader to remove a member, and reports the membership without it.
+	leave func(leader *server, id messages.ServerID, done func(messages.Membership, error))
+	// recover decides about a recovery that is requested at one server, from the responses of the reachable ones. A nil order is a
+	// refusal. mayLose reports whether the operator is warned that acknowledged writes may be lost.
+	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
+	// backup asks a server that considers itself the leader for a backup, and reports its last zxid.
+	backup func(leader *server, done func(messages.Zxid, error))
+}
+
+// operator carries out the procedures of the manual, and makes the usual mistakes, while faults and client requests continue. It works
+// on one procedure at a time and waits until all members are in sync before the next, so a quorum of directories is intact except
+// where a procedure destroys it on purpose.
+type operator struct {
+	*World
+	invariants
+	commands *commands
+}
+
+func newOperator(w *World, c *commands) *operator {
+	return &operator{World: w, commands: c, invariants: newInvariants()}
+}
+
+// procedure is one task of the operator.
+type procedure struct {
+	name string
+	fits func(*plan) bool // nil: it fits every ensemble
+	run  func(*operator)
+}
+
+func joined(p *plan) bool { return p.joins }
+func listed(p *plan) bool { return !p.joins }
+
+func procedures() []procedure {
+	return []procedure{
+		{"empty a disk", nil, (*operator).emptyDisk},
+		{"mount a replaced directory", nil, (*operator).mountReplaced},
+		{"mount an older copy", nil, (*operator).mountOlderCopy},
+		// With --join the server id and the membership are on the volume, so a wrong volume is simply another server.
+		{"mount a copy of another member", listed, (*operator).mountOtherMember},
+		{"swap two disks", func(p *plan) bool { return listed(p) && p.voters == 3 }, (*operator).swapDisks},
+		{"mount a disk of another ensemble", listed, (*operator).mountForeign},
+		{"join", joined, (*operator).join},
+		{"leave", joined, (*operator).leave},
+		{"replace a machine", joined, (*operator).replace},
+		{"switch machines off", joined, (*operator).outage},
+		{"recover", nil, (*operator).recoverMajority},
+		{"recover beside a leader", nil, (*operator).recoverBesideLeader},
+		{"back up a deposed leader", nil, (*operator).backupDeposed},
+		{"restore", nil, (*operator).restoreWithoutFollower},
+	}
+}
+
+// operatorFaults may happen at any moment of a run with an operator, also in the middle of a procedure.
+var operatorFaults = []fault{
+	{"a waiting server is killed", (*World).killWaiting},
+	{"the reconciler panics", (*World).panicReconciler},
+	{"a backup is requested", func(w *World) bool { return w.operator.backup(w.victim()) }},
+	{"recover is tried", func(w *World) bool { return w.operator.tryRecover(w.anyServer()) }},
+}
+
+// drawOperations turns a plan into one for an operator. Such a run is short, so that thousands take minutes.
+func (p *plan) drawOperations(r *rand.Rand) {
+	p.voters, p.observers, p.spares, p.clients = pick(r, 3, 3, 3, 5), 0, 0, 2+r.IntN(3)
+	p.tick, p.stepCost, p.lastCounter = pick[time.Duration](r, 200, 500)*time.Millisecond, 0, pick[uint32](r, 0, 0, 0, 40)
+	p.delay, p.diskDelay = min(p.delay, 2*time.Millisecond), min(p.diskDelay, 10*time.Millisecond)
+	p.snapCount, p.segmentBytes, p.largest = pick(r, 10, 30, 100), min(p.segmentBytes, 16<<10), min(p.largest, 2000)
+	p.leaderRefuses, p.bootstrapExpect = false, p.voters
+	p.joins = r.IntN(2) == 0
+	p.reconfig, p.distrustEmpty = p.joins || r.IntN(2) == 0, p.joins || r.IntN(2) == 0
+	if p.joins {
+		// Without bootstrapExpect the first host bootstraps alone, and the others join it.
+		p.removeAfter, p.bootstrapExpect = pick(r, 0, time.Second), pick(r, p.voters, p.voters, 0)
+	}
+	names := []string{"a backup is restored", "the ensemble is parted", "a process is killed"}
+	for _, f := range operatorFaults {
+		names = append(names, f.name)
+	}
+	for _, f := range allFaults {
+		// Only the operator changes members.
+		if r.IntN(3) == 0 && f.name != "members change" && f.name != "members change amid a blackout" {
+			names = append(names, f.name)
+		}
+	}
+	p.only(names...)
+	p.faultEvery = pick(r, 6, 12, 24)
+	for len(p.procedures) < 3 {
+		if next := pick(r, procedures()...); next.fits == nil || next.fits(p) {
+			p.procedures = append(p.procedures, next.name)
+		}
+	}
+}
+
+// work goes through the phases of a run.
+func (o *operator) work() {
+	o.chaos = true
+	for range o.plan.clients {
+		o.clients = append(o.clients, o.newClient(nil))
+	}
+	o.carryOut(procedure{name: "bootstrap", run: (*operator).bootstrap})
+	for _, name := range o.plan.procedures {
+		all := procedures()
+		o.carryOut(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
+	}
+	o.calm()
+	o.farewell()
+}
+
+func (o *operator) carryOut(p procedure) {
+	if o.failed() {
+		return
+	}
+	o.trace.say("operator", "starts the procedure %q", p.name)
+	o.stats.add("procedure: " + p.name)
+	p.run(o)
+	o.settle()
+	o.proceed()
+}
+
+// did records an action that has taken effect.
+func (o *operator) did(s *server, action string) {
+	o.trace.say("operator", "%s: %s", s.name, action)
+	o.stats.add("operator: " + action)
+}
+
+// proceed lets client requests and faults happen for a short while.
+func (o *operator) proceed() {
+	for range 5 + o.rand.IntN(25) {
+		if o.failed() {
+			return
+		}
+		o.move()
+	}
+}
+
+// proceedFor does so for at least d.
+func (o *operator) proceedFor(d time.Duration) {
+	for end := o.clock.us + d.Microseconds(); o.clock.us < end && !o.failed(); {
+		o.move()
+		o.pass(o.between(0, 100*time.Millisecond))
+	}
+}
+
+// waitFor lets clients work, without new faults, until done returns true. The run fails if that takes too long.
+func (o *operator) waitFor(what string, done func() bool) {
+	o.chaos = false
+	o.await(what, 2*o.plan.patience(), func() bool {
+		if o.rand.IntN(4) == 0 {
+			o.act()
+		}
+		return done()
+	})
+	o.chaos = true
+}
+
+// settle lets faults continue for a while, then ends them and waits until every machine that is switched on serves and votes.
+func (o *operator) settle() {
+	o.proceed()
+	if o.failed() {
+		return
+	}
+	o.heal()
+	o.waitFor("all machines serve and vote", func() bool {
+		voters := o.members().Voters()
+		return !slices.ContainsFunc(o.servers, func(s *server) bool { return !s.serving() || !slices.Contains(voters, s.id) })
+	})
+	if !o.failed() {
+		o.removeAbsent()
+		clear(o.named)
+	}
+}
+
+// leader returns the serving leader with the newest epoch, or nil.
+func (o *operator) leader() (leader *server) {
+	for _, s := range o.servers {
+		if s.serving() && s.leads() && (leader == nil || s.life.epoch > leader.life.epoch) {
+			leader = s
+		}
+	}
+	return leader
+}
+
+// awaitLeader ends all faults and returns a leader, or nil if the run has failed.
+func (o *operator) awaitLeader() *server {
+	o.heal()
+	o.waitFor("a leader serves", func() bool { return o.leader() != nil })
+	if o.failed() {
+		return nil
+	}
+	return o.leader()
+}
+
+// otherThan returns a random server that is not s.
+func (o *operator) otherThan(s *server) *server {
+	return pick(o.rand, slices.DeleteFunc(slices.Clone(o.servers), func(other *server) bool { return other == s })...)
+}
+
+// cutOff separates some servers from the others for d. Clients still reach all of them.
+func (o *operator) cutOff(d time.Duration, side ...*server) {
+	inside := func(s *server) bool { return slices.Contains(side, s) }
+	o.partitionFor(d, o.names(inside), o.names(func(s *server) bool { return !inside(s) }))
+}
+
+// switchOff cuts a machine's power. It stays off until switchOn.
+func (o *operator) switchOff(s *server) {
+	s.vanished = s.vanished || o.rand.IntN(2) == 0
+	s.cutPower(false)
+	s.off = true
+	o.servers = slices.DeleteFunc(slices.Clone(o.servers), func(other *server) bool { return other == s })
+}
+
+func (o *operator) switchOn(s *server) {
+	s.off, s.disk.Capacity = false, 0
+	o.servers = append(o.servers, s)
+	s.start()
+}

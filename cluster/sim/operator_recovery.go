@@ -1,0 +1,184 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// recoveryOrder is an order to continue without the majority.
+type recoveryOrder struct {
+	fork    messages.Zxid // the last transaction of the history that the chosen server has
+	mayLose bool          // the operator was warned that acknowledged writes may be lost
+	stays   []messages.ServerID
+}
+
+// reachable returns the servers that respond to the operator, whose own connections are not affected by partitions between servers.
+func (o *operator) reachable() []*server {
+	return slices.DeleteFunc(slices.Clone(o.servers), func(s *server) bool { return !s.responds() })
+}
+
+// responds reports whether the server's process runs and has read its state.
+func (s *server) responds() bool {
+	return s.up() && !s.life.process.paused && !s.life.stopping && s.life.board.Status().ID != 0
+}
+
+// tryRecover requests a recovery at a server while a leader responds. It must be refused.
+func (o *operator) tryRecover(at *server) bool {
+	leader := o.leader()
+	if leader == nil || !leader.responds() || leader.life.board.Status().State != messages.Leading ||
+		!at.responds() || at.volume.foreign {
+		return false
+	}
+	if order, _ := o.commands.recover(at, o.reachable()); order != nil {
+		o.fail(silenceIsNotDeath, "recover at %s orders epoch %d although the leader %s responds", at.name, order.Mark.Epoch, leader.name)
+	}
+	o.did(at, "recover refused beside a leader")
+	return true
+}
+
+// recoverBesideLeader requests a recovery at a member that has lost contact with the others.
+func (o *operator) recoverBesideLeader() {
+	s := o.anyServer()
+	timeout := time.Duration(o.plan.syncLimit+2) * o.plan.tick
+	o.cutOff(timeout+time.Second, s)
+	o.proceedFor(timeout)
+	o.tryRecover(s)
+}
+
+// recoverMajority loses a majority of the machines, recovers the ensemble with the rest, and adds the lost ones again with empty disks.
+//
+// The operator keeps to the manual's preconditions: each member is either reachable or switched off when recover runs, and no majority
+// of the lost members is started again with its old data.
+func (o *operator) recoverMajority() {
+	machines := slices.Clone(o.servers)
+	o.rand.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
+	n := 1 + o.rand.IntN(len(machines)/2)
+	survivors, lost := machines[:n], machines[n:]
+	if o.rand.IntN(2) == 0 { // the survivors fall behind first
+		o.cutOff(2*time.Second, survivors...)
+		o.proceed()
+	}
+	for _, s := range lost {
+		o.switchOff(s)
+	}
+	before := o.recovered
+	o.orderRecovery(true)
+	o.proceed()
+	o.orderRecovery(false) // a crash may have interrupted the first attempt
+	// A server without any node discards its directory and joins as a new member, which is not the case to test here.
+	if back := lost[0]; o.recovered != before && o.rand.IntN(2) == 0 && !holdsNoNode(back.disk) {
+		o.did(back, "lost machine returns after a recovery")
+		o.switchOn(back)
+		o.proceedFor(o.between(500*time.Millisecond, 2*time.Second))
+		o.switchOff(back)
+	}
+	for _, s := range lost {
+		if o.recovered != before {
+			o.mount(s, emptyMedium(), "disk emptied")
+		}
+		o.switchOn(s)
+	}
+}
+
+func holdsNoNode(d *disk.MemFS) bool {
+	t, stopped, err := persistence.LoadStopped(d, dataFolder, "", func(string) {}, func(persistence.Progress) {})
+	return err == nil && stopped.Close() == nil && t.NodeCount() == tree.New().NodeCount()
+}
+
+// orderRecovery runs recover until there is a leader with a quorum. The first attempt ends with its order, and may be hit by a power cut.
+func (o *operator) orderRecovery(first bool) {
+	o.heal()
+	o.waitFor("recover is possible or unnecessary", func() bool {
+		reachable := o.reachable()
+		if len(reachable) < len(o.servers) {
+			return false
+		}
+		if leader := o.leader(); leader != nil {
+			voters := leader.life.board.Status().Members.Voters()
+			return 2*len(o.names(func(s *server) bool { return s.serving() && slices.Contains(voters, s.id) })) > len(voters)
+		}
+		order, mayLose := o.commands.recover(pick(o.rand, reachable...), reachable)
+		if order != nil {
+			o.sendOrder(order, mayLose, first && o.rand.IntN(4) == 0)
+		}
+		return order != nil && first
+	})
+}
+
+func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower bool) {
+	s := o.servers[slices.IndexFunc(o.servers, func(s *server) bool { return int(s.id) == order.Mark.Server })]
+	fork, err := o.lastShared(s)
+	if err != nil {
+		o.fail("harness", "read the log of %s: %v", s.name, err)
+		return
+	}
+	r := recoveryOrder{fork: fork, mayLose: mayLose}
+	for _, m := range order.Members.Members {
+		r.stays = append(r.stays, m.ID)
+	}
+	for _, other := range o.servers {
+		if has, err := o.lastShared(other); err == nil && has > fork && slices.Contains(r.stays, other.id) {
+			o.fail("durability", "the recovery keeps %v, but the survivor %s has logged the committed %v", fork, other.name, has)
+		}
+	}
+	o.recoveries[order.Mark.Epoch] = r
+	o.trace.say("operator", "orders %s to recover in epoch %d; its history is shared up to %v", s.name, order.Mark.Epoch, fork)
+	if cutPower {
+		s.cutWithin(o.rand.IntN(30))
+	}
+	s.life.rt.System.Root.Send(s.life.peer, cluster.Recover{Order: order, Answer: func(err error) {
+		o.trace.say(s.name, "result of the recovery: %v", err)
+	}})
+}
+
+// startTimeline is called when a server starts to serve at a zxid. If that is the first one after a recovery, the history returns to the
+// point up to which the chosen server shared it.
+func (o *operator) startTimeline(s *server, last messages.Zxid) {
+	var epoch uint32
+	for e := range maps.Keys(o.recoveries) {
+		if e <= last.Epoch() {
+			epoch = max(epoch, e)
+		}
+	}
+	if epoch <= o.recovered {
+		return
+	}
+	r := o.recoveries[epoch]
+	o.recovered = epoch
+	o.did(s, "ensemble recovered")
+	for _, m := range o.members().Members {
+		if v := o.counted[m.ID]; !slices.Contains(r.stays, m.ID) && v != nil {
+			o.retired[seat{m.ID, v}] = "was given up by a recovery"
+		}
+	}
+	if r.fork == o.history.last() {
+		return
+	}
+	if !r.mayLose && o.told > r.fork {
+		o.fail(successIsTrue, "recover reported that no write is missing, but it keeps %v and clients have seen %v", r.fork, o.told)
+	}
+	o.did(s, "recovery lost writes, as announced")
+	o.rewind(r.fork)
+}
+
+// rewind forgets everything after a zxid. All clients are replaced, because their expectations come from the abandoned timeline.
+func (o *operator) rewind(fork messages.Zxid) {
+	o.history.truncate(fork)
+	o.told, o.lost = min(o.told, fork), nil
+	o.kept = slices.DeleteFunc(o.kept, func(z messages.Zxid) bool { return z > fork })
+	o.reported = slices.DeleteFunc(o.reported, func(r removal) bool { return r.version > fork })
+	for _, s := range o.servers {
+		s.applied = min(s.applied, fork)
+	}
+	o.dismiss()
+	for range o.plan.clients {
+		o.clients = append(o.clients, o.newClient(nil))
+	}
+}
