@@ -31,6 +31,9 @@ func (w *World) expired(header *messages.TxnHeader) {
 	if i < 0 || !known || led < 0 {
 		return
 	}
+	if v := w.clients[i].visit; v != nil && v.closing {
+		return // the first part of a requested close has no xid either, and may already delete the session's last node
+	}
 	w.stats.add("session expired")
 	c, timeout := w.clients[i], int64(w.clients[i].timeout)*1000
 	// The transaction may be older than its place in the history: its time is that of the leader who let the session expire.
