@@ -277,7 +277,11 @@ func (c *Processor) Resubmit(alive func(messages.ConnID) bool) []messages.Reques
 	items := make([]messages.Request, 0, len(c.byRequest))
 	for _, q := range c.sessions {
 		for _, item := range q.Items() {
-			if r := item.request; r.Ticket != 0 && item.outcome == nil {
+			switch r := item.request; {
+			case r.Ticket == 0 || item.outcome != nil:
+			case r.Op == messages.OpReattach:
+				items = append(items, stage.QuorumCheck(&r))
+			default:
 				items = append(items, r)
 			}
 		}

@@ -163,6 +163,8 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	}
 	last := f.tree.LastZxid()
 	switch {
+	case r.Op == messages.OpReattach && r.Local:
+		f.openedLocal(c, r, outcome.Err)
 	case r.Op == messages.OpReattach:
 		f.reattached(c, r)
 	case outcome.Err == messages.ErrOK: // a sync or a linearizable read
@@ -183,6 +185,16 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 			f.closeAfter(c)
 		}
 	}
+}
+
+// openedLocal replies to a client whose new local session has waited for a quorum.
+func (f *Processor) openedLocal(c *connState, r *messages.Request, code messages.ErrCode) {
+	if code != messages.ErrOK {
+		f.out = f.out.To(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
+		return
+	}
+	d := jute.NewDecoder(r.Body)
+	f.out = f.out.To(messages.SlotConn, &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: d.Int(), Password: d.Buffer()})
 }
 
 // reattached answers a client that has its session back. The session may have been closed by a transaction that came in

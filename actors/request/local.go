@@ -20,13 +20,26 @@ func (p *Processor) OpenLocally(l *localSessions, upgrade bool) {
 // and whatever needs a leader is rejected.
 func (p *Processor) ReadOnly(l *localSessions) { p.locals, p.readOnly = l, true }
 
-// openLocal opens a session that no other server hears of.
+// openLocal opens a session that no other server keeps. Unless this server is read-only, the client gets it only after a quorum has
+// confirmed the leader, as for a linearizable read: this server may be cut off and not have noticed yet. Final then sends the reply.
 func (p *Processor) openLocal(m *messages.Connect) {
 	id := p.newID()
 	s := &localSession{timeout: m.Timeout, password: p.password(id)}
 	p.locals.sessions[id] = s
 	p.bound[id] = m.Conn
-	p.ready(m.Conn, id, s)
+	if p.readOnly {
+		p.ready(m.Conn, id, s)
+		return
+	}
+	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: id, Timeout: s.timeout})
+	p.lastRequest++
+	r := messages.Request{
+		Conn: m.Conn, Session: id, Ticket: p.lastRequest, Op: messages.OpReattach, Local: true,
+		Body: jute.AppendBuffer(jute.AppendInt(nil, s.timeout), s.password),
+	}
+	p.toCommit(&r)
+	check := stage.QuorumCheck(&r)
+	p.toPrep(&check)
 }
 
 // reattachLocal gives a client its local session back, with a new timeout. No other server need be asked.

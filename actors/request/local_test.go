@@ -16,16 +16,18 @@ func newMemberWithLocal(t *testing.T, upgrade bool) (*Processor, messages.Sessio
 	p.InEnsemble(1000)
 	p.OpenLocally(locals, upgrade)
 	p.Connect(&messages.Connect{Conn: 1, Timeout: 4000})
-	out := p.Flush()
-	ready := actortest.Sent[*messages.SessionReady](out, messages.SlotConn)
+	commits, preps, out := sent(t, p)
 	opened := actortest.Sent[*messages.SessionOpened](out, messages.SlotLocal)
-	if len(ready) != 1 || len(opened) != 1 || opened[0].Session != ready[0].Session || opened[0].Timeout != 4000 {
-		t.Fatalf("the client was told %v, the tracker %v", ready, opened)
+	if len(commits) != 1 || len(opened) != 1 || opened[0].Session != commits[0].Session || opened[0].Timeout != 4000 {
+		t.Fatalf("the commit processor got %v, the tracker %v", commits, opened)
 	}
-	if asked := actortest.Sent[*messages.Requests](out, messages.SlotPrep); len(asked) > 0 {
-		t.Fatal("the leader hears of a local session")
+	if len(preps) != 1 || !preps[0].Fresh || preps[0].Op.IsWrite() || preps[0].Ticket != commits[0].Ticket {
+		t.Fatalf("the leader got %v, want one linearizable read", preps)
 	}
-	return p, ready[0].Session, locals
+	if ready := actortest.Sent[*messages.SessionReady](out, messages.SlotConn); len(ready) > 0 {
+		t.Fatal("the session was granted before a quorum confirmed the leader")
+	}
+	return p, opened[0].Session, locals
 }
 
 func ofConn1(session messages.SessionID, op messages.OpCode, body []byte) []messages.Request {
@@ -140,7 +142,7 @@ func TestRejectedUpgradeLeavesTheSessionLocal(t *testing.T) {
 func TestLocalSessionsOutliveThePipeline(t *testing.T) {
 	p, kept, locals := newMemberWithLocal(t, true)
 	p.Connect(&messages.Connect{Conn: 2, Timeout: 4000})
-	upgraded := actortest.Sent[*messages.SessionReady](p.Flush(), messages.SlotConn)[0].Session
+	upgraded := actortest.Sent[*messages.SessionOpened](p.Flush(), messages.SlotLocal)[0].Session
 	p.Requests([]messages.Request{{
 		Conn: 2, Session: upgraded, Op: messages.OpCreate, Body: actortest.CreateRequest("/a", actortest.OpenACL(), stage.FlagEphemeral),
 	}})

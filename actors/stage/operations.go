@@ -77,3 +77,9 @@ func RejectedAs(r *messages.Request) (code messages.ErrCode, was messages.Reques
 	was.Body = d.Rest()
 	return code, was
 }
+
+// QuorumCheck returns the request that the leader gets for a new local session: a linearizable read, which leaders of every
+// release complete once a quorum has confirmed them.
+func QuorumCheck(r *messages.Request) messages.Request {
+	return messages.Request{Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpExists, Local: true, Fresh: true}
+}
