@@ -2,10 +2,13 @@ package persistence
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"path"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -37,6 +40,32 @@ func (s *Store) Shortage(log *txnlog.Log, now int64) *Shortage {
 func (f *Shortage) Over(now int64) bool {
 	free := f.measure()
 	return free >= 0 && (f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
+}
+
+// SaveLater is for a member that has followed in memory and has space again. At the next Recover, Resume or Close, when no stage uses the
+// tree any more, the store installs the tree as if the leader had sent it, and closes the log. The leader might otherwise send its whole
+// log since the disk filled up, which can be far larger. After a failure the state on disk is the earlier one.
+func (f *Shortage) SaveLater(shared *tree.Shared) {
+	s := f.store
+	s.files.locked(func() {
+		s.files.deferred = func() {
+			if err := errors.Join(f.save(shared.Own()), f.log.Close()); err != nil {
+				s.o.Notice(fmt.Sprintf("failed to write the tree that was kept in memory while the disk was full: %v", err))
+			}
+		}
+	})
+}
+
+func (f *Shortage) save(t *tree.Tree) error {
+	have, last := messages.Zxid(f.log.LastZxid()), t.LastZxid()
+	imported, err := f.store.onlyImported(have)
+	if err != nil || imported || last <= have || IsRestore(have) || IsRestore(last) {
+		return err // these need the checks of a synchronisation
+	}
+	if err := f.store.WriteSnapshot(t); err != nil {
+		return err
+	}
+	return f.log.Reset(uint64(last))
 }
 
 // measure returns the free bytes of the fuller disk, or -1 if the log has no space or a small file cannot be written.

@@ -35,15 +35,16 @@ const headroomLow = 24 << 20
 // syncActor writes the log. It has a goroutine of its own, because a disk blocks. What comes while it waits for the disk is
 // the next batch, with one fsync for all of it.
 type syncActor struct {
-	env     *stage.Env
-	log     *txnlog.Log
-	batch   []messages.Proposal
-	waiting []messages.Proposal // for room in the log
-	full    bool
-	slowMs  int64
-	timer   engine.Timer
-	stopped bool
-	repair  repair
+	env      *stage.Env
+	log      *txnlog.Log
+	batch    []messages.Proposal
+	waiting  []messages.Proposal // for room in the log
+	full     bool
+	slowMs   int64
+	timer    engine.Timer
+	stopped  bool
+	repair   repair
+	relieved bool // this server follows in memory only, and has found free space
 
 	came   []arrival // of what is in the batch
 	delay  delay
@@ -299,7 +300,8 @@ func (a *syncActor) space(ctx actor.Context) {
 	room, err := a.log.Headroom()
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
 	if shortage := a.env.Recovery.Full; shortage != nil { // this server follows in memory only
-		full = !shortage.Over(a.env.Clock.MonoUs())
+		a.relieved = a.relieved || shortage.Over(a.env.Clock.MonoUs())
+		full = !a.relieved
 	} else if a.repair.needed {
 		full, err = a.repair.slow, nil // a quick repair only delays writes
 	}
@@ -361,6 +363,10 @@ func (a *syncActor) stop() {
 		return
 	}
 	a.stopped = true
+	if shortage := a.env.Recovery.Full; shortage != nil && a.relieved {
+		shortage.SaveLater(a.env.Tree)
+		return
+	}
 	if !a.env.NoLog && a.repair.guard.Defer(a.env.Tree, a.repair.logged.Items()) {
 		return
 	}

@@ -17,7 +17,7 @@ import (
 //   - If the disk fills up during the broadcast, the learner stays a follower and applies what the others commit. Its sync stage
 //     acknowledges nothing until the log has caught up.
 //   - If there is no space to synchronise, the learner presents itself as an observer, whose promises no leader counts, and takes the
-//     leader's history into memory only. When there is space it ends the role and synchronises again from its unchanged disk.
+//     leader's history into memory only. When there is space it ends the role, its tree is saved, and it synchronises as usual.
 
 // inMemory reports whether the learner must not write to the disk.
 func (s *LearnerStart) inMemory() bool { return s.State != nil && s.State.Full != nil }
