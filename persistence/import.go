@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -25,6 +27,8 @@ type ImportOptions struct {
 	Emulate353TTL bool          // TTL nodes are written as ZooKeeper 3.5.3 did
 	IgnoreDigests bool          // the tree isn't compared with ZooKeeper's digests
 	Done          func(*Import) // hears what was imported; may be nil
+	// RefusePartial makes an import fail with ErrPartialImport if the files show that transactions may be missing.
+	RefusePartial bool
 }
 
 // Import is what was imported from a ZooKeeper.
@@ -67,8 +71,12 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	if err != nil {
 		return nil, err
 	}
-	if due, err := s.dir.findImport(snapshots, segments); err != nil || !due {
+	due, err := s.dir.findImport(snapshots, segments)
+	if err != nil {
 		return nil, err
+	}
+	if !due {
+		return nil, s.refuseEpochsAlone()
 	}
 	p, err := s.readImport(clock, progress)
 	if err != nil {
@@ -76,6 +84,9 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	}
 	if p.Changed != "" {
 		return nil, fmt.Errorf("%s: %w that is in use: the file changed while it was read; stop that ZooKeeper first", p.Changed, ErrForeignData)
+	}
+	if err := p.Partial(); err != nil && s.o.Import.RefusePartial {
+		return nil, err
 	}
 	return p.Tree, s.keepImport(p)
 }
@@ -108,6 +119,9 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 		return nil, err
 	}
 	p := &Import{State: st, Changed: before.changed(after)}
+	if p.Changed != "" { // the end of a file that is being written shows nothing
+		st.Missing = slices.DeleteFunc(st.Missing, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
+	}
 	p.Zxid, p.Accepted, p.Current = beginning(st, s.o.Import)
 	config := st.Tree.ConfigNode()
 	if !s.o.Import.Member {

@@ -128,17 +128,35 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	if err != nil {
 		return false, err
 	}
+	logged, err := d.hasLogged(segments)
+	if err != nil {
+		return false, err
+	}
 	wentOn := marked && newest > mark.newestLog
 	switch {
-	case len(segments) > 0 || len(snapshots) > 0 && snapshots[0].Zxid != 0 && (!marked || snapshots[0].Zxid != uint64(mark.begin)):
+	case logged || len(snapshots) > 0 && snapshots[0].Zxid != 0 && (!marked || snapshots[0].Zxid != uint64(mark.begin)):
 		if wentOn {
 			return false, d.twoHistories(mark, newest)
 		}
 		return false, nil
-	case len(snapshots) > 0 && snapshots[0].Zxid != 0:
+	case len(snapshots) > 0 && (snapshots[0].Zxid != 0 || marked && mark.begin == 0):
 		return wentOn, nil
 	}
 	return true, nil
+}
+
+// hasLogged reports whether this server has logged a transaction, also in a directory that is no longer its dataLogDir.
+func (d *DataDir) hasLogged(segments []txnlog.Segment) (bool, error) {
+	end, err := d.readLogEnd()
+	if err != nil || len(segments) > 0 || end.First != 0 || end.Last != 0 {
+		return err == nil, err
+	}
+	other := d.otherLog(d.zookeeper.dataDir, end)
+	if other == "" || !exists(d.fs, other) {
+		return false, nil
+	}
+	segments, err = txnlog.ListSegments(d.fs, other)
+	return len(segments) > 0, err
 }
 
 func (d *DataDir) twoHistories(mark importMark, newest uint64) error {

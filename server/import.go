@@ -24,7 +24,7 @@ func ImportStore(c *config.Config) persistence.StoreOptions {
 func importOptions(c *config.Config) persistence.ImportOptions {
 	return persistence.ImportOptions{
 		Member: c.Ensemble.Distributed(), Follows: len(c.Follow.Servers) > 0, Emulate353TTL: c.Nodes.Emulate353TTL,
-		IgnoreDigests: !c.Data.DigestEnabled,
+		IgnoreDigests: !c.Data.DigestEnabled, RefusePartial: true,
 	}
 }
 
@@ -38,5 +38,5 @@ func (s *Server) imported(p *persistence.Import) {
 	s.log.Info().Str("component", "recovery").Str("snapshot", p.Snapshot).Int64("replayed", p.Replayed).Int64("digests_checked", p.Checked).
 		Int("nodes", p.Tree.Summary().Nodes).Int("sessions", p.Tree.SessionCount()).Stringer("zookeeper_zxid", p.Last).Stringer("zxid", p.Zxid).
 		Str("digest", fmt.Sprintf("%016x", p.Digest)).Int64("ms", p.Took.Milliseconds()).
-		Msg("ZooKeeper's data were imported; its own files are as they were, and are not needed any more")
+		Msg("ZooKeeper's data were imported; its own files are unchanged; keep them until you have checked the data")
 }

@@ -30,6 +30,7 @@ type logFile struct {
 	last bool // no newer log follows
 	// notice tells of a torn end, which no client was ever told of.
 	notice string
+	unread bool // there are bytes after the zeros that end the log
 }
 
 func openLog(fsys disk.FS, f file, last bool) (*logFile, error) {
@@ -167,6 +168,7 @@ func (l *logFile) behind(at int64) error {
 		}
 		for i, c := range buf[:n] {
 			if c != 0 {
+				l.unread = true
 				l.notice = fmt.Sprintf("%s ends at byte %d, but there are bytes from %d on; they are left out, as ZooKeeper does",
 					l.path, at, from+int64(i))
 				return nil

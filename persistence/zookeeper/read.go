@@ -48,6 +48,8 @@ type State struct {
 	Checked           int64         // how many of their digests were compared with the tree, and fitted
 	// Notices are what a person may want to know: files that were damaged, or whose writing was cut off, and what was done instead.
 	Notices []string
+	// Missing lists the signs that ZooKeeper had transactions which are not in Tree. It is empty if the files look complete.
+	Missing []string
 }
 
 // reader reads one folder.
@@ -59,6 +61,7 @@ type reader struct {
 	// skipped is the newest snapshot that isn't whole, and why.
 	skipped file
 	why     error
+	logged  messages.Zxid // the last transaction in the logs that were read, also if the snapshot has it
 }
 
 // Read builds the tree that a ZooKeeper would start with: from the newest whole snapshot and the transactions behind it. It changes nothing
@@ -82,6 +85,7 @@ func Read(fsys disk.FS, o ReadOptions) (*State, error) {
 	if err := r.epochs(); err != nil {
 		return nil, err
 	}
+	r.checkEnd()
 	return &r.state, r.checkSkipped()
 }
 
@@ -131,6 +135,9 @@ func (r *reader) withSkipped(err error) error {
 // only after many of them.
 func (r *reader) withoutSnapshot() error {
 	if len(r.logs) == 0 || r.logs[0].zxid.Counter() == 1 {
+		if len(r.logs) > 0 && r.logs[0].zxid.Epoch() > 1 {
+			r.missing("there is no usable snapshot, and the first log, %s, begins in epoch %d", r.logs[0].path, r.logs[0].zxid.Epoch())
+		}
 		return r.replay(NewBuilder(), 0, 0)
 	}
 	first := r.logs[0]
@@ -139,6 +146,7 @@ func (r *reader) withoutSnapshot() error {
 			first.zxid), Lost: "all transactions before it", Remedy: "bring the snapshots back, or " + anotherMember}
 	}
 	r.notice("there is no snapshot: the transactions before %v are missing, as snapshot.trust.empty=true allows", first.zxid)
+	r.missing("there is no usable snapshot of the transactions before %v", first.zxid)
 	b := NewBuilder()
 	b.incomparable = true
 	return r.replay(b, first.zxid-1, 0)
@@ -153,6 +161,7 @@ func (r *reader) checkSkipped() error {
 	if r.state.Member && r.state.Snapshot != "" {
 		r.notice("the logs end at %v, before the damaged snapshot %s: this member lags behind the others until it has synchronised with them",
 			r.state.Last, r.skipped.path)
+		r.missing("the transactions after %v are only in the damaged snapshot %s", r.state.Last, r.skipped.path)
 		return nil
 	}
 	return fmt.Errorf("the logs end at %v, before the damaged snapshot; what lies between is in that file alone: %w", r.state.Last, r.why)

@@ -25,6 +25,8 @@ type replay struct {
 	misfit  error // of the last digest, where it may still be right
 	checked bool  // the next one must fit
 	notices []string
+	missing []string // see State.Missing
+	gap     string   // the same, unless a digest fits and so proves that nothing is missing
 }
 
 func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
@@ -38,9 +40,8 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 		logs = logs[1:]
 	}
 	p.logs = len(logs)
-	if len(logs) > 0 && logs[0].zxid > from+1 && r.why != nil {
-		p.notices = append(p.notices, fmt.Sprintf("the first log behind %v is %s: if logs were removed before it, their transactions are missing",
-			from, logs[0].path))
+	if len(logs) > 0 && logs[0].zxid > from+1 && (r.why != nil || from.Counter() != 0) {
+		p.gap = fmt.Sprintf("the first log behind %v is %s: if logs were removed before it, their transactions are missing", from, logs[0].path)
 	}
 	var total, done int64
 	for _, f := range logs {
@@ -61,6 +62,9 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 		}
 		if l.notice != "" {
 			p.notices = append(p.notices, l.notice)
+		}
+		if l.unread {
+			p.missing = append(p.missing, l.path+" has data after a gap of zeros, which cannot be read")
 		}
 		done += l.size
 	}
@@ -84,7 +88,7 @@ func (p *replay) log(l *logFile, done, total int64) error {
 			return l.damage(at, err.Error())
 		}
 		zxid := t.Header.Zxid
-		if zxid <= p.last { // older than the snapshot, or there twice since the server was told to drop its end
+		if p.r.logged = max(p.r.logged, zxid); zxid <= p.last { // older than the snapshot, or there twice since the server was told to drop its end
 			continue
 		}
 		if !zxid.Follows(p.last) {
@@ -163,7 +167,11 @@ func (p *replay) finish() error {
 		return &disk.DamageError{File: p.r.state.Snapshot, What: p.misfit.Error(), Lost: "the certainty that the tree is right",
 			Remedy: digestRemedy}
 	}
+	if p.gap != "" && p.fitted == 0 {
+		p.notices, p.missing = append(p.notices, p.gap), append(p.missing, p.gap)
+	}
 	s := &p.r.state
+	s.Missing = append(s.Missing, p.missing...)
 	s.Tree, s.Last, s.Logs, s.Replayed, s.Checked = t, p.last, p.logs, p.replayed, p.fitted
 	s.Release, s.Notices = p.b.signs.String(), append(s.Notices, p.notices...)
 	return nil

@@ -27,18 +27,22 @@ myid is a member's.
 ZooKeeper's files are only read. What is written lies beside them in the folder troupe of dataDir and dataLogDir; without it everything is
 as it was. Stop ZooKeeper first; for a --dry-run it may run. Ctrl-C leaves everything as it was.
 
+If the files show that transactions may be missing, most often because dataLogDir is not set or not mounted, this command and "troupe serve"
+refuse them. --allow-partial imports what is there; "troupe serve" then starts.
+
 Exit code: 0 imported, or it can be; 1 it can't be; 2 used wrongly; 130 Ctrl-C.`
 
 // importing is one call of troupe import.
 type importing struct {
-	cmd    *cobra.Command
-	flags  operate.Flags
-	dryRun bool
-	conf   *config.Config
-	source string // what was named
-	file   string // the zoo.cfg; "": none was found
-	moved  bool   // its relative paths are those of its own folder
-	member bool   // of an ensemble
+	cmd     *cobra.Command
+	flags   operate.Flags
+	dryRun  bool
+	partial bool // --allow-partial
+	conf    *config.Config
+	source  string // what was named
+	file    string // the zoo.cfg; "": none was found
+	moved   bool   // its relative paths are those of its own folder
+	member  bool   // of an ensemble
 }
 
 // NewImport makes the command.
@@ -53,6 +57,7 @@ func NewImport() *cobra.Command {
 		RunE:    func(_ *cobra.Command, args []string) error { return i.run(args[0]) },
 	}
 	i.cmd.Flags().BoolVar(&i.dryRun, "dry-run", false, "only tell what would be imported")
+	i.cmd.Flags().BoolVar(&i.partial, "allow-partial", false, "import although transactions may be missing")
 	i.cmd.Flags().BoolVar(&i.flags.JSON, "json", false, "print the answer as JSON")
 	return i.cmd
 }
@@ -64,7 +69,7 @@ func (i *importing) run(source string) error {
 		return operate.UsageError{Err: fmt.Errorf("import: %w", err)}
 	}
 	store := server.ImportStore(i.conf)
-	store.Import.Member = i.member
+	store.Import.Member, store.Import.RefusePartial = i.member, !i.partial
 	if !i.dryRun {
 		if err := i.checkPort(); err != nil {
 			return err
@@ -76,7 +81,10 @@ func (i *importing) run(source string) error {
 	}
 	r := reportOf(p, i.conf, i.file != "", warnings)
 	r.Imported = !i.dryRun
-	return i.flags.Print(i.cmd, r, func(w io.Writer) { r.write(w, i) })
+	if err := i.flags.Print(i.cmd, r, func(w io.Writer) { r.write(w, i) }); err != nil || i.partial {
+		return err
+	}
+	return p.Partial()
 }
 
 // importEnd is how the reading ended.

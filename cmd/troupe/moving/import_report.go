@@ -40,7 +40,8 @@ type importReport struct {
 	Checked       int64    `json:"digests_checked"`
 	Digest        string   `json:"digest"` // members with the same tree have the same one
 	Notices       []string `json:"notices"`
-	Advice        []string `json:"advice"` // what will differ, or needs a setting
+	Missing       []string `json:"missing"` // signs that transactions are missing
+	Advice        []string `json:"advice"`  // what will differ, or needs a setting
 	Seconds       float64  `json:"seconds"`
 }
 
@@ -57,7 +58,7 @@ func reportOf(p *persistence.Import, c *config.Config, configured bool, warnings
 		Zxid: p.Last.String(), Begins: p.Zxid.String(), AcceptedEpoch: p.Accepted, CurrentEpoch: p.Current,
 		Nodes: sum.Nodes, Ephemerals: sum.Ephemerals, Sessions: sum.Sessions, DataBytes: sum.DataSize,
 		Logs: p.Logs, Replayed: p.Replayed, Checked: p.Checked, Digest: fmt.Sprintf("%016x", p.Digest),
-		Notices: append([]string{}, p.Notices...), Advice: []string{}, Seconds: p.Took.Seconds(),
+		Notices: append([]string{}, p.Notices...), Missing: append([]string{}, p.Missing...), Advice: []string{}, Seconds: p.Took.Seconds(),
 	}
 	if p.Snapshot != "" {
 		r.Snapshot = absolute(p.Snapshot)
@@ -148,16 +149,16 @@ func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int)
 	for _, s := range foreign {
 		r.add("ACLs name the authentication scheme %q, which this server doesn't have: nobody gets rights by it", s)
 	}
-	if r.Logs == 0 {
-		r.add("there is no log: if ZooKeeper had a dataLogDir, name its zoo.cfg, or what is in the log is missing")
-	}
 }
 
 // write tells it to a person.
 func (r *importReport) write(w io.Writer, i *importing) {
 	verdict := "can be imported"
-	if r.Imported {
+	switch {
+	case r.Imported:
 		verdict = "was imported"
+	case len(r.Missing) > 0:
+		verdict = "looks incomplete"
 	}
 	fmt.Fprintf(w, "%s %s, up to transaction %s\n", messages.Printable(r.DataDir), verdict, r.Zxid)
 	row := func(name, format string, args ...any) {
@@ -187,7 +188,7 @@ func (r *importReport) write(w io.Writer, i *importing) {
 	for _, part := range []struct {
 		title string
 		lines []string
-	}{{"found", r.Notices}, {"to know", r.Advice}} {
+	}{{"possibly missing", r.Missing}, {"found", r.Notices}, {"to know", r.Advice}} {
 		if len(part.lines) > 0 {
 			fmt.Fprintf(w, "\n%s:\n", part.title)
 		}
@@ -197,6 +198,10 @@ func (r *importReport) write(w io.Writer, i *importing) {
 	}
 	if r.Imported {
 		fmt.Fprintf(w, "\nZooKeeper's files are as they were. Go on with: %s\n", messages.Printable(i.serve()))
+		return
+	}
+	if len(r.Missing) > 0 {
+		fmt.Fprintln(w, "\nNothing was changed.")
 		return
 	}
 	fmt.Fprintf(w, "\nNothing was changed. When ZooKeeper is stopped: %s\n", messages.Printable(i.serve()))

@@ -65,7 +65,7 @@ func TestImport(t *testing.T) {
 	own := filepath.Join(dir, "troupe")
 	var r importReport
 	for _, dryRun := range []bool{true, false} {
-		args := []string{dir, "--json"}
+		args := []string{dir, "--json", "--allow-partial"}
 		if dryRun {
 			args = append(args, "--dry-run")
 		}
@@ -113,5 +113,21 @@ func TestImportFails(t *testing.T) {
 	}
 	if isThere(filepath.Join(dir, "troupe")) {
 		t.Error("a folder is left of an import that has failed")
+	}
+}
+
+// A snapshot without a log is reported by the dry run and refused by the import, which leaves nothing behind.
+func TestImportRefusesPartialData(t *testing.T) {
+	dir := leftBehind(t)
+	out, err := runImport(t, dir, "--dry-run")
+	if !errors.Is(err, persistence.ErrPartialImport) || !strings.Contains(out, "looks incomplete") || strings.Contains(out, "troupe serve") {
+		t.Errorf("the dry run: %v\n%s", err, out)
+	}
+	_, err = runImport(t, dir)
+	if !errors.Is(err, persistence.ErrPartialImport) || !strings.Contains(err.Error(), "--allow-partial") {
+		t.Errorf("the import: %v", err)
+	}
+	if isThere(filepath.Join(dir, "troupe")) {
+		t.Error("the refused import has left a directory")
 	}
 }

@@ -1,0 +1,55 @@
+package zookeeper
+
+import (
+	"encoding/json"
+	"fmt"
+	"path"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// ZooKeeper does not record where its history ends, so a part of its files looks like an earlier state. These are the signs of that.
+
+func (r *reader) missing(format string, args ...any) {
+	r.state.Missing = append(r.state.Missing, fmt.Sprintf(format, args...))
+}
+
+// checkEnd looks for signs that the newest logs are not among the files.
+func (r *reader) checkEnd() {
+	s := &r.state
+	dirs := folders(r.o.DataDir, r.o.LogDir)
+	logDir := path.Join(dirs[len(dirs)-1], versionFolder)
+	switch {
+	case len(r.logs) == 0 && r.exported():
+	case len(r.logs) == 0:
+		r.missing("there is no transaction log in %s, so everything after the snapshot of %v is missing", logDir, s.SnapshotZxid)
+	case s.Replayed == 0 && r.logs[len(r.logs)-1].zxid <= s.SnapshotZxid && !reached(r.logged, s.SnapshotZxid):
+		r.missing("the logs in %s end at %v, before the snapshot of %v, so the newer logs are elsewhere", logDir, r.logged, s.SnapshotZxid)
+	case s.Current > s.Last.Epoch()+1:
+		// One epoch without a transaction is usual: the remaining members elect a leader while an ensemble is being stopped.
+		r.missing("the last transaction is %v, of epoch %d, but this member has reached epoch %d", s.Last, s.Last.Epoch(), s.Current)
+	}
+}
+
+// exported reports whether the snapshot was written by WriteFolder, which writes no log, and no ZooKeeper has run on it: that would have
+// rewritten the snapshot or begun an epoch.
+func (r *reader) exported() bool {
+	name := path.Join(r.o.DataDir, versionFolder, recordName)
+	var last record
+	b, err := disk.ReadSmallFile(r.fs, name, 1<<12)
+	if err != nil || json.Unmarshal(b, &last) != nil || last.Zxid != uint64(r.state.Last) || r.state.Accepted != r.state.Last.Epoch() {
+		return false
+	}
+	recorded, err := r.fs.Stat(name)
+	if err != nil {
+		return false
+	}
+	written, err := r.fs.Stat(r.state.Snapshot)
+	return err == nil && !written.ModTime.After(recorded.ModTime)
+}
+
+// CurrentEpoch returns the epoch that a ZooKeeper member with this dataDir has reached, 0 if it has no such file.
+func CurrentEpoch(fsys disk.FS, dataDir string) (uint32, error) {
+	epoch, _, err := (&reader{fs: fsys}).epoch(path.Join(dataDir, versionFolder, currentEpoch), 0)
+	return epoch, err
+}
