@@ -57,3 +57,14 @@ func Flip(t T, fsys disk.FS, name string, off int64, bits byte) {
 	Must(t, err)
 	Must(t, f.Sync())
 }
+
+// RemoveAll removes a file, or a directory with its contents.
+func RemoveAll(t T, fsys disk.FS, name string) {
+	t.Helper()
+	if children, err := fsys.ReadDir(name); err == nil {
+		for _, child := range children {
+			RemoveAll(t, fsys, name+"/"+child)
+		}
+	}
+	Must(t, fsys.Remove(name))
+}

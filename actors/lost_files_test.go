@@ -1,0 +1,120 @@
+package actors_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+)
+
+const firstSegment = "data/troupe/log/log.0000000000000001"
+
+// losses are what a cleaner or an operator may do to the files of a running server.
+var losses = map[string]func(t *testing.T, m *disk.MemFS){
+	"log deleted": func(t *testing.T, m *disk.MemFS) { disktest.RemoveAll(t, m, firstSegment) },
+	"log replaced": func(t *testing.T, m *disk.MemFS) {
+		disktest.Must(t, disk.WriteFileAtomic(m, firstSegment, []byte("x")))
+	},
+	"log truncated": func(t *testing.T, m *disk.MemFS) {
+		f, err := m.OpenRW(firstSegment)
+		disktest.Must(t, err)
+		disktest.Must(t, errors.Join(f.Truncate(0), f.Close()))
+	},
+	"log directory deleted":  func(t *testing.T, m *disk.MemFS) { disktest.RemoveAll(t, m, "data/troupe/log") },
+	"snapshots deleted":      func(t *testing.T, m *disk.MemFS) { disktest.RemoveAll(t, m, "data/troupe/snapshots") },
+	"data directory deleted": func(t *testing.T, m *disk.MemFS) { disktest.RemoveAll(t, m, "data") },
+}
+
+func (c *client) mustCreate(path string) {
+	c.p.t.Helper()
+	if r := c.call(messages.OpCreate, createRequest(path, 0)); r.err != messages.ErrOK {
+		c.p.t.Fatalf("create %s: %v", path, r)
+	}
+}
+
+// mustSurvive starts a server on the disk as a power cut would leave it, and checks that it has the nodes.
+func mustSurvive(t *testing.T, m *disk.MemFS, paths ...string) {
+	t.Helper()
+	c := newPipeline(t, pipelineOptions{disk: m.CrashClone(nil)}).connect(nil)
+	for _, path := range paths {
+		if r := c.call(messages.OpGetData, getRequest(path, false)); r.err != messages.ErrOK {
+			t.Errorf("%s after a restart: %v", path, r)
+		}
+	}
+}
+
+func TestLostFilesAreWrittenAgain(t *testing.T) {
+	for loss, lose := range losses {
+		for when, then := range map[string]func(p *pipeline, c *client) []string{
+			"before the next write": func(p *pipeline, c *client) []string {
+				c.mustCreate("/after")
+				return []string{"/after"}
+			},
+			"when idle": func(p *pipeline, _ *client) []string {
+				p.pass(time.Second)
+				return nil
+			},
+			"at a stop": func(p *pipeline, _ *client) []string {
+				p.stop()
+				disktest.Must(p.t, p.store.Close())
+				return nil
+			},
+		} {
+			t.Run(loss+"/"+when, func(t *testing.T) {
+				p := newPipeline(t, pipelineOptions{})
+				c := p.connect(nil)
+				c.mustCreate("/before")
+				p.pass(10 * time.Millisecond)
+				lose(t, p.disk)
+				mustSurvive(t, p.disk, append(then(p, c), "/before")...)
+			})
+		}
+	}
+}
+
+// The log is deleted at an arbitrary step while writes are in flight. Everything that is acknowledged by the end is on disk.
+func TestLogDeletedDuringWrites(t *testing.T) {
+	for seed := uint64(1); seed <= seeds(40); seed++ {
+		p := newPipeline(t, pipelineOptions{seed: seed})
+		c := p.connect(nil)
+		var paths []string
+		for i := range 20 {
+			paths = append(paths, fmt.Sprintf("/n%d", i))
+			c.ask(messages.OpCreate, createRequest(paths[i], 0))
+			for range seed % 13 {
+				p.steps.Step()
+			}
+			if i == 10 {
+				disktest.RemoveAll(t, p.disk, "data/troupe/log")
+			}
+		}
+		p.settle()
+		if got := c.take(); len(got) != len(paths) {
+			t.Fatalf("seed %d: %d of %d writes were answered", seed, len(got), len(paths))
+		}
+		mustSurvive(t, p.disk, paths...)
+	}
+}
+
+func TestWritesAreRefusedUntilLostFilesCanBeWritten(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{})
+	c := p.connect(nil)
+	c.mustCreate("/before")
+	disktest.RemoveAll(t, p.disk, firstSegment)
+	p.disk.Capacity = 1
+	p.pass(2 * time.Second)
+	if r := c.call(messages.OpCreate, createRequest("/refused", 0)); r.err != messages.ErrNotReadOnly || !p.rt.Metrics.DiskFull.Load() {
+		t.Errorf("a write without a log: %v, reported %v", r, p.rt.Metrics.DiskFull.Load())
+	}
+	if r := c.call(messages.OpGetData, getRequest("/before", false)); r.err != messages.ErrOK {
+		t.Errorf("a read without a log: %v", r)
+	}
+	p.disk.Capacity = 0
+	p.pass(2 * time.Second)
+	c.mustCreate("/after")
+	mustSurvive(t, p.disk, "/before", "/after")
+}
