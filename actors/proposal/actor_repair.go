@@ -84,8 +84,10 @@ func heldSize(items []messages.Proposal) (bytes int) {
 func (a *syncActor) hold(items []messages.Proposal) {
 	r := &a.repair
 	a.waiting = append(a.waiting, items...)
+	r.heldBytes += heldSize(items)
+	fits := r.heldBytes <= maxHeldBytes && len(a.waiting) <= a.env.Options.SnapCount // beyond that a snapshot is due anyway
 	// A snapshot in progress may be older than the tree, and then needs all that is held.
-	if r.heldBytes += heldSize(items); r.heldBytes <= maxHeldBytes || r.running && r.heldBytes <= 8*maxHeldBytes {
+	if fits || r.running && r.heldBytes <= 8*maxHeldBytes {
 		return
 	}
 	applied := a.env.Tree.LastZxid()

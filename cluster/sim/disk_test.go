@@ -26,7 +26,7 @@ func newTrio(t *testing.T, localSessions bool) *trio {
 	e := &trio{t: t}
 	e.World = newWorld(Options{Seed: 1, Log: &e.log, tune: func(p *plan) {
 		*p = plan{
-			voters: 3, tick: 200 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 5, snapCount: 1000,
+			voters: 3, tick: 200 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 5, snapCount: 50,
 			segmentBytes: 16 << 10, buffer: 1 << 20, delay: 100 * time.Microsecond, localSessions: localSessions,
 		}
 	}})
@@ -117,12 +117,12 @@ func TestDeletedFilesInAnEnsemble(t *testing.T) {
 
 func TestFollowerWithAFullDisk(t *testing.T) {
 	for name, c := range map[string]struct {
-		size    int
+		writes  int
 		restart bool
 	}{
-		"catches up from memory":     {size: 4 << 10},
-		"catches up from a snapshot": {size: 900 << 10},
-		"starts with a full disk":    {size: 4 << 10, restart: true},
+		"catches up from memory":     {writes: 10},
+		"catches up from a snapshot": {writes: 70},
+		"starts with a full disk":    {writes: 10, restart: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newTrio(t, false)
@@ -130,13 +130,13 @@ func TestFollowerWithAFullDisk(t *testing.T) {
 			full.disk.Capacity = 1
 			if c.restart {
 				full.kill("is killed")
-				e.write(writer, 10, c.size)
+				e.write(writer, 10, 4<<10)
 				full.start()
 				e.awaitAll()
 			}
 			reader := e.connect(full)
 			connection, left := reader.visit, e.rolesLeft()
-			e.write(writer, 20, c.size)
+			e.write(writer, c.writes, 4<<10)
 			e.pass(5 * time.Second)
 			e.write(reader, 1, 1)
 			if e.rolesLeft() != left || reader.visit != connection || !full.life.rt.Metrics.DiskFull.Load() {
@@ -153,7 +153,7 @@ func TestFollowerWithAFullDisk(t *testing.T) {
 
 			full.disk.Capacity = 0
 			e.must("the follower has space", func() bool { return !full.life.rt.Metrics.DiskFull.Load() && full.serving() })
-			if snapshot := strings.Contains(e.log.String(), "continues from a new snapshot"); snapshot != (c.size > 100<<10) {
+			if snapshot := strings.Contains(e.log.String(), "continues from a new snapshot"); snapshot != (c.writes > e.plan.snapCount) {
 				t.Errorf("caught up from a snapshot: %v", snapshot)
 			}
 			e.pass(time.Second)

@@ -54,6 +54,6 @@ func TestExportIsCompleteWithoutALog(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || len(s.Missing) > 0 {
-		t.Errorf("%+v, %v", s, err)
+		t.Errorf("%+v, %v\n%s", s, err, fsys.Tree())
 	}
 }
