@@ -194,7 +194,9 @@ func (f *Processor) openedLocal(c *connState, r *messages.Request, code messages
 		return
 	}
 	d := jute.NewDecoder(r.Body)
-	f.out = f.out.To(messages.SlotConn, &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: d.Int(), Password: d.Buffer()})
+	ready := &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: d.Int(), Password: d.Buffer()}
+	f.out = f.out.To(messages.SlotLocal, &messages.SessionOpened{Session: r.Session, Timeout: ready.Timeout}) // its timeout starts now
+	f.out = f.out.To(messages.SlotConn, ready)
 }
 
 // reattached answers a client that has its session back. The session may have been closed by a transaction that came in

@@ -34,7 +34,7 @@ func (r *reader) checkEnd() {
 // exported reports whether the snapshot was written by WriteFolder, which writes no log, and no ZooKeeper has run on it: that would have
 // rewritten the snapshot or begun an epoch.
 func (r *reader) exported() bool {
-	name := path.Join(r.o.DataDir, versionFolder, recordName)
+	name := path.Join(r.o.DataDir, recordName)
 	var last record
 	b, err := disk.ReadSmallFile(r.fs, name, 1<<12)
 	if err != nil || json.Unmarshal(b, &last) != nil || last.Zxid != uint64(r.state.Last) || r.state.Accepted != r.state.Last.Epoch() {
