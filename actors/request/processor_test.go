@@ -124,14 +124,8 @@ func TestNewSessionsHaveTheirPassword(t *testing.T) {
 			p.OpenLocally(newLocalSessions(), true)
 		}
 		p.Connect(&messages.Connect{Conn: 1, Timeout: 4000})
-		out := p.Flush()
-		var got []byte
-		if local == 1 {
-			got = actortest.Sent[*messages.SessionReady](out, messages.SlotConn)[0].Password
-		} else {
-			d := jute.NewDecoder(actortest.Sent[*messages.Requests](out, messages.SlotPrep)[0].Items[0].Body)
-			_, got = d.Int(), d.Buffer()
-		}
+		d := jute.NewDecoder(actortest.Sent[*messages.Requests](p.Flush(), messages.SlotCommit)[0].Items[0].Body)
+		_, got := d.Int(), d.Buffer()
 		if !bytes.Equal(got, txn.Password(100)) {
 			t.Errorf("the password is %x", got)
 		}
