@@ -95,8 +95,8 @@ func (s *Store) recreateDirectories() error {
 	return errors.Join(s.dir.Close(), s.dir.lock(o))
 }
 
-// restoreSmallFiles writes those that are missing and, if the directory was replaced by a copy, those that differ. The format file is first:
-// without it and without a snapshot, a start would take the directory for a new one.
+// restoreSmallFiles writes those that are missing and, if the directory was replaced by a copy, those that differ. The format file is
+// first: without it and without a snapshot, a start would take the directory for a new one.
 func (s *Store) restoreSmallFiles() error {
 	replaced := false
 	s.files.locked(func() { replaced = s.files.anchors[0].lost() })

@@ -41,7 +41,8 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 	}
 	p.logs = len(logs)
 	if len(logs) > 0 && logs[0].zxid > from+1 && (r.why != nil || from.Counter() != 0) {
-		p.gap = fmt.Sprintf("the first log behind %v is %s: if logs were removed before it, their transactions are missing", from, logs[0].path)
+		p.gap = fmt.Sprintf("the first log behind %v is %s: if logs were removed before it, their transactions are missing",
+			from, logs[0].path)
 	}
 	var total, done int64
 	for _, f := range logs {
