@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // sortMore lets final go on putting children in order. dropOrders comes now and then as long as there are orders. Both come by the clock,
@@ -34,6 +35,8 @@ func (a *finalActor) other(ctx actor.Context) {
 			a.keepOrders(ctx)
 		}
 	case *actor.Stopping:
+		// The next role replays uncommitted transactions into this tree, without the lock, while connections may still be open.
+		a.env.Tree.Write(func(*tree.Tree) { a.reads.close() })
 		for _, timer := range []engine.Timer{a.sorting, a.unused} {
 			if timer != nil {
 				timer.Stop()

@@ -28,7 +28,7 @@ type DirectReads struct {
 	metrics *engine.Metrics
 	// unsettled says that the tree shows what its watchers haven't been told. It changes to true under the tree's write lock.
 	unsettled atomic.Bool
-	closed    atomic.Bool // the tree is wrong
+	closed    atomic.Bool // the tree is wrong, or the final stage has stopped
 	readers   sync.Pool
 }
 
@@ -64,7 +64,7 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 	began := d.clock.MonoUs()
 	r.core.now, r.items, r.n = began, items, 0
 	d.tree.Read(func(t *tree.Tree) {
-		if !d.unsettled.Load() && upToDate() {
+		if !d.unsettled.Load() && !d.closed.Load() && upToDate() {
 			r.answer(t)
 		}
 	})
