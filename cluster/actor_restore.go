@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -132,6 +133,8 @@ func (s *replacing) proceed(ctx actor.Context) {
 }
 
 func (s *replacing) replace(disk *persistence.Recovered) (*persistence.Recovered, error) {
+	// A learner notices at its next tick that syncLimit has passed, and gets another tick to close its connections.
+	s.restore.With.DelaySessions(s.m.Tick * time.Duration(s.m.SyncLimit+2))
 	replaced, err := s.restore.With.Install(disk)
 	if errors.Is(err, persistence.ErrNotReplaced) {
 		s.answerRestore(err)

@@ -135,7 +135,8 @@ type Touches struct {
 // Followers tells a leader's prep, on one server, which servers acknowledge proposals at the moment, the leader among them,
 // by rising id. Some of them may not be voters yet.
 type Followers struct {
-	Servers []ServerID
+	Servers   []ServerID
+	Observers []ServerID // that are in sync, by rising id
 }
 
 // RemoteCompletions are the outcomes of requests that become no transaction and whose clients are connected to Server: rejected

@@ -15,6 +15,9 @@ func PutOps(m *MultiTxn) []MultiOp {
 		return nil
 	}
 	meant := TxnPath(m.Ops[0].Body)
+	if gone, ok := m.Ops[len(m.Ops)-1].Body.(*DeleteTxn); ok && gone.Path == meant { // nothing but the count is set
+		return nil
+	}
 	if set, ok := m.Ops[len(m.Ops)-1].Body.(*SetDataTxn); ok { // a node that exists: its count comes first
 		meant = set.Path
 	}

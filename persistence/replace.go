@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"sync/atomic"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -39,14 +40,18 @@ func RestoreZxidAlone(last, newest messages.Zxid) messages.Zxid {
 // IsRestore tells whether a zxid is that of a restore.
 func IsRestore(zxid messages.Zxid) bool { return zxid.Counter() >= restoreCounters }
 
-// Replacement is a tree that is about to replace all state of a server. It is on disk but for its last bytes and its name, so that Install
-// takes no time.
+// Replacement is a tree that is about to replace all state of a server. Install raises its counters above those of the state that it
+// replaces, so that no client sees a counter go back.
 type Replacement struct {
 	store  *Store
 	tree   *tree.Tree
 	config tree.ConfigNode
 	writer *snapshot.Writer
 	ended  atomic.Bool
+
+	supersession *tree.Supersession
+	anticipated  bool  // the file may be good as it is
+	minDelay     int32 // see DelaySessions
 }
 
 // ErrReplacing says that a restore is under way.
@@ -71,28 +76,71 @@ func checkEpoch(t *tree.Tree) error {
 // is the present /zookeeper/config. The tree is the result's from now on. Any goroutine may call it while the server serves. Abort must
 // follow, after Install too.
 func (s *Store) PrepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree.ConfigNode) (*Replacement, error) {
+	return s.prepareReplacement(t, zxid, config, nil)
+}
+
+// PrepareReplacementOf is PrepareReplacement for a caller that has the tree that is being served. A large replacement gets its counters now,
+// with room for the writes that are still to come, so that Install need not write it again while clients and followers wait.
+func (s *Store) PrepareReplacementOf(live *tree.Shared, t *tree.Tree, zxid messages.Zxid) (*Replacement, error) {
+	var config tree.ConfigNode
+	live.Read(func(t *tree.Tree) { config = t.ConfigNode() })
+	if replacementCost(t) < largeReplacement {
+		live = nil
+	}
+	return s.prepareReplacement(t, zxid, config, live)
+}
+
+// replacementCost estimates the time that it takes to write a tree, in the time that one small node takes.
+func replacementCost(t *tree.Tree) int64 { return int64(t.NodeCount()) + t.DataSize()/1024 }
+
+// largeReplacement is the cost up to which writing a tree again takes a fraction of a second.
+const largeReplacement = 50_000
+
+func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree.ConfigNode, live *tree.Shared) (*Replacement, error) {
 	if err := checkEpoch(t); err != nil {
 		return nil, err
 	}
 	if !s.replacing.CompareAndSwap(false, true) {
 		return nil, ErrReplacing
 	}
+	p := &Replacement{store: s, tree: t, config: config, supersession: t.Supersede(t.LastZxid()), anticipated: live != nil}
 	t.Restore(zxid, config)
-	w, err := s.CreateSnapshot(zxid)
-	if err != nil {
+	if live != nil {
+		// A write takes much longer than saving a node does, so hardly any node is written that often meanwhile.
+		p.supersession.Anticipate(live, int32(min(replacementCost(t)/4, tree.UnknownWrites)))
+	}
+	if err := p.write(); err != nil {
 		s.replacing.Store(false)
 		return nil, err
 	}
-	p := &Replacement{store: s, tree: t, config: config, writer: w}
-	image := t.BeginSnapshot()
+	return p, nil
+}
+
+// write writes the tree to a snapshot without a name, in place of an earlier one.
+func (p *Replacement) write() error {
+	if p.writer != nil {
+		p.writer.Abort()
+	}
+	w, err := p.store.CreateSnapshot(p.Zxid())
+	if err != nil {
+		return err
+	}
+	p.writer = w
+	image := p.tree.BeginSnapshot()
 	defer image.Close()
 	for done := false; !done; {
 		if done, err = image.Next(w.Append, progressEvery); err != nil {
-			p.Abort()
-			return nil, err
+			w.Abort()
+			return err
 		}
 	}
-	return p, nil
+	return nil
+}
+
+// DelaySessions is for the leader of an ensemble, before Install. memberTimeout is how long a member that is cut off may still serve the
+// replaced state. See tree.Tree.SessionDelay.
+func (p *Replacement) DelaySessions(memberTimeout time.Duration) {
+	p.minDelay = int32(min(memberTimeout.Milliseconds(), math.MaxInt32))
 }
 
 // Zxid is the restore's.
@@ -126,6 +174,16 @@ func (p *Replacement) Install(r *Recovered) (*Recovered, error) {
 	if err := p.check(r.Tree); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReplaced, err)
 	}
+	if outdated := p.supersession.Finish(r.Tree, p.minDelay); outdated || !p.anticipated {
+		if err := p.write(); err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrNotReplaced, err)
+		}
+	}
+	return p.commit(r)
+}
+
+// commit gives the snapshot its name.
+func (p *Replacement) commit(r *Recovered) (*Recovered, error) {
 	if _, err := p.writer.Commit(); err != nil {
 		if named, listErr := p.store.Replaced(p.Zxid()); errors.Is(err, disk.ErrFull) && !named && listErr == nil {
 			err = fmt.Errorf("%w: %w", ErrNotReplaced, err)

@@ -15,6 +15,9 @@ var ErrHasData = errors.New("there are data already")
 // BeginWith lets a server that has no data begin with a backup's tree, which is the store's from now on. alone: it is no member of an
 // ensemble.
 //
+// The counters stay those of the backup: nothing here tells how far the backup's ensemble has come since. The tree records that, so that a
+// later restore of the backup into the running ensemble adds a reserve.
+//
 // A member's restored state has a zxid of epoch 0, and its acceptedEpoch is the backup's. So it wins against members of a new ensemble
 // without data and loses against each ensemble that has had a leader; and the first epoch lies above every zxid in the backup.
 func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err error) {
@@ -44,12 +47,13 @@ func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err err
 			return err
 		}
 	}
+	t.Fork(newest)
 	p, err := s.PrepareReplacement(t, zxid, r.Tree.ConfigNode())
 	if err != nil {
 		return err
 	}
 	defer p.Abort()
-	if _, err = p.Install(r); err != nil {
+	if _, err = p.commit(r); err != nil {
 		return err
 	}
 	return s.Synced()

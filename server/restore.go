@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -10,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -29,6 +31,7 @@ func (s *Server) restores(backups *backup.Service) *restore.Service {
 		},
 		Store: s.store, FS: s.o.FS, Dir: path.Join(s.config.Data.Dir, "troupe", "backups"), Archive: s.config.Backup.Dir,
 		Clock: s.o.Clock, Release: Version, Backups: backups,
+		Connect: func(ctx context.Context) (*client.Client, error) { return s.inside.Connect(ctx, "127.0.0.1", nil) },
 	})
 }
 

@@ -27,10 +27,16 @@ type prepActor struct {
 
 // NewStage makes the prep stage: the Processor with its mailbox.
 func NewStage(env *stage.Env) actor.Actor {
+	plain := newPrepActor(env)
+	a, receive := actor.Actor(plain), plain.handle
 	if env.Custom != nil && len(env.Custom.BeforeProposal) > 1 {
-		return &speculatingActor{prepActor: newPrepActor(env)}
+		speculating := &speculatingActor{prepActor: plain}
+		a, receive = speculating, speculating.receive
 	}
-	return newPrepActor(env)
+	if f := newFence(env, receive); f != nil {
+		return f
+	}
+	return a
 }
 
 func newPrepActor(env *stage.Env) *prepActor {

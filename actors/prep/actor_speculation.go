@@ -27,8 +27,10 @@ type speculatingActor struct {
 const maxSpeculation = 1024
 
 // Receive implements actor.Actor.
-func (a *speculatingActor) Receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
+func (a *speculatingActor) Receive(ctx actor.Context) { a.receive(ctx, ctx.Message()) }
+
+func (a *speculatingActor) receive(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
 	case *messages.Requests, *messages.Applied, *messages.SessionOwnership, *messages.Followers, *messages.DiskSpace,
 		stage.HoldPrep, stage.ReleasePrep, stage.ChangeMembers:
 		a.waiting = append(a.waiting, m)

@@ -115,7 +115,7 @@ func (p *Processor) enterCreate(t *messages.CreateTxn, parentPath string, parent
 	up.creates++
 	up.children++
 	p.pending.set(parentPath, up, p.zxid)
-	p.pending.set(t.Path, record{exists: true, acl: t.ACL, owner: t.Owner, data: len(t.Data)}, p.zxid)
+	p.pending.set(t.Path, record{exists: true, czxid: p.zxid, acl: t.ACL, owner: t.Owner, data: len(t.Data)}, p.zxid)
 	p.pending.countEphemeral(t.Owner, t.Path, 1)
 	p.chargeQuota(t.Path, 1, int64(len(t.Data)))
 }

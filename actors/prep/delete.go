@@ -65,6 +65,7 @@ func (p *Processor) enterDelete(path string, node *record) {
 	up := p.pending.must(parentPath)
 	up.children--
 	p.pending.set(parentPath, up, p.zxid)
+	p.pending.bury(path, node)
 	p.pending.set(path, record{}, p.zxid)
 	p.pending.countEphemeral(node.owner, path, -1)
 	p.chargeQuota(path, -1, -int64(node.data))

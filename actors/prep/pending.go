@@ -12,6 +12,7 @@ import (
 // not yet applied.
 type record struct {
 	zxid     messages.Zxid // of the latest proposal that changed it
+	czxid    messages.Zxid
 	exists   bool
 	acl      []messages.ACL
 	owner    messages.Owner
@@ -20,6 +21,10 @@ type record struct {
 	creates  int32 // children ever created: the counter of sequence numbers
 	children int
 	data     int // bytes
+}
+
+func (r *record) counters() tree.Counters {
+	return tree.Counters{Version: r.version, Aversion: r.aversion, Creates: r.creates}
 }
 
 // sessionState is a session that is being opened or closed by a proposal.
@@ -37,7 +42,8 @@ type pending struct {
 	tree        *tree.Tree // set only while a batch is validated
 	hint        tree.Hint  // for the path of the request that is validated
 	nodes       map[string]record
-	owned       map[messages.Owner]int // how many of nodes are ephemerals of that owner
+	deleted     map[string]tree.Counters // of nodes whose deletion is proposed; an entry that is undone stays, as a bound may be too high
+	owned       map[messages.Owner]int   // how many of nodes are ephemerals of that owner
 	sessions    map[messages.SessionID]sessionState
 	quotas      map[string]usage
 	owning      map[messages.SessionID]usage // what proposals in flight add to a session's ephemerals and the bytes of their paths
@@ -66,6 +72,7 @@ type undoStep struct {
 func newPending() *pending {
 	return &pending{
 		nodes:    map[string]record{},
+		deleted:  map[string]tree.Counters{},
 		owned:    map[messages.Owner]int{},
 		sessions: map[messages.SessionID]sessionState{},
 		quotas:   map[string]usage{},
@@ -83,10 +90,20 @@ func (p *pending) get(path string) (r record, ok bool) {
 		return record{}, false
 	}
 	return record{
-		exists: true, acl: n.ACL(), owner: n.Owner(), version: n.Version(), aversion: n.Aversion(),
+		exists: true, czxid: n.Czxid(), acl: n.ACL(), owner: n.Owner(), version: n.Version(), aversion: n.Aversion(),
 		creates: n.Creates(), children: n.NumChildren(), data: n.DataLength(),
 	}, true
 }
+
+// bury keeps the counters of a node that is being deleted until the tree has them.
+func (p *pending) bury(path string, r *record) {
+	if c := r.counters(); c != (tree.Counters{}) {
+		p.deleted[path] = p.deleted[path].Max(c)
+	}
+}
+
+// buried returns an upper bound of the counters that deleted nodes at a path had.
+func (p *pending) buried(path string) tree.Counters { return p.tree.Deleted(path).Max(p.deleted[path]) }
 
 // must returns the record of a node that is known to exist.
 func (p *pending) must(path string) record {
@@ -133,6 +150,9 @@ func (p *pending) put(path string, r record) {
 func (p *pending) remove(path string, old *record) {
 	p.disown(old)
 	delete(p.nodes, path)
+	if len(p.deleted) > 0 {
+		delete(p.deleted, path)
+	}
 }
 
 // restore undoes one step.

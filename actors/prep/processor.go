@@ -41,7 +41,8 @@ type Processor struct {
 	overLimit      func(r *messages.Request, err error)       // hears of requests that have come to a limit; may be nil
 	inFlight       inFlight
 	endings        []ending
-	timeClose      func() (ended func()) // measures how long it takes to end a session; may be nil
+	firstPuts      map[messages.SessionID]messages.Zxid // see countsChild
+	timeClose      func() (ended func())                // measures how long it takes to end a session; may be nil
 }
 
 // New makes the processor of a server whose tree is at the zxid last. overQuota is called when a soft quota is exceeded; it
@@ -217,15 +218,18 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.create(r, r.Op, &req) })
 	case messages.OpDelete:
 		req := jute.DecodePathVersion(&d)
+		req.Version = p.guardedVersion(&d, req.Path, req.Version)
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.delete(r, &req) })
 	case messages.OpDeleteContainer:
 		path := d.String()
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.deleteContainer(r, path) })
 	case messages.OpSetData:
 		req := jute.DecodeSetDataRequest(&d)
+		req.Version = p.guardedVersion(&d, req.Path, req.Version)
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.setData(r, &req) })
 	case messages.OpSetACL:
 		req := jute.DecodeSetACLRequest(&d)
+		req.Version = p.guardedVersion(&d, req.Path, req.Version)
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.setACL(r, &req) })
 	case messages.OpPut:
 		req := jute.DecodePutRequest(&d)

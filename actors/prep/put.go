@@ -1,11 +1,14 @@
 package prep
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // A put sets a whole node: data, ACL, counters and times. It is said by the transactions that there are, so that members of each
@@ -13,10 +16,16 @@ import (
 // create says how many the parent has had. A child that comes and goes within a multi so gives a node its own count.
 //
 // A node that was changed after it was created needs two transactions, because there are two times. They are proposed together, and
-// the second one answers. If a leader ends between them, the node has its first time twice and version 0 until the put is repeated.
+// the second one answers. If a leader ends between them, the node has its first time twice until the put is repeated.
+//
+// No counter goes back: a put continues above the node that it replaces and above all nodes that were deleted at its path. Otherwise a
+// client's stale version could match again, and a sequence number could be issued twice.
 
 // put validates a put and proposes the first of two transactions.
 func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBody, messages.ErrCode) {
+	if q.Mode == jute.PutCreates && q.Path == messages.RootPath && q.Creates == 0 {
+		return nil, messages.ErrNodeExists // this is how clients detect the release
+	}
 	if code := p.checkPut(r, q); code != messages.ErrOK {
 		return nil, code
 	}
@@ -29,10 +38,38 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 	case exists && q.Mode == jute.PutReplace && node.children > 0:
 		return nil, messages.ErrNotEmpty
 	}
-	if q.Mode == jute.PutChange {
-		return p.putChange(r, q, &node)
+	seen := p.pending.buried(q.Path)
+	switch q.Mode {
+	case jute.PutChange:
+		return p.putChange(r, q, &node, seen)
+	case jute.PutCreates:
+		return p.putCreates(q, &node, seen)
 	}
-	return p.putNew(r, q, &node)
+	return p.putNew(r, q, &node, seen.Max(node.counters()))
+}
+
+// raise makes the counters of a put at least those of floor.
+func raise(q *jute.PutRequest, floor tree.Counters) {
+	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion, Creates: q.Creates})
+	q.Version, q.Aversion, q.Creates = c.Version, c.Aversion, c.Creates
+}
+
+// countsChild returns a parent's count of creates after a put of a child; parent has the child already. A child that is not counted lowers
+// the parent's cversion, which is harmless only while the session fills a parent that it has put itself, at a path without a history.
+func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path string, parent *record) int32 {
+	first, ok := p.firstPuts[r.Session]
+	if !ok {
+		if p.firstPuts == nil {
+			p.firstPuts = map[messages.SessionID]messages.Zxid{}
+		}
+		first = p.zxid
+		p.firstPuts[r.Session] = first
+	}
+	seen := p.pending.buried(path)
+	if q.Counted && parent.czxid >= first && seen.Creates == 0 {
+		return max(parent.creates, int32(parent.children))
+	}
+	return max(min(parent.creates, math.MaxInt32-1)+1, seen.Above(parent.children).Creates)
 }
 
 // checkPut makes the checks that need nothing of the tree.
@@ -43,17 +80,18 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	if !fromServer(r) && !auth.IsSuper(r.Identities) && !p.auth.Listed(p.opts.Admins, r.Identities) {
 		return messages.ErrNoAuth
 	}
+	creates := q.Mode == jute.PutNew || q.Mode == jute.PutReplace
 	switch {
-	case !messages.ValidPath(q.Path), q.Path == messages.ConfigPath, q.Mode != jute.PutChange && messages.IsBuiltIn(q.Path),
-		q.Mode < jute.PutNew, q.Mode > jute.PutReplace, q.Ctime < 0, q.Mtime < 0, q.Creates < 0, q.Owner.IsEphemeral(),
+	case !messages.ValidPath(q.Path), q.Path == messages.ConfigPath, creates && messages.IsBuiltIn(q.Path),
+		q.Mode < jute.PutNew, q.Mode > jute.PutCreates, q.Ctime < 0, q.Mtime < 0, q.Creates < 0, q.Owner.IsEphemeral(),
 		q.Owner.TTL() > 0 && !p.opts.ExtendedTypes:
 		return messages.ErrBadArguments
 	}
 	return messages.ErrOK
 }
 
-// putNew makes the node, in place of one without children where there is one.
-func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record) (messages.TxnBody, messages.ErrCode) {
+// putNew makes the node, in place of one without children where there is one. seen are the highest counters at its path.
+func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record, seen tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	parentPath := messages.ParentPath(q.Path)
 	parent, ok := p.pending.get(parentPath)
 	switch {
@@ -73,27 +111,32 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record)
 		return nil, code
 	}
 	parent.children++
-	if parent.creates++; q.Counted {
-		parent.creates = max(parent.creates-1, int32(parent.children))
+	parent.creates = p.countsChild(r, q, parentPath, &parent)
+	if old.exists || seen != (tree.Counters{}) {
+		raise(q, seen.Above(0))
 	}
 	ops = append(ops, &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner, ParentCreates: parent.creates})
 	ops = p.appendCreates(ops, q, 0)
 	if q.Aversion != 0 {
 		ops = append(ops, &messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion})
 	}
+	if q.Version != 0 { // in the first transaction, so that the node never shows version 0
+		ops = append(ops, &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version})
+	}
 	first := putBody(ops)
 	if code := p.checkLength(r, "bytes of a transaction", messages.TxnSize(first)); code != messages.ErrOK {
 		return nil, code
 	}
 	node := record{
-		exists: true, acl: q.ACL, owner: q.Owner, version: q.Version, aversion: q.Aversion, creates: q.Creates, data: len(q.Data),
+		exists: true, czxid: p.zxid, acl: q.ACL, owner: q.Owner, version: q.Version, aversion: q.Aversion, creates: q.Creates,
+		data: len(q.Data),
 	}
 	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, growth.count, growth.bytes)
 	p.time = q.Ctime
 	mtime := p.putTime(q.Owner, q.Mtime)
-	if mtime == q.Ctime && q.Version == 0 {
+	if mtime == q.Ctime {
 		return first, messages.ErrOK
 	}
 	p.propose(&messages.Request{Session: r.Session, Op: r.Op}, first) // it answers nobody
@@ -102,8 +145,26 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}, messages.ErrOK
 }
 
-// putChange changes a node that stays.
-func (p *Processor) putChange(r *messages.Request, q *jute.PutRequest, node *record) (messages.TxnBody, messages.ErrCode) {
+// putCreates raises a node's count of creates. buried are the highest counters of deleted nodes at its path.
+func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Counters) (messages.TxnBody, messages.ErrCode) {
+	raise(q, buried.Above(node.children))
+	if q.Creates <= node.creates {
+		return nil, messages.ErrNodeExists
+	}
+	q.ACL = node.acl
+	body := putBody(p.appendCreates(nil, q, node.creates))
+	node.creates = q.Creates
+	p.pending.set(q.Path, *node, p.zxid)
+	return body, messages.ErrOK
+}
+
+// putChange changes a node that stays. buried are the highest counters of deleted nodes at its path.
+func (p *Processor) putChange(
+	r *messages.Request, q *jute.PutRequest, node *record, buried tree.Counters,
+) (messages.TxnBody, messages.ErrCode) {
+	floor := buried.Max(tree.Counters{Version: node.version, Aversion: node.aversion}).Above(node.children)
+	floor.Aversion = cmp.Or(floor.Aversion, 1) // the ACL is set
+	raise(q, floor)
 	growth := int64(len(q.Data) - node.data)
 	if code := p.checkQuota(q.Path, 0, growth); code != messages.ErrOK {
 		return nil, code

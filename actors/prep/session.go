@@ -44,6 +44,7 @@ func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, message
 	}
 	p.pending.setSession(r.Session, sessionState{zxid: p.zxid, closing: true})
 	p.owners.forget(r.Session)
+	delete(p.firstPuts, r.Session)
 	return p.enterEnd(paths), messages.ErrOK
 }
 

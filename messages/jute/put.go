@@ -10,10 +10,14 @@ const (
 	PutNew     PutMode = 0 // there is none: it is created
 	PutChange  PutMode = 1 // it exists, and keeps its creation, kind and children; its count of creates only rises
 	PutReplace PutMode = 2 // it exists without children: it is deleted and created in one
+	// PutCreates raises the count of creates of a node that exists, and changes nothing else. It fails with ErrNodeExists if the count is
+	// high enough, and for the root with the count 0 it does so for every caller. Earlier releases reject it with another error.
+	PutCreates PutMode = 3
 )
 
 // PutRequest asks for a node with the counters and times that it had at another time or elsewhere. It is Troupe's own operation, for
 // those who may do everything. The zxids in the node's Stat are new, so that clients which come back find out that it has changed.
+// The counters are minimums: the leader raises them above those of the node that is at the path, and of nodes that were deleted there.
 //
 // It becomes one or two transactions of the kinds that there are, with the node's times in their headers.
 type PutRequest struct {
@@ -28,7 +32,8 @@ type PutRequest struct {
 	Aversion     int32 // of the ACL
 	Creates      int32 // children ever created: the number in the name of the next sequential one
 	// Counted tells that the parent's count of creates has this node already, because the parent was put with the count that it had when
-	// the node was there. Otherwise the count rises by one, as with each create.
+	// the node was there. Otherwise the count rises by one, as with each create. The leader honours it only for a parent that the same
+	// session has put at a path without a history, because it lowers the parent's cversion.
 	Counted bool
 }
 

@@ -172,7 +172,9 @@ func (t *Tree) deleteSlot(h *messages.TxnHeader, path string, slot uint32, out *
 		Event: messages.EventNodeDeleted, Path: path, ACL: n.ACL(), ParentACL: Node{t, parent}.ACL(),
 	})
 	t.beforeChange(slot)
-	t.digest -= t.nodeDigest(hashPath(path), slot)
+	hash := hashPath(path)
+	t.digest -= t.nodeDigest(hash, slot)
+	t.tombstones.add(hash, n.Counters())
 	t.size -= int64(len(path)) + bytes
 	t.countPath(t.ownerOf(t.nodes.at(slot)), -len(path))
 	t.touchParent(h.Zxid, parentPath, parent, 0)

@@ -26,7 +26,7 @@ func (l *FuzzyLoader) Finish(zxid messages.Zxid) (*Tree, error) {
 	t.acls.release(l.missing)
 	l.AddBuiltIn()
 	l.settleConfig()
-	t.zxid = zxid
+	t.zxid, t.tombstones.since = zxid, zxid
 	t.reloadQuotas()
 	l.countQuotas()
 	t.sumUp()

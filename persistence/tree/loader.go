@@ -82,7 +82,7 @@ func (l *Loader) addHeader(record []byte) error {
 	if err := l.header.decode(record); err != nil {
 		return err
 	}
-	l.t.zxid = l.header.Zxid
+	l.t.zxid, l.t.tombstones.since = l.header.Zxid, l.header.Zxid // unless an extension follows
 	if slot := l.slot(rootSlot); slot != rootSlot {
 		panic("tree: the first slot of a new tree is not the root's")
 	}
@@ -96,6 +96,12 @@ func (l *Loader) addACL(record []byte) error {
 	}
 	if _, ok := l.acls[r.ID]; ok {
 		return fmt.Errorf("%w: ACL %d comes twice", ErrRecord, r.ID)
+	}
+	if r.IsExtension() {
+		if err := l.t.readRecord(&r); err != nil {
+			return err
+		}
+		r.List = nil
 	}
 	l.acls[r.ID] = l.t.acls.intern(r.List) // a use that Finish takes back
 	return nil

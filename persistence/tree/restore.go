@@ -29,7 +29,7 @@ func (t *Tree) ConfigNode() ConfigNode {
 func (c ConfigNode) Same(other ConfigNode) bool { return bytes.Equal(c.record.Data, other.record.Data) }
 
 // Restore makes a backup's tree the state of a running ensemble at a zxid. All sessions are closed by that zxid, which deletes their
-// ephemerals, and /zookeeper/config is the ensemble's own. Everything else stays what it was: data, ACLs, versions, counters, times.
+// ephemerals, and /zookeeper/config is the ensemble's own. Everything else stays what it was; Supersede raises the counters.
 // No snapshot may be under way.
 func (t *Tree) Restore(zxid messages.Zxid, config ConfigNode) {
 	var out Result
@@ -45,6 +45,7 @@ func (t *Tree) Restore(zxid messages.Zxid, config ConfigNode) {
 	}
 	t.setConfig(config)
 	t.setRecovery(zxid, config)
+	t.sessionDelay = 0
 	t.zxid, t.digests = zxid, digestLog{}
 }
 

@@ -86,6 +86,7 @@ func (t *Tree) openSession(h *messages.TxnHeader, b *messages.CreateSessionTxn, 
 		return fmt.Errorf("session %v is open already", h.Session)
 	}
 	t.addSession(sessionRecord{id: h.Session, timeout: b.Timeout, password: bytes.Clone(b.Password)})
+	t.sessionDelay = 0
 	out.Session = messages.SessionInfo{Session: h.Session, Timeout: b.Timeout}
 	return nil
 }

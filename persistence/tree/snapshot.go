@@ -21,6 +21,7 @@ type Snapshot struct {
 	end      EndRecord
 	acls     []aclEntry // the table as it was: its ids may mean something else by now
 	sessions []sessionRecord
+	extended *extension // nil: there is none, or it has been emitted
 
 	phase  snapshotPhase
 	at     int      // position in acls or sessions
@@ -53,12 +54,16 @@ func (t *Tree) BeginSnapshot() *Snapshot {
 		summary:  t.Summary(),
 		acls:     slices.Clone(t.acls.entries),
 		sessions: slices.Clone(t.sessions.records),
+		extended: t.cloneForSnapshot(),
 		limit:    t.nodes.size(),
 		passed:   make([]uint64, t.nodes.size()/64),
 	}
 	s.header = HeaderRecord{
 		Zxid: t.zxid, Nodes: uint64(t.nodes.live), Sessions: uint64(t.SessionCount()),
 		ACLs: uint64(len(t.acls.entries) - len(t.acls.vacant)),
+	}
+	if s.extended != nil {
+		s.header.ACLs++
 	}
 	s.end = EndRecord{Nodes: uint64(t.nodes.live), Digest: t.digest}
 	t.snapshot = s
@@ -133,6 +138,10 @@ func (s *Snapshot) stepACL(emit func(kind byte, record []byte) error) error {
 			s.buf = r.encode(s.buf[:0])
 			return emit(KindACL, s.buf)
 		}
+	}
+	if e := s.extended; e != nil {
+		s.extended = nil
+		return emit(KindACL, e.aclRecord().encode(nil))
 	}
 	s.nextPhase()
 	return nil

@@ -36,6 +36,8 @@ type Tree struct {
 	last     position // where the writer was
 	expected Hint     // see Expect
 	far      farTimes
+
+	extension
 }
 
 // rootSlot is where the root lies: it is the first node of every tree and is never deleted.

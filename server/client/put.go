@@ -26,5 +26,15 @@ func (c *Client) Put(ctx context.Context, r jute.PutRequest) (messages.Stat, err
 	return s, err
 }
 
+// SupportsGuards reports whether the present leader knows jute.Guard and jute.PutCreates, and keeps the counters of a put from going back.
+// ZooKeeper closes the connection over the request.
+func (c *Client) SupportsGuards(ctx context.Context) (bool, error) {
+	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath, Mode: jute.PutCreates}).Wait(ctx)
+	if errors.As(err, new(messages.ErrCode)) {
+		return errors.Is(err, messages.ErrNodeExists), nil
+	}
+	return false, err
+}
+
 // ServerPath is what the server calls a path of this client: the chroot stands in front. Send needs such paths.
 func (c *Client) ServerPath(path string) string { return c.serverPath(path) }

@@ -36,16 +36,20 @@ func (d *Difference) total() int64 { return d.Added + d.Changed + d.Deleted }
 // ErrNotInBackup says that a path can't be restored, because nothing was there.
 var ErrNotInBackup = errors.New("the backup has no such node")
 
-// RestoreSubtree makes a subtree what a backup has: nodes that are missing are added, different ones get the backup's data, ACL, versions
-// and times, and those that the backup lacks are deleted. Ephemerals and sessions stay, and so does /zookeeper. Nobody may change the
+// RestoreSubtree makes a subtree what a backup has: nodes that are missing are added, different ones get the backup's data, ACL and
+// times, and those that the backup lacks are deleted. Ephemerals and sessions stay, and so does /zookeeper. Nobody may change the
 // backup meanwhile. progress may be nil; it is called often.
 //
-// A count of creates never falls while clients live: a sequential name that one of them has got isn't given again. A node that was deleted
-// and created anew since the backup gets its old creation time if it has no children.
+// The counters of each node that is written continue above all that clients can have seen at its path. A node that was deleted
+// and created again since the backup gets its old creation time if it has no children.
 func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tree, progress func(Difference)) (Difference, error) {
 	total := newCounter(path)
 	for range passes {
-		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path)}
+		guards, err := t.await(ctx)
+		if err != nil {
+			return total.result(), err
+		}
+		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), guards: guards}
 		r.w = &writer{ctx: ctx, c: t.Client, done: func(path string, bytes int) {
 			total.add(path, r.doing[path], int64(bytes))
 			delete(r.doing, path)
@@ -60,9 +64,6 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 		total.sum.Kept = r.counter.sum.Kept
 		if !r.w.again {
 			return total.result(), nil
-		}
-		if err := t.await(ctx); err != nil {
-			return total.result(), err
 		}
 	}
 	return total.result(), fmt.Errorf("clients change %s all the time, so that a part of it may differ from the backup; try again", path)
@@ -136,6 +137,7 @@ type restorer struct {
 	counter *counter
 	w       *writer // nil: the differences are only counted
 	doing   map[string]kind
+	guards  bool // the leader keeps counters from going back
 }
 
 func (r *restorer) run(path string) error {
@@ -158,7 +160,7 @@ func (r *restorer) run(path string) error {
 			return err
 		}
 	}
-	if err := r.restore(path, path); err != nil || r.w == nil {
+	if err := r.restore(path); err != nil || r.w == nil {
 		return err
 	}
 	return r.w.flush()
@@ -238,7 +240,7 @@ func (r *restorer) do(path string, k kind, bytes int, send func() error) error {
 }
 
 // restore puts a node of the backup where it differs, and then those below it.
-func (r *restorer) restore(path, top string) error {
+func (r *restorer) restore(path string) error {
 	if err := r.ctx.Err(); err != nil {
 		return err
 	}
@@ -256,25 +258,34 @@ func (r *restorer) restore(path, top string) error {
 		return nil
 	}
 	if mode, differs := modeFor(&now, &then); differs {
-		q := request(&then, path, mode)
-		q.Creates = max(then.Creates, now.Creates)
-		q.Counted = path != top
-		k := changed
-		if !now.exists {
-			k = added
-		}
-		if err := r.do(path, k, len(q.Data), func() error { return r.w.put(q) }); err != nil {
+		if err := r.put(&now, &then, mode); err != nil {
 			return err
 		}
 	}
 	names := n.AppendChildren(nil)
 	slices.Sort(names)
 	for _, name := range names {
-		if err := r.restore(messages.JoinPath(path, name), top); err != nil {
+		if err := r.restore(messages.JoinPath(path, name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// put writes a node that differs.
+func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
+	reserve, err := r.reserve(r.backup.LastZxid(), now, then)
+	if err != nil {
+		return err
+	}
+	if now.exists && !r.guards { // the leader does not notice writes between the lookup and the put
+		now.buried = now.buried.Max(countersOf(&now.Node).Plus(tree.UnknownWrites))
+	}
+	k := changed
+	if !now.exists {
+		k = added
+	}
+	return r.do(then.Path, k, len(then.Data), func() error { return r.w.put(request(then, now, then.Path, mode, reserve)) })
 }
 
 // modeFor tells whether a node differs from the backup's, and how to put it.
@@ -287,6 +298,6 @@ func modeFor(now *live, then *history.Node) (mode jute.PutMode, differs bool) {
 	}
 	timely := now.Mtime == then.Mtime || now.Owner.TTL() > 0 && now.Mtime > then.Mtime // a put may have begun its time anew
 	same := bytes.Equal(now.Data, then.Data) && (now.Data == nil) == (then.Data == nil) && slices.Equal(now.ACL, then.ACL) &&
-		timely && now.Version == then.Version && now.Aversion == then.Aversion && now.Creates >= then.Creates
+		timely && countersOf(&now.Node).Max(countersOf(then)) == countersOf(&now.Node)
 	return jute.PutChange, !same
 }

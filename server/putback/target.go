@@ -27,6 +27,7 @@ type live struct {
 	history.Node
 	exists   bool
 	children int
+	buried   tree.Counters // an upper bound of the counters of deleted nodes at its path
 }
 
 func (t *Target) look(path string) (l live, err error) {
@@ -35,6 +36,7 @@ func (t *Target) look(path string) (l live, err error) {
 			l = live{Node: nodeOf(n, path), exists: true, children: n.NumChildren()}
 			l.Data = bytes.Clone(l.Data)
 		}
+		l.buried = now.Deleted(path)
 	})
 	return l, err
 }
@@ -128,14 +130,20 @@ const (
 	askAgain = 100 * time.Millisecond
 )
 
-// await returns when the client is served. Answers may have been lost before.
-func (t *Target) await(ctx context.Context) error {
+// await returns when the server has every write that was acknowledged before, and reports whether the leader keeps counters from going
+// back. Without it a server that lags, or is cut off, would find nothing to do.
+func (t *Target) await(ctx context.Context) (guards bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	for {
-		_, err := t.Client.Exists(ctx, messages.RootPath)
-		if err == nil || t.Client.Err() != nil || ctx.Err() != nil {
-			return err
+		if err = t.Client.Sync(ctx, messages.RootPath); err == nil {
+			guards, err = t.Client.SupportsGuards(ctx)
+		}
+		if err == nil {
+			return guards, nil
+		}
+		if t.Client.Err() != nil || ctx.Err() != nil {
+			return false, fmt.Errorf("this server is not in sync with a leader; try again, or use another member: %w", err)
 		}
 		select {
 		case <-time.After(askAgain):
@@ -147,10 +155,26 @@ func (t *Target) await(ctx context.Context) error {
 // passes is how often a subtree is looked through while others change it. What is still different then is left to them.
 const passes = 5
 
-// request is a put that makes a node what it was.
-func request(n *history.Node, path string, mode jute.PutMode) *jute.PutRequest {
+func countersOf(n *history.Node) tree.Counters {
+	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
+}
+
+// reserve returns what is added to the counters that a node had at the zxid source, see tree.Tree.Reserve.
+func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (reserve int32, err error) {
+	err = t.Read(func(t *tree.Tree) { reserve = t.Reserve(source, now.exists && now.Czxid == then.Czxid) })
+	return reserve, err
+}
+
+// request returns a put that gives a node its former data, ACL and times, with counters above those that it had then, has now, and had when
+// it was deleted. The leader raises them further if it knows more; one of an earlier release takes them as they are.
+func request(then *history.Node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
+	seen := countersOf(then).Plus(reserve).Max(now.buried).Max(countersOf(&now.Node))
+	next := seen.Above(now.children)
+	if mode == jute.PutChange && seen.Creates == now.Creates && now.Czxid == then.Czxid {
+		next.Creates = now.Creates // it has counted on all the time
+	}
 	return &jute.PutRequest{
-		Path: path, Mode: mode, Data: n.Data, ACL: n.ACL, Owner: n.Owner, Ctime: n.Ctime, Mtime: n.Mtime, Version: n.Version,
-		Aversion: n.Aversion, Creates: n.Creates, Counted: true,
+		Path: path, Mode: mode, Data: then.Data, ACL: then.ACL, Owner: then.Owner, Ctime: then.Ctime, Mtime: then.Mtime,
+		Version: next.Version, Aversion: next.Aversion, Creates: next.Creates,
 	}
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/history"
 )
 
@@ -16,7 +18,9 @@ type Undeleted struct {
 	Missing  int   `json:"missing"`        // of them, which are put back
 	Bytes    int64 `json:"missing_bytes"`  // of their data
 	Existing int   `json:"existing_nodes"` // that exist by now, and stay as they are
-	Put      int   `json:"put"`            // put back so far
+	// Behind counts the existing nodes whose sequence numbers are behind those of the deleted ones, and are raised.
+	Behind   int   `json:"sequences_behind"`
+	Put      int   `json:"put"` // put back so far
 	PutBytes int64 `json:"put_bytes"`
 	// Examples are the first of the missing ones.
 	Examples []string `json:"examples"`
@@ -28,12 +32,19 @@ const mostExamples = 10
 // ErrParentMissing says that there is nothing to put a node into.
 var ErrParentMissing = errors.New("the node above it is missing")
 
-// Undelete puts back what is missing of a subtree at the path as. What exists by now stays as it is. progress may be nil.
+// Undelete puts back what is missing of a subtree at the path as. Counters continue above those that the nodes had. What exists by now
+// keeps its data, but its sequence numbers continue after those of the deleted node. progress may be nil.
 func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryRun bool, progress func(Undeleted)) (Undeleted, error) {
 	u := &undeletion{Target: t, Subtree: s, as: as, left: make([]int, 0, len(s.Nodes)), progress: progress}
 	u.result = Undeleted{Nodes: len(s.Nodes), Examples: []string{}}
 	if !messages.ValidPath(as) || messages.HasPathPrefix(as, messages.SystemPath) || as == messages.RootPath {
 		return u.result, fmt.Errorf("%q can't be put back: it is no path of a node that was deleted", as)
+	}
+	if !dryRun {
+		var err error
+		if u.guards, err = t.await(ctx); err != nil {
+			return u.result, err
+		}
 	}
 	if up, err := t.look(messages.ParentPath(as)); err != nil || !up.exists {
 		return u.result, errors.Join(err, fmt.Errorf("%s: %w: put %s back first, or give another place",
@@ -41,6 +52,9 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 	}
 	if err := u.compare(); err != nil || dryRun {
 		return u.result, err
+	}
+	if u.result.Behind > 0 && !u.guards {
+		return u.result, fmt.Errorf("nothing was put back, because sequence numbers at %s must be raised: %w", as, client.ErrNoPut)
 	}
 	for range passes {
 		if err := u.pass(ctx); err != nil || len(u.left) == 0 {
@@ -55,6 +69,7 @@ type undeletion struct {
 	*history.Subtree
 	as       string
 	left     []int // indices of the nodes that are to be put
+	guards   bool  // the leader knows jute.PutCreates
 	result   Undeleted
 	progress func(Undeleted)
 }
@@ -72,6 +87,10 @@ func (u *undeletion) compare() error {
 		}
 		if now.exists && !begun(&now, n) {
 			u.result.Existing++
+			if behind(&now, n) {
+				u.left = append(u.left, i)
+				u.result.Behind++
+			}
 			continue
 		}
 		u.left = append(u.left, i)
@@ -86,12 +105,47 @@ func (u *undeletion) compare() error {
 
 // begun tells whether a node is the first half of a put whose second half was lost with a leader.
 func begun(now *live, n *history.Node) bool {
-	return now.Ctime == n.Ctime && now.Mtime == n.Ctime && now.Version == 0 && (n.Version != 0 || n.Mtime != n.Ctime) && now.Czxid == now.Mzxid
+	return now.Ctime == n.Ctime && now.Mtime == n.Ctime && now.Czxid == now.Mzxid && now.Czxid != n.Czxid &&
+		(n.Mtime != n.Ctime || now.Version == 0 && n.Version != 0)
+}
+
+// behind reports whether a node that a client has created in place of a deleted one may repeat its sequence numbers or its cversion.
+func behind(now *live, n *history.Node) bool {
+	return now.exists && !now.Owner.IsEphemeral() && now.Czxid != n.Czxid && n.Creates > 0 && now.Creates <= n.Creates &&
+		now.Creates < math.MaxInt32
+}
+
+// request returns the put that a node still needs, or nil.
+func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
+	now, err := u.look(u.place(n))
+	if err != nil {
+		return nil, err
+	}
+	var reserve int32
+	if u.TimeMs == 0 { // the counters are those of some moment, not the last ones
+		if reserve, err = u.reserve(u.At, &now, n); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case !now.exists:
+		return request(n, &now, u.place(n), jute.PutNew, reserve), nil
+	case begun(&now, n):
+		return request(n, &now, u.place(n), jute.PutChange, reserve), nil
+	case behind(&now, n):
+		creates := request(n, &now, u.place(n), jute.PutCreates, reserve).Creates
+		return &jute.PutRequest{Path: u.place(n), Mode: jute.PutCreates, Creates: creates}, nil
+	}
+	return nil, nil // a reply was lost, or a client has created it
 }
 
 // pass puts what is left, and finds out what is left then.
 func (u *undeletion) pass(ctx context.Context) error {
-	w := &writer{ctx: ctx, c: u.Client, done: func(_ string, bytes int) {
+	raised := map[string]bool{}
+	w := &writer{ctx: ctx, c: u.Client, done: func(path string, bytes int) {
+		if raised[path] {
+			return
+		}
 		u.result.Put++
 		u.result.PutBytes += int64(bytes)
 		if u.progress != nil {
@@ -99,20 +153,16 @@ func (u *undeletion) pass(ctx context.Context) error {
 		}
 	}}
 	for _, i := range u.left {
-		n := &u.Nodes[i]
-		now, err := u.look(u.place(n))
+		q, err := u.request(&u.Nodes[i])
 		if err != nil {
 			return err
 		}
-		mode := jute.PutNew
-		if now.exists {
-			if !begun(&now, n) {
-				continue // an answer was lost, or a client has created it
-			}
-			mode = jute.PutChange
+		if q == nil {
+			continue
 		}
-		q := request(n, u.place(n), mode)
-		q.Counted = q.Path != u.as // the node above is in use: its count goes on
+		if q.Mode == jute.PutCreates {
+			raised[q.Path] = true
+		}
 		if err := w.put(q); err != nil {
 			return err
 		}
@@ -124,16 +174,16 @@ func (u *undeletion) pass(ctx context.Context) error {
 		u.left = nil
 		return nil
 	}
-	if err := u.await(ctx); err != nil {
+	if _, err := u.await(ctx); err != nil {
 		return err
 	}
 	var left []int
 	for _, i := range u.left {
-		now, err := u.look(u.place(&u.Nodes[i]))
+		q, err := u.request(&u.Nodes[i])
 		if err != nil {
 			return err
 		}
-		if !now.exists || begun(&now, &u.Nodes[i]) {
+		if q != nil {
 			left = append(left, i)
 		}
 	}

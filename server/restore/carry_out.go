@@ -31,6 +31,9 @@ type done struct {
 // onceFor is how long a restore that a script asks each server for counts as one.
 const onceFor = 10 * time.Minute
 
+// unknownEpochs is how many elections the ensemble of a backup is assumed to have had at most after it, if this one was bootstrapped from it.
+const unknownEpochs = 10_000
+
 // spareBytes are left free on the disk behind all that a restore writes.
 const spareBytes = 64 << 20
 
@@ -106,8 +109,12 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 	}
 	outcome.Saved = s.saveLast(*saved, before, was)
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.last = done{from.sum, s.o.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
+	s.mu.Unlock()
+	if err := s.awaitSessions(ctx, say); err != nil {
+		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data were restored at %s, and the former data are in %s, but %w",
+			outcome.Zxid, outcome.Saved.File, err))
+	}
 	return outcome, nil
 }
 
@@ -149,14 +156,17 @@ func nameBefore(info file.Info) string { return "before-restore-" + backup.FileN
 func (s *Service) replace(
 	view *actors.View, restored *tree.Tree, newest messages.Zxid, outcome *Outcome, say func(*Report),
 ) (*tree.Tree, error) {
-	var config tree.ConfigNode
-	view.Tree.Read(func(t *tree.Tree) { config = t.ConfigNode() })
+	view.Tree.Read(func(t *tree.Tree) {
+		if t.ForkedAfter(newest) {
+			newest = messages.MakeZxid(newest.Epoch()+unknownEpochs, 0)
+		}
+	})
 	zxid := persistence.RestoreZxid(s.o.Epoch(), newest)
 	if view.Role == stage.RoleStandalone {
 		zxid = persistence.RestoreZxidAlone(view.LastZxid(), newest)
 	}
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
-	p, err := s.o.Store.PrepareReplacement(restored, zxid, config)
+	p, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}

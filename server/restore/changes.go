@@ -128,9 +128,11 @@ func lastingBelow(n tree.Node) (count int) {
 	return count
 }
 
+// same compares what a restore brings back. Counters and zxids are left out: a restore raises them.
 func same(a, b tree.Node) bool {
-	return a.Mzxid() == b.Mzxid() && a.Czxid() == b.Czxid() && a.Version() == b.Version() && a.Aversion() == b.Aversion() &&
-		a.Owner() == b.Owner() && bytes.Equal(a.Data(), b.Data()) && slices.Equal(a.ACL(), b.ACL())
+	x, y := a.Stat(), b.Stat()
+	return x.Ctime == y.Ctime && x.Mtime == y.Mtime && a.Owner() == b.Owner() && slices.Equal(a.ACL(), b.ACL()) &&
+		bytes.Equal(a.Data(), b.Data()) && (a.Data() == nil) == (b.Data() == nil)
 }
 
 func (c *comparison) at(path string) *Counts {

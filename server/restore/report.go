@@ -14,6 +14,7 @@ const (
 	PhaseSave    = "saving the present data"
 	PhasePrepare = "preparing the restored data"
 	PhaseReplace = "replacing the data"
+	PhaseWait    = "waiting until no member can be serving an old session"
 )
 
 // Report is one line that the leader says while it works. The last one has an Outcome or an Error, unless it was a dry run.
@@ -27,6 +28,8 @@ type Report struct {
 	Status  int      `json:"status,omitempty"` // of HTTP, beside Error
 	// Zxid is that of the restore, as soon as the data may be replaced: by it GET /restore tells whether they were.
 	Zxid string `json:"restore_zxid,omitempty"`
+	// WaitSeconds is how much longer PhaseWait is expected to take at most.
+	WaitSeconds int `json:"wait_seconds,omitempty"`
 }
 
 // Backup is what is restored.

@@ -19,13 +19,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
 // What members ask each other for.
 const (
-	callRestore  = "restore"
-	callRestored = "restored"
+	callRestore = "restore"
+	// callSupersede is callRestore under a name that earlier releases do not know: their restores take counters back.
+	callSupersede = "supersede"
+	callRestored  = "restored"
 )
 
 // Options say which server this is.
@@ -43,6 +46,8 @@ type Options struct {
 	Clock   engine.Clock
 	Release string
 	Backups *backup.Service
+	// Connect opens a session on this server, retrying until the context ends. With nil a restore does not wait for new sessions.
+	Connect func(context.Context) (*client.Client, error)
 }
 
 // Service restores backups. Any goroutine may use it.
@@ -57,6 +62,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{o: o}
 	o.Members.Handle(callRestore, s.answer)
+	o.Members.Handle(callSupersede, s.answer)
 	o.Members.Handle(callRestored, s.answerRestored)
 	return s
 }
@@ -79,7 +85,11 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told f
 	if !ok {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
-	answer, err := s.o.Members.Call(ctx, leader, callRestore, r, file)
+	call := callSupersede
+	if r.DryRun {
+		call = callRestore
+	}
+	answer, err := s.o.Members.Call(ctx, leader, call, r, file)
 	if err != nil {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", err))
 	}
@@ -113,7 +123,7 @@ func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error
 }
 
 // answerRestored is for a leader that serves: what it has is history.
-func (s *Service) answerRestored(_ context.Context, r *members.Request, answer io.Writer) error {
+func (s *Service) answerRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var zxid messages.Zxid
 	if err := r.Read(&zxid); err != nil {
 		return err
@@ -122,6 +132,9 @@ func (s *Service) answerRestored(_ context.Context, r *members.Request, answer i
 		return backup.ErrNoLeader
 	}
 	restored, err := s.o.Store.Replaced(zxid)
+	if err == nil && restored && s.sessionDelay() > 0 {
+		err = s.trySession(ctx, reportInterval)
+	}
 	if err != nil {
 		return err
 	}

@@ -25,8 +25,9 @@ const restoreLong = `Replaces all data of a running ensemble by those of a backu
 asked. It needs the role admin.
 
 First it says which nodes that adds, changes and deletes, and asks whether to go on; --dry-run ends there. Then the leader saves
-the present data, and replaces them. Data, ACLs, versions, counters and times are those of the backup. All sessions end: clients hear
-that theirs has expired, and come back with a new one. The ensemble's members stay what they are.
+the present data, and replaces them. Data, ACLs and times are those of the backup; versions, zxids and sequence numbers
+continue above all that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until the
+old ones have timed out. The ensemble's members stay what they are.
 
 --at takes the state of a moment instead of a file: from the leader's own logs and snapshots, and from backup.dir.
 
@@ -166,6 +167,7 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 	}
 	defer answer.Body.Close()
 	sum, in := &restore.Report{}, json.NewDecoder(answer.Body)
+	var logged time.Time
 	for {
 		var next restore.Report
 		switch err := in.Decode(&next); {
@@ -179,7 +181,16 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 			return nil, errors.New(next.Error)
 		}
 		sum.Add(&next)
-		p.line.Show("%s", sum.Phase)
+		if next.WaitSeconds == 0 {
+			p.line.Show("%s", sum.Phase)
+			continue
+		}
+		text := fmt.Sprintf("restored; not all members are in sync, so new sessions wait for old ones to time out: %d s", next.WaitSeconds)
+		p.line.Show("%s", text)
+		if p.log != nil && time.Since(logged) >= logEvery {
+			logged = time.Now()
+			fmt.Fprintln(p.log, text)
+		}
 	}
 }
 
@@ -198,8 +209,8 @@ func (s *sending) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// lookPatience is how long an ensemble may take to have a leader again that knows how a restore has ended.
-const lookPatience = time.Minute
+// lookPatience is how long an ensemble may take to have a leader again that knows how a restore has ended, and accepts sessions.
+const lookPatience = 2 * time.Minute
 
 // lookAgain finds out what has come of a restore when the connection has broken. The ensemble elects a leader amid a restore, so the
 // members may need a moment.

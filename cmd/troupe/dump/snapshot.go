@@ -179,8 +179,10 @@ func (d *snapshotDump) damaged(err error) error {
 func (d *snapshotDump) learn(_ snapshot.Info, record any) error {
 	switch r := record.(type) {
 	case *tree.ACLRecord:
-		d.acls[r.ID] = &aclUse{list: r.List}
-		d.ids = append(d.ids, r.ID)
+		if !r.IsExtension() {
+			d.acls[r.ID] = &aclUse{list: r.List}
+			d.ids = append(d.ids, r.ID)
+		}
 	case *tree.SessionRecord:
 		d.sum.sessions++
 	case *tree.NodeRecord:

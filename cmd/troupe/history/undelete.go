@@ -17,9 +17,9 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-const undeleteLong = `Puts a deleted node back, with all that was deleted with it: data, ACLs, versions, times, and the numbers of
-sequential names, which go on where they were. Ephemeral nodes belong to their clients and don't come back. What exists by now stays as it
-is, so an interrupted undelete goes on when it is started again.
+const undeleteLong = `Puts a deleted node back, with all that was deleted with it: data, ACLs and times. Versions and sequence numbers
+continue above their last values. Ephemeral nodes belong to their clients and don't come back. What exists by now keeps its
+data, so an interrupted undelete goes on when it is started again.
 
 "troupe history PATH --all" lists what has been deleted. --at takes the state right after an earlier transaction instead of the last one
 before the deletion; that also brings back what is missing below a node that exists.`
@@ -69,11 +69,14 @@ func NewUndelete() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if dryRun || plan.Missing == 0 {
+			if dryRun || plan.Missing+plan.Behind == 0 {
 				return f.Print(cmd, &plan, func(w io.Writer) { tellPlan(w, &plan) })
 			}
 			tellPlan(cmd.ErrOrStderr(), &plan)
 			question := fmt.Sprintf("Put %s back at %s?", operate.Count(plan.Missing, "node"), messages.Printable(plan.As))
+			if plan.Missing == 0 {
+				question = "Raise the sequence numbers?"
+			}
 			if err := f.Confirm(cmd, question); err != nil {
 				return err
 			}
@@ -128,6 +131,9 @@ func tellPlan(w io.Writer, u *admin.Undeletion) {
 	if u.Existing > 0 {
 		fmt.Fprintf(w, "There already at %s, and left as it is: %s.\n", messages.Printable(u.As),
 			operate.Count(u.Existing, "node"))
+	}
+	if u.Behind > 0 {
+		fmt.Fprintf(w, "Sequence numbers to continue after those of the deleted nodes: below %s.\n", operate.Count(u.Behind, "node"))
 	}
 	if u.Missing == 0 {
 		fmt.Fprintln(w, "Nothing is missing.")

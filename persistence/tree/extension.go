@@ -1,0 +1,91 @@
+package tree
+
+import (
+	"encoding/base64"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/msgpack"
+)
+
+// extension is the state of a tree that earlier releases do not know. They reject unknown records and fields, but they accept and drop an
+// ACL that no node uses. So a snapshot stores the extension as such an ACL, and it travels wherever the tree does: to learners and into
+// backups. A snapshot has none if there is nothing to store.
+type extension struct {
+	tombstones   tombstones
+	sessionDelay int32 // see Tree.SessionDelay
+}
+
+const (
+	extensionID     = math.MaxUint32
+	extensionScheme = "troupe-extension-1"
+)
+
+// extensionRecord is how an extension is written.
+type extensionRecord struct {
+	Since, Forked  messages.Zxid
+	SessionDelay   int32
+	Paths, Buckets []tombstoneRecord
+}
+
+// tombstoneRecord has the hash of a path, or the index of a bucket, as its key.
+type tombstoneRecord struct {
+	Key                        uint64
+	Version, Aversion, Creates int32
+}
+
+// IsExtension reports whether the record is no list of permissions, but carries other state of the tree.
+func (r *ACLRecord) IsExtension() bool { return r.ID == extensionID }
+
+// cloneForSnapshot returns nil if there is nothing to store.
+func (e *extension) cloneForSnapshot() *extension {
+	if e.tombstones.empty() && e.tombstones.forked == 0 && e.sessionDelay == 0 {
+		return nil
+	}
+	return &extension{tombstones: e.tombstones.clone(), sessionDelay: e.sessionDelay}
+}
+
+func (e *extension) aclRecord() *ACLRecord {
+	s := &e.tombstones
+	r := extensionRecord{Since: s.since, Forked: s.forked, SessionDelay: e.sessionDelay}
+	for _, entries := range []map[uint64]Counters{s.exact, s.large} {
+		for _, hash := range slices.Sorted(maps.Keys(entries)) {
+			c := entries[hash]
+			r.Paths = append(r.Paths, tombstoneRecord{hash, c.Version, c.Aversion, c.Creates})
+		}
+	}
+	for i, c := range s.buckets {
+		if c != (Counters{}) {
+			r.Buckets = append(r.Buckets, tombstoneRecord{uint64(i), c.Version, c.Aversion, c.Creates})
+		}
+	}
+	id := messages.Identity{Scheme: extensionScheme, ID: base64.StdEncoding.EncodeToString(msgpack.Append(nil, &r))}
+	return &ACLRecord{ID: extensionID, List: []messages.ACL{{ID: id}}}
+}
+
+// readRecord reads the entries of the record that this release knows.
+func (e *extension) readRecord(acl *ACLRecord) error {
+	for _, entry := range acl.List {
+		if entry.ID.Scheme != extensionScheme {
+			continue
+		}
+		var r extensionRecord
+		data, err := base64.StdEncoding.DecodeString(entry.ID.ID)
+		if err == nil {
+			err = msgpack.Decode(data, &r)
+		}
+		if err != nil {
+			return recordError("extension", err)
+		}
+		*e = extension{tombstones: tombstones{since: r.Since, forked: r.Forked}, sessionDelay: r.SessionDelay}
+		for _, p := range r.Paths {
+			e.tombstones.add(p.Key, Counters{p.Version, p.Aversion, p.Creates})
+		}
+		for _, b := range r.Buckets {
+			e.tombstones.addToBucket(b.Key, Counters{b.Version, b.Aversion, b.Creates})
+		}
+	}
+	return nil
+}

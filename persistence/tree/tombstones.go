@@ -1,0 +1,110 @@
+package tree
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// tombstones keep an upper bound of the counters that deleted nodes had, by the hash of the path, so that a node that is restored can
+// continue above them. Nodes whose counters were all 0 leave no entry.
+//
+// Memory is bounded: when there are too many exact entries, they are folded into buckets that several paths share. A bound that is too high
+// only makes a restored node skip some numbers. Tombstones are not part of the digest, because members may differ in what they know.
+type tombstones struct {
+	exact   map[uint64]Counters
+	large   map[uint64]Counters // never folded: they would bring the other paths of their bucket close to an overflow
+	buckets []Counters          // nil until the first fold
+	// since is the zxid after which every deletion is recorded. Earlier releases and ZooKeeper keep no tombstones.
+	since messages.Zxid
+	// forked is the last zxid of the backup from which this ensemble was bootstrapped; 0: none. The backup's ensemble may have continued.
+	forked messages.Zxid
+}
+
+const (
+	maxExactTombstones = 1 << 13
+	tombstoneBuckets   = 1 << 14
+	largeCounter       = 1 << 28
+)
+
+// UnknownWrites is how often a node is assumed to have changed at most during a period of which a tree has no record.
+const UnknownWrites = 10_000_000
+
+func (s *tombstones) add(hash uint64, c Counters) {
+	if c == (Counters{}) {
+		return
+	}
+	entries := &s.exact
+	if max(uint32(c.Version), uint32(c.Aversion), uint32(c.Creates)) >= largeCounter {
+		entries = &s.large
+	}
+	if *entries == nil {
+		*entries = map[uint64]Counters{}
+	}
+	(*entries)[hash] = (*entries)[hash].Max(c)
+	if len(s.exact) > maxExactTombstones {
+		for hash, c := range s.exact { // a maximum: the order makes no difference
+			s.addToBucket(hash, c)
+		}
+		clear(s.exact)
+	}
+}
+
+func (s *tombstones) addToBucket(hash uint64, c Counters) {
+	if s.buckets == nil {
+		s.buckets = make([]Counters, tombstoneBuckets)
+	}
+	b := &s.buckets[hash%tombstoneBuckets]
+	*b = b.Max(c)
+}
+
+func (s *tombstones) get(hash uint64) Counters {
+	c := s.exact[hash].Max(s.large[hash])
+	if s.buckets != nil {
+		c = c.Max(s.buckets[hash%tombstoneBuckets])
+	}
+	return c
+}
+
+func (s *tombstones) empty() bool { return len(s.exact)+len(s.large)+len(s.buckets) == 0 }
+
+func (s *tombstones) clone() tombstones {
+	c := *s
+	c.exact, c.large, c.buckets = maps.Clone(s.exact), maps.Clone(s.large), slices.Clone(s.buckets)
+	return c
+}
+
+// inherit adds the entries of an ensemble's tombstones, and takes over the period that they cover.
+func (s *tombstones) inherit(o *tombstones) {
+	for i, c := range o.buckets {
+		s.addToBucket(uint64(i), c)
+	}
+	for _, entries := range []map[uint64]Counters{o.exact, o.large} {
+		for _, hash := range slices.Sorted(maps.Keys(entries)) { // the order decides which entries are folded
+			s.add(hash, entries[hash])
+		}
+	}
+	s.since, s.forked = o.since, o.forked
+}
+
+// Deleted returns an upper bound of the counters that deleted nodes at a path had, as far as this tree has recorded them; see Reserve.
+func (t *Tree) Deleted(path string) Counters { return t.tombstones.get(hashPath(path)) }
+
+// Reserve returns what must be added to the counters that a node had at the zxid source, because this tree has no record of a period since
+// then: 0 or UnknownWrites. survived means that the node has not been deleted since.
+func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
+	if t.ForkedAfter(source) || !survived && source < t.tombstones.since {
+		return UnknownWrites
+	}
+	return 0
+}
+
+// Fork records that this tree comes from a backup that ends at a zxid, and starts a new ensemble.
+func (t *Tree) Fork(backup messages.Zxid) { t.tombstones.forked = backup }
+
+// ForkedAfter reports whether this ensemble was bootstrapped from a backup that has the zxid source. Clients of the backup's ensemble may
+// have seen later changes, of which this tree has no record.
+func (t *Tree) ForkedAfter(source messages.Zxid) bool {
+	return t.tombstones.forked != 0 && source <= t.tombstones.forked
+}

@@ -1,0 +1,67 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+const (
+	// reportInterval is the time between two reports while new sessions are refused.
+	reportInterval = time.Second
+	// electionAllowance is how much longer than the session delay a restore waits for a session: each new leader starts the delay again.
+	electionAllowance = time.Minute
+)
+
+// sessionDelay returns the longest time for which the leader refuses sessions; 0 if this server does not serve.
+func (s *Service) sessionDelay() (delay time.Duration) {
+	if view := s.o.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) { delay = time.Duration(t.SessionDelay()) * time.Millisecond })
+	}
+	return delay
+}
+
+// awaitSessions returns when the restored ensemble serves a new session. That session also ends the delay for later leaders.
+func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
+	began, delay := s.o.Clock.MonoUs(), s.sessionDelay()
+	for timeout := reportInterval; ; {
+		err := s.trySession(ctx, timeout)
+		waited := time.Duration(s.o.Clock.MonoUs()-began) * time.Microsecond
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil, waited > 2*delay+electionAllowance:
+			return fmt.Errorf("%w; see troupe status", err)
+		case waited >= delay:
+			timeout = min(2*timeout, electionAllowance/4) // no delay is left, so the servers may just be slow
+		}
+		say(&Report{Phase: PhaseWait, WaitSeconds: int(max(delay-waited, 0)/time.Second) + 1})
+	}
+}
+
+var errNoSession = errors.New("the ensemble does not accept new sessions yet")
+
+// trySession opens a session and passes a request through the leader, which a local session has not met before. A failure takes the
+// whole timeout, so that callers can retry immediately.
+func (s *Service) trySession(ctx context.Context, timeout time.Duration) error {
+	if s.o.Connect == nil {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer s.o.Clock.After(timeout, cancel).Stop()
+	c, err := s.o.Connect(ctx)
+	if err == nil {
+		defer c.Abandon()
+		if err = c.Sync(ctx, messages.RootPath); err == nil {
+			_ = c.CloseSession(ctx) // otherwise it expires
+			return nil
+		}
+	}
+	<-ctx.Done()
+	return errNoSession
+}
