@@ -233,7 +233,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		return nil, errors.New("this server isn't serving at the moment")
 	}
 	state, err := archive.TreeAt(r.Context(), archive.Place{
-		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(),
+		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(), Tree: now.Tree,
 	}, when, nil)
 	if err != nil {
 		return nil, err

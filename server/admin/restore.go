@@ -134,6 +134,10 @@ func (b *patientBody) Read(p []byte) (int, error) {
 
 // restoredRoute tells whether the restore of ?zxid is part of the data: for who has lost the connection on which it was asked for.
 func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Query().Has("ensemble") {
+		a.ensembleRoute(w)
+		return
+	}
 	text := r.URL.Query().Get("zxid")
 	zxid, err := strconv.ParseUint(text, 0, 64)
 	if err != nil {

@@ -189,6 +189,7 @@ func (s *Service) saveLast(saved Saved, info file.Info, was *tree.Tree) Saved {
 		return saved
 	}
 	last := file.Of(was.Summary(), time.UnixMilli(s.o.Clock.WallMs()), s.o.Release, info.Members)
+	last.Ensemble, last.Timeline = info.Ensemble, info.Timeline
 	name := path.Join(s.o.Dir, nameBefore(last))
 	if _, err := file.SaveTree(s.o.FS, name, was, s.o.Store.Dir().DatabaseID, last); err != nil {
 		return saved

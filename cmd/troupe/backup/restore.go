@@ -61,6 +61,9 @@ func newRestore() *cobra.Command {
 			if err := r.from(args); err != nil {
 				return err
 			}
+			if err := r.warnAboutOrigin(ctx); err != nil {
+				return err
+			}
 			if f.path != "" {
 				return r.subtree(ctx, f.path)
 			}
@@ -110,7 +113,7 @@ func (r *restoring) from(args []string) error {
 }
 
 func (r *restoring) run(ctx context.Context) (err error) {
-	if r.port, err = r.flags.Port(ctx, r.cmd); err != nil {
+	if err := r.connect(ctx); err != nil {
 		return err
 	}
 	if r.flags.dryRun || !r.flags.Yes {

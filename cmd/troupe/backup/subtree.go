@@ -21,7 +21,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
 		return operate.UsageError{Err: fmt.Errorf("--path %q: a path starts with / and doesn't end with it", path)}
 	}
-	if r.port, err = r.flags.Port(ctx, r.cmd); err != nil {
+	if err := r.connect(ctx); err != nil {
 		return err
 	}
 	if r.flags.dryRun || !r.flags.Yes {
