@@ -120,7 +120,7 @@ func (w *world) target() putback.Target {
 	}}
 }
 
-// compare wants each node at and below a path to be as in the backup, but for the zxids.
+// compare wants each node at and below a path to be as in the backup, but with counters that have not gone back.
 func (w *world) compare(now *tree.Tree, path string) {
 	w.t.Helper()
 	then, _ := w.backup.LookupString(path)
@@ -130,9 +130,13 @@ func (w *world) compare(now *tree.Tree, path string) {
 		return
 	}
 	got, want := n.Stat(), then.Stat()
+	if got.Version < want.Version || got.Aversion < want.Aversion || got.Cversion < want.Cversion {
+		w.t.Errorf("%s: %+v is below %+v", path, got, want)
+	}
 	got.Czxid, got.Mzxid, got.Pzxid = want.Czxid, want.Mzxid, want.Pzxid
+	got.Version, got.Aversion, got.Cversion = want.Version, want.Aversion, want.Cversion
 	if got != want || string(n.Data()) != string(then.Data()) || fmt.Sprint(n.ACL()) != fmt.Sprint(then.ACL()) || n.Owner() != then.Owner() ||
-		n.Creates() != then.Creates() {
+		n.Creates() < then.Creates() {
 		w.t.Errorf("%s: %+v %q, want %+v %q", path, got, n.Data(), want, then.Data())
 	}
 	for _, name := range then.AppendChildren(nil) {
@@ -206,7 +210,7 @@ func TestSubtreeIsRestored(t *testing.T) {
 		t.Errorf("/ab is %q, %v", data, err)
 	}
 	name, err := w.client.Create(w.ctx, "/app/many/n-", []byte("x"), client.PersistentSequential)
-	if err != nil || name != "/app/many/n-0000000005" {
+	if err != nil || name < "/app/many/n-0000000005" {
 		t.Errorf("the next sequential name is %s, %v", name, err)
 	}
 }

@@ -122,8 +122,8 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 			t.Fatal(err)
 		}
 		after, err := one.Exists(ctx, "/app/kept")
-		if err != nil || after != before {
-			t.Errorf("server %d has %+v, %v; want %+v", n, after, err, before)
+		if err != nil || after.Version <= before.Version || after.Mzxid <= before.Mzxid || after.Mtime != before.Mtime {
+			t.Errorf("server %d has %+v, %v; before %+v", n, after, err, before)
 		}
 		for path, want := range map[string]bool{"/mistake": false, "/app/mine": false, "/later": true} {
 			if _, err := one.Exists(ctx, path); (err == nil) != want {

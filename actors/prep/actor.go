@@ -249,10 +249,9 @@ func (a *prepActor) diskSpace(m *messages.DiskSpace) {
 		return
 	}
 	a.core.DiskFull(m.Full)
-	a.env.Metrics.DiskFull.Store(m.Full)
 	if m.Full {
 		a.env.Log.Error().Int64("free_bytes", m.Free).
-			Msg("there is no room for the transaction log: writes are rejected until there is, reads go on")
+			Msg("no space for the transaction log, on this server or on too many followers: writes are rejected until there is, reads continue")
 		return
 	}
 	a.env.Log.Info().Msg("there is room for the transaction log again: writes are accepted")

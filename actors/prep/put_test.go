@@ -50,16 +50,16 @@ func TestPutSetsTheWholeStat(t *testing.T) {
 		},
 		{
 			"replaced", jute.PutRequest{Path: "/b", Mode: jute.PutReplace, Ctime: 6, Mtime: 6, Creates: 1},
-			messages.Stat{Ctime: 6, Mtime: 6, Cversion: 2},
+			messages.Stat{Ctime: 6, Mtime: 6, Version: 4, Aversion: 3, Cversion: 16},
 		},
 		{
 			"changed",
 			jute.PutRequest{Path: "/b", Mode: jute.PutChange, Data: []byte("xy"), Ctime: 1, Mtime: 8, Version: 1, Aversion: 1, Creates: 4},
-			messages.Stat{Ctime: 6, Mtime: 8, Version: 1, Aversion: 1, Cversion: 8, DataLength: 2},
+			messages.Stat{Ctime: 6, Mtime: 8, Version: 5, Aversion: 4, Cversion: 16, DataLength: 2},
 		},
 		{
-			"a count never falls", jute.PutRequest{Path: "/b", Mode: jute.PutChange, Mtime: 8, Creates: 2},
-			messages.Stat{Ctime: 6, Mtime: 8, Cversion: 8},
+			"no counter falls", jute.PutRequest{Path: "/b", Mode: jute.PutChange, Mtime: 8, Creates: 2},
+			messages.Stat{Ctime: 6, Mtime: 8, Version: 6, Aversion: 5, Cversion: 16},
 		},
 		{
 			"a TTL that is over begins anew", jute.PutRequest{Path: "/ttl", Owner: messages.TTLOwner(50), Ctime: 5, Mtime: 9, Version: 1},
@@ -139,7 +139,7 @@ func TestPutIsRejected(t *testing.T) {
 		{jute.PutRequest{Path: "/x", Owner: messages.SessionOwner(kitSession)}, messages.ErrBadArguments},
 		{jute.PutRequest{Path: "/x", Owner: messages.TTLOwner(5)}, messages.ErrBadArguments},
 		{jute.PutRequest{Path: "/x/"}, messages.ErrBadArguments},
-		{jute.PutRequest{Path: "/x", Mode: 3}, messages.ErrBadArguments},
+		{jute.PutRequest{Path: "/x", Mode: 4}, messages.ErrBadArguments},
 		{jute.PutRequest{Path: messages.ConfigPath, Mode: jute.PutChange}, messages.ErrBadArguments},
 		{jute.PutRequest{Path: messages.SystemPath, Mode: jute.PutReplace}, messages.ErrBadArguments},
 		{jute.PutRequest{Path: "/x", Data: make([]byte, 3950)}, messages.ErrBadArguments},

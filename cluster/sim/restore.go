@@ -12,7 +12,7 @@ import (
 )
 
 // Restores of backups. In the history one is an entry as any other: at its zxid everything is as it was at the backup's, but for the
-// members, and without sessions and their nodes.
+// members and the counters, and without sessions and their nodes.
 
 // restored are the zxids of restores that were prepared, and of their backups.
 type restores map[messages.Zxid]messages.Zxid
@@ -86,7 +86,11 @@ func (w *World) restoresFound(s *server, last messages.Zxid) error {
 	for _, f := range files {
 		z := messages.Zxid(f.Zxid)
 		if backup, restored := w.restores[z]; restored && z <= last && z > w.history.last() {
-			w.history.restore(s.name, z, backup)
+			t, err := persistence.LoadSnapshot(s.disk, f.Path, 0, nil)
+			if err != nil {
+				return fmt.Errorf("read the restored state: %w", err)
+			}
+			w.history.restore(s.name, z, backup, t)
 			w.stats.add("restore became history")
 		}
 	}
@@ -102,7 +106,8 @@ func (w *World) keptRestores() {
 	}
 }
 
-func (h *history) restore(by string, z, backup messages.Zxid) {
+// restore takes the counters from the restored tree, as they may jump, and checks that they are above all earlier ones.
+func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 	h.index[z] = len(h.entries)
 	h.entries = append(h.entries, entry{header: messages.TxnHeader{Zxid: z}, by: by})
 	h.w.trace.mix(uint64(z))
@@ -116,6 +121,14 @@ func (h *history) restore(by string, z, backup messages.Zxid) {
 			s = nodeState{exists: now.exists, data: now.data, czxid: z, mzxid: z}
 		case s.owner != 0:
 			s = nodeState{}
+		}
+		if n, ok := t.LookupString(path); ok && s.exists {
+			s.version, s.czxid, s.mzxid = n.Version(), n.Czxid(), z
+			for _, old := range h.paths[path] {
+				if old.exists && (s.version <= old.version || s.czxid < old.czxid && h.at(path, z).exists) {
+					h.w.fail("restore", "the restore of %v takes %s back from %+v to %+v", z, path, old, s)
+				}
+			}
 		}
 		s.zxid, s.was = z, messages.EventNodeDeleted
 		h.paths[path] = append(h.paths[path], s)

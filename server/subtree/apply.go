@@ -14,6 +14,7 @@ import (
 type ApplyOptions struct {
 	Overwrite bool // those that differ get data and ACL of the source; their versions go on
 	Delete    bool // those that the source lacks are deleted
+	Move      bool // Plan.DeleteMoved follows, so the identity of each node of the source is kept
 	// Left hears of each node that stays as it is, though it should not, and why: others have changed it since Compare, or a right is
 	// missing. It may be nil.
 	Left func(path string, err error)
@@ -44,6 +45,7 @@ type applier struct {
 	o      ApplyOptions
 	w      writer
 	result Applied
+	guards bool // see supportsGuards
 	// missing is how many more children a node has had at the source, by its path relative to the top.
 	missing map[string]int32
 }
@@ -54,6 +56,15 @@ func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 	a := &applier{Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int32{}}
 	if p.Masked > 0 {
 		return a.result, ErrMasked
+	}
+	if o.Move {
+		p.copied = map[string]jute.Guard{}
+	}
+	if o.Overwrite && p.Changed > 0 || o.Delete && p.Surplus > 0 {
+		var err error
+		if a.guards, err = supportsGuards(ctx, p.to.Client); err != nil {
+			return a.result, err
+		}
 	}
 	err := p.source.Nodes(ctx, func(n *Node) error { return a.node(ctx, n) })
 	err = a.w.end(ctx, err)
@@ -68,6 +79,9 @@ func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 
 func (a *applier) node(ctx context.Context, n *Node) error {
 	now, path := a.now[n.Path], a.to.at(n.Path)
+	if a.o.Move && !n.Owner.IsEphemeral() {
+		a.copied[n.Path] = guardOf(n)
+	}
 	if n.Owner.IsEphemeral() || now != nil && now.ephemeral {
 		return nil
 	}
@@ -140,7 +154,7 @@ func (a *applier) isPut(ctx context.Context, path string, q *jute.PutRequest) bo
 	if err != nil || dataDigest(data) != dataDigest(q.Data) || stat.Ctime != q.Ctime {
 		return false
 	}
-	if stat.Version == q.Version {
+	if stat.Version >= q.Version && (stat.Mtime != stat.Ctime || q.Mtime == q.Ctime) {
 		return true
 	}
 	rest := *q
@@ -162,6 +176,12 @@ func (a *applier) change(ctx context.Context, n *Node, path string, now *existin
 	if data {
 		r := &write{path: path, op: messages.OpSetData, bytes: len(n.Data), done: a.count(path, &a.result.Changed, len(n.Data))}
 		r.record = &jute.SetDataRequest{Path: at, Data: n.Data, Version: now.version}
+		if a.guards {
+			r.record = &guarded{
+				&jute.SetDataRequest{Path: at, Data: n.Data, Version: jute.GuardedVersion},
+				jute.Guard{Czxid: now.czxid, Version: now.version, Aversion: -1, Creates: -1},
+			}
+		}
 		r.settled = func(ctx context.Context) bool { return a.holds(ctx, path, n.Data) }
 		if err := a.w.send(ctx, r); err != nil {
 			return err
@@ -176,6 +196,12 @@ func (a *applier) change(ctx context.Context, n *Node, path string, now *existin
 	}
 	r := &write{path: path, op: messages.OpSetACL, done: a.count(path, changed, 0)}
 	r.record = &jute.SetACLRequest{Path: at, ACL: n.ACL, Version: now.aversion}
+	if a.guards {
+		r.record = &guarded{
+			&jute.SetACLRequest{Path: at, ACL: n.ACL, Version: jute.GuardedVersion},
+			jute.Guard{Czxid: now.czxid, Version: -1, Aversion: now.aversion, Creates: -1},
+		}
+	}
 	r.settled = func(ctx context.Context) bool {
 		got, _, err := a.to.Client.ACL(ctx, path)
 		return err == nil && aclDigest(got) == aclDigest(n.ACL)
@@ -212,11 +238,9 @@ func (a *applier) left(path string, err error) {
 
 func (a *applier) deleteSurplus(ctx context.Context) error {
 	for _, path := range a.surplus() {
-		full := a.to.at(path)
-		r := &write{path: full, op: messages.OpDelete, done: a.count(full, &a.result.Deleted, 0)}
-		r.record = &jute.PathVersion{Path: a.to.Client.ServerPath(full), Version: a.now[path].version}
-		r.settled = func(ctx context.Context) bool { return isGone(ctx, a.to.Client, full) }
-		if err := a.w.send(ctx, r); err != nil {
+		full, now := a.to.at(path), a.now[path]
+		g := jute.Guard{Czxid: now.czxid, Version: now.version, Aversion: now.aversion, Creates: now.creates}
+		if err := a.w.deleteSame(ctx, full, g, a.guards, a.count(full, &a.result.Deleted, 0)); err != nil {
 			return a.w.end(ctx, err)
 		}
 	}

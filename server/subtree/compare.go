@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -31,6 +32,7 @@ type Plan struct {
 	source Source
 	to     Place
 	now    map[string]*existing
+	copied map[string]jute.Guard // the source's nodes as Apply has read them, with ApplyOptions.Move
 }
 
 // existing is what there is of a node.
@@ -39,6 +41,7 @@ type existing struct {
 	version, aversion int32
 	creates           int32
 	ctime             int64
+	czxid             messages.Zxid
 	ephemeral         bool
 	masked            bool // the ACL is shown without hashes
 	stays             bool // the source has it, or it is above an ephemeral
@@ -110,6 +113,9 @@ func (p *Plan) look(ctx context.Context) error {
 	if p.Counters, err = keepsCounters(ctx, c); err != nil {
 		return err
 	}
+	if err := ignoreCode(c.Sync(ctx, messages.RootPath)); err != nil { // a server that lags would show nothing to do
+		return err
+	}
 	_, err = c.Exists(ctx, path)
 	if errors.Is(err, messages.ErrNoNode) {
 		if _, err = c.Exists(ctx, messages.ParentPath(path)); errors.Is(err, messages.ErrNoNode) {
@@ -123,7 +129,7 @@ func (p *Plan) look(ctx context.Context) error {
 	return p.to.walk(ctx, true, func(w *client.Walked) error {
 		p.now[relative(path, w.Path)] = &existing{
 			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: creates(&w.Stat),
-			ctime: w.Stat.Ctime, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
+			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -59,53 +60,92 @@ type Deletion struct {
 	Deleted int64
 }
 
+// ErrConsumed reports a node that was deleted at the source after it was copied, so that the copy brings it back.
+var ErrConsumed = errors.New("another client deleted it after it was copied, and the copy still has it")
+
 // original is a node that has a copy.
 type original struct {
-	path    string
-	version int32
+	path  string
+	guard jute.Guard
+	owner messages.Owner
 }
 
 // DeleteCopied deletes a subtree after it has made sure that there is a copy of all of it, at another place or in a File. Ephemerals, which
-// have none, go too. Nothing is
-// deleted if the copy lacks something, and no node that was changed since: that is an ErrSinceChanged. progress may be nil.
+// have none, go too. Nothing is deleted if the copy lacks something, and no node that was changed or created again since: that is an
+// ErrSinceChanged. progress may be nil.
 func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Deletion)) (Deletion, error) {
-	var d Deletion
-	nodes, err := verify(ctx, from, to)
+	r := remover{from: from, progress: progress, changed: func(string, error) {}}
+	return r.run(ctx, to)
+}
+
+// DeleteMoved is DeleteCopied after an Apply with the option Move. Each node must be the very one that Apply has read, unchanged. changed is
+// called for each that is not, with ErrSinceChanged or ErrConsumed, and the result is an error then.
+func (p *Plan) DeleteMoved(ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion)) (Deletion, error) {
+	r := remover{from: from, copied: p.copied, progress: progress, changed: changed}
+	return r.run(ctx, p.to)
+}
+
+// remover deletes a subtree that has a copy.
+type remover struct {
+	from     Place
+	copied   map[string]jute.Guard // nil: only data and ACLs are compared
+	progress func(Deletion)
+	changed  func(path string, err error)
+	result   Deletion
+	failed   error // about the first node that has changed
+}
+
+func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
+	guards, err := supportsGuards(ctx, r.from.Client)
 	if err != nil {
-		return d, err
+		return r.result, err
 	}
-	d.Nodes = int64(len(nodes))
-	w := writer{c: from.Client}
+	nodes, err := r.verify(ctx, to)
+	if err != nil {
+		return r.result, err
+	}
+	r.result.Nodes = int64(len(nodes))
+	w := writer{c: r.from.Client}
 	for _, n := range slices.Backward(nodes) {
-		path := from.at(n.path)
+		path := r.from.at(n.path)
 		if path == messages.RootPath { // it stays
 			continue
 		}
-		r := &write{path: path, op: messages.OpDelete, record: &jute.PathVersion{Path: from.Client.ServerPath(path), Version: n.version}}
-		r.settled = func(ctx context.Context) bool { return isGone(ctx, from.Client, path) }
-		r.done = func(err error) error {
-			switch {
-			case errors.Is(err, messages.ErrBadVersion), errors.Is(err, messages.ErrNotEmpty):
-				return fmt.Errorf("%s: %w", path, ErrSinceChanged)
-			case err != nil && !errors.Is(err, messages.ErrNoNode):
-				return err
-			}
-			if d.Deleted++; progress != nil {
-				progress(d)
-			}
-			return nil
-		}
-		if err := w.send(ctx, r); err != nil {
-			err = w.end(ctx, err) // counts, too
-			return d, err
+		if err = w.deleteSame(ctx, path, n.guard, guards, func(err error) error { return r.deleted(path, n.owner, err) }); err != nil {
+			break
 		}
 	}
-	err = w.end(ctx, nil)
-	return d, err
+	err = w.end(ctx, err) // counts, too
+	return r.result, cmp.Or(err, r.failed)
 }
 
-// verify lists the nodes of a subtree, parents first, if a copy has all of them.
-func verify(ctx context.Context, from Place, to Source) ([]original, error) {
+// deleted takes the result of one delete. A node that has changed stays, and so do those above it; the others are still deleted.
+func (r *remover) deleted(path string, owner messages.Owner, err error) error {
+	gone := errors.Is(err, messages.ErrNoNode)
+	switch {
+	case errors.Is(err, messages.ErrBadVersion), errors.Is(err, messages.ErrNotEmpty):
+		r.report(path, ErrSinceChanged)
+	case gone && r.copied != nil && owner == 0: // the server itself deletes ephemerals, and containers and TTL nodes that have become empty
+		r.report(path, ErrConsumed)
+	case err != nil && !gone:
+		return err
+	default:
+		if r.result.Deleted++; r.progress != nil {
+			r.progress(r.result)
+		}
+	}
+	return nil
+}
+
+func (r *remover) report(path string, err error) {
+	r.changed(path, err)
+	if r.failed == nil {
+		r.failed = fmt.Errorf("%s: %w", path, err)
+	}
+}
+
+// verify lists the nodes of the subtree, parents first, if the copy has all of them.
+func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 	type values struct{ data, acl digest }
 	copies := map[string]values{}
 	err := to.Nodes(ctx, func(n *Node) error {
@@ -115,18 +155,30 @@ func verify(ctx context.Context, from Place, to Source) ([]original, error) {
 	if err != nil {
 		return nil, err
 	}
+	from := r.from
 	from.Denied = func(path string) { err = fmt.Errorf("%w: %s can't be read, and so wasn't copied", ErrDiffers, path) }
 	var nodes []original
-	seen := from.Nodes(ctx, func(n *Node) error {
+	unseen := maps.Clone(r.copied)
+	walked := from.Nodes(ctx, func(n *Node) error {
+		nodes = append(nodes, original{n.Path, guardOf(n), n.Owner})
 		if n.Owner.IsEphemeral() {
-			nodes = append(nodes, original{n.Path, -1})
 			return err
 		}
-		if c, ok := copies[n.Path]; !ok || c.data != dataDigest(n.Data) || c.acl != aclDigest(n.ACL) {
-			return fmt.Errorf("%w: %s is missing or different there", ErrDiffers, from.at(n.Path))
+		delete(unseen, n.Path)
+		c, ok := copies[n.Path]
+		if !ok || c.data != dataDigest(n.Data) || c.acl != aclDigest(n.ACL) || r.copied != nil && r.copied[n.Path] != guardOf(n) {
+			r.report(from.at(n.Path), ErrSinceChanged)
 		}
-		nodes = append(nodes, original{n.Path, n.Version})
 		return err
 	})
-	return nodes, cmp.Or(seen, err)
+	if err := cmp.Or(walked, err); err != nil {
+		return nil, err
+	}
+	for _, path := range slices.Sorted(maps.Keys(unseen)) {
+		r.report(from.at(path), ErrConsumed)
+	}
+	if r.failed != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDiffers, r.failed)
+	}
+	return nodes, nil
 }

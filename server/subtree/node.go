@@ -122,7 +122,7 @@ func relative(top, path string) string {
 func above(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
 // creates is how many children a node has ever had. Servers show twice that without the present ones.
-func creates(s *messages.Stat) int32 { return int32((int64(s.Cversion) + int64(s.NumChildren)) / 2) }
+func creates(s *messages.Stat) int32 { return int32(uint32(s.Cversion+s.NumChildren) / 2) }
 
 // digest stands for a node's data, or its ACL, when two nodes are compared.
 type digest [16]byte

@@ -111,7 +111,7 @@ class Scene:
         for holder, session in zip(self.holders, before):
             eventually(lambda h=holder, s=session: h.sessions[-1] != s, "a new session")
         self.one_holds()
-        equal(self.queue(), entry, "the number of the next entry")
+        equal(self.queue() > entry, True, "the next entry has a new number")
         ticks = self.ticks
         eventually(lambda: self.ticks > ticks + 10 or self.ticking.done(), "writing goes on")
         # The watches work in the new session, too.

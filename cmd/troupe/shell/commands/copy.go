@@ -64,7 +64,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 			denied.denied(path)
 		}
 	}
-	t := transfer{env: env, a: a, source: reading, to: to, place: a.rest[1], progress: progress}
+	t := transfer{env: env, a: a, source: reading, to: to, place: a.rest[1], progress: progress, moves: moves}
 	p, err := t.compare(ctx)
 	if err != nil {
 		return err
@@ -131,13 +131,19 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	if _, err := t.apply(ctx, p); err != nil {
 		return fmt.Errorf("%w; %s has all that it had. With -skip the same command goes on from there", err, source)
 	}
-	d, err := subtree.DeleteCopied(ctx, from, t.to, func(d subtree.Deletion) { t.progress.Show("%d of %d nodes deleted", d.Deleted, d.Nodes) })
+	changed := named{env: env}
+	d, err := p.DeleteMoved(ctx, from, changed.left, func(d subtree.Deletion) {
+		t.progress.Show("%d of %d nodes deleted", d.Deleted, d.Nodes)
+	})
 	t.progress.Done()
 	switch {
 	case errors.Is(err, subtree.ErrDiffers) && isNew:
 		return fmt.Errorf("%w. Nothing was deleted: both are there. delete -r %s takes the copy away", err, place)
 	case errors.Is(err, subtree.ErrDiffers):
 		return fmt.Errorf("%w. Nothing was deleted: both are there", err)
+	case errors.Is(err, subtree.ErrSinceChanged), errors.Is(err, subtree.ErrConsumed):
+		return fmt.Errorf("%w. %d of %s were deleted at %s; %s has them as they were copied. Compare what is left with diff -r",
+			err, d.Deleted, counted(d.Nodes, "node"), source, place)
 	case err != nil:
 		return interrupted(err, "%s has all, and %d of %s were deleted at %s. With -skip the same command deletes the rest",
 			place, d.Deleted, counted(d.Nodes, "node"), source)

@@ -20,6 +20,7 @@ type transfer struct {
 	to       subtree.Place
 	place    string // of to, as it was typed
 	progress *terminal.Progress
+	moves    bool
 }
 
 // aclOption helps those who may not use, or are not shown, the ACLs of the source.
@@ -137,7 +138,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 	total := added + changed + deleted
 	left := named{env: t.env}
 	r, err := p.Apply(ctx, subtree.ApplyOptions{
-		Overwrite: t.a.has("overwrite"), Delete: t.a.has("delete"), Left: left.left,
+		Overwrite: t.a.has("overwrite"), Delete: t.a.has("delete"), Move: t.moves, Left: left.left,
 		Progress: func(r subtree.Applied) {
 			t.progress.Show("%d of %d nodes written", r.Added+r.Changed+r.Deleted+r.Left, total)
 		},

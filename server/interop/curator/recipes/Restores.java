@@ -81,8 +81,8 @@ final class Restores {
         CuratorCache cache = scope.own(CuratorCache.build(user, "/app"));
         cache.start();
         writer.create().forPath("/app");
-        // From here on the cache takes /app for childless: it reads a node's children again only if their counter isn't the one that it
-        // has read before. So a child that a restore brings back is missed by a cache that has read the counter of the backup.
+        // The cache reads a node's children again only if their counter differs from the one that it has read, so it depends on the restore
+        // raising that counter.
         eventually(() -> cache.get("/app").isPresent(), "the cache has the root");
         for (String path : List.of("/app/kept", "/app/changed", "/queue", "/ticks")) {
             writer.create().forPath(path, "0".getBytes());
@@ -123,7 +123,7 @@ final class Restores {
         }, "the node is made again");
         eventually(() -> leaders(latches) == 1 && latches.get(0).getParticipants().size() == 2
             && latches.get(0).getLeader().equals(latches.get(1).getLeader()), "one leader again, and both take part");
-        equal(writer.create().withMode(CreateMode.PERSISTENT_SEQUENTIAL).forPath("/queue/n"), entry, "the next entry");
+        that(writer.create().withMode(CreateMode.PERSISTENT_SEQUENTIAL).forPath("/queue/n").compareTo(entry) > 0, "the next entry is new");
         int before = ticks.get();
         eventually(() -> ticks.get() > before + 10 || ticking.isDone(), "writing goes on");
 

@@ -1,0 +1,102 @@
+package subtree
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// guarded is a request that a guard follows.
+type guarded struct {
+	record client.Record
+	guard  jute.Guard
+}
+
+// Append implements client.Record.
+func (g *guarded) Append(dst []byte) []byte { return g.guard.Append(g.record.Append(dst)) }
+
+func guardOf(n *Node) jute.Guard {
+	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
+}
+
+// supportsGuards also waits until the client is served again, as ZooKeeper closes the connection over the request.
+func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
+	ok, err := c.SupportsGuards(ctx)
+	if ok || err != nil && !errors.Is(err, client.ErrConnectionLoss) {
+		return ok, err
+	}
+	return false, awaitServer(ctx, c)
+}
+
+// deleteSame deletes a node only if it matches a guard; otherwise done gets ErrBadVersion. guards is the result of supportsGuards.
+func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {
+	if !guards {
+		if err := w.flush(ctx); err != nil {
+			return err
+		}
+		return done(deletePinned(ctx, w.c, path, g))
+	}
+	return w.send(ctx, &write{
+		path: path, op: messages.OpDelete, done: done,
+		record:  &guarded{&jute.PathVersion{Path: w.c.ServerPath(path), Version: jute.GuardedVersion}, g},
+		settled: func(ctx context.Context) bool { return isGone(ctx, w.c, path) },
+	})
+}
+
+// deletePinned is a guarded delete for ZooKeeper and earlier releases. An ephemeral child pins the node while it is compared, and one multi
+// deletes both: if the child still exists, the node has not been replaced. A node that cannot get a child (it is ephemeral, or its ACL or a
+// quota forbids it) is compared immediately before the delete.
+func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Guard) error {
+	session, _ := c.Session()
+	pin := messages.JoinPath(path, fmt.Sprintf("troupe-deleting-%v", session))
+	err := repeat(ctx, c, func() error {
+		_, err := c.Create(ctx, pin, []byte("pin"), client.Ephemeral)
+		return err
+	})
+	if ignoreCode(err) != nil || errors.Is(err, messages.ErrNoNode) {
+		return err
+	}
+	ops := []jute.MultiOp{client.DeleteOp(path, g.Version)}
+	pinned := err == nil || errors.Is(err, messages.ErrNodeExists)
+	if pinned {
+		ops = append([]jute.MultiOp{client.DeleteOp(pin, -1)}, ops...)
+		g.Creates++
+	}
+	sent := false
+	err = repeat(ctx, c, func() error {
+		s, err := c.Exists(ctx, path)
+		switch {
+		case sent && errors.Is(err, messages.ErrNoNode): // the reply was lost
+			return nil
+		case err != nil:
+			return err
+		case g != jute.Guard{Czxid: s.Czxid, Version: s.Version, Aversion: s.Aversion, Creates: creates(&s)}:
+			return messages.ErrBadVersion
+		}
+		sent = true
+		_, err = c.Multi(ctx, ops...)
+		if pinned && errors.Is(err, messages.ErrNoAuth) { // its ACL lets the user create children, but not delete them
+			return fmt.Errorf("%w (%s stays until this session ends)", err, pin)
+		}
+		return err
+	})
+	if err != nil && pinned {
+		_ = c.Delete(ctx, pin, -1) // otherwise it ends with the session
+	}
+	return err
+}
+
+// repeat calls f again when the connection is lost.
+func repeat(ctx context.Context, c *client.Client, f func() error) error {
+	err := f()
+	for i := 0; i < mostAgain && errors.Is(err, client.ErrConnectionLoss); i++ {
+		if err = awaitServer(ctx, c); err == nil {
+			err = f()
+		}
+	}
+	return err
+}
