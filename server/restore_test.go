@@ -171,18 +171,24 @@ func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 
 // TestMemberAwayDuringARestore has the old data on its disk when it comes back, and takes the restored ones over.
 func TestMemberAwayDuringARestore(t *testing.T) {
-	e, err := Embed(t.Context(), EmbedOptions{Servers: 3, Keys: map[string]string{"DigestAuthenticationProvider.superDigest": superDigest}})
+	e, err := Embed(t.Context(), EmbedOptions{Servers: 3, Keys: map[string]string{
+		"DigestAuthenticationProvider.superDigest": superDigest, "tickTime": "300", "syncLimit": "8",
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Stop)
 	_, _, backup := get(t, "http://"+e.Server(1).AdminAddress()+"/backup")
-	if _, err := connectTo(t, e.Addresses()...).Create(t.Context(), "/old", nil, client.Persistent); err != nil {
+	c := connectTo(t, e.Addresses()...)
+	if _, err := c.Create(t.Context(), "/old", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
+	_ = c.Close() // the restore would wait for its timeout
 	away := e.Leader()%3 + 1
 	e.StopServer(away)
-	if status, _, text := post(t, "http://"+e.Server(e.Leader()).AdminAddress()+"/restore", []byte(backup)); status != 200 {
+	// The member that is away could still be serving sessions, so new ones wait.
+	status, _, text := post(t, "http://"+e.Server(e.Leader()).AdminAddress()+"/restore?progress", []byte(backup))
+	if status != 200 || !strings.Contains(text, restore.PhaseWait) || !strings.Contains(text, `"outcome"`) {
 		t.Fatalf("%d %s", status, text)
 	}
 	if err := e.StartServer(t.Context(), away); err != nil {

@@ -53,6 +53,42 @@ func TestDeleteCopied(t *testing.T) {
 	}
 }
 
+// TestMoveNamesWhatChanged lets a client consume one node and create another one again, with the same data and version: before the deletes
+// start, and between them.
+func TestMoveNamesWhatChanged(t *testing.T) {
+	c := login(t, start(t), "")
+	for top, late := range map[string]bool{"/early": false, "/late": true} {
+		for _, path := range []string{top, top + "/a-consumed", top + "/b-replaced"} {
+			create(t, c, path, nil, client.CreateOptions{})
+		}
+		grow(t, c, top+"/z", 300)
+		from := subtree.Place{Client: c, Path: top}
+		p, err := subtree.Compare(t.Context(), from, subtree.Place{Client: c, Path: top + "-moved"}, nil)
+		must(t, err)
+		_, err = p.Apply(t.Context(), subtree.ApplyOptions{Move: true})
+		must(t, err)
+		interfere := func() {
+			must(t, c.Delete(t.Context(), top+"/a-consumed", -1))
+			must(t, c.Delete(t.Context(), top+"/b-replaced", -1))
+			create(t, c, top+"/b-replaced", nil, client.CreateOptions{})
+		}
+		if !late {
+			interfere()
+		}
+		named := map[string]error{}
+		_, err = p.DeleteMoved(t.Context(), from, func(path string, err error) { named[path] = err }, func(d subtree.Deletion) {
+			if d.Deleted == 1 {
+				interfere()
+			}
+		})
+		if err == nil || !errors.Is(named[top+"/a-consumed"], subtree.ErrConsumed) || !errors.Is(named[top+"/b-replaced"], subtree.ErrSinceChanged) {
+			t.Errorf("%s: %v, named %v", top, err, named)
+		}
+		_, err = c.Exists(t.Context(), top+"/b-replaced")
+		must(t, err)
+	}
+}
+
 // TestMoveWithoutTarget loses the target's ensemble in the middle of a copy: the source stays whole.
 func TestMoveWithoutTarget(t *testing.T) {
 	far := start(t)
