@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -164,7 +165,9 @@ func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 		if n.Mzxid == n.Czxid {
 			c.Change = Created
 		}
-		if !first && n.Mzxid <= was { // an earlier value is back
+		if persistence.IsRestore(n.Mzxid) {
+			c.TimeMs, c.PutBack = 0, true
+		} else if !first && n.Mzxid <= was { // a restore of an earlier release has kept the zxids
 			c.Zxid, c.TimeMs, c.PutBack = f.Zxid, 0, true
 		}
 		l.newest = max(l.newest, n.Mzxid)

@@ -140,7 +140,7 @@ func TestHistoryKnowsARestore(t *testing.T) {
 	disktest.Must(t, err)
 	k.state, err = restored.Install(k.state)
 	disktest.Must(t, err)
-	k.expect("an earlier value", k.lines(history.Query{Path: "/a"}), "/a created v0 1 snapshot put", "/a changed v1 2", "/a created v0 1")
+	k.expect("an earlier value", k.lines(history.Query{Path: "/a"}), "/a changed v2 1 snapshot put", "/a changed v1 2", "/a created v0 1")
 	k.expect("a node that it has deleted", k.lines(history.Query{Path: "/b"}), "/b deleted v0  snapshot", "/b created v0 1")
 	for path, want := range map[string]string{"/a": "1", "/b": ""} {
 		data, err := history.Value(t.Context(), k.source(), path, restored.Zxid())
