@@ -163,11 +163,17 @@ func (l *Leader) tellFollowers() {
 		return
 	}
 	servers := []messages.ServerID{l.self}
+	var observers []messages.ServerID
 	for id, s := range l.learners { // sorted below
-		if s.phase == learnerUp && !s.observer {
+		switch {
+		case s.phase != learnerUp:
+		case s.observer:
+			observers = append(observers, id)
+		default:
 			servers = append(servers, id)
 		}
 	}
 	slices.Sort(servers)
-	l.send(ToPrep, 0, &messages.Followers{Servers: servers})
+	slices.Sort(observers)
+	l.send(ToPrep, 0, &messages.Followers{Servers: servers, Observers: observers})
 }
