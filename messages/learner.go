@@ -136,7 +136,7 @@ type Touches struct {
 // by rising id. Some of them may not be voters yet.
 type Followers struct {
 	Servers   []ServerID
-	Observers []ServerID // that are in sync, by rising id
+	Observers []ServerID `msgpack:"-"` // that are in sync, by rising id
 }
 
 // RemoteCompletions are the outcomes of requests that become no transaction and whose clients are connected to Server: rejected

@@ -79,7 +79,7 @@ func (s *Store) PrepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree
 	return s.prepareReplacement(t, zxid, config, nil)
 }
 
-// PrepareReplacementOf is PrepareReplacement for a caller that has the tree that is being served. A large replacement gets its counters now,
+// PrepareReplacementOf is PrepareReplacement for a caller that has the live tree. A large replacement gets its counters now,
 // with room for the writes that are still to come, so that Install need not write it again while clients and followers wait.
 func (s *Store) PrepareReplacementOf(live *tree.Shared, t *tree.Tree, zxid messages.Zxid) (*Replacement, error) {
 	var config tree.ConfigNode

@@ -52,7 +52,8 @@ func (s *Server) beginWithBackup() error {
 		return fmt.Errorf("begin with a backup: %w", err)
 	}
 	if info.Incomplete {
-		s.log.Warn().Str("file", s.o.Restore).Msg("the backup is possibly incomplete: it was saved without a quorum, and may lack acknowledged writes")
+		s.log.Warn().Str("file", s.o.Restore).
+			Msg("the backup is possibly incomplete: it was saved without a quorum, and may lack acknowledged writes")
 	}
 	s.log.Info().Stringer("backup_zxid", info.Zxid).Uint64("nodes", info.Nodes).Msg("this server begins with the data of a backup")
 	return nil

@@ -14,7 +14,7 @@ import (
 
 // fence keeps clients out after a restore, for as long as a member may still be serving a session of the replaced state: that session's
 // locks no longer exist here, and a new session could take them. It stands in front of the prep of every leader whose tree has a session
-// delay, and is lifted when each member has synchronised with this leader, or when the delay has passed. cluster/DESIGN.md has the argument.
+// delay, and is lifted when each member has synchronised with this leader, or when the delay has passed. See cluster/DESIGN.md.
 type fence struct {
 	env     *stage.Env
 	next    func(ctx actor.Context, msg any)

@@ -140,7 +140,7 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 	t.digest += t.statDigest(hash, nd)
 }
 
-// delayAfter returns the session delay of a tree that replaces this one: at least minDelay, the longest session timeout, and the delay of an
+// delayAfter returns the session delay of this tree's replacement: at least minDelay, the longest session timeout, and the delay of an
 // earlier restore that may not have passed yet.
 func (t *Tree) delayAfter(minDelay int32) int32 {
 	delay := max(minDelay, t.sessionDelay)

@@ -70,23 +70,27 @@ func TestUndeleteAtAFollower(t *testing.T) {
 		if got.Czxid <= want.Pzxid || got.Mzxid <= want.Pzxid {
 			t.Errorf("%s has the zxids of before: %+v", path, got)
 		}
+		if got.Version <= want.Version || got.Aversion < want.Aversion || got.Cversion < want.Cversion {
+			t.Errorf("%s: %+v is not above %+v", path, got, want)
+		}
 		want.Czxid, want.Mzxid, want.Pzxid = got.Czxid, got.Mzxid, got.Pzxid
+		want.Version, want.Aversion, want.Cversion = got.Version, got.Aversion, got.Cversion
 		if got != want {
 			t.Errorf("%s: %+v, want %+v", path, got, want)
 		}
 	}
 	_, _, body = request(t, http.MethodGet, url+"/history?path=/app", ann...)
 	var found history.Changes
-	if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) != 5 {
+	if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) != 6 {
 		t.Fatalf("history: %s, %v", body, err)
 	}
 	if by := found.Changes[0]; !by.PutBack || by.User != "127.0.0.1,ann" || by.Address != "127.0.0.1" {
 		t.Errorf("the newest change is %+v", by)
 	}
-	if by := found.Changes[4]; by.Change != history.Created || by.User != "127.0.0.1" || by.Text != "first\x1b[2J" {
+	if by := found.Changes[5]; by.Change != history.Created || by.User != "127.0.0.1" || by.Text != "first\x1b[2J" {
 		t.Errorf("the oldest change is %+v", by)
 	}
-	_, _, body = request(t, http.MethodGet, url+"/history/value?path=/app&zxid="+found.Changes[4].ZxidText, ann...)
+	_, _, body = request(t, http.MethodGet, url+"/history/value?path=/app&zxid="+found.Changes[5].ZxidText, ann...)
 	if body != "first\x1b[2J" {
 		t.Errorf("the first value is %q", body)
 	}

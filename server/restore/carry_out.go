@@ -31,7 +31,8 @@ type done struct {
 // onceFor is how long a restore that a script asks each server for counts as one.
 const onceFor = 10 * time.Minute
 
-// unknownEpochs is how many elections the ensemble of a backup is assumed to have had at most after it, if this one was bootstrapped from it.
+// unknownEpochs is how many elections a backup's ensemble is assumed to have had at most after the backup, if this ensemble was
+// bootstrapped from it.
 const unknownEpochs = 10_000
 
 // spareBytes are left free on the disk behind all that a restore writes.

@@ -78,9 +78,11 @@ func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Dele
 	return r.run(ctx, to)
 }
 
-// DeleteMoved is DeleteCopied after an Apply with the option Move. Each node must be the very one that Apply has read, unchanged. changed is
+// DeleteMoved is DeleteCopied after an Apply with the option Move. Each node must be the very one that Apply has read. changed is
 // called for each that is not, with ErrSinceChanged or ErrConsumed, and the result is an error then.
-func (p *Plan) DeleteMoved(ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion)) (Deletion, error) {
+func (p *Plan) DeleteMoved(
+	ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion),
+) (Deletion, error) {
 	r := remover{from: from, copied: p.copied, progress: progress, changed: changed}
 	return r.run(ctx, p.to)
 }

@@ -56,7 +56,7 @@ func TestDeleteCopied(t *testing.T) {
 // TestMoveNamesWhatChanged lets a client consume one node and create another one again, with the same data and version: before the deletes
 // start, and between them.
 func TestMoveNamesWhatChanged(t *testing.T) {
-	c := login(t, start(t), "")
+	c := login(t, start(t), super)
 	for top, late := range map[string]bool{"/early": false, "/late": true} {
 		for _, path := range []string{top, top + "/a-consumed", top + "/b-replaced"} {
 			create(t, c, path, nil, client.CreateOptions{})
@@ -81,7 +81,8 @@ func TestMoveNamesWhatChanged(t *testing.T) {
 				interfere()
 			}
 		})
-		if err == nil || !errors.Is(named[top+"/a-consumed"], subtree.ErrConsumed) || !errors.Is(named[top+"/b-replaced"], subtree.ErrSinceChanged) {
+		if err == nil || !errors.Is(named[top+"/a-consumed"], subtree.ErrConsumed) ||
+			!errors.Is(named[top+"/b-replaced"], subtree.ErrSinceChanged) {
 			t.Errorf("%s: %v, named %v", top, err, named)
 		}
 		_, err = c.Exists(t.Context(), top+"/b-replaced")
