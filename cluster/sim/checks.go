@@ -41,6 +41,9 @@ func (w *World) applied(s *server, given []messages.Delivery) {
 		return
 	}
 	w.history.digestAt(s.name, last, digestOf(t))
+	if w.operator != nil {
+		w.operator.checkCounters(s, t)
+	}
 }
 
 // newlyApplied tells the traps of a transaction that nobody had applied before.
@@ -81,6 +84,9 @@ func (w *World) looked(s *server) {
 		w.operator.startsServing(s, view)
 	}
 	w.established(s, view, epoch, kept)
+	if w.operator != nil && !w.failed() {
+		w.operator.checkCounters(s, view.Tree)
+	}
 }
 
 // established checks what a server begins a role with. A leader's history is the history so far: all that was ever applied

@@ -264,6 +264,9 @@ func (v *visit) handshake(frame []byte) {
 	}
 	if c.session == 0 {
 		c.opened = c.w.clock.us
+		if c.w.operator != nil {
+			c.w.operator.sessionGranted(r.Session)
+		}
 	}
 	c.session, c.password, v.ready = r.Session, r.Password, true
 	c.w.stats.add("session served")

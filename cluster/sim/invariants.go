@@ -35,12 +35,13 @@ type invariants struct {
 	reported     []removal                     // and not checked yet
 	recoveries   map[uint32]recoveryOrder      // that were ordered, by epoch
 	recovered    uint32                        // epoch of the last recovery that took effect
+	counters
 }
 
 func newInvariants() invariants {
 	return invariants{
 		counted: map[messages.ServerID]*volume{}, retired: map[seat]string{}, named: map[messages.ServerID]bool{},
-		recoveries: map[uint32]recoveryOrder{},
+		recoveries: map[uint32]recoveryOrder{}, counters: counters{seen: map[string][]counterState{}},
 	}
 }
 

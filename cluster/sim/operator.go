@@ -84,6 +84,8 @@ func (p *plan) drawOperations(r *rand.Rand) {
 	p.delay, p.diskDelay = min(p.delay, 2*time.Millisecond), min(p.diskDelay, 10*time.Millisecond)
 	p.snapCount, p.segmentBytes, p.largest = pick(r, 10, 30, 100), min(p.segmentBytes, 16<<10), min(p.largest, 2000)
 	p.leaderRefuses, p.bootstrapExpect = false, p.voters
+	// The wait after a restore is measured by clocks, like a session timeout, so it requires similar rates. Other runs drift by up to 50%.
+	p.drift = min(p.drift, 50)
 	p.joins = r.IntN(2) == 0
 	p.reconfig, p.distrustEmpty = p.joins || r.IntN(2) == 0, p.joins || r.IntN(2) == 0
 	if p.joins {

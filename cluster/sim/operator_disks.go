@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -69,7 +70,8 @@ func (o *operator) mountReplaced() {
 
 // mountOlderCopy rolls a member back to a copy of its own directory, as a restored machine image does. The copy has the same directory
 // id, so no server can detect that the member has forgotten its acknowledgements. The precondition is therefore that all other members
-// have everything that it has acknowledged, that the copy has the current membership, and that nothing fails until it is in sync.
+// have every transaction and epoch that it has acknowledged, that the copy has the current membership, and that nothing fails until
+// it is in sync.
 func (o *operator) mountOlderCopy() {
 	s := o.anyServer()
 	if !s.up() {
@@ -77,7 +79,11 @@ func (o *operator) mountOlderCopy() {
 	}
 	older, members := medium{s.volume, s.disk.CrashClone(nil)}, s.life.members
 	o.settle()
-	o.await("all servers have applied the same", o.plan.patience(), o.same)
+	o.await("all servers have applied the same in one epoch", o.plan.patience(), func() bool {
+		return o.same() && !slices.ContainsFunc(o.servers, func(other *server) bool {
+			return !other.serving() || other.life.epoch != s.life.epoch
+		})
+	})
 	if o.failed() || o.members().Version > members {
 		return
 	}

@@ -174,6 +174,7 @@ func (o *operator) rewind(fork messages.Zxid) {
 	o.told, o.lost = min(o.told, fork), nil
 	o.kept = slices.DeleteFunc(o.kept, func(z messages.Zxid) bool { return z > fork })
 	o.reported = slices.DeleteFunc(o.reported, func(r removal) bool { return r.version > fork })
+	o.forgetAfter(fork)
 	for _, s := range o.servers {
 		s.applied = min(s.applied, fork)
 	}

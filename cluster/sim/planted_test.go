@@ -59,6 +59,14 @@ var plantedBugs = []plantedBug{
 		},
 	},
 	{
+		name: "a cut-off follower outlasts the wait after a restore", invariant: countersAdvance, procedure: "restore",
+		plant: beforeStart(func(s *server, o *cluster.Options) {
+			if s.id == 1 {
+				o.SyncLimit *= 100
+			}
+		}),
+	},
+	{
 		name: "a backup skips the quorum round", invariant: successIsTrue, procedure: "back up a deposed leader",
 		plant: func(c *commands, _ *joining) {
 			c.backup = func(s *server, done func(messages.Zxid, error)) { s.life.takeSnapshot(s.life.view.Load(), done) }

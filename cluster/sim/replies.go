@@ -54,6 +54,9 @@ func (v *visit) reply(frame []byte) {
 		v.errorf("zxid order", "the reply to %v#%d has zxid %v, which is not in the history", q.op, h.Xid, h.Zxid)
 		return
 	}
+	if o := v.c.w.operator; o != nil {
+		o.checkSession(v, q, h)
+	}
 	v.last = h.Zxid
 	v.c.last = max(v.c.last, h.Zxid)
 	v.c.w.told = max(v.c.w.told, h.Zxid)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -94,7 +95,10 @@ func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
 		log = f
 	}
 	if *seeds != 0 {
-		defer debug.SetGCPercent(debug.SetGCPercent(400)) // each run leaves a whole world behind
+		// The servers' sync.Pools keep a finished world alive for two more collections. Paced by the live heap, each interval would
+		// therefore be longer than the last, and the process would grow to gigabytes. So the loop collects after a fixed number of seeds.
+		defer debug.SetGCPercent(debug.SetGCPercent(-1))
+		defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 << 30))
 	}
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, os.Interrupt, syscall.SIGTERM)
@@ -112,6 +116,9 @@ func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
 		}
 		if *seed != 0 {
 			t.Logf("%s\n%d steps, %d transactions, %v, hash %#x", r.Plan, r.Steps, r.Txns, r.Elapsed, r.Hash)
+		}
+		if *seeds != 0 && sum.seeds%4 == 0 {
+			runtime.GC()
 		}
 		if *seeds != 0 && sum.seeds%50 == 0 {
 			fmt.Println(&sum)
