@@ -208,7 +208,8 @@ func (j *joining) enter(s *server, r join.Request, reply func(join.Answer)) {
 			return
 		}
 		l.changeMembers(*c, func(m messages.Membership, err error) {
-			if _, member := m.Member(id); err == nil && !member {
+			atAddress := join.Affected(join.Request{Line: r.Line}, m)
+			if err == nil && !slices.ContainsFunc(atAddress, func(o messages.Member) bool { return o.ID == id }) {
 				err = errors.New("the leader has changed")
 			}
 			reply(join.AnswerOf(id, m, err))

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -25,6 +26,7 @@ func decideRecovery(at *server, reachable []*server) (*persistence.RecoveryOrder
 		now := s.life.board.Status()
 		a := recovery.State{ID: s.id, State: recovery.Looking, Leader: now.Leader, Members: now.Members.String()}
 		a.Ensemble, a.Mark, a.Asked = s.life.store.EnsembleID(), now.Recovery, s == at
+		a.Line = fmt.Sprintf("server.%d=%s", s.id, s.ownLine())
 		a.Syncing = now.State != messages.Looking && now.Phase != zab.PhaseBroadcast
 		if now.Excluded != nil {
 			a.Excluded = now.Excluded.Kind

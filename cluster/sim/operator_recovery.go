@@ -16,7 +16,6 @@ import (
 type recoveryOrder struct {
 	fork    messages.Zxid // the last transaction of the history that the chosen server has
 	mayLose bool          // the operator was warned that acknowledged writes may be lost
-	stays   []messages.ServerID
 }
 
 // reachable returns the servers that respond to the operator, whose own connections are not affected by partitions between servers.
@@ -74,6 +73,7 @@ func (o *operator) recoverMajority() {
 	o.orderRecovery(false) // a crash may have interrupted the first attempt
 	// A server without any node discards its directory and joins as a new member, which is not the case to test here.
 	if back := lost[0]; o.recovered != before && o.rand.IntN(2) == 0 && !holdsNoNode(back.disk) {
+		o.retired[seat{back.id, back.volume}] = "was given up by a recovery"
 		o.did(back, "lost machine returns after a recovery")
 		o.switchOn(back)
 		o.proceedFor(o.between(500*time.Millisecond, 2*time.Second))
@@ -119,16 +119,13 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 		o.fail("harness", "read the log of %s: %v", s.name, err)
 		return
 	}
-	r := recoveryOrder{fork: fork, mayLose: mayLose}
-	for _, m := range order.Members.Members {
-		r.stays = append(r.stays, m.ID)
-	}
 	for _, other := range o.servers {
-		if has, err := o.lastShared(other); err == nil && has > fork && slices.Contains(r.stays, other.id) {
+		_, stays := order.Members.Member(other.id)
+		if has, err := o.lastShared(other); err == nil && has > fork && stays {
 			o.fail("durability", "the recovery keeps %v, but the survivor %s has logged the committed %v", fork, other.name, has)
 		}
 	}
-	o.recoveries[order.Mark.Epoch] = r
+	o.recoveries[order.Mark.Epoch] = recoveryOrder{fork: fork, mayLose: mayLose}
 	o.trace.say("operator", "orders %s to recover in epoch %d; its history is shared up to %v", s.name, order.Mark.Epoch, fork)
 	if cutPower {
 		s.cutWithin(o.rand.IntN(30))
@@ -153,11 +150,6 @@ func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	r := o.recoveries[epoch]
 	o.recovered = epoch
 	o.did(s, "ensemble recovered")
-	for _, m := range o.members().Members {
-		if v := o.counted[m.ID]; !slices.Contains(r.stays, m.ID) && v != nil {
-			o.retired[seat{m.ID, v}] = "was given up by a recovery"
-		}
-	}
 	if r.fork == o.history.last() {
 		return
 	}

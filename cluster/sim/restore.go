@@ -66,6 +66,17 @@ func (s *server) restoreBackup(done func(error)) bool {
 	return true
 }
 
+// finished adds all that a leader has committed before a restore to the history. Its pipeline may stop before it has applied that, and
+// a follower may apply it only after the restore has become history.
+func (w *World) finished(s *server, committed messages.Zxid) {
+	if committed <= w.history.last() {
+		return
+	}
+	if err := w.logOf(s, committed, true); err != nil {
+		w.fail("log", "%s has finished at %v: %v", s.name, committed, err)
+	}
+}
+
 // restoreAnswered checks what is said of a restore.
 func (w *World) restoreAnswered(s *server, z messages.Zxid, was *tree.Tree, err error) {
 	_, known := w.history.index[z]

@@ -197,7 +197,9 @@ func (s *server) assemble(l *life) (err error) {
 		Failed: func(err error) { s.mustEnd(l, err) },
 	}
 	if op := s.w.operator; op != nil {
-		o.SeekVote, o.BootstrapExpect = p.joins, p.bootstrapExpect
+		if o.SeekVote = p.joins; !p.joins { // with --join a server has waited for the others before it became a member
+			o.BootstrapExpect = p.bootstrapExpect
+		}
 		op.commands.starting(s, &o)
 	}
 	l.peer, err = root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -60,11 +61,11 @@ func (a *witness) Receive(ctx actor.Context) {
 	if w.plan.trapEvery > 0 {
 		a.noticed(msg)
 	}
-	a.check(given)
+	a.check(msg, given)
 }
 
 // check looks at what the actor has done with a message. given are the deliveries that a final processor has received.
-func (a *witness) check(given []messages.Delivery) {
+func (a *witness) check(msg any, given []messages.Delivery) {
 	w := a.s.w
 	switch a.kind {
 	case "final":
@@ -72,6 +73,9 @@ func (a *witness) check(given []messages.Delivery) {
 			w.applied(a.s, given)
 		}
 	case engine.PeerActor:
+		if m, ok := msg.(*zab.Finished); ok {
+			w.finished(a.s, m.Zxid)
+		}
 		w.looked(a.s)
 		w.membersOf(a.s)
 		if w.operator != nil {
