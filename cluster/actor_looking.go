@@ -91,7 +91,9 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
 	start.AwaitFollower = a.follower.awaited
-	if a.m.Store.JustImported(last) {
+	// Founders that found each other with --join start a moment apart, and their first election waits for the last one too.
+	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0
+	if founder || a.m.Store.JustImported(last) {
 		start.PatienceMs = importPatience.Milliseconds()
 	}
 	return start
