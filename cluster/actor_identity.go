@@ -241,6 +241,11 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	if !a.mayVote() {
 		return nil, errors.New(a.status.Excluded.Reason)
 	}
+	// Survivors learn the recovered membership from a vote, before they have the recovery. Leading then would discard the chosen data.
+	if epoch := a.members.Current().Version.Epoch(); a.identity.Member && epoch >= a.epochs.current+messages.RecoveryGap {
+		return nil, fmt.Errorf("the ensemble was recovered in epoch %d with the data of another server, which must lead first: start it; "+
+			"if it is lost too, stop all other survivors but one and run troupe recover again", epoch)
+	}
 	var b [8]byte
 	if _, err := io.ReadFull(a.m.rt.Random, b[:]); err != nil {
 		return nil, fmt.Errorf("generate an ensemble id: %w", err)
