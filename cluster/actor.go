@@ -69,17 +69,10 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.unlisted = m.Line
 	case serverMet:
 		a.serverMet(ctx, m)
-	case retryRoster:
-		a.retryRoster(ctx)
-	case retryListening:
-		a.retrying = false
-		a.updateListeners(ctx)
+	case retryRoster, retryListening, spaceCheck, followLook:
+		a.timer(ctx, m)
 	case election.FollowingMixed:
 		a.followingMixed(ctx, m)
-	case spaceCheck:
-		a.checkSpace(ctx, m)
-	case followLook:
-		a.lookAfterFollowing(ctx)
 	case childFailed:
 		a.childFailed(ctx, m)
 	case *actor.Terminated:
@@ -93,6 +86,21 @@ func (a *peerActor) Receive(ctx actor.Context) {
 			return
 		}
 		a.state.receive(ctx, m)
+	}
+}
+
+// timer handles the timers that do not belong to one state.
+func (a *peerActor) timer(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case retryRoster:
+		a.retryRoster(ctx)
+	case retryListening:
+		a.retrying = false
+		a.updateListeners(ctx)
+	case spaceCheck:
+		a.checkSpace(ctx, m)
+	case followLook:
+		a.lookAfterFollowing(ctx)
 	}
 }
 

@@ -100,9 +100,10 @@ func NewLearnerActor(env *Environment, peer *actor.PID, generation int, observer
 		return &learnerActor{
 			turns:           d,
 			PrivateChildren: engine.PrivateChildren{Runtime: env.Runtime},
-			env:             env, peer: peer, generation: generation, leader: s.Leader.ID, observer: observer || s.inMemory(), start: s, state: s.State,
-			core: NewLearner(env.Self.ID, s.Accepted, s.Current, s.Last),
-			log:  env.Runtime.Log.With().Str("component", "learner").Uint8("leader", uint8(s.Leader.ID)).Logger(),
+			env:             env, peer: peer, generation: generation, leader: s.Leader.ID, start: s, state: s.State,
+			observer: observer || s.inMemory(),
+			core:     NewLearner(env.Self.ID, s.Accepted, s.Current, s.Last),
+			log:      env.Runtime.Log.With().Str("component", "learner").Uint8("leader", uint8(s.Leader.ID)).Logger(),
 		}
 	})
 }

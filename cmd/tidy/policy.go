@@ -98,6 +98,7 @@ func DefaultPolicy() *Policy {
 			// Both sides of a connection use it, so it knows no actors.
 			"actors/security": {"actors/security", "messages"},
 			"cluster":         {"cluster", "actors", "persistence", "messages"},
+			"cluster/sim":     {"cluster", "actors", "persistence", "messages"},
 			"server":          {"server", "cluster", "actors", "persistence", "messages"},
 			"server/client":   {"server/client", "actors/security", "messages"},
 			"bench":           {"bench", "messages", "actors/security", "server/client", "server/connect", "server/freeport"},

@@ -26,7 +26,7 @@ var notMessages = map[string]bool{
 
 	// A membership travels as the text that clients read too.
 	"Membership": true, "Member": true, "MemberAddress": true, "MemberGroup": true, "MemberWeight": true,
-	"MembershipBuilder": true, "MembershipChange": true, "ChangeRules": true, "RecoveryMark": true,
+	"MembershipBuilder": true, "MembershipChange": true, "ChangeRules": true, "RecoveryMark": true, "RecoveryFork": true,
 
 	// These are parts of Credentials and RosterUpdate.
 	"Roster": true, "RosterEntry": true,

@@ -159,6 +159,7 @@ func TestConfigurationFilesFollowTheMembers(t *testing.T) {
 	if err := os.RemoveAll(e.file(1, "troupe")); err != nil {
 		t.Fatal(err)
 	}
+	writeFile(t, e.file(1, "initialize"), "") // server 4 never runs, so there is no quorum to admit the new directory
 	e.reload(1)
 	if got := e.configs[1].Ensemble.Membership.String(); got != members {
 		t.Errorf("the next start finds %s", got)
