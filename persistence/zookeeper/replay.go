@@ -89,7 +89,8 @@ func (p *replay) log(l *logFile, done, total int64) error {
 			return l.damage(at, err.Error())
 		}
 		zxid := t.Header.Zxid
-		if p.r.logged = max(p.r.logged, zxid); zxid <= p.last { // older than the snapshot, or there twice since the server was told to drop its end
+		p.r.logged = max(p.r.logged, zxid)
+		if zxid <= p.last { // older than the snapshot, or there twice since the server was told to drop its end
 			continue
 		}
 		if !zxid.Follows(p.last) {
