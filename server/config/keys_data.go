@@ -21,7 +21,8 @@ var dataGroup = &keyGroup{
 		keyBool("snapshot.trust.empty", "false", func(c *Config) any { return &c.Data.SnapTrustEmpty },
 			"Start even though there is a log but no snapshot. Only for a migration; it can hide lost files."),
 		keyBool("db.autocreate", "true", func(c *Config) any { return &c.Data.Autocreate },
-			"With false, a member of an ensemble that has no data, or has lost some, doesn't vote until it has copied a leader's. "+
+			"With false, a member that has no data, or has lost some, doesn't vote until it has copied a leader's, even if it has not met "+
+				"its ensemble yet. "+
 				"A file named initialize in dataDir lets an empty one vote once; a new ensemble needs it on all members."),
 		keyBool("datadir.autocreate", "true", func(c *Config) any { return &c.Data.DirAutocreate },
 			"Make dataDir and dataLogDir where they don't exist. With false that is an error: a disk may not be mounted."),
