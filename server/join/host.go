@@ -171,7 +171,9 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	}
 	err = h.changeUnplanned(ctx, *c, fmt.Sprintf("server %d joins", id))
 	m = h.Status().Members
-	if _, member := m.Member(id); err == nil && !member {
+	// Another leader may have given the id to another server.
+	atAddress := Affected(Request{Line: r.Line}, m)
+	if err == nil && !slices.ContainsFunc(atAddress, func(o messages.Member) bool { return o.ID == id }) {
 		err = notYet("the leader changed before server %d was added", id)
 	}
 	return id, m, err
