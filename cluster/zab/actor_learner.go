@@ -75,6 +75,8 @@ type learnerActor struct {
 	over         bool
 	diskFull     bool
 
+	syncedInMemory bool // it has acknowledged a history that is not on its disk
+
 	digests learnerDigests
 
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
@@ -246,6 +248,9 @@ func (a *learnerActor) look(ctx actor.Context) {
 	case a.link == nil, a.start.ZooKeeper != nil: // that actor looks for the next leader by itself
 	case now-a.heard > limit:
 		a.end(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
+	case a.links == nil && a.syncedInMemory && a.start.State.Full.Over(now*1000):
+		// A new directory is not admitted from memory, so it gets no sync stage that would notice the free space.
+		a.end(ctx, "the disk may have free space again, and this server synchronises it with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
 		a.end(ctx, fmt.Sprintf("the leader has not heard this server for %d ms", now-a.pongMoved))
 	}

@@ -83,7 +83,7 @@ func (a *learnerActor) acceptHistory(ctx actor.Context, m *messages.NewLeader) e
 		return a.adoptMembers(ctx, m)
 	}
 	err := a.core.Synchronised(m, a.last())
-	if err == nil {
+	if a.syncedInMemory = err == nil; a.syncedInMemory {
 		ctx.Send(a.link, &messages.NewLeaderAck{Epoch: m.Epoch})
 	}
 	return err
