@@ -17,7 +17,9 @@ func TestGuardedDelete(t *testing.T) {
 	}
 	d.mustCreate("/a")
 	first := d.prep.last
-	d.delete("/a", -1)
+	if code := d.delete("/a", -1); code != messages.ErrOK {
+		t.Fatal(code)
+	}
 	d.mustCreate("/a")
 	second := d.prep.last
 	if code := remove(first); code != messages.ErrBadVersion {
@@ -33,9 +35,12 @@ func TestPutContinuesAboveADeletedNode(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		d := newKit(t, stage.PrepOptions{})
 		d.mustCreate("/a", "/a/b")
-		d.set("/a", "x", -1)
-		d.delete("/a/b", -1)
-		if d.delete("/a", -1); applied {
+		for _, code := range []messages.ErrCode{d.set("/a", "x", -1), d.delete("/a/b", -1), d.delete("/a", -1)} {
+			if code != messages.ErrOK {
+				t.Fatal(code)
+			}
+		}
+		if applied {
 			d.apply()
 		}
 		if code := d.put(jute.PutRequest{Path: "/a"}); code != messages.ErrOK {

@@ -82,7 +82,7 @@ func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	}
 	if slot != none {
 		for child := range (Node{t, slot}).Children {
-			name, match := child.Name(), uint32(none)
+			name, match := child.Name(), none
 			if old != none {
 				match = was.findChild(old, text(name))
 			}
