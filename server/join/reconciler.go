@@ -135,6 +135,7 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	if m, member := s.Members.Member(s.ID); member {
 		r.Line = m
 	}
+	r.place.notePause(r.RemoveAfter, now)
 	was := r.place.out
 	role, ok := r.place.wants(s, r.Observer, now)
 	if r.place.out && !was {
@@ -174,17 +175,27 @@ type place struct {
 	last   messages.Zxid // version of the last members with this server among them
 	taken  bool          // it was removed while it served; the leader knows whether for an absence that is over
 	out    bool          // its place was taken away on purpose
+
+	staleUntil int64 // until then the status may describe the time before a pause of this process
 }
 
 // suspended is the time between two looks after which a server can't know what has been done meanwhile.
 const suspended = 5000
+
+// notePause detects a pause during which this server may have been removed automatically. The first round after it still sees the old
+// role, which must not make the removal look like an operator's: the leader that knew better may have restarted since.
+func (p *place) notePause(removeAfter time.Duration, now int64) {
+	if pause := now - p.seen; p.served && (pause >= suspended || removeAfter > 0 && pause >= removeAfter.Milliseconds()) {
+		p.staleUntil = now + suspended
+	}
+}
 
 // wants decides which role a server asks for now; ok is false if it asks for nothing.
 func (p *place) wants(s cluster.Status, observer bool, now int64) (role messages.MemberRole, ok bool) {
 	m, member := s.Members.Member(s.ID)
 	votes := member && m.Role == messages.Participant
 	serves := s.State != messages.Looking && s.Phase == zab.PhaseBroadcast
-	there := p.served && now-p.seen < suspended
+	there := p.served && now-p.seen < suspended && now >= p.staleUntil
 	p.out = p.out || there && member && p.voted && !votes
 	p.taken = !member && (p.taken || there)
 	if member {
