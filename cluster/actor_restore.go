@@ -68,8 +68,8 @@ func (a *peerActor) restored() {
 	if err == nil && !kept {
 		err = actors.ErrRestoreLost
 	}
-	// A leader's newer snapshot leaves the restore's file in place, whether or not the restore is part of that leader's history.
-	if newest, _ := a.m.Store.NewestSnapshot(); err == nil && newest > a.restore.With.Zxid() {
+	// After a leader's newer snapshot, neither the restore's file nor its absence shows whether the restore is part of that history.
+	if newest, _ := a.m.Store.NewestSnapshot(); newest > a.restore.With.Zxid() {
 		err = errors.New("the outcome of the restore is unknown: this server has since copied another leader's data; check the data " +
 			"before you restore again")
 	}
