@@ -44,7 +44,8 @@ func IsRestore(zxid messages.Zxid) bool { return zxid.Counter() >= restoreCounte
 // replaces, so that no client sees a counter go back.
 type Replacement struct {
 	store  *Store
-	tree   *tree.Tree
+	zxid   messages.Zxid
+	tree   *tree.Tree // the server's own after Install, so it moves on
 	config tree.ConfigNode
 	writer *snapshot.Writer
 	ended  atomic.Bool
@@ -103,7 +104,7 @@ func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree
 	if !s.replacing.CompareAndSwap(false, true) {
 		return nil, ErrReplacing
 	}
-	p := &Replacement{store: s, tree: t, config: config, supersession: t.Supersede(t.LastZxid()), anticipated: live != nil}
+	p := &Replacement{store: s, zxid: zxid, tree: t, config: config, supersession: t.Supersede(t.LastZxid()), anticipated: live != nil}
 	t.Restore(zxid, config)
 	if live != nil {
 		// A write takes much longer than saving a node does, so hardly any node is written that often meanwhile.
@@ -144,7 +145,7 @@ func (p *Replacement) DelaySessions(memberTimeout time.Duration) {
 }
 
 // Zxid is the restore's.
-func (p *Replacement) Zxid() messages.Zxid { return p.tree.LastZxid() }
+func (p *Replacement) Zxid() messages.Zxid { return p.zxid }
 
 // Abort ends the replacement. If it hasn't been installed it is dropped, and the state stays what it was.
 func (p *Replacement) Abort() {

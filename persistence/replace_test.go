@@ -196,3 +196,22 @@ func TestReplacementChecks(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+// The outcome of a restore is looked up by its zxid, possibly after another leader's history was applied to the restored tree.
+func TestReplacementKeepsItsZxid(t *testing.T) {
+	s, r := historyStore(t, disk.NewMemFS(), 3)
+	p, err := s.PrepareReplacement(backupTree(t, 1, 9), RestoreZxid(1, 0), r.Tree.ConfigNode())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Abort()
+	if r, err = p.Install(r); err == nil {
+		err = r.ApplyHistory(history(2, 1, 2))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if kept, err := s.Replaced(p.Zxid()); !kept || err != nil {
+		t.Errorf("the restore %v is not found: %v", p.Zxid(), err)
+	}
+}
