@@ -150,7 +150,7 @@ func (g *grower) children(ctx context.Context, run *curveRun) error {
 		return g.fillEach(ctx, run, cfg, func(ctx context.Context, cfg load.Config, n int) error {
 			lone := cfg
 			lone.Sessions, lone.Window = 1, 1
-			r, err := g.run(ctx, lone, scenario.List())
+			r, err := g.measure(ctx, lone, scenario.List())
 			if err != nil {
 				return err
 			}
@@ -217,7 +217,7 @@ func (g *grower) ensembleRates(ctx context.Context, run *curveRun, cfg load.Conf
 		return err
 	}
 	cfg.Sessions, cfg.Window = 1, 1
-	r, err := g.run(ctx, cfg, scenario.Write())
+	r, err := g.measure(ctx, cfg, scenario.Write())
 	if err != nil {
 		return err
 	}

@@ -167,6 +167,16 @@ func (g *grower) run(ctx context.Context, cfg load.Config, scenario load.Scenari
 	return load.RunClean(ctx, cfg, scenario)
 }
 
+// measure runs a scenario for cfg.Duration. A run without any reply, as when one fsync outlasts it, measures nothing, so it is repeated
+// with twice the duration.
+func (g *grower) measure(ctx context.Context, cfg load.Config, scenario load.Scenario) (*load.Result, error) {
+	for ; ; cfg.Duration *= 2 {
+		if r, err := g.run(ctx, cfg, scenario); err != nil || r.PerSecond > 0 {
+			return r, err
+		}
+	}
+}
+
 // add keeps a figure and says it.
 func (g *grower) add(run *curveRun, size int, metric, unit string, value float64, r *load.Result) {
 	g.out.Points = append(g.out.Points, Point{
@@ -187,7 +197,7 @@ func (g *grower) rates(ctx context.Context, run *curveRun, cfg load.Config, size
 		metric   string
 		scenario load.Scenario
 	}{{"get", scenario.Read()}, {"set", scenario.Write()}} {
-		r, err := g.run(ctx, cfg, load.scenario)
+		r, err := g.measure(ctx, cfg, load.scenario)
 		if err != nil {
 			return err
 		}
