@@ -305,6 +305,7 @@ func TestLeaderThatServesNobody(t *testing.T) {
 // load is clients of each member that write their own node with its version, sync and read it. Anything that fails is an
 // error of the test, and so is another session than the first.
 type load struct {
+	rounds []*atomic.Int64 // of each client
 	e      *troupe
 	stop   chan struct{}
 	failed chan error
@@ -325,10 +326,12 @@ func (e *troupe) load(ctx context.Context, each int) *load {
 			if _, err := c.Create(ctx, path, nil, client.Persistent); err != nil {
 				e.t.Fatal(err)
 			}
+			rounds := &atomic.Int64{}
+			l.rounds = append(l.rounds, rounds)
 			l.done.Add(1)
 			go func() {
 				defer l.done.Done()
-				if err := l.run(ctx, c, path); err != nil {
+				if err := l.run(ctx, c, path, rounds); err != nil {
 					l.failed <- fmt.Errorf("%s: %w", path, err)
 				}
 			}()
@@ -337,7 +340,7 @@ func (e *troupe) load(ctx context.Context, each int) *load {
 	return l
 }
 
-func (l *load) run(ctx context.Context, c *client.Client, path string) error {
+func (l *load) run(ctx context.Context, c *client.Client, path string, rounds *atomic.Int64) error {
 	id, _ := c.Session()
 	for version := int32(0); ; version++ {
 		select {
@@ -360,14 +363,20 @@ func (l *load) run(ctx context.Context, c *client.Client, path string) error {
 			return fmt.Errorf("%q instead of %q: %w", data, value, err)
 		}
 		l.writes.Add(1)
+		rounds.Add(1)
 	}
 }
 
-// await waits for so many more writes.
+// await waits for so many more writes, and for a write that each client starts after this call. So every member has joined the current
+// leader: one that is still joining would miss the next leadership transfer and drop its clients.
 func (l *load) await(n int64) {
 	l.e.t.Helper()
 	before := l.writes.Load()
 	eventually(l.e.t, "some writes", func() bool { return l.writes.Load() >= before+n || len(l.failed) > 0 })
+	for _, rounds := range l.rounds {
+		before := rounds.Load()
+		eventually(l.e.t, "a write of each client", func() bool { return rounds.Load() >= before+2 || len(l.failed) > 0 })
+	}
 }
 
 // end stops the clients and fails the test with what failed.
