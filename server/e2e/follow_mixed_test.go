@@ -86,15 +86,20 @@ func TestMembersWithoutFollowZookeeperStopServing(t *testing.T) {
 	e.start(0)
 	e.start(1)
 	e.awaitStopped()
+	for i := range 2 {
+		if n := e.boards[i].Status().Elections.Count; n != 0 {
+			t.Errorf("server %d has completed %d elections while it is stopped", i+1, n)
+		}
+	}
 
-	e.replace(2, false)
+	e.replace(2, false) // the members resume at different moments, so they may need more than one election
 	e.awaitServing()
 	if _, err := e.connect(ctx, 2).Set(ctx, "/own", nil, 0); err != nil {
 		t.Error(err)
 	}
 	for i := range 2 {
-		if s := e.boards[i].Status(); s.Following != nil || s.Elections.Count != 1 {
-			t.Errorf("server %d has had %d elections since its restart, want only the last one; it reports %+v", i+1, s.Elections.Count, s.Following)
+		if s := e.boards[i].Status(); s.Following != nil {
+			t.Errorf("server %d still reports %+v", i+1, s.Following)
 		}
 	}
 }

@@ -79,11 +79,15 @@ func TestUndeleteAtAFollower(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", path, got, want)
 		}
 	}
-	_, _, body = request(t, http.MethodGet, url+"/history?path=/app", ann...)
 	var found history.Changes
-	if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) != 6 {
-		t.Fatalf("history: %s, %v", body, err)
-	}
+	eventually(t, "the follower's log has the last write of the undelete too", func() bool {
+		_, _, body = request(t, http.MethodGet, url+"/history?path=/app", ann...)
+		found = history.Changes{}
+		if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) > 6 {
+			t.Fatalf("history: %s, %v", body, err)
+		}
+		return len(found.Changes) == 6
+	})
 	if by := found.Changes[0]; !by.PutBack || by.User != "127.0.0.1,ann" || by.Address != "127.0.0.1" {
 		t.Errorf("the newest change is %+v", by)
 	}
