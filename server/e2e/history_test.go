@@ -79,22 +79,26 @@ func TestUndeleteAtAFollower(t *testing.T) {
 			t.Errorf("%s: %+v, want %+v", path, got, want)
 		}
 	}
+	want := 5
+	if app := stats["/app"]; app.Mtime != app.Ctime {
+		want++ // a node with two different times is put back by two transactions
+	}
 	var found history.Changes
 	eventually(t, "the follower's log has the last write of the undelete too", func() bool {
 		_, _, body = request(t, http.MethodGet, url+"/history?path=/app", ann...)
 		found = history.Changes{}
-		if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) > 6 {
+		if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) > want {
 			t.Fatalf("history: %s, %v", body, err)
 		}
-		return len(found.Changes) == 6
+		return len(found.Changes) == want
 	})
 	if by := found.Changes[0]; !by.PutBack || by.User != "127.0.0.1,ann" || by.Address != "127.0.0.1" {
 		t.Errorf("the newest change is %+v", by)
 	}
-	if by := found.Changes[5]; by.Change != history.Created || by.User != "127.0.0.1" || by.Text != "first\x1b[2J" {
+	if by := found.Changes[want-1]; by.Change != history.Created || by.User != "127.0.0.1" || by.Text != "first\x1b[2J" {
 		t.Errorf("the oldest change is %+v", by)
 	}
-	_, _, body = request(t, http.MethodGet, url+"/history/value?path=/app&zxid="+found.Changes[5].ZxidText, ann...)
+	_, _, body = request(t, http.MethodGet, url+"/history/value?path=/app&zxid="+found.Changes[want-1].ZxidText, ann...)
 	if body != "first\x1b[2J" {
 		t.Errorf("the first value is %q", body)
 	}
