@@ -4,7 +4,9 @@ var layoutCases = []ruleCase{
 	{"top-level", "unknown folder once, unknown file", map[string]string{
 		"docs/a.md": "", "docs/b.md": "", "notes.txt": "", "cmd/x/main.go": "package main\n", ".ci/run": "",
 	}, []string{"docs/a.md:1", "notes.txt:1"}},
-	{"top-level", "known", map[string]string{"README.md": "", "actors/doc.go": "", ".gitignore": ""}, nil},
+	{"top-level", "known", map[string]string{
+		"README.md": "", "actors/doc.go": "", ".gitignore": "", ".ci/lib.sh": "", ".ci/steps/lint": "", ".github/workflows/ci.yml": "",
+	}, nil},
 
 	{"design", "missing", map[string]string{"actors/a.go": "package actors\n", "server/DESIGN.md": "x\n"}, []string{"actors/DESIGN.md:1"}},
 	{"design", "there, or folder without the duty", map[string]string{"bench/DESIGN.md": "x\n", "cmd/x.go": "package x\n"}, nil},

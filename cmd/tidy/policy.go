@@ -86,7 +86,7 @@ func filesOf(packages ...string) []string {
 // DefaultPolicy returns the rules of this repository.
 func DefaultPolicy() *Policy {
 	return &Policy{
-		TopFolders: []string{".ci", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
+		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
 			"Dockerfile", "LICENSE", "Makefile", "README.md", "go.mod", "go.sum"},
 		Designed: []string{"actors", "bench", "cluster", "messages", "persistence", "server"},
