@@ -37,8 +37,8 @@ func checkDesign(t *Tree, p *Policy) (found []Finding) {
 	return found
 }
 
-// checkFileNames finds two files of a package that only an underscore tells apart, as prepactor.go and prep_actor.go. What
-// marks a test or an actor doesn't count, so that learnersync.go and learner_sync_actor.go are found too.
+// checkFileNames finds two files of a package that only an underscore tells apart, as prepactor and prep_actor. What
+// marks a test or an actor doesn't count, so that learnersync and learner_sync_actor are found too.
 func checkFileNames(t *Tree, _ *Policy) (found []Finding) {
 	first := map[string]string{}
 	t.Go(func(f *File) {

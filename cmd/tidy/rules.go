@@ -31,6 +31,7 @@ var rules = []Rule{
 	{"top-level", checkTopLevel},
 	{"design", checkDesign},
 	{"file-names", checkFileNames},
+	{"new-package", checkNewPackage},
 	{"package-doc", checkPackageDoc},
 	{"exported-doc", checkExportedDoc},
 	{"import-direction", checkImportDirection},
@@ -46,6 +47,7 @@ var rules = []Rule{
 	{"machine-path", checkMachinePath},
 	{"readme", checkReadme},
 	{"dead-link", checkDeadLink},
+	{"stale-name", checkMentions},
 	{"bans", checkBans},
 }
 
