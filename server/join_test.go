@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/join"
 )
 
 // patience bounds each wait: a test that would stand still ends and says what it has waited for.
@@ -163,6 +165,21 @@ func (j *joiner) await(voters, observers string) {
 		<-time.After(5 * time.Millisecond)
 	}
 	j.t.Fatalf("the members are %v, want voters %s and observers %s", m, voters, observers)
+}
+
+// awaitInSync waits until the leader reports all of these servers as in sync. A follower may serve before the leader has published that.
+func awaitInSync(t *testing.T, list []*joiner) {
+	t.Helper()
+	for deadline := time.Now().Add(patience); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
+		for _, leader := range list {
+			s := leader.server.board.Status()
+			lagging := func(j *joiner) bool { return !join.InStep(s, j.server.board.Status().ID) }
+			if s.Leader == s.ID && !slices.ContainsFunc(list, lagging) {
+				return
+			}
+		}
+	}
+	t.Fatal("no leader reports all servers as in sync")
 }
 
 // mustWrite creates a node through this server, and retries while the ensemble elects a leader.
@@ -320,6 +337,7 @@ func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 		}
 	}
 	mustStartAll(t, list)
+	awaitInSync(t, list) // otherwise the first server that stops has to leave as well
 	list[3].stop()
 	list[1].mustWrite("/three-of-four")
 	list[1].stop()
