@@ -9,8 +9,9 @@ say_skip() {
 	exit 0
 }
 
-# as_root COMMAND... runs a command as root, or fails when that needs a password.
+# as_root COMMAND... runs a command that changes the system's packages. It fails if that needs a password, or if INSTALL_PACKAGES is 0.
 as_root() {
+	[ "${INSTALL_PACKAGES-1}" != 0 ] || return 1
 	if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi
 }
 

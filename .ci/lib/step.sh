@@ -1,0 +1,88 @@
+# shellcheck shell=bash
+# Sourced by every step, from the repository root. A command that fails ends the step as failed.
+set -euo pipefail
+: "${CI_STEP:?run a step through .ci/run}"
+
+# need_apt, accepts, serves, free_port and free_ports come from the interop suites.
+export INTEROP_TMP=$CI_TEMP
+# shellcheck source=/dev/null
+. server/interop/lib.sh
+
+# Lines that have changed since this commit are linted, and programs written against its documented packages must compile.
+export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
+# The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
+export RELEASE=8733bd23247d76af8e88cee9ee2671f87718fe62
+
+# Go's test timeout expires before the step's, because it prints the stacks of all goroutines.
+export GO_TEST_TIMEOUT=$((CI_STEP_TIMEOUT * 9 / 10))s
+
+# note sets the step's line in the summary.
+note() { printf '%s\n' "$*" >"$CI_TEMP/$CI_STEP.note"; }
+
+# skip ends a step that cannot check anything here.
+skip() { note "$*"; exit 77; }
+
+fail() { echo "$*" >&2; exit 1; }
+
+# show prints its standard input with the step's result, even if the step passes.
+show() { cat >>"$CI_TEMP/$CI_STEP.show"; }
+
+# count_skipped adds to the number of skipped tests in the summary.
+count_skipped() { echo "$1" >>"$CI_TEMP/$CI_STEP.skipped"; }
+
+# count_skipped_in does so for a line such as "12 passed, 0 failed, 3 skipped".
+count_skipped_in() { count_skipped "$(sed -n 's/.* \([0-9][0-9]*\) skipped.*/\1/p' <<<"$1")"; }
+
+# online reports whether the Go module proxy responds.
+online() { (cd "$CI_TEMP" && timeout 30 go list -m github.com/rs/zerolog@latest) >/dev/null 2>&1; }
+
+# need_commit skips the step in a clone that lacks a commit.
+need_commit() { git rev-parse -q --verify "$1^{commit}" >/dev/null || skip "this clone lacks commit ${1:0:7}"; }
+
+# need_tool builds a Go program into CI_TEMP, or skips the step if there is no network.
+need_tool() { # package@version
+	GOBIN=$CI_TEMP go install "$1" && return
+	online || skip "no network to install ${1##*/}"
+	fail "cannot install $1"
+}
+
+# extract writes the files of a commit into a new directory.
+extract() { # commit directory
+	rm -rf "$2" && mkdir -p "$2" && git archive "$1" | tar -xf - -C "$2"
+}
+
+# source_files prints the files of the working tree that git does not ignore, each followed by a zero byte.
+source_files() { # pathspec...
+	local file
+	git ls-files -z --cached --others --exclude-standard -- "$@" | while IFS= read -rd '' file; do
+		[ ! -e "$file" ] || printf '%s\0' "$file"
+	done
+}
+
+# build_troupe builds the static binary, CI_TEMP/troupe, as it is shipped. All steps of a run share it.
+build_troupe() { [ -x "$CI_TEMP/troupe" ] || CGO_ENABLED=0 go build -trimpath -o "$CI_TEMP/troupe" ./cmd/troupe; }
+
+# check_go_tests runs a command that prints the verbose output of go test. It shows the failed and the skipped tests, counts the
+# skipped ones, and ends the step as skipped if no test ran. The whole output is in CI_TEMP/STEP.out.
+check_go_tests() { # command...
+	local out=$CI_TEMP/$CI_STEP.out status=0 passed skipped
+	"$@" >"$out" 2>&1 || status=1
+	awk -v result=FAIL -f .ci/lib/gotest.awk "$out"
+	awk -v result=SKIP -f .ci/lib/gotest.awk "$out" | show
+	passed=$(grep -c '^ *--- PASS: ' "$out") || true
+	skipped=$(grep -c '^ *--- SKIP: ' "$out") || true
+	count_skipped "$skipped"
+	note "$passed tests passed"
+	[ "$status" = 0 ] || exit 1
+	[ "$passed" -gt 0 ] || skip "no test ran"
+}
+
+# in_parallel calls a function with two arguments at the same time, and prints the outputs one after the other.
+in_parallel() { # function first second
+	local status=0
+	"$1" "$3" >"$CI_TEMP/$CI_STEP.second" 2>&1 &
+	"$1" "$2" || status=1
+	wait $! || status=1
+	cat "$CI_TEMP/$CI_STEP.second"
+	return "$status"
+}

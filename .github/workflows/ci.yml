@@ -1,0 +1,49 @@
+name: CI
+
+on:
+  push:
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.ref != 'refs/heads/main' }}
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    container:
+      image: golang:1.26-bookworm # the steps install Debian's packages
+      options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # network namespaces for the chaos tests
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # lint, released and upgrade compare with earlier commits
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - uses: actions/cache@v4
+        with:
+          path: |
+            /go/pkg/mod
+            ~/.cache
+          key: ci-${{ hashFiles('go.sum', '.golangci.yml', '.ci/steps/*') }}
+          restore-keys: ci-
+      - name: Run all steps
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          .ci/run
+        env:
+          CI_KEEP: 1
+      - name: Upload the logs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: |
+            /tmp/troupe-ci.*/*.log
+            /tmp/troupe-ci.*/*.out

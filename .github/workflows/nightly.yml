@@ -1,0 +1,43 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    name: ${{ matrix.step }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [fuzz, sim, chaos, kill]
+    env:
+      CI_KEEP: 1
+      CI_TIMEOUT: 10000
+      FUZZ_SECONDS: 300
+      SIM_SEEDS: 5000
+      CHAOS_SECONDS: 600
+      KILL_ROUNDS: 200
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - run: .ci/run ${{ matrix.step }}
+      - name: Upload the logs and the failing inputs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.step }}
+          path: |
+            /tmp/troupe-ci.*/*.log
+            /tmp/troupe-ci.*/*.out
+            **/testdata/fuzz/
