@@ -2,6 +2,7 @@
 # Sourced by every step, from the repository root. A command that fails ends the step as failed.
 set -euo pipefail
 : "${CI_STEP:?run a step through .ci/run}"
+trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
 
 # need_apt, accepts, serves, free_port and free_ports come from the interop suites.
 export INTEROP_TMP=$CI_TEMP
