@@ -74,7 +74,7 @@ func TestDiskHangs(t *testing.T) {
 	ctx := serveContext(t)
 	disk := &slowFS{FS: disk.NewMemFS()}
 	address := startServer(t, onDisk(disk)).ClientAddress()
-	other := dialClient(t, address, func(o *client.Options) { o.Timeout = time.Second })
+	other := dialClient(t, address, func(o *client.Options) { o.Timeout = shortTimeout })
 	if _, err := other.Create(ctx, "/n", []byte("old"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestDiskHangs(t *testing.T) {
 	w.write(requestFrame(2, messages.OpGetData, (&jute.PathWatch{Path: []byte("/n")}).Append(nil)))
 
 	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
-	pause := time.NewTicker(50 * time.Millisecond)
+	pause := time.NewTicker(shortTimeout / 25)
 	defer pause.Stop()
 	for range 30 { // longer than the other session's timeout
 		w.write(ping)

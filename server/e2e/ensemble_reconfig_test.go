@@ -88,7 +88,7 @@ func TestEnsembleGrowsAndShrinks(t *testing.T) {
 	e.stop(1)
 	eventually(t, "a write without the first two", func() bool {
 		_, err := c.Create(ctx, "/after", nil, client.Persistent)
-		return err == nil
+		return err == nil || errors.Is(err, messages.ErrNodeExists) // the reply to an earlier attempt was lost
 	})
 	for i := 2; i < 5; i++ {
 		e.stop(i)
@@ -220,9 +220,7 @@ func TestEnsembleMembersChangeTheirPart(t *testing.T) {
 	e.awaitRole(other, stage.RoleFollower)
 	e.change(ctx, c, client.Reconfig{Joining: strings.Replace(e.line(leader), ":participant", ":observer", 1)})
 	e.awaitRole(leader, stage.RoleObserver)
-	if now := e.leader(); now < 0 || now == leader {
-		t.Errorf("server %d leads", now+1)
-	}
+	eventually(t, "another member leads", func() bool { now := e.leader(); return now >= 0 && now != leader })
 	if _, err := e.connect(ctx, leader).Create(ctx, "/b", nil, client.Persistent); err != nil {
 		t.Error(err)
 	}
@@ -281,7 +279,7 @@ func TestServerWithoutALineOfItsOwn(t *testing.T) {
 	e.stop(leader)
 	eventually(t, "a write without the first leader", func() bool {
 		_, err := c.Create(ctx, "/a", nil, client.Persistent)
-		return err == nil
+		return err == nil || errors.Is(err, messages.ErrNodeExists) // the reply to an earlier attempt was lost
 	})
 	e.stop(3)
 	e.start(3)

@@ -293,6 +293,7 @@ func TestTakeOverAfterARestart(t *testing.T) {
 	}
 	zxid := p.end(t, e.servers...)
 	for i := range e.servers {
+		eventually(t, "the member has logged the last transaction", func() bool { return e.durable(i).LastZxid() == zxid })
 		e.stop(i)
 		e.start(i)
 	}

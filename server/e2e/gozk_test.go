@@ -202,7 +202,7 @@ func TestGozkEphemerals(t *testing.T) {
 	}
 
 	p := newProxy(t, address)
-	lost := dialGozk(t, p.address(), time.Second)
+	lost := dialGozk(t, p.address(), shortTimeout)
 	must[string](t)(lost.Create("/lost", nil, zk.FlagEphemeral, openToAll))
 	_, _, gone, err = watcher.ExistsW("/lost")
 	if err != nil {
@@ -286,10 +286,6 @@ func TestGozkTTLAndContainer(t *testing.T) {
 	must[string](t)(c.CreateTTL("/brief", nil, zk.FlagTTL, openToAll, 300*time.Millisecond))
 	must[string](t)(c.CreateContainer("/box", nil, zk.FlagContainer, openToAll))
 	must[string](t)(c.Create("/box/last", nil, 0, openToAll))
-	_, _, brief, err := c.ExistsW("/brief")
-	if err != nil {
-		t.Fatal(err)
-	}
 	_, _, box, err := c.ExistsW("/box")
 	if err != nil {
 		t.Fatal(err)
@@ -297,11 +293,13 @@ func TestGozkTTLAndContainer(t *testing.T) {
 	if err := c.Delete("/box/last", -1); err != nil {
 		t.Fatal(err)
 	}
-	for _, gone := range []<-chan zk.Event{brief, box} {
-		if e := receive(t, "the end of a TTL node and of an empty container", gone); e.Type != zk.EventNodeDeleted {
-			t.Errorf("event %v", e)
-		}
+	if e := receive(t, "the deletion of an empty container", box); e.Type != zk.EventNodeDeleted {
+		t.Errorf("event %v", e)
 	}
+	eventually(t, "the TTL node is deleted", func() bool {
+		there, _, err := c.Exists("/brief")
+		return err == nil && !there
+	})
 }
 
 // TestGozkLargeData: a request just below jute.maxbuffer is served, a longer one costs its connection and nobody else's.

@@ -28,6 +28,9 @@ import (
 // serveWait ends a test that waits for something that doesn't come. It is no measure of speed.
 const serveWait = 40 * time.Second
 
+// shortTimeout is for a timeout that a test both works within and waits for. A loaded machine can pause a process for a second.
+const shortTimeout = 3 * time.Second
+
 // setup is what a test server is made from.
 type setup struct {
 	keys    map[string]string

@@ -21,8 +21,8 @@ import (
 
 var (
 	idleSessions = flag.Int("idle", 300, "sessions that TestIdleSessions holds")
-	idleHold     = flag.Duration("hold", time.Second, "for how long it holds them")
-	idleTimeout  = flag.Duration("idletimeout", time.Second, "their timeout; a tick is a tenth of it")
+	idleHold     = flag.Duration("hold", shortTimeout+time.Second, "for how long it holds them")
+	idleTimeout  = flag.Duration("idletimeout", shortTimeout, "their timeout; a tick is a tenth of it")
 )
 
 // idleSlack is what a busy machine may add to the moment at which the test hears of an expiry.
@@ -39,6 +39,7 @@ type idler struct {
 //
 //	go test ./server/e2e -run Idle -idle 10000 -hold 60s -idletimeout 10s -v
 func TestIdleSessions(t *testing.T) {
+	t.Parallel()
 	tick := *idleTimeout / 10
 	address, pid := idleServer(t, tick)
 	ctx, cancel := context.WithTimeout(t.Context(), serveWait+5*time.Minute+*idleHold)

@@ -114,35 +114,32 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 // Each member has the folder of one of ZooKeeper's: the second one's history is the longest, the third one lags by an epoch. Who comes
 // after the others have gone on gets what they have, and loses what it had alone.
 func TestEnsembleOnZooKeepersData(t *testing.T) {
-	for name, late := range map[string]bool{"all at once": false, "the longest history comes late": true} {
+	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
 			folder := fixturetest.Folder(t, "ensemble-3.8.4")
 			e := newTroupe(t, 3, 0, "reconfigEnabled=true")
 			for i, number := range []string{"1", "2", "3"} {
 				copyFolder(t, filepath.Join(folder, number, "data"), e.disks[i], e.configs[i].Data.Dir)
 			}
-			e.start(0)
-			e.start(2)
+			second, third := 1, 0
 			if late {
-				e.awaitServing()
-				serves(t, e.address(0), "without the longest history")
+				second, third = 0, 1
 			}
-			e.start(1)
+			e.start(2)
+			e.start(second)
 			e.awaitServing()
-			serves(t, e.address(1), "all members are there")
-			var digests []uint64
-			for i := range e.servers {
-				e.stop(i)
-			}
-			for i := range e.servers {
-				got := stored(t, e.disks[i], e.configs[i].Data.Dir)
-				digests = append(digests, got.Digest())
-				if !late {
-					hasAll(t, got, fixturetest.Read(t, "ensemble-3.8.4"))
+			serves(t, e.address(second), "the first quorum")
+			e.start(third)
+			e.awaitServing()
+			serves(t, e.address(third), "all members are there")
+			eventually(t, "all members have the same tree on disk", func() bool {
+				digest := e.durable(0).Digest()
+				return e.durable(1).Digest() == digest && e.durable(2).Digest() == digest
+			})
+			if !late {
+				for i := range e.servers {
+					hasAll(t, e.durable(i), fixturetest.Read(t, "ensemble-3.8.4"))
 				}
-			}
-			if digests[0] != digests[1] || digests[1] != digests[2] {
-				t.Errorf("the members' trees differ: %x", digests)
 			}
 		})
 	}

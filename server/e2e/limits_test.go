@@ -70,13 +70,15 @@ func TestSlowReader(t *testing.T) {
 	if _, err := other.Create(serveContext(t), "/big", make([]byte, size), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	slow := sessionWire(t, address, 60*time.Second)
+	slow := sessionWire(t, address, 2*time.Minute)
 	before := heapMB()
 	written := make(chan error, 1)
 	go func() { written <- pipelineReads(slow, requests) }()
 
 	highest := 0
+	progress := func() { _ = slow.SetDeadline(time.Now().Add(serveWait)) } // the deadline limits each step, not the whole test
 	for range 300 {
+		progress()
 		if _, err := other.Set(serveContext(t), "/big", make([]byte, size), -1); err != nil {
 			t.Fatalf("another client beside one that doesn't read: %v", err)
 		}
@@ -87,6 +89,7 @@ func TestSlowReader(t *testing.T) {
 	}
 	var length [4]byte
 	for xid := int32(1); xid <= requests; xid++ {
+		progress()
 		if _, err := io.ReadFull(slow, length[:]); err != nil {
 			t.Fatalf("answer %d: %v", xid, err)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -66,9 +65,10 @@ func TestLocalSessions(t *testing.T) {
 
 // A silent client's local session ends, and a client that only pings keeps its.
 func TestLocalSessionsExpireAtTheirServer(t *testing.T) {
+	t.Parallel()
 	e := newTroupe(t, 3, 0, "localSessionsEnabled=true").startAll()
 	ctx := serveContext(t)
-	short := client.Options{Servers: []string{e.address(0)}, Timeout: 600 * time.Millisecond, Wait: true}
+	short := client.Options{Servers: []string{e.address(0)}, Timeout: shortTimeout, Wait: true}
 	alive, err := client.Connect(ctx, short)
 	if err != nil {
 		t.Fatal(err)

@@ -88,8 +88,9 @@ func isTimeout(err error) bool {
 // as long as the session.
 func TestSilenceIsBounded(t *testing.T) {
 	t.Parallel()
-	address := startServer(t, with("nio.sessionlessCnxnTimeout", "300")).ClientAddress()
+	address := startServer(t, with("nio.sessionlessCnxnTimeout", number("%d", shortTimeout.Milliseconds()))).ClientAddress()
 	connect := (&jute.ConnectRequest{Timeout: 1000, Password: make([]byte, 16), HasReadOnly: true}).Append(nil)
+	silent := map[string]*wire{}
 	for name, bytes := range map[string][]byte{
 		"nothing":                  nil,
 		"half a length":            unhex("0000"),
@@ -99,12 +100,14 @@ func TestSilenceIsBounded(t *testing.T) {
 		"a stmk without its mask":  []byte("stmk"),
 		"a long frame's beginning": append(unhex("000ffffe"), make([]byte, 100_000)...),
 	} {
-		w := dialWire(t, address)
-		w.write(bytes)
+		silent[name] = dialWire(t, address)
+		silent[name].write(bytes)
+	}
+	half := sessionWire(t, address, shortTimeout)
+	half.write(requestFrame(1, messages.OpExists, make([]byte, 100))[:20])
+	for name, w := range silent {
 		w.mustEnd(name)
 	}
-	half := sessionWire(t, address, 500*time.Millisecond)
-	half.write(requestFrame(1, messages.OpExists, make([]byte, 100))[:20])
 	half.mustEnd("half a request")
 	serves(t, address, "after silent clients")
 }

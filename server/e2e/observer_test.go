@@ -10,26 +10,16 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// lastOnDisk tells how far a stopped server's disk goes.
-func (e *troupe) lastOnDisk(i int) messages.Zxid {
+// durable returns the tree that a member would have after a power cut now. A member may apply a transaction before it logs it, and a
+// stop does not wait for that.
+func (e *troupe) durable(i int) *tree.Tree {
 	e.t.Helper()
-	dir := e.configs[i].Data.Dir
-	s, err := persistence.OpenStore(persistence.StoreOptions{FS: e.disks[i], DataDir: dir, LogDir: dir, NewDatabaseID: 1})
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	defer s.Close()
-	r, err := s.Recover(func() int64 { return 0 }, nil)
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	defer r.Log.Close()
-	return r.Tree.LastZxid()
+	return stored(e.t, e.disks[i].CrashClone(nil), e.configs[i].Data.Dir)
 }
 
 // An observer with syncEnabled=false writes down what a synchronisation brings, and nothing of what it hears later. It serves
@@ -69,9 +59,11 @@ func TestObserverWithoutALog(t *testing.T) {
 			first := writer.LastZxid()
 			create(1, 20)
 			seen("at first", 20)
+			if keeps {
+				eventually(t, "the observer logs the broadcast", func() bool { return e.durable(3).LastZxid() > first })
+			}
 			e.stop(3)
-			// A stop may come before the last of what it has heard is on disk: an observer promises nobody that it is.
-			if onDisk := e.lastOnDisk(3); (onDisk > first) != keeps {
+			if onDisk := stored(t, e.disks[3], e.configs[3].Data.Dir).LastZxid(); (onDisk > first) != keeps {
 				t.Errorf("the observer's disk goes up to %v, its broadcast began before %v", onDisk, first)
 			}
 			e.start(3)

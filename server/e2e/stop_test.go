@@ -201,7 +201,7 @@ func TestSessionsOfARestartExpire(t *testing.T) {
 	ctx := serveContext(t)
 	disk := onDisk(disk.NewMemFS())
 	first := startServer(t, disk)
-	c := dialClient(t, first.ClientAddress(), func(o *client.Options) { o.Timeout = 500 * time.Millisecond })
+	c := dialClient(t, first.ClientAddress(), func(o *client.Options) { o.Timeout = shortTimeout })
 	if _, err := c.Create(ctx, "/eph", nil, client.Ephemeral); err != nil {
 		t.Fatal(err)
 	}

@@ -148,6 +148,7 @@ func TestEnsembleOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.staysOut(2)
+	looked := e.looked(0)
 
 	e.renew(2, ours)
 	e.awaitServing()
@@ -168,8 +169,8 @@ func TestEnsembleOverTLS(t *testing.T) {
 	e.staysOut(2)
 	e.renew(2, later)
 	e.awaitServing()
-	if looking := e.looked(0); looking > 2 {
-		t.Errorf("server 1 has looked for a leader %d times", looking)
+	if now := e.looked(0); now != looked {
+		t.Errorf("server 1 has looked for a leader %d more times", now-looked)
 	}
 }
 
