@@ -125,7 +125,9 @@ func TestLossNoticed(t *testing.T) {
 	if err := b.attach(ctx); err != nil {
 		t.Fatal(err)
 	}
-	b.create(ctx)
+	for len(b.here) == 0 && ctx.Err() == nil { // only the loss of an acknowledged write is a violation
+		b.create(ctx)
+	}
 	b.leave()
 	for _, m := range e.members {
 		if err := m.kill(); err != nil {

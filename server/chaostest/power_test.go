@@ -116,15 +116,14 @@ func testGarbledTail(t *testing.T) {
 	if err := m.start(); err != nil {
 		t.Fatal(err)
 	}
-	select {
-	case <-m.exited:
+	err = e.awaitWhole(ctx)
+	if errors.Is(err, errEnded) && !m.running() {
 		if words := m.lastWords(); !strings.Contains(words, filepath.Base(file)) || !strings.Contains(words, "troupe log check") {
 			t.Errorf("seed %d: %v doesn't start with garbled bytes in %s, and doesn't say what to do:\n%s", seed, m, file, words)
 		}
 		return
-	case <-time.After(3 * time.Second):
 	}
-	if err := e.awaitWhole(ctx); err != nil {
+	if err != nil {
 		t.Fatalf("seed %d: garbled %s: %v", seed, file, err)
 	}
 	if _, err := e.agree(ctx); err != nil {

@@ -86,7 +86,8 @@ func troupeTarget() (*target, error) {
 	}
 	binaries = folder
 	binary := filepath.Join(folder, "troupe")
-	if out, err := exec.Command("go", "build", "-o", binary, "../../cmd/troupe").CombinedOutput(); err != nil {
+	// VCS stamping fails in a repository that belongs to another user.
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/troupe").CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("build the server: %w\n%s", err, out)
 	}
 	if err := ensembleSupported(binary, folder); err != nil {

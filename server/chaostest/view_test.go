@@ -124,6 +124,9 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		defer c.Abandon()
 		conns = append(conns, c)
 	}
+	// An abandoned session may expire between the reads of two trees. They are compared once all are of one zxid.
+	var views []*view
+	var readErr error
 	err := await(ctx, "all servers are at the same zxid", 50*time.Millisecond, func() error {
 		var zxids []string
 		for _, m := range e.present() {
@@ -136,12 +139,28 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		if slices.Min(zxids) != slices.Max(zxids) {
 			return fmt.Errorf("they are at %v", zxids)
 		}
+		views, readErr = e.views(ctx, conns)
+		for i, v := range views {
+			if v.zxid != views[0].zxid {
+				return fmt.Errorf("%v is at %v, %v at %v", e.present()[0], views[0].zxid, e.present()[i], v.zxid)
+			}
+		}
 		return nil
 	})
-	if err != nil {
+	if err := errors.Join(err, readErr); err != nil {
 		return nil, err
 	}
-	var first *view
+	for i, v := range views {
+		if text := views[0].differs(v); text != "" {
+			return nil, fmt.Errorf("%v and %v show different trees:\n    %s", e.present()[0], e.present()[i], text)
+		}
+	}
+	return views[0], nil
+}
+
+// views reads the tree of each running member through its connection.
+func (e *ensemble) views(ctx context.Context, conns []*client.Client) ([]*view, error) {
+	var views []*view
 	for i, m := range e.present() {
 		v, err := look(ctx, conns[i])
 		if err != nil {
@@ -152,18 +171,7 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 			slices.Sort(lines)
 			v.nodes[path] = viewNode{data: strings.Join(lines, "\n")}
 		}
-		if first == nil {
-			first = v
-		}
-		if text := first.differs(v); text != "" {
-			err = errors.Join(err, fmt.Errorf("%v and %v show different trees:\n    %s", e.present()[0], m, text))
-		}
-		if v.zxid != first.zxid {
-			err = errors.Join(err, fmt.Errorf("%v is at %v, %v at %v", e.present()[0], first.zxid, m, v.zxid))
-		}
-		if err != nil {
-			return nil, err
-		}
+		views = append(views, v)
 	}
-	return first, nil
+	return views, nil
 }
