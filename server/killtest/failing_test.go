@@ -21,6 +21,7 @@ const soon = 60 * time.Millisecond
 // TestFailingLog makes one operation on the transaction log fail, as a dying disk does. The server must end by itself,
 // acknowledge nothing from that moment on, not even when the disk works again, and have kept what it acknowledged.
 func TestFailingLog(t *testing.T) {
+	smallSegments := memSettings{"preAllocSize": "4", "txnLogSizeLimitInKb": "64"}
 	cases := []struct {
 		name  string
 		fault disk.Fault
@@ -30,11 +31,11 @@ func TestFailingLog(t *testing.T) {
 		{"third fsync of a batch", disk.Fault{Op: disk.OpSync, Pattern: "log.*", Nth: 3}, nil},
 		{"write of a batch", disk.Fault{Op: disk.OpWrite, Pattern: "log.*"}, nil},
 		{"half a write", disk.Fault{Op: disk.OpWrite, Pattern: "log.*", Nth: 2, Short: 20}, nil},
-		{"end of a segment", disk.Fault{Op: disk.OpTruncate, Pattern: "log.*"}, memSettings{"preAllocSize": "4"}},
-		{"header of a segment", disk.Fault{Op: disk.OpWrite, Pattern: "next.tmp"}, memSettings{"preAllocSize": "4"}},
-		{"fsync of a header", disk.Fault{Op: disk.OpSync, Pattern: "next.tmp"}, memSettings{"preAllocSize": "4"}},
-		{"name of a segment", disk.Fault{Op: disk.OpRename, Pattern: "log.*"}, memSettings{"preAllocSize": "4"}},
-		{"fsync of the folder", disk.Fault{Op: disk.OpSyncDir, Pattern: "log"}, memSettings{"preAllocSize": "4"}},
+		{"end of a segment", disk.Fault{Op: disk.OpTruncate, Pattern: "log.*"}, smallSegments},
+		{"header of a segment", disk.Fault{Op: disk.OpWrite, Pattern: "next.tmp"}, smallSegments},
+		{"fsync of a header", disk.Fault{Op: disk.OpSync, Pattern: "next.tmp"}, smallSegments},
+		{"name of a segment", disk.Fault{Op: disk.OpRename, Pattern: "log.*"}, smallSegments},
+		{"fsync of the folder", disk.Fault{Op: disk.OpSyncDir, Pattern: "log"}, smallSegments},
 	}
 	for _, test := range cases {
 		t.Run(test.name, func(t *testing.T) {
@@ -52,6 +53,7 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 	if err := c.prepare(ctx, m.ClientAddress(), 0); err != nil {
 		t.Fatal(err)
 	}
+	late := newWriter(t, ctx, m)
 	fault.Err = syscall.EIO
 	c.load(ctx, func(<-chan struct{}) {
 		for _, k := range c.keepers {
@@ -67,7 +69,7 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 			t.Error("the server goes on")
 		}
 		m.fault.Clear()
-		patientlyNothing(ctx, t, c)
+		late.mustNotWrite(ctx, t)
 		m.Stop()
 	})
 	again := startMemServer(t, afterPowerCut(disk, c.rng), more)
@@ -78,14 +80,12 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 	c.leave()
 }
 
-// patientlyNothing makes sure that no write is acknowledged any more, though all clients wait for that. Replies that
-// were on their way to them come first.
-func patientlyNothing(ctx context.Context, t *testing.T, c *campaign) {
-	pause(ctx, soon)
-	before := c.tally.acknowledged.Load()
-	pause(ctx, soon)
-	if after := c.tally.acknowledged.Load(); after > before {
-		t.Errorf("%d writes were acknowledged after the log had failed", after-before)
+// mustNotWrite sends a write, and fails the test if it is acknowledged.
+func (w *writer) mustNotWrite(ctx context.Context, t *testing.T) {
+	ctx, cancel := context.WithTimeout(ctx, soon)
+	defer cancel()
+	if w.try(ctx, 10); len(w.created) > 0 {
+		t.Error("a write was acknowledged after the log had failed")
 	}
 }
 

@@ -18,7 +18,8 @@ import (
 // buildServer builds the program once.
 func buildServer(t *testing.T, folder string) string {
 	binary := filepath.Join(folder, "troupe")
-	build := exec.Command("go", "build", "-o", binary, "../../cmd/troupe")
+	// VCS stamping fails in a repository that belongs to another user.
+	build := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/troupe")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the server: %v\n%s", err, out)
 	}
