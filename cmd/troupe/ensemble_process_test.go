@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/freeport"
 )
 
 // asMember makes this test's own program a member of an ensemble: "fake" one that only answers srvr, "real" the server.
@@ -44,6 +45,8 @@ func fakeMember(cfg string) int {
 		fmt.Println("something is broken")
 		return 3
 	}
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
 	l, err := net.Listen("tcp", c.ClientListen())
 	if err != nil {
 		fmt.Println(err)
@@ -62,8 +65,6 @@ func fakeMember(cfg string) int {
 			_ = conn.Close()
 		}
 	}()
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM)
 	<-stop
 	return 0
 }
@@ -113,24 +114,21 @@ func (w *newsWriter) await(t *testing.T, oneOf ...string) {
 	}
 }
 
-// testEnsemble lays out an ensemble at ports that are free now.
+// testEnsemble lays out an ensemble at ports that are reserved for the test.
 func testEnsemble(t *testing.T, kind string, voters, observers int, out io.Writer) *ensemble {
 	t.Helper()
-	for base := 21100; base < 30000; base += 20 {
-		l, err := planEnsemble(filepath.Join(t.TempDir(), "e"), voters, observers, base, portFree)
-		if err != nil {
-			continue
-		}
-		if err := l.write(); err != nil {
-			t.Fatal(err)
-		}
-		t.Setenv(asMember, kind)
-		return newEnsemble(l, func(conf string) *exec.Cmd {
-			return exec.Command(os.Args[0], "serve", conf)
-		}, out, false)
+	l := ensembleLayout{Folder: filepath.Join(t.TempDir(), "e")}
+	for i := range voters + observers {
+		ports := freeport.ForTest(t, 4)
+		l.Servers = append(l.Servers, ensembleServer{
+			ID: i + 1, Observer: i >= voters, ClientPort: ports[0], QuorumPort: ports[1], ElectionPort: ports[2], AdminPort: ports[3],
+		})
 	}
-	t.Fatal("no free ports")
-	return nil
+	if err := l.write(); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(asMember, kind)
+	return newEnsemble(l, func(conf string) *exec.Cmd { return exec.Command(os.Args[0], "serve", conf) }, out, false)
 }
 
 // TestEnsembleProcesses plays with servers that aren't: start, kill, pause, stop, revive, the end.

@@ -42,8 +42,7 @@ func TestRoll(t *testing.T) {
 	}
 
 	ctx, stop := context.WithCancel(t.Context())
-	written := make(chan error, 1)
-	go func() { written <- writeAlways(ctx, strings.Split(e.layout.connectString(), ",")) }()
+	written := startWriting(ctx, t, strings.Split(e.layout.connectString(), ","))
 	installProgram(t, program, os.Args[0])
 	out, err := roll()
 	if err != nil || !strings.Contains(out, "leads: another one takes over") ||
@@ -70,14 +69,10 @@ func TestRoll(t *testing.T) {
 		!strings.Contains(err.Error(), "0 of 3 servers were restarted") {
 		t.Errorf("%v\n%s", err, out)
 	}
-	gone := 0
-	for len(e.ends) > 0 {
-		end := <-e.ends
-		end.p.end(end)
-		gone++
-	}
-	if gone != 1 {
-		t.Errorf("%d servers have ended, 1 was to", gone)
+	end := <-e.ends // the process may take longer to exit than the command has waited
+	end.p.end(end)
+	if more := len(e.ends); more > 0 {
+		t.Errorf("%d servers have exited, want 1", 1+more)
 	}
 }
 
@@ -113,16 +108,25 @@ func runsProgram(t *testing.T, pid int, place string) bool {
 	return os.SameFile(runs, lies)
 }
 
-// writeAlways writes until the context ends. A write whose connection breaks is repeated, as clients do; no other may fail.
-func writeAlways(ctx context.Context, servers []string) error {
+// startWriting creates an ephemeral node, and then writes to it in the background. The channel receives the result of writeAlways.
+func startWriting(ctx context.Context, t *testing.T, servers []string) <-chan error {
+	t.Helper()
 	c, err := client.Connect(ctx, client.Options{Servers: servers, Wait: true})
 	if err != nil {
-		return err
+		t.Fatal(err)
 	}
-	defer c.Close()
+	t.Cleanup(c.Abandon)
 	if _, err := c.Create(ctx, "/rolled", nil, client.Ephemeral); err != nil {
-		return err
+		t.Fatal(err)
 	}
+	written := make(chan error, 1)
+	go func() { written <- writeAlways(ctx, c) }()
+	return written
+}
+
+// writeAlways writes until the context ends. A write whose connection breaks is repeated, as clients do; no other may fail.
+func writeAlways(ctx context.Context, c *client.Client) error {
+	defer c.Close()
 	for n := 0; ; n++ {
 		begun := time.Now()
 		for {

@@ -98,7 +98,11 @@ func TestSight(t *testing.T) {
 		gone.Addr().String():   {Presence: Gone},
 	} {
 		want.Client = at
-		ctx, cancel := context.WithTimeout(t.Context(), sightPatience)
+		timeout := time.Minute
+		if want.Presence == Silent {
+			timeout = sightPatience
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		if got := sight(ctx, at); got != want {
 			t.Errorf("%+v, want %+v", got, want)
