@@ -52,6 +52,7 @@ func (f *Fake) Listen(t *testing.T) (l net.Listener, shut func()) {
 	}
 	var mu sync.Mutex
 	var open []net.Conn
+	closed := false
 	var wait sync.WaitGroup
 	wait.Go(func() {
 		for {
@@ -61,6 +62,9 @@ func (f *Fake) Listen(t *testing.T) (l net.Listener, shut func()) {
 			}
 			mu.Lock()
 			open = append(open, c)
+			if closed { // it was accepted just before shut
+				c.Close()
+			}
 			mu.Unlock()
 			wait.Go(func() {
 				defer c.Close()
@@ -72,6 +76,7 @@ func (f *Fake) Listen(t *testing.T) (l net.Listener, shut func()) {
 		l.Close()
 		mu.Lock()
 		defer mu.Unlock()
+		closed = true
 		for _, c := range open {
 			c.Close()
 		}

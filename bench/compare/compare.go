@@ -185,11 +185,21 @@ func (c *comparer) measure(ctx context.Context, m loadMeasure, cfg load.Config, 
 	return err
 }
 
-// tryMeasure runs one measure under load.
+// maxRuns limits how often tryMeasure runs a scenario.
+const maxRuns = 6
+
+// tryMeasure runs one measure under load. A run that a pause of the server outlasts measures nothing, so it is repeated with twice the
+// duration.
 func (c *comparer) tryMeasure(ctx context.Context, m loadMeasure, cfg load.Config) (*load.Result, error) {
 	cfg.Sessions, cfg.Window, cfg.Rate = m.sessions, m.window, m.rate
 	cfg.Warmup, cfg.Duration, cfg.SkipPrepare = c.cfg.MeasureWarmup, c.cfg.Measure, true
-	return c.run(ctx, cfg, m.scenario)
+	for runs := 1; ; runs++ {
+		r, err := c.run(ctx, cfg, m.scenario)
+		if err != nil || m.value(r) > 0 || runs == maxRuns {
+			return r, err
+		}
+		cfg.Duration *= 2
+	}
 }
 
 // quietRun runs something whose figures nobody wants.

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -157,6 +159,24 @@ func TestCompareAnEnsemble(t *testing.T) {
 	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median of the latency"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())
+		}
+	}
+}
+
+func TestRunThatMeasuresNothingIsRepeated(t *testing.T) {
+	cfg := benchtest.StartFake(t, nil).Config()
+	if err := scenario.Prepare(t.Context(), cfg); err != nil {
+		t.Fatal(err)
+	}
+	c := &comparer{cfg: Config{Measure: time.Millisecond}}
+	for empty, want := range map[int]int{0: 1, 2: 3, 100: maxRuns} {
+		runs := 0
+		m := loadMeasure{scenario: scenario.Read(), window: 1, sessions: 1, value: func(*load.Result) float64 {
+			runs++
+			return float64(max(0, runs-empty))
+		}}
+		if _, err := c.tryMeasure(t.Context(), m, cfg); err != nil || runs != want {
+			t.Errorf("with %d empty runs: %d runs, want %d; %v", empty, runs, want, err)
 		}
 	}
 }

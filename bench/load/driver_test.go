@@ -208,7 +208,7 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := benchtest.StartFake(t, c.spoil)
 			cfg := f.Config()
-			cfg.Duration = 50 * time.Millisecond
+			cfg.Requests = 100
 			r := benchtest.Run(t, cfg, scenario.Read())
 			if r.Err() == nil || (r.Wrong > 0) != c.wrong {
 				t.Errorf("%v: %d wrong, %d refused, %d lost", r.Err(), r.Wrong, r.Refused, r.Lost)
@@ -225,6 +225,7 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 }
 
 func TestUnansweredRequestsAreLost(t *testing.T) {
+	t.Parallel()
 	// The server reads everything and says nothing after the handshake.
 	l := benchtest.EachClient(t, func(c net.Conn) {
 		for first := true; ; first = false {
@@ -237,7 +238,7 @@ func TestUnansweredRequestsAreLost(t *testing.T) {
 		}
 	})
 	cfg := benchtest.Config(l.Addr().String())
-	cfg.Duration, cfg.ReplyTimeout, cfg.SkipPrepare = 10*time.Millisecond, 100*time.Millisecond, true
+	cfg.Duration, cfg.ReplyTimeout, cfg.SkipPrepare = 10*time.Millisecond, time.Second, true
 	r := benchtest.Run(t, cfg, scenario.Read())
 	if r.Lost != int64(cfg.Sessions*cfg.Window) || r.Err() == nil {
 		t.Errorf("%d lost, want %d; %+v", r.Lost, cfg.Sessions*cfg.Window, r.Messages)

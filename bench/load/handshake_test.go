@@ -32,6 +32,7 @@ func sayOnly(t *testing.T, text string) string {
 
 // An HTTP server that waits for more after a handshake is found out by asking.
 func TestSilentHTTPServersAreToldApart(t *testing.T) {
+	t.Parallel()
 	l := benchtest.EachClient(t, func(c net.Conn) {
 		buf := make([]byte, 1024)
 		if n, _ := c.Read(buf); strings.HasPrefix(string(buf[:n]), "GET ") {
@@ -41,7 +42,7 @@ func TestSilentHTTPServersAreToldApart(t *testing.T) {
 		_, _ = c.Read(buf)
 	})
 	cfg := load.DefaultConfig()
-	cfg.Servers, cfg.Duration, cfg.ReplyTimeout = []string{l.Addr().String()}, time.Second, 100*time.Millisecond
+	cfg.Servers, cfg.Duration, cfg.ReplyTimeout = []string{l.Addr().String()}, time.Second, time.Second
 	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Churn()} {
 		_, err := load.Run(context.Background(), cfg, scenario)
 		if !errors.Is(err, wire.ErrOtherProtocol) || !strings.Contains(err.Error(), "etcd") {

@@ -4,7 +4,6 @@ package scenario
 
 import (
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -12,7 +11,7 @@ import (
 
 func TestBurstTimesTheFirstAnswerOfEach(t *testing.T) {
 	cfg := benchtest.StartFake(t, nil).Config()
-	cfg.Sessions, cfg.Window, cfg.Duration = 3, 7, 200*time.Millisecond
+	cfg.Sessions, cfg.Window, cfg.Requests = 3, 7, 700
 	r := benchtest.Run(t, cfg, Burst())
 	gets, first := r.Of(wire.OpGet), r.Of(wire.OpFirst)
 	// The measured time may begin and end within each session's burst.
