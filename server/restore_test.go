@@ -85,6 +85,7 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 		t.Fatal(err)
 	}
 	create("/mistake", client.Persistent)
+	connectTo(t, e.Address(e.Leader())) // a follower may reply before the leader has applied a write, and the dry run reads the leader's tree
 
 	status, _, text := post(t, admin(2, "/restore?dry_run"), []byte(backup))
 	var plan restore.Report
@@ -99,6 +100,7 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 		t.Errorf("a backup that was cut off: %d %s", status, text)
 	}
 	for n := 1; n <= 3; n++ {
+		connectTo(t, e.Address(n)) // it has found the leader after the restore
 		status, header, text := post(t, admin(n, "/commands/restore"), []byte(backup))
 		if status != 200 || !strings.Contains(text, `"last_zxid":"`+header["Last_zxid"][0]+`"`) {
 			t.Fatalf("server %d: %d %s", n, status, text)

@@ -2,10 +2,12 @@ package client_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -13,10 +15,18 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-func TestPingKeepsAnIdleSessionAlive(t *testing.T) {
-	s := newFakeServer(t)
+func TestPingKeepsAnIdleSessionAlive(t *testing.T) { synctest.Test(t, testPings) }
+
+// testPings runs on a fake clock, so its connections are pipes.
+func testPings(t *testing.T) {
+	s := &fakeServer{t: t, conns: make(chan *fakeConn, 100)}
+	dial := func(context.Context, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		s.conns <- &fakeConn{t: t, Conn: far}
+		return near, nil
+	}
 	done := inBackground(func() error {
-		c, err := client.Connect(testContext(t), client.Options{Servers: []string{s.addr()}})
+		c, err := client.Connect(testContext(t), client.Options{Servers: []string{"server:2181"}, Dial: dial})
 		if err == nil {
 			t.Cleanup(c.Abandon)
 		}

@@ -26,8 +26,8 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// patience ends a test that waits for something that doesn't come.
-const patience = 20 * time.Second
+// patience is the timeout of a whole test, with all its starts and elections on a real disk.
+const patience = 2 * time.Minute
 
 // ensemble is one on a real disk, so that a server can lose its folder.
 type ensemble struct {

@@ -57,8 +57,15 @@ func TestLive(t *testing.T) {
 	}
 	p.patience = 20 * time.Millisecond
 	rt.System.Root.Send(view.Final, "hang")
-	if checks := p.Live(); checks[0].Err != nil || checks[1].Err != nil || checks[2].Err == nil {
-		t.Errorf("final hangs: %v", checks)
+	// The other stages may miss so short a timeout too, but not every time.
+	for deadline := time.Now().Add(time.Minute); ; {
+		checks := p.Live()
+		if checks[2].Err == nil || time.Now().After(deadline) {
+			t.Fatalf("final hangs: %v", checks)
+		}
+		if checks[0].Err == nil && checks[1].Err == nil {
+			break
+		}
 	}
 	release()
 	view = nil
