@@ -10,6 +10,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server"
@@ -35,6 +36,7 @@ func tell(t *testing.T, args ...string) (code int, out, errOut string) {
 	return code, stdout.String(), stderr.String()
 }
 
+// embed starts servers and waits until their status is ok. A leader publishes its phase periodically, so it serves before it reports that.
 func embed(t *testing.T, servers int) *server.Embedded {
 	t.Helper()
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: servers})
@@ -42,7 +44,15 @@ func embed(t *testing.T, servers int) *server.Embedded {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Stop)
-	return e
+	for deadline := time.Now().Add(time.Minute); ; {
+		code, out, errOut := tell(t, "--admin", e.Server(1).AdminAddress())
+		if code == 0 {
+			return e
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("exit code %d, %s%s", code, out, errOut)
+		}
+	}
 }
 
 func TestServerThatRunsAlone(t *testing.T) {
