@@ -69,6 +69,9 @@ type Election struct {
 	disputed map[messages.ServerID]bool
 	heard    map[messages.ServerID]*messages.Notification // the newest one of each server whose link is up
 
+	lookedIn      map[messages.ServerID]uint32 // the epoch of each server's vote when it last looked for a leader
+	transferEpoch uint32                       // the epoch that ended with the transfer that this search is for; 0: it is for none
+
 	awaited messages.ServerID // see Start.AwaitFollower
 
 	abstains     bool  // see Start.Abstain
@@ -121,6 +124,7 @@ func New(o Options) *Election {
 		up:       map[messages.ServerID]bool{},
 		disputed: map[messages.ServerID]bool{},
 		heard:    map[messages.ServerID]*messages.Notification{},
+		lookedIn: map[messages.ServerID]uint32{},
 	}
 }
 
@@ -147,6 +151,22 @@ func (e *Election) Over(round uint64, epoch uint32) {
 	if round > e.over {
 		e.over, e.overEpoch = round, epoch
 	}
+	if e.transferEpoch = 0; round != 0 {
+		e.transferEpoch = epoch
+	}
+}
+
+// stale reports whether a notification is about a leader that has ended (see Over).
+//
+// The round alone does not show that: a leader that restarted its search after a follower had decided announces a later round than that
+// follower knows. The epoch alone does not either, because the next leader announces the old epoch until it is established. But the next
+// leader has looked for a leader in that epoch, which the old one has not. If that notification was lost with a link, this server joins
+// when the next epoch is announced.
+func (e *Election) stale(n *messages.Notification) bool {
+	if n.State == messages.Leading && n.Vote.Epoch <= e.transferEpoch && e.lookedIn[n.From] < e.transferEpoch {
+		return true
+	}
+	return n.State != messages.Looking && n.Round <= e.over && n.Vote.Epoch <= e.overEpoch
 }
 
 // Settled ends the search, if one was going on, and tells what this server is from now on. Servers that look are told.
@@ -181,7 +201,10 @@ func (e *Election) Notified(n *messages.Notification, now int64) Output {
 		return e.flush()
 	}
 	e.up[n.From], e.met[n.From] = true, true
-	if e.heard[n.From] = n; n.State != messages.Looking && n.Round <= e.over && n.Vote.Epoch <= e.overEpoch {
+	if n.State == messages.Looking {
+		e.lookedIn[n.From] = n.Vote.Epoch
+	}
+	if e.heard[n.From] = n; e.stale(n) {
 		delete(e.heard, n.From) // it hasn't left the leader that has ended yet, and says so when it has
 	}
 	e.seeks(n)
