@@ -90,7 +90,10 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 	case *zab.Finished:
 		s.beginReplacing(ctx, m)
 	case transferLate:
-		if m.transfer == s.by && s.status.State == messages.Leading {
+		if m.transfer != s.by {
+			return // the timer of an earlier transfer
+		}
+		if s.status.State == messages.Leading {
 			ctx.Send(s.pid, zab.TransferOver{})
 		}
 		s.by = nil

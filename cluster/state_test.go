@@ -31,6 +31,16 @@ func TestEachStateAnswersATransferOfLeadership(t *testing.T) {
 	}
 }
 
+// The successor must check its quorum when its own transfer times out, also if the timer of an earlier transfer fires first.
+func TestTimerOfAnEarlierTransferIsIgnored(t *testing.T) {
+	latest := &transfer{}
+	s := &serving{role: role{peerActor: &peerActor{}}, by: latest}
+	s.receive(nil, transferLate{&transfer{}})
+	if s.by != latest {
+		t.Error("the latest transfer is forgotten before its timeout")
+	}
+}
+
 // Only a tree that is what the log says may be used again.
 func TestTreeOfAnEndedService(t *testing.T) {
 	kept := &tree.Shared{}
