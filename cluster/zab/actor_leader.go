@@ -28,9 +28,9 @@ type (
 		msg     any
 		handler *actor.PID
 	}
-	// Drain asks a leader, and through it each handler, to end when the learners have read all that was sent; drained answers.
-	Drain   struct{}
-	drained struct{}
+	// Drain asks a leader, and through it each handler, to end when the learners have read all that was sent; each handler
+	// answers with learnerGone.
+	Drain struct{}
 	// learnerGone tells that a handler's link is down.
 	learnerGone struct {
 		server  messages.ServerID
@@ -55,7 +55,7 @@ type leaderActor struct {
 	timer      engine.Timer
 	log        zerolog.Logger
 	transfer   TransferLeadership
-	draining   int // handlers that haven't answered yet
+	draining   bool // this actor stops when its last handler is gone
 	acks       serverSummaries
 	packedMsg  any // the message that packed holds
 	packed     []byte
@@ -137,8 +137,8 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 		a.core.confirm(m, now)
 	case Finish:
 		a.finish(m, now)
-	case Drain, drained:
-		a.drain(ctx, m)
+	case Drain:
+		a.drain(ctx)
 	case leaderLook:
 		a.look(ctx, now)
 	case *actor.Stopping, *actor.Restarting:
@@ -213,6 +213,10 @@ func (a *leaderActor) saved(ctx actor.Context, msg any, now int64) {
 // this id was heard only just now.
 func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	server := m.Peer.From
+	if _, ended := a.core.Ended(); ended { // the learner dials again, and may find this server's next term
+		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d does not lead", a.env.Self.ID)})
+		return
+	}
 	if a.runs[server] != m.Peer.Incarnation && a.core.HeardWithin(server, now, a.env.Limits.Tick) {
 		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("a server with id %d follows server %d already: each server needs an id of its own, "+
 			"compare the files myid", server, a.env.Self.ID)})
@@ -242,14 +246,14 @@ func (a *leaderActor) gone(ctx actor.Context, m learnerGone) {
 	if a.handlers[m.server] != m.handler && (a.handlers[m.server] == nil || a.handlers[m.server].Id != m.handler.Id) {
 		return // a newer link has taken its place
 	}
-	engine.Limited(a.env.Runtime).On(&a.log, zerolog.InfoLevel, "learner lost").Uint8("server", uint8(m.server)).
-		Msg("learner lost: " + m.reason)
+	if !a.draining {
+		engine.Limited(a.env.Runtime).On(&a.log, zerolog.InfoLevel, "learner lost").Uint8("server", uint8(m.server)).
+			Msg("learner lost: " + m.reason)
+	}
 	delete(a.handlers, m.server)
 	a.core.LearnerGone(m.server)
 	ctx.Stop(m.handler)
-	if a.draining > 0 {
-		a.drain(ctx, drained{}) // it was never asked
-	}
+	a.stopIfDrained(ctx)
 }
 
 // handlerEnded is for a handler that has failed, which can't say so itself: nobody must wait for its messages.

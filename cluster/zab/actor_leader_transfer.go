@@ -20,14 +20,14 @@ func (a *leaderActor) transferLeadership(m TransferLeadership, now int64) {
 }
 
 // drain ends the leader when its handlers have sent everything to their learners.
-func (a *leaderActor) drain(ctx actor.Context, msg any) {
-	if _, ok := msg.(drained); ok {
-		a.draining--
-	} else {
-		a.draining = len(a.handlers)
-		a.tellHandlers(ctx, Drain{})
-	}
-	if a.draining == 0 {
+func (a *leaderActor) drain(ctx actor.Context) {
+	a.draining = true
+	a.tellHandlers(ctx, Drain{})
+	a.stopIfDrained(ctx)
+}
+
+func (a *leaderActor) stopIfDrained(ctx actor.Context) {
+	if a.draining && len(a.handlers) == 0 {
 		ctx.Stop(ctx.Self())
 	}
 }

@@ -44,9 +44,7 @@ type learnerHandlerActor struct {
 	held    []any
 	bytes   int
 	over    bool
-	// draining: the leader has transferred its leadership, and waits for the links to be closed.
-	draining bool
-	log      zerolog.Logger
+	log     zerolog.Logger
 }
 
 func newLearnerHandler(env *Environment, leader *actor.PID, accepted link.Accepted, links *stage.Links) *actor.Props {
@@ -88,10 +86,10 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case syncEnded:
 		a.sent(ctx, m)
 	case Drain:
-		a.drain(ctx)
+		a.drain()
 	case link.Up:
 	case link.Down:
-		a.down(ctx, m)
+		a.end(ctx, m.Reason)
 	case *actor.Terminated:
 		a.childGone(ctx, m.Who)
 	case *actor.Stopping, *actor.Restarting:
@@ -257,23 +255,9 @@ func (a *learnerHandlerActor) drop(ctx actor.Context, reason string) {
 const drainPause = TransferLimit / 2
 
 // drain waits until the learner has read everything and closes the link. If this side closed it, its last messages might be lost.
-func (a *learnerHandlerActor) drain(ctx actor.Context) {
-	if a.over {
-		ctx.Send(a.leader, drained{})
-		return
-	}
-	a.draining = true
+func (a *learnerHandlerActor) drain() {
 	root, conn := a.env.Runtime.System.Root, a.link
 	a.env.Runtime.Clock.After(drainPause, func() { root.Send(conn, link.Close{Reason: "the leader has transferred its leadership"}) })
-}
-
-func (a *learnerHandlerActor) down(ctx actor.Context, m link.Down) {
-	if a.draining && !a.over {
-		a.over = true
-		ctx.Send(a.leader, drained{})
-		return
-	}
-	a.end(ctx, m.Reason)
 }
 
 // end tells the leader, which stops this actor.

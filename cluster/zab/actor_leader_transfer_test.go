@@ -1,0 +1,57 @@
+package zab
+
+import (
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// manualContext passes messages to one actor in the order that a test chooses, and records what the actor does.
+type manualContext struct {
+	actor.Context
+	actor   actor.Actor
+	self    *actor.PID
+	message any
+	sent    []any
+	stopped bool
+}
+
+func (c *manualContext) Self() *actor.PID           { return c.self }
+func (c *manualContext) Message() any               { return c.message }
+func (c *manualContext) Send(_ *actor.PID, msg any) { c.sent = append(c.sent, msg) }
+func (c *manualContext) Stop(pid *actor.PID)        { c.stopped = c.stopped || pid.Equal(c.self) }
+
+func (c *manualContext) deliver(msgs ...any) {
+	for _, c.message = range msgs {
+		c.actor.Receive(c)
+	}
+}
+
+// A learner closes its link just before the drain starts. It counts once, so the leader keeps the other link open until that learner has
+// read the last message too.
+func TestDrainWaitsForEveryLearner(t *testing.T) {
+	env := &Environment{Runtime: engine.NewRuntime(engine.World{Clock: actortest.NewClock()})}
+	handler := func(id messages.ServerID, name string) *manualContext {
+		return &manualContext{actor: &learnerHandlerActor{env: env, server: id, up: true}, self: actor.NewPID("", name)}
+	}
+	fast, slow := handler(2, "fast"), handler(3, "slow")
+	leader := &manualContext{self: actor.NewPID("", "leader"), actor: &leaderActor{
+		env: env, core: newTerm(t, 3, 0, 0, 0).l, handlers: map[messages.ServerID]*actor.PID{2: fast.self, 3: slow.self},
+	}}
+	fast.deliver(link.Down{}, Drain{})
+	leader.deliver(Drain{})
+	leader.deliver(fast.sent...)
+	if leader.stopped {
+		t.Fatal("the leader stops while a link is open")
+	}
+	slow.deliver(Drain{}, link.Down{})
+	leader.deliver(slow.sent...)
+	if !leader.stopped {
+		t.Error("the leader does not stop after the last link has closed")
+	}
+}
