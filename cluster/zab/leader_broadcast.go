@@ -38,7 +38,9 @@ func (l *Leader) Propose(items []messages.Proposal, now int64) {
 	switch used := int64(l.proposed.Counter()) - int64(l.limits.LastCounter); {
 	case used < 0:
 	case used < counterMargin:
-		_ = l.TransferLeadership(l.self, now) // it may be under way already
+		if !l.awaitsMembers(now) {
+			_ = l.TransferLeadership(l.self, now) // it may be under way already
+		}
 	default:
 		l.end("the counter of epoch %d has come to %#x: a new epoch begins", l.epoch, l.proposed.Counter())
 	}

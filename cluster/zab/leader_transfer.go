@@ -2,6 +2,7 @@ package zab
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -99,6 +100,15 @@ func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	l.transfer = transfer{to: to, began: now}
 	l.send(ToPrep, 0, prepOrder{hold: true})
 	return nil
+}
+
+// awaitsMembers reports whether a member may still be joining this leader after a transfer. That member would miss another transfer and
+// drop its clients.
+func (l *Leader) awaitsMembers(now int64) bool {
+	return now-l.began < TransferLimit.Milliseconds() && slices.ContainsFunc(l.members.Members, func(m messages.Member) bool {
+		s := l.learners[m.ID]
+		return m.ID != l.self && (s == nil || s.phase != learnerUp)
+	})
 }
 
 func (l *Leader) maySucceed(id messages.ServerID) bool {
