@@ -95,7 +95,7 @@ func (b *StatusBoard) PutPeer(s PeerStatus) {
 	b.peer.Store(&s)
 }
 
-// PutLeader is for the leader actor: at each of its ticks.
+// PutLeader is for the leader actor: at each of its ticks, and before it or a learner starts to serve.
 func (b *StatusBoard) PutLeader(s zab.LeaderStatus) { b.leader.Store(&s) }
 
 // PutPhase is for the leader or the learner, when a phase begins.

@@ -327,6 +327,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			m.Generation = a.generation
 		case *LeaderActive:
 			m.Generation = a.generation
+			a.show()
 		}
 		ctx.Send(a.peer, s.Msg)
 	case ToCommit, ToPrep:
@@ -344,9 +345,12 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			ctx.Send(a.links.Commit, s.Msg)
 		}
 	default:
-		if _, ok := s.Msg.(*LearnerReady); ok && a.links == nil {
-			a.waiting = append(a.waiting, s) // the learner's clients would find nobody here yet
-			return
+		if _, ok := s.Msg.(*LearnerReady); ok {
+			if a.links == nil {
+				a.waiting = append(a.waiting, s) // the learner's clients would find nobody here yet
+				return
+			}
+			a.show()
 		}
 		if h := a.handlers[s.Server]; h != nil {
 			ctx.Send(h, a.encoded(s.Msg))

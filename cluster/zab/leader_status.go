@@ -74,6 +74,6 @@ type LearnerStatus struct {
 type StatusReporter interface {
 	// PutPhase is called by the leader or the learner when a phase begins.
 	PutPhase(p Phase)
-	// PutLeader is called by the leader at each of its ticks.
+	// PutLeader is called by the leader at each of its ticks, and before it or a learner starts to serve.
 	PutLeader(s LeaderStatus)
 }
