@@ -84,6 +84,7 @@ func drawMem(rng *rand.Rand) memSettings {
 		"snapCount":    strconv.Itoa([...]int{10, 40, 200, 100000}[rng.IntN(4)]),
 		"preAllocSize": strconv.Itoa([...]int{4, 4, 16, 256}[rng.IntN(4)]),
 	}
+	s["txnLogSizeLimitInKb"] = s["preAllocSize"]
 	if rng.IntN(2) == 0 {
 		s["snapshot.compression.method"] = "zstd"
 	}

@@ -50,6 +50,7 @@ func (p *process) launch(s settings) error {
 		"--set", "admin.enableServer=false", "--set", "tickTime=100", "--set", "minSessionTimeout=200",
 		"--set", "maxSessionTimeout=120000", "--set", "maxClientCnxns=0",
 		"--set", fmt.Sprintf("snapCount=%d", s.snapCount), "--set", fmt.Sprintf("preAllocSize=%d", s.preAllocKB),
+		"--set", fmt.Sprintf("txnLogSizeLimitInKb=%d", s.preAllocKB),
 	}
 	if s.compress {
 		args = append(args, "--set", "snapshot.compression.method=zstd")
