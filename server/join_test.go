@@ -167,7 +167,7 @@ func (j *joiner) await(voters, observers string) {
 	j.t.Fatalf("the members are %v, want voters %s and observers %s", m, voters, observers)
 }
 
-// awaitInSync waits until the leader reports all of these servers as in sync. A follower may serve before the leader has published that.
+// awaitInSync waits until the leader reports all of these servers as in sync.
 func awaitInSync(t *testing.T, list []*joiner) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {

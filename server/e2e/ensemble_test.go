@@ -47,7 +47,8 @@ func newTroupe(t *testing.T, voters, observers int, keys ...string) *troupe {
 	}
 	for i := range n {
 		dir := t.TempDir()
-		text := "tickTime=200\ninitLimit=10\nsyncLimit=5\nminSessionTimeout=400\nmaxSessionTimeout=60000\nmaxClientCnxns=0\n" +
+		// With a short syncLimit, a member that gets no processor time would cause an election.
+		text := "tickTime=200\ninitLimit=10\nsyncLimit=25\nminSessionTimeout=400\nmaxSessionTimeout=60000\nmaxClientCnxns=0\n" +
 			"admin.serverPort=0\npreAllocSize=64\n4lw.commands.whitelist=*\ndataDir=" + dir + "\n" +
 			strings.Join(keys, "\n") + "\n" + lines.String()
 		writeFile(t, filepath.Join(dir, "myid"), fmt.Sprint(i+1))
@@ -208,7 +209,7 @@ func TestEnsembleSurvivesItsLeader(t *testing.T) {
 	}
 	eventually(t, "a write", func() bool {
 		_, err := c.Create(ctx, "/after", nil, client.Persistent)
-		return err == nil
+		return err == nil || errors.Is(err, messages.ErrNodeExists) // the reply to an earlier attempt may have been lost
 	})
 	e.start(leader)
 	e.awaitServing()
