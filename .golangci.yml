@@ -2,6 +2,9 @@
 # fails. An exception stands here with its reason if it holds everywhere, else as //nolint:name // reason at its line.
 version: "2"
 
+run:
+  build-tags: [browser]
+
 linters:
   default: none
   enable:

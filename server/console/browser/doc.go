@@ -1,2 +1,6 @@
-// Package browser tests the console as people use it: in a Chromium, which Debian has as a package. Without one the tests are skipped.
+// Package browser tests the console in Chromium, which Debian has as a package. Without a browser the tests are skipped.
+//
+// The tests have a build tag, because compiling the browser's driver and running them would add more than a minute to go test ./...:
+//
+//	go test -tags browser ./server/console/browser
 package browser

@@ -1,3 +1,5 @@
+//go:build browser
+
 package browser
 
 import (
@@ -16,7 +18,7 @@ import (
 
 // largeFlag makes TestLargeTree tell how long people at the console wait, and other clients:
 //
-//	go test ./server/console/browser -run TestLargeTree -large 1000000 -timeout 30m -v
+//	go test -tags browser ./server/console/browser -run TestLargeTree -large 1000000 -timeout 30m -v
 var largeFlag = flag.Int("large", 0, "children of one node in TestLargeTree, in thousands; it measures then")
 
 const (

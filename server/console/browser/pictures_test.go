@@ -1,3 +1,5 @@
+//go:build browser
+
 package browser
 
 import (
@@ -26,7 +28,7 @@ import (
 
 // picturesFlag makes the pictures of the manual's page console anew, which takes some minutes:
 //
-//	go test ./server/console/browser -run TestPictures -pictures -timeout 10m
+//	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
 var picturesFlag = flag.Bool("pictures", false, "write the manual's pictures of the console")
 
 const manualFolder = "../../../cmd/troupe/manual/"
