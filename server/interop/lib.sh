@@ -29,10 +29,11 @@ need_apt() {
 	apt_has "$@" && return 0
 	command -v apt-get >/dev/null || return 1
 	local install=(env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "$@")
+	# Suites run at the same time, and apt-get fails while another one is running. The services that a package starts must not keep the lock.
 	{
-		as_root "${install[@]}" ||
-			{ as_root apt-get update -q && as_root "${install[@]}"; }
-	} >>"$INTEROP_TMP/apt.log" 2>&1
+		flock 9
+		{ as_root "${install[@]}" || { as_root apt-get update -q && as_root "${install[@]}"; }; } 9<&-
+	} >>"$INTEROP_TMP/apt.log" 2>&1 9<"$(command -v apt-get)"
 	apt_has "$@"
 }
 
