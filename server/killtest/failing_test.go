@@ -84,7 +84,7 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 func (w *writer) mustNotWrite(ctx context.Context, t *testing.T) {
 	ctx, cancel := context.WithTimeout(ctx, soon)
 	defer cancel()
-	if w.try(ctx, 10); len(w.created) > 0 {
+	if code, answered := w.try(ctx, 10); answered && code == messages.ErrOK {
 		t.Error("a write was acknowledged after the log had failed")
 	}
 }
