@@ -42,7 +42,8 @@ need_commit() { git rev-parse -q --verify "$1^{commit}" >/dev/null || skip "this
 
 # need_tool builds a Go program into CI_TEMP, or skips the step if there is no network.
 need_tool() { # package@version
-	GOBIN=$CI_TEMP go install "$1" && return
+	GOBIN=$CI_TEMP go install "$1" >"$CI_TEMP/install.out" 2>&1 && return
+	cat "$CI_TEMP/install.out"
 	online || skip "no network to install ${1##*/}"
 	fail "cannot install $1"
 }
