@@ -152,9 +152,9 @@ func (p *pipeline) admission() *actor.PID {
 	}).At(p.rt.System, "admission")
 }
 
-// seeds is how many runs of a kind a test makes. A pipeline's steps follow each other, so the race detector needs few.
+// seeds is how many runs of a kind a test makes. Without -long it is a fifth of n.
 func seeds(n uint64) uint64 {
-	if testing.Short() {
+	if !*longFlag {
 		return (n + 4) / 5
 	}
 	return n

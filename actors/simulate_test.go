@@ -24,11 +24,7 @@ import (
 //   - a read shows exactly the state after the transaction that its reply names;
 //   - a watch that was set hears of the first change behind it, once, before any reply that could show the change.
 func TestRandomRuns(t *testing.T) {
-	runs := uint64(150)
-	if testing.Short() {
-		runs = 20
-	}
-	for seed := uint64(1); seed <= runs && !t.Failed(); seed++ {
+	for seed := uint64(1); seed <= seeds(150) && !t.Failed(); seed++ {
 		simulate(t, seed, nil)
 	}
 }

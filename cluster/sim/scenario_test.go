@@ -8,10 +8,14 @@ import (
 
 // TestScenarios runs ensembles to which one kind of thing happens again and again.
 func TestScenarios(t *testing.T) {
+	runs := uint64(2)
+	if *longFlag {
+		runs = 6
+	}
 	for _, theme := range slices.Concat(themes, laterThemes) {
 		t.Run(theme.name, func(t *testing.T) {
 			var all Stats
-			for seed := range uint64(6) {
+			for seed := range runs {
 				r := Run(Options{Seed: 1000 + seed, Moves: 300, tune: theme.tune})
 				all.Add(r.Stats)
 				if r.Property != "" {

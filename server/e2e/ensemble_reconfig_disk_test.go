@@ -105,6 +105,9 @@ func TestPowerCutsWhileMembersChange(t *testing.T) {
 	const points = 15 // so many changes of its disk a change of members takes: the members twice, and its record
 	for _, role := range []string{"follower", "leader"} {
 		for point := range points {
+			if !*longFlag && point%4 != 0 {
+				continue
+			}
 			victim := e.leader()
 			if role == "follower" {
 				victim = (victim + 1) % 3

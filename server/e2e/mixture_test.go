@@ -15,7 +15,7 @@ import (
 func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	const requests, longest = 400, 1_000_000
 	rounds := 8
-	if testing.Short() {
+	if !*longFlag {
 		rounds = 1
 	}
 	e := newTroupe(t, 3, 1, "syncLimit=50").startAll()

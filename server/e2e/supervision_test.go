@@ -114,7 +114,7 @@ func TestPanicsInAnEnsemble(t *testing.T) {
 				a.progress("first writes", 5)
 				a.nothing()
 				for i, c := range cases {
-					if !testing.Short() || i%3 == 0 {
+					if *longFlag || i%3 == 0 {
 						a.sabotage(c)
 					}
 				}
