@@ -1,5 +1,6 @@
-// Released tells whether programs outside of this repository still compile: it reads what apidiff found between the last
-// release and now, leaves out what can't break them, prints the rest, and exits with 1 if there is any.
+// Released checks that programs written against the baseline commit still compile. It reads the changes that apidiff found since that
+// commit, omits those that cannot break such a program, prints the rest, and exits with 1 if there are any. The comparison with the last
+// release covers the whole module and does not use this program; see .ci/steps/released.
 //
 // apidiff takes a type that has moved to another package for a different one, even if its old name is an alias of it, and
 // then looks no deeper. So a type is the same here if an alias says so, and the tests of this package are the second half:
