@@ -10,19 +10,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// AdminAccess says who may ask at the HTTP ports.
+// AdminAccess configures authentication and roles for the HTTP ports.
 type AdminAccess struct {
-	Required     bool // every request needs an identity, those of probes excepted
-	ForwardedFor bool // a proxy's header X-Forwarded-For says who asks
+	Required     bool // every request except health probes must be authenticated
+	ForwardedFor bool // take the client address from a proxy's X-Forwarded-For header
 
-	// Who has a role, as scheme:id.
+	// The identities that have each role, as scheme:id.
 	Viewers, Operators, Admins []string
 }
 
-// identityStart is how an entry begins. A comma before anything else belongs to the name in a certificate.
+// identityStart matches the "scheme:" prefix of an entry. A comma that is not followed by such a prefix is part of a certificate's
+// distinguished name.
 var identityStart = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*:`)
 
-// joinNames puts names of certificates together again, which have commas themselves: CN=ann,O=Example.
+// joinNames rejoins distinguished names that were split at their own commas, such as CN=ann,O=Example.
 func joinNames(pieces []string) []string {
 	var list []string
 	for _, piece := range pieces {
@@ -35,7 +36,7 @@ func joinNames(pieces []string) []string {
 	return list
 }
 
-// Identities are the entries of a list of AdminAccess.
+// Identities parses one of the role lists of AdminAccess.
 func Identities(list []string) []messages.Identity {
 	ids := make([]messages.Identity, len(list))
 	for i, entry := range list {
@@ -44,7 +45,8 @@ func Identities(list []string) []messages.Identity {
 	return ids
 }
 
-// applyAdminAccess finds out whether somebody must be named, and checks the names: one that nobody can have would lock its owner out.
+// applyAdminAccess decides whether authentication is required and validates the role lists. An identity that no user can have would
+// lock out the user it was meant for.
 func (l *loader) applyAdminAccess() {
 	a := &l.cfg.AdminAccess
 	named := false
@@ -79,7 +81,8 @@ func (l *loader) applyAdminAccess() {
 	}
 }
 
-// wrongIdentity says what is wrong with an entry, without what may be a password.
+// wrongIdentity describes why an entry is invalid, or returns "" if it is valid. It never quotes the entry, which may contain a
+// password.
 func (l *loader) wrongIdentity(entry string) string {
 	if !identityStart.MatchString(entry) {
 		return "is not of the form scheme:id, for example digest:ann:<base64 hash>, ip:10.0.0.0/8 or x509:CN=ann"

@@ -8,7 +8,7 @@ import (
 
 const annHash = "digest:ann:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
-// TestAdminRoles: to name somebody closes the ports, and a name in a certificate has commas.
+// TestAdminRoles checks that assigning a role makes authentication required, and that distinguished names may contain commas.
 func TestAdminRoles(t *testing.T) {
 	for _, c := range []struct {
 		keys    map[string]string
@@ -41,7 +41,7 @@ func TestAdminRoles(t *testing.T) {
 	}
 }
 
-// TestWrongAdminRoles: an entry that nobody can have is named, and never shown: it may be a password.
+// TestWrongAdminRoles checks that an invalid entry is reported by position and never printed, because it may be a password.
 func TestWrongAdminRoles(t *testing.T) {
 	for entry, remedy := range map[string]string{
 		"hunter2":                "scheme:id",

@@ -1,10 +1,10 @@
-// Package config reads the configuration of one server: zoo.cfg, environment variables and flags become a Config, whose fields
-// are typed and resolved.
+// Package config loads the configuration of one server. It merges zoo.cfg, the dynamic configuration file, environment variables and
+// command-line flags into a Config with typed, resolved fields.
 //
-// What comes in: the file and the dynamic file that it names, os.Environ, the flags of the command line. What goes out: a
-// Config, or an Error that lists every wrong value with its place; remarks that keep no server from starting are warnings.
-// MembershipFiles writes the other way: it lets the files follow the members of the ensemble.
+// Load returns either a Config or an Error that lists every invalid value with its source. Findings that do not prevent startup are
+// returned as warnings. MembershipFiles works in the other direction: it updates the configuration files when the ensemble's membership
+// changes.
 //
-// What must always hold: this package alone knows the names of the keys. One table (keys*.go) drives parser, ranges, defaults and
-// help, so that what the help says is what happens. A Config never changes while a server runs.
+// Only this package knows the names of the keys. One table (keys*.go) drives parsing, range checks, defaults and the help text, so the
+// documentation always matches the behavior. A Config never changes while a server runs.
 package config

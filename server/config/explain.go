@@ -2,17 +2,17 @@ package config
 
 import "strings"
 
-// Explained is a key of the configuration with all that the help says of it, and the value in effect.
+// Explained is a configuration key with its documentation and its effective value.
 type Explained struct {
 	Setting
-	Group    string // heading of the help
-	Range    string // allowed values and unit; "" for a family of keys
+	Group    string // section title in the help
+	Range    string // allowed values and unit; empty for a key family
 	Default  string
 	Effect   string
-	Variable string // that sets it
+	Variable string // environment variable that sets the key
 }
 
-// Explain lists the keys that have an effect, in the order of the help. Those of a family, as server.N, are one without a value.
+// Explain lists the keys that have an effect, in the order of the help. A key family such as server.N appears once, without a value.
 func (c *Config) Explain() []Explained {
 	values := map[string]Setting{}
 	for _, s := range c.Settings() {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Who names members of this ensemble where ZooKeeper's belong would have the server connect to itself for ever.
+// If followZookeeper listed members of this ensemble instead of ZooKeeper's servers, the server would keep connecting to itself.
 func TestFollowNamesZooKeeper(t *testing.T) {
 	const members = "initLimit=5\nsyncLimit=2\nserver.1=t1:2888:3888\nserver.2=t2:2888:3888\n"
 	files := map[string]string{"/d/myid": "1\n"}

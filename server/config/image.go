@@ -12,15 +12,16 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Containers are configured by what their image makes of variables and of a file in a place of its own. The rules of the two images that
-// ZooKeeper mostly runs in hold here as well: the official one (ZOO_MY_ID, ZOO_SERVERS=server.1=… , /conf/zoo.cfg), and Bitnami's
-// (ZOO_SERVER_ID, ZOO_SERVERS=host:port:port::id,…). Both write a zoo.cfg from their variables if there is none; where there is one,
-// their variables don't count. TROUPE_* variables do.
+// This file implements the configuration rules of the two most common ZooKeeper container images: the official one (ZOO_MY_ID,
+// ZOO_SERVERS=server.1=…, /conf/zoo.cfg) and Bitnami's (ZOO_SERVER_ID, ZOO_SERVERS=host:port:port::id,…). Both images generate a
+// zoo.cfg from their environment variables if there is none, and ignore those variables if there is one. TROUPE_* variables always
+// apply.
 
-// imageFolders hold the zoo.cfg of an image, unless variables name another folder.
+// imageConfigDirs are the directories in which the images keep zoo.cfg, unless an environment variable names another.
 var imageFolders = []string{"/conf", "/opt/bitnami/zookeeper/conf"}
 
-// configFolders are the folders where ZooKeeper's scripts and images look for zoo.cfg, those that variables name first.
+// configDirs returns the directories in which ZooKeeper's scripts and images search for zoo.cfg. Directories named by environment
+// variables come first.
 func configFolders(env map[string]string) []string {
 	var folders []string
 	for _, name := range []string{"ZOOCFGDIR", "ZOO_CONF_DIR"} {
@@ -31,7 +32,7 @@ func configFolders(env map[string]string) []string {
 	return append(folders, imageFolders...)
 }
 
-// findFile looks for the file that counts when none is named. Without an environment there is none.
+// findFile searches for the configuration file to use when none is given. It finds nothing if the environment is empty.
 func (in *sources) findFile() error {
 	if len(in.env) == 0 {
 		return nil
@@ -49,7 +50,7 @@ func (in *sources) findFile() error {
 	return nil
 }
 
-// fileName is the name of zoo.cfg, which ZooKeeper's scripts take from a variable.
+// fileName returns the name of the configuration file: $ZOOCFG as in ZooKeeper's scripts, or zoo.cfg.
 func fileName(env map[string]string) string {
 	if name := env["ZOOCFG"]; name != "" {
 		return name
@@ -57,7 +58,7 @@ func fileName(env map[string]string) string {
 	return "zoo.cfg"
 }
 
-// isImageFile tells whether a file that was named is the one that the variables of an image name, too.
+// isImageFile reports whether the given configuration file is the one that the image's environment variables point to.
 func (in *sources) isImageFile() bool {
 	env := variableMap(in.env)
 	return slices.ContainsFunc([]string{"ZOOCFGDIR", "ZOO_CONF_DIR"}, func(name string) bool {
@@ -65,7 +66,7 @@ func (in *sources) isImageFile() bool {
 	})
 }
 
-// variableMap is an environment by name. Of two variables with one name the later one counts, as in os/exec.
+// variableMap indexes environment variables by name. If a name occurs twice, the later value wins, as in os/exec.
 func variableMap(env []string) map[string]string {
 	found := make(map[string]string, len(env))
 	for _, pair := range env {
@@ -76,7 +77,8 @@ func variableMap(env []string) map[string]string {
 	return found
 }
 
-// officialDefaults are the variables that the official image sets by itself: they say where one is, not what somebody wants.
+// officialDefaults are the environment variables that the official image sets itself. With these values they identify the image and do
+// not reflect a choice by the user.
 var officialDefaults = map[string]string{
 	"ZOO_DATA_DIR": "/data", "ZOO_DATA_LOG_DIR": "/datalog", "ZOO_LOG_DIR": "/logs", "ZOO_CONF_DIR": "/conf",
 	"ZOO_TICK_TIME": "2000", "ZOO_INIT_LIMIT": "5", "ZOO_SYNC_LIMIT": "2", "ZOO_MAX_CLIENT_CNXNS": "60",
@@ -84,12 +86,12 @@ var officialDefaults = map[string]string{
 	"ZOO_ADMINSERVER_ENABLED": "true",
 }
 
-// inOfficialImage tells whether the environment is that of the official image, or of one that is built upon it.
+// inOfficialImage reports whether env belongs to the official image or to an image derived from it.
 func inOfficialImage(env map[string]string) bool {
 	return env["ZOO_CONF_DIR"] != "" && env["ZOO_DATA_DIR"] != "" && env["ZOO_DATA_LOG_DIR"] != "" && env["ZOO_LOG_DIR"] != ""
 }
 
-// defaultEntries are the weakest of all: what an image sets for everybody who runs it.
+// defaultEntries returns the defaults of the container image, which have the lowest precedence.
 func (l *loader) defaultEntries() []sourceEntry {
 	var entries []sourceEntry
 	set := func(variable, key, value string) {
@@ -97,7 +99,7 @@ func (l *loader) defaultEntries() []sourceEntry {
 	}
 	if servers := l.env["ZOO_SERVERS"]; l.in.path == "" {
 		if servers != "" || inOfficialImage(l.env) {
-			set("ZOO_SERVERS", "clientPortAddress", "") // clients of other containers get in
+			set("ZOO_SERVERS", "clientPortAddress", "") // accept clients from other containers
 		}
 		if saysYes(l.env["ZOO_TLS_CLIENT_ENABLE"]) {
 			set("ZOO_TLS_CLIENT_ENABLE", "secureClientPort", "3181")
@@ -116,8 +118,8 @@ func (l *loader) defaultEntries() []sourceEntry {
 	return append(entries, packed...)
 }
 
-// addImageServer adds the server line that the official image writes if nobody gives one. Only one that is to be an ensemble of its own
-// needs it.
+// addImageServer adds the server.1 line that the official image generates when none is given. The line is only needed for a
+// single-member ensemble (standaloneEnabled=false).
 func (l *loader) addImageServer() {
 	_, dynamic := l.entries["dynamicConfigFile"]
 	if l.in.path == "" && l.env["ZOO_STANDALONE_ENABLED"] == "false" && !dynamic && len(l.membershipLines()) == 0 {
@@ -127,10 +129,10 @@ func (l *loader) addImageServer() {
 	}
 }
 
-// imageVolumes are where ZooKeeper's images keep data. This program's image has /data alone.
+// imageVolumes are data directories of ZooKeeper's images. The Troupe image uses only /data.
 var imageVolumes = []string{"/datalog", "/bitnami/zookeeper"}
 
-// remarkVolumes finds a volume that is mounted where nothing is written: what was to last would go with the container.
+// remarkVolumes warns about a mounted volume that the server does not write to, because the data would then be lost with the container.
 func (l *loader) remarkVolumes() {
 	if l.imageDataDir == "" {
 		return
@@ -146,8 +148,9 @@ func (l *loader) remarkVolumes() {
 	}
 }
 
-// addZoo takes the variables ZOO_*. Beside an image's file only what its scripts hand over counts. Beside another file all count, and
-// win, but for those that the official image sets by itself.
+// addZoo applies the ZOO_* environment variables. If the configuration file is the image's own, only the variables that ZooKeeper's
+// scripts pass to the server apply. With any other file, all variables apply and override the file, except those that the official
+// image sets itself.
 func (l *loader) addZoo() {
 	var counting []sourceEntry
 	var passed []sourcePlace
@@ -178,7 +181,7 @@ func (l *loader) addZoo() {
 	}
 }
 
-// remarkOverruled names the lines of a file that lost to a variable of an image, where ZooKeeper obeys the file.
+// remarkOverruled warns about lines of the file that a ZOO_* variable overrides. ZooKeeper would use the file's value.
 func (l *loader) remarkOverruled() {
 	for _, line := range l.overruled {
 		if e := l.entries[canonicalName(line.key)]; e.origin.kind == originZoo {
@@ -187,7 +190,7 @@ func (l *loader) remarkOverruled() {
 	}
 }
 
-// countsBesideFile are variables of ZooKeeper's scripts, not of an image.
+// appliesWithFile lists the variables that belong to ZooKeeper's scripts rather than to an image. They apply even if there is a file.
 var countsBesideFile = map[string]bool{"ZOO_DATADIR_AUTOCREATE_DISABLE": true, "ZOO_LOG4J_PROP": true}
 
 func canonicalName(written string) string {
@@ -195,13 +198,13 @@ func canonicalName(written string) string {
 	return name
 }
 
-// imageVariable is a variable of an image whose name or value doesn't follow from a key.
+// imageVariable describes an image's environment variable whose name or value does not map directly to a key.
 type imageVariable struct {
 	keys []string
-	on   string // for a switch: the value of the keys if it is on (1, yes or true)
-	off  string // and if it is off; "": they are not set then
-	with string // the switch without which it doesn't count
-	why  string // why it has no effect
+	on   string // for a boolean: the keys' value when it is on (1, yes or true)
+	off  string // the keys' value when it is off; empty leaves them unset
+	with string // boolean variable that must be on for this one to apply
+	why  string // reason why the variable has no effect, if it has none
 }
 
 const (
@@ -209,7 +212,7 @@ const (
 	noHeap     = "there is no Java machine; the variable GOMEMLIMIT bounds memory, as GOMEMLIMIT=2GiB"
 )
 
-// imageVariables are those of both images by their names without ZOO_.
+// imageVariables holds the variables of both images, keyed by name without the ZOO_ prefix.
 var imageVariables = map[string]imageVariable{
 	"LOG_DIR":          {why: noImageLog},
 	"HEAP_SIZE":        {why: noHeap},
@@ -257,13 +260,13 @@ var imageVariables = map[string]imageVariable{
 	"TLS_QUORUM_TRUSTSTORE_PASSWORD": {keys: []string{"ssl.quorum.trustStore.password"}, with: "TLS_QUORUM_ENABLE"},
 }
 
-// saysYes reads a switch as Bitnami's scripts do.
+// isTruthy parses a boolean as Bitnami's scripts do.
 func saysYes(value string) bool {
 	value = strings.ToLower(strings.TrimSpace(value))
 	return value == "1" || value == "yes" || value == "true"
 }
 
-// imageEntries makes settings of a variable of an image.
+// imageEntries translates an image's environment variable into settings.
 func (l *loader) imageEntries(v imageVariable, value string, origin sourcePlace) []sourceEntry {
 	switch {
 	case v.why != "":
@@ -289,7 +292,7 @@ func (l *loader) imageEntries(v imageVariable, value string, origin sourcePlace)
 	return entries
 }
 
-// logLevel finds the level in a rule such as INFO,CONSOLE. What is above error has no counterpart.
+// logLevel extracts the level from a log4j rule such as INFO,CONSOLE. Levels above error map to error.
 func logLevel(rule string) string {
 	level, _, _ := strings.Cut(strings.ToLower(rule), ",")
 	if level = strings.TrimSpace(level); level == "fatal" || level == "off" {
@@ -298,12 +301,13 @@ func logLevel(rule string) string {
 	return level
 }
 
-// isBitnamiList tells Bitnami's list of servers, host:port:port[::id], from server.N lines.
+// isBitnamiList reports whether servers is in Bitnami's format, host:port:port[::id], rather than server.N lines.
 func isBitnamiList(servers string) bool {
 	return strings.Contains(servers, ":") && !strings.Contains(servers, "=")
 }
 
-// serverEntries reads ZOO_SERVERS: server.N lines separated by blanks, or Bitnami's list. One server alone is standalone there.
+// serverEntries parses ZOO_SERVERS: either space-separated server.N lines or Bitnami's list. A Bitnami list with a single server means
+// standalone.
 func (l *loader) serverEntries(value string, origin sourcePlace) []sourceEntry {
 	if !isBitnamiList(value) {
 		return l.packedEntries("SERVERS", value, origin)
@@ -327,7 +331,7 @@ func (l *loader) serverEntries(value string, origin sourcePlace) []sourceEntry {
 	return entries
 }
 
-// fromFile reads what a variable whose name ends in _FILE points to; Bitnami's image keeps passwords so.
+// fromFile reads the file named by a variable that ends in _FILE. Bitnami's image passes passwords this way.
 func (l *loader) fromFile(name, path string, origin sourcePlace) (value string, ok bool) {
 	text, err := l.in.readFile(path)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// loadJoining reads a configuration beside files of the data folder.
+// loadJoining loads a configuration, given the files in the data directory.
 func loadJoining(files map[string]string, env []string, text string) (*Config, error) {
 	c, _, err := load(sources{path: "zoo.cfg", text: []byte("dataDir=/d\nclientPort=2181\n" + text), env: env,
 		readFile: func(path string) ([]byte, error) {
@@ -21,7 +21,7 @@ func loadJoining(files map[string]string, env []string, text string) (*Config, e
 	return c, err
 }
 
-// A server that has joined needs no word about it: what it has kept makes it a member, and what it was told to be it stays.
+// A server that has joined no longer needs the join key. It restores its membership and its role from the data directory.
 func TestJoinedServerStartsAsMember(t *testing.T) {
 	c, err := loadJoining(nil, nil, "join=zk1, zk2:3888\npeerType=observer")
 	if err != nil || !c.Pending() || !slices.Equal(c.Join.Hosts, []string{"zk1", "zk2:3888"}) || !c.Join.Observer {

@@ -5,25 +5,25 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
 )
 
-// Kerberos says where its configuration is, and what the users of SASL are called.
+// Kerberos holds the location of krb5.conf and the rules that map principals to SASL user names.
 type Kerberos struct {
-	ConfFile     string // krb5.conf; "": where Kerberos' own programs look for it
-	Realm        string // default realm; "": that of krb5.conf
-	KDC          string // of Realm, with colons between
-	Required     bool   // a default realm must be known
-	Rules        string // from principals to short names
-	RemoveHost   bool   // from principals
-	RemoveRealm  bool   // from principals
-	CanonicalDNS bool   // a member's principal has the name that DNS has for its address, not that in the configuration
+	ConfFile     string // path of krb5.conf; empty means Kerberos's default locations
+	Realm        string // default realm; empty means the one in krb5.conf
+	KDC          string // KDC hosts of Realm, separated by colons
+	Required     bool   // fail at startup if there is no default realm
+	Rules        string // auth_to_local rules, which map principals to short names
+	RemoveHost   bool   // strip the host from principals
+	RemoveRealm  bool   // strip the realm from principals
+	CanonicalDNS bool   // use a member's canonical DNS name in its principal instead of the configured host name
 }
 
-// Source says where krb5.conf is.
+// Source returns the location of krb5.conf and the settings that override it.
 func (k Kerberos) Source() gssapi.ConfSource {
 	return gssapi.ConfSource{File: k.ConfFile, Realm: k.Realm, KDC: k.KDC}
 }
 
-// UserNames returns what names the users of SASL, whatever mechanism they come by. It reads krb5.conf for the default realm. Errors name
-// the key that is wrong, and in it the rule.
+// UserNames returns the mapper from authenticated SASL names to user names, which applies to every mechanism. It reads the default
+// realm from krb5.conf. An error names the invalid key and, where applicable, the rule.
 func (c *Config) UserNames() (*kerberosname.Mapper, error) {
 	k := &c.Kerberos
 	realm, source := "", ""

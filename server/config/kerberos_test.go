@@ -46,7 +46,7 @@ func TestUserNames(t *testing.T) {
 	}
 }
 
-// TestRulesCountWithSASLAlone has a broken rule, which nobody uses without the scheme.
+// TestRulesCountWithSASLAlone checks that an invalid auth_to_local rule is an error only if the sasl scheme is enabled.
 func TestRulesCountWithSASLAlone(t *testing.T) {
 	const text = "dataDir=/d\nclientPort=2181\nsecurity.auth_to_local=RULE\n"
 	cfg, _, err := loadText(text, nil, nil, nil)

@@ -23,6 +23,6 @@ var adminTLSGroup = &keyGroup{
 		keyBool("metricsProvider.ssl.want.client.auth", "true", func(c *Config) any { return &c.AdminTLS.MetricsWantClient },
 			"Without that: a certificate that is shown must be a good one."),
 	}, slices.DeleteFunc(tlsKeys(metricsSSL, func(c *Config) *TLS { return &c.MetricsTLS }), func(k *keyRow) bool {
-		return strings.HasSuffix(k.name, ".clientAuth") // the two switches above say it
+		return strings.HasSuffix(k.name, ".clientAuth") // replaced by the two boolean keys above
 	}), []*keyRow{keyFamily(metricsSSL, "<name>", "Other rules of TLS there.").without("there is nothing like it here")}),
 }

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// ZooKeeper reads most of its keys in a way that takes any text: a switch looks for one word and takes every other one for the
-// opposite, a number that is none leaves the default, one that is too small is raised. The rules here give each value the meaning
-// that it has there, so that no word switches a protection off that doesn't do so in ZooKeeper.
+// ZooKeeper parses most keys leniently. A boolean is compared with one word, and any other text means the opposite. An invalid number
+// leaves the default in place, and a number that is too small is raised. The rules in this file give each value the meaning that it has
+// in ZooKeeper, so that no value disables a security feature here unless it also does so there.
 
-// switchWord is the one word that ZooKeeper looks for in a switch.
+// switchWord is the word that ZooKeeper compares a boolean value with.
 type switchWord struct {
 	text  string
-	means bool // what the word says; any other text says the opposite
-	exact bool // its case counts
+	means bool // meaning of the word; any other text means the opposite
+	exact bool // the comparison is case-sensitive
 }
 
 var (
@@ -24,14 +24,14 @@ var (
 	onlyFalse = switchWord{text: "false", exact: true}
 )
 
-// lowRule says what numbers below a limit stand for, where ZooKeeper takes them.
+// lowRule defines the replacement for numbers below a limit, for keys where ZooKeeper accepts such numbers.
 type lowRule struct {
 	limit int64
-	as    string // in the form of the file
-	quiet bool   // nobody is surprised, as by -1 for "no limit"
+	as    string // replacement value, in configuration file syntax
+	quiet bool   // no warning, because the meaning is conventional, such as -1 for unlimited
 }
 
-// refusesWrong are the keys of ZooKeeper for which it doesn't start with a wrong value. The others are system properties.
+// strictKeys are the keys for which ZooKeeper fails to start if the value is invalid. Its other keys are system properties.
 var refusesWrong = wordSet(`clientPort clientPortListenBacklog secureClientPort observerMasterPort tickTime maxClientCnxns minSessionTimeout
 	maxSessionTimeout initLimit syncLimit connectToLearnerMasterLimit electionAlg autopurge.snapRetainCount autopurge.purgeInterval
 	localSessionsEnabled localSessionsUpgradingEnabled quorumListenOnAllIPs syncEnabled standaloneEnabled reconfigEnabled sslQuorum
@@ -49,12 +49,12 @@ func wordSet(text string) map[string]bool {
 	return set
 }
 
-// strict tells whether a wrong value of this key is an error.
+// strict reports whether an invalid value for this key is an error.
 func (k *keyRow) strict() bool { return k.own || refusesWrong[k.name] }
 
-// normalize gives a value as written the form that means here what it means to ZooKeeper, and a remark where that is not what it
-// seems to say. A value that can't be taken stays as it is, for set to refuse: what ZooKeeper refuses, and what makes no sense in a
-// source that ZooKeeper doesn't have.
+// normalize rewrites a value so that it has the same meaning as in ZooKeeper. It also returns a warning if that meaning is surprising.
+// An invalid value is returned unchanged, for set to reject, if ZooKeeper would reject it or if it comes from a source that only Troupe
+// has.
 func (k *keyRow) normalize(written string, from originKind, withFile bool) (value, remark string) {
 	lenient := !k.strict() && from <= originZoo
 	switch k.kind {
@@ -86,7 +86,7 @@ func (k *keyRow) normalize(written string, from originKind, withFile bool) (valu
 		written, shown, k.rangeText())
 }
 
-// switchWord is the word that turns this switch; one without text takes true and false alone.
+// switchWord returns the word that this boolean key is compared with. If its text is empty, the key accepts only true and false.
 func (k *keyRow) switchWord() switchWord {
 	switch {
 	case k.word.text != "":
@@ -97,7 +97,7 @@ func (k *keyRow) switchWord() switchWord {
 	return onlyTrue
 }
 
-// normalizeSwitch does so for a switch. ours tells that the value comes from a source that ZooKeeper doesn't have.
+// normalizeSwitch implements normalize for boolean keys. ours is true if the value comes from a source that only Troupe has.
 func (k *keyRow) normalizeSwitch(written string, lenient, ours bool) (value, remark string) {
 	word, said := k.switchWord(), strings.ToLower(written)
 	seems, known := map[string]bool{
@@ -136,7 +136,7 @@ func onOff(on bool) string {
 	return "off"
 }
 
-// raised applies the rule for low numbers.
+// raised applies the key's lowRule to n.
 func (k *keyRow) raised(written string, n int64) (value, remark string) {
 	switch {
 	case k.low == nil || n >= k.low.limit || written == k.low.as:

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// TestValuesMeanWhatZooKeeperMakesOfThem: each row is a line of zoo.cfg, the value in effect, and what the warning names, if there is one.
-// The meanings are those of ZooKeeper 3.9.
+// In TestValuesMeanWhatZooKeeperMakesOfThem, each row holds a line of zoo.cfg, the effective value, and part of the expected warning,
+// if any. The expected values are those of ZooKeeper 3.9.
 func TestValuesMeanWhatZooKeeperMakesOfThem(t *testing.T) {
 	for _, c := range []struct{ line, want, warns string }{
-		// Only one word turns these, whatever the others seem to say.
+		// Only one specific word changes these keys, whatever other words seem to mean.
 		{"skipACL=yes", "yes", "no ACL is checked"},
 		{"skipACL=true", "no", "only the word yes turns it on"},
 		{"skipACL=YES", "no", "only the word yes turns it on"},
@@ -30,12 +30,12 @@ func TestValuesMeanWhatZooKeeperMakesOfThem(t *testing.T) {
 		{"enforceQuota=yes", "false", "only the word true turns it on"},
 		{"DigestAuthenticationProvider.enabled=yes", "false", "only the word true turns it on"},
 		{"DigestAuthenticationProvider.enabled=no", "false", ""},
-		// Who has asked for a protection gets it, or hears that it is missing.
+		// A requested security feature is either enabled or reported as disabled.
 		{"ssl.quorum.hostnameVerification=yes", "true", "counts as on, as it asks for a protection"},
 		{"enforce.auth.schemes=digest\nenforce.auth.enabled=yes", "digest", "counts as on, as it asks for a protection"},
 		{"ssl.quorum.clientHostnameVerification=no", "false", ""},
 		{"db.autocreate=on", "false", "only the word true turns it on"},
-		// ZooKeeper refuses these words; they keep the meaning that they have had here.
+		// ZooKeeper rejects these words. Troupe accepts them with their obvious meaning.
 		{"reconfigEnabled=yes", "true", "ZooKeeper takes true and false alone"},
 		{"sslQuorum=no", "false", "ZooKeeper takes true and false alone"},
 
@@ -90,7 +90,7 @@ func TestValuesMeanWhatZooKeeperMakesOfThem(t *testing.T) {
 	}
 }
 
-// settingOf is the value in effect of a key.
+// settingOf returns the effective value of a key.
 func settingOf(c *Config, key string) string {
 	for _, s := range c.Settings() {
 		if s.Key == key {
@@ -100,7 +100,7 @@ func settingOf(c *Config, key string) string {
 	return "(not a setting)"
 }
 
-// TestShownSwitchesReadBack: what the settings show can be written into a file and means the same there.
+// TestShownSwitchesReadBack checks that a displayed boolean value has the same meaning when it is written back to a file.
 func TestShownSwitchesReadBack(t *testing.T) {
 	for _, key := range keyTable {
 		if key.kind != kindBool || key.bind == nil {
@@ -117,7 +117,7 @@ func TestShownSwitchesReadBack(t *testing.T) {
 	}
 }
 
-// TestOwnSourcesAreStrict: what ZooKeeper passes over in its file is a mistake on Troupe's command line and in its variables.
+// TestOwnSourcesAreStrict checks that values that ZooKeeper ignores in its file are errors in Troupe's flags and TROUPE_* variables.
 func TestOwnSourcesAreStrict(t *testing.T) {
 	for _, c := range []struct {
 		env   []string
@@ -134,7 +134,7 @@ func TestOwnSourcesAreStrict(t *testing.T) {
 	}
 }
 
-// TestPathsCountAsWritten: nothing in a path is resolved, and whoever expects that hears of it.
+// TestPathsCountAsWritten checks that paths are not expanded, and that a path that seems to rely on expansion causes a warning.
 func TestPathsCountAsWritten(t *testing.T) {
 	for _, c := range []struct{ line, warns string }{
 		{"dataDir=/var/lib/troupe", ""},
@@ -163,7 +163,7 @@ func TestPathsCountAsWritten(t *testing.T) {
 	}
 }
 
-// TestDataInTheImagesFolder: earlier images kept the data in their own folder, whatever a mounted file said.
+// TestDataInTheImagesFolder covers data left by earlier images, which used their own data directory regardless of a mounted file.
 func TestDataInTheImagesFolder(t *testing.T) {
 	env := []string{"TROUPE_DEFAULTS=dataDir=/data"}
 	files := memoryFiles{"/data/troupe/format": "x"}
@@ -180,7 +180,7 @@ func TestDataInTheImagesFolder(t *testing.T) {
 	}
 }
 
-// TestVolumesOfOtherImages: a volume that is mounted where ZooKeeper's images have their data, but not this one, is missed.
+// TestVolumesOfOtherImages checks the warning about a volume mounted at a data path that ZooKeeper's images use and Troupe's does not.
 func TestVolumesOfOtherImages(t *testing.T) {
 	files := memoryFiles{"/bitnami/zookeeper": ""}
 	for dir, warns := range map[string]bool{"/data": true, "/bitnami/zookeeper/data": false} {
@@ -191,8 +191,8 @@ func TestVolumesOfOtherImages(t *testing.T) {
 	}
 }
 
-// In variables and flags of this program's own no value has a meaning that ZooKeeper gave it, except where that would switch a protection
-// off.
+// Booleans in Troupe's own variables and flags have their obvious meaning instead of ZooKeeper's, except where that would disable a
+// safety feature.
 func TestSwitchesFromSourcesOfOurOwn(t *testing.T) {
 	env := []string{"TROUPE_ENFORCE_QUOTA=yes", "TROUPE_SKIP_ACL=true", "TROUPE_FORCE_SYNC=false"}
 	conf, _, err := loadText("dataDir=/d\nclientPort=1\n", nil, env, map[string]string{"readonlymode.enabled": "on"})

@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// quorumIsClosed tells whether other servers must show certificates.
+// quorumRequiresCerts reports whether other servers must present certificates.
 func quorumIsClosed(c *Config) bool {
 	return c.Ensemble.Distributed() && c.QuorumTLS.Enabled && !c.QuorumTLS.AcceptPlain && c.QuorumTLS.ClientAuth == "NEED"
 }
 
-// validateEncoding refuses a file in UTF-16 that asks for a protection. ZooKeeper, tools and earlier versions find no key in such a file: a
-// way back to them would let everybody in without a word.
+// validateEncoding rejects a UTF-16 file that enables a security feature. ZooKeeper, other tools and earlier Troupe versions find no
+// keys in such a file, so a rollback to them would silently disable the feature.
 func (l *loader) validateEncoding() {
 	if !l.utf16 {
 		return
@@ -25,7 +25,7 @@ func (l *loader) validateEncoding() {
 	}
 }
 
-// IsLoopback tells whether an address, or the name of a host, is this machine's own, which others can't reach.
+// IsLoopback reports whether host is a loopback address or a localhost name, which other machines cannot reach.
 func IsLoopback(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"))
 	if ip, err := netip.ParseAddr(host); err == nil {

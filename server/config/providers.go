@@ -2,7 +2,7 @@ package config
 
 import "strings"
 
-// ZooKeeper's classes for authentication schemes, which authProvider.* names.
+// Class names of ZooKeeper's authentication providers, as used in authProvider.* keys.
 const (
 	authClasses      = "org.apache.zookeeper.server.auth."
 	saslProvider     = authClasses + "SASLAuthenticationProvider"
@@ -10,8 +10,7 @@ const (
 	ensembleProvider = authClasses + "EnsembleAuthenticationProvider"
 )
 
-// collectProviders keeps the class names of authProvider.* lines for the registry of authentication schemes, and tells of those that are
-// not known.
+// collectProviders records the class names of the authProvider.* keys for the authentication registry, and warns about unknown classes.
 func (l *loader) collectProviders() {
 	for _, name := range l.sortedNames() {
 		suffix, ok := strings.CutPrefix(name, "authProvider.")
@@ -32,7 +31,7 @@ func (l *loader) collectProviders() {
 	}
 }
 
-// hasProvider tells whether an authProvider.* line names a class.
+// hasProvider reports whether an authProvider.* key names class.
 func (c *Config) hasProvider(class string) bool {
 	for _, named := range c.Access.AuthProviders {
 		if strings.EqualFold(named, class) {
@@ -42,7 +41,8 @@ func (c *Config) hasProvider(class string) bool {
 	return false
 }
 
-// AsksForEnsembles tells whether clients may say which ensemble they want, with the scheme ensemble.
+// AsksForEnsembles reports whether the ensemble authentication scheme is enabled, with which a client names the ensemble that it
+// expects.
 func (c *Config) AsksForEnsembles() bool {
 	return len(c.Access.EnsembleNames) > 0 || c.hasProvider(ensembleProvider)
 }

@@ -10,41 +10,41 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// QuorumTLS is how servers of an ensemble prove to each other who they are.
+// QuorumTLS configures encryption and mutual authentication between the servers of an ensemble.
 type QuorumTLS struct {
-	Enabled                bool          // connections between servers are encrypted
-	AcceptPlain            bool          // those that are not are taken too
-	KeyStore               string        // path of the file with certificate and key
-	KeyStoreType           string        // as written; "": the file tells
-	KeyStorePassword       string        // of the file and the key
-	KeyStorePasswordPath   string        // of a file with the password
-	TrustStore             string        // path of the file with authorities
-	TrustStoreType         string        // as KeyStoreType
-	TrustStorePassword     string        // of the file
-	TrustStorePasswordPath string        // of a file with the password
-	CheckHostname          bool          // who is connected to must be whom the certificate names
-	CheckClient            bool          // who connects must be, too
-	NoReverseLookup        bool          // by address or known host alone
+	Enabled                bool          // use TLS between servers
+	AcceptPlain            bool          // also accept plaintext connections
+	KeyStore               string        // path of the file with this server's certificate and private key
+	KeyStoreType           string        // format as configured; empty means auto-detect
+	KeyStorePassword       string        // password of the keystore and its private key
+	KeyStorePasswordPath   string        // path of a file that contains the password
+	TrustStore             string        // path of the file with the CA certificates
+	TrustStoreType         string        // format, as for KeyStoreType
+	TrustStorePassword     string        // password of the truststore
+	TrustStorePasswordPath string        // path of a file that contains the password
+	CheckHostname          bool          // verify the host name on outgoing connections
+	CheckClient            bool          // verify the host name on incoming connections too
+	NoReverseLookup        bool          // match only the address or a known host, without reverse DNS
 	ClientAuth             string        // NEED, WANT or NONE
-	Protocol               string        // newest version of TLS, unless Protocols is set
-	Protocols              []string      // versions of TLS; empty: from TLSv1.2 to Protocol
-	CipherSuites           []string      // by the names of Java; empty: those that Go's library finds secure
-	CRL                    bool          // lists of revoked certificates are read from where certificates say
-	OCSP                   bool          // responders are asked for them
-	CRLFile                string        // path of a file or folder with such lists
-	FirstByte              time.Duration // with AcceptPlain, the wait for what tells TLS from none; 0: the usual one
-	NoKeepAlive            bool          // the kernel doesn't ask whether a silent server is still there, with TLS and without
-	// SASL authenticates servers, with TLS and without; nil: nothing does.
+	Protocol               string        // highest TLS version, unless Protocols is set
+	Protocols              []string      // enabled TLS versions; empty means TLSv1.2 up to Protocol
+	CipherSuites           []string      // Java names; empty means the suites that Go considers secure
+	CRL                    bool          // fetch CRLs from the certificates' distribution points
+	OCSP                   bool          // query the certificates' OCSP responders
+	CRLFile                string        // path of a CRL file or a directory of CRL files
+	FirstByte              time.Duration // with AcceptPlain, the timeout for detecting TLS; 0 means the default
+	NoKeepAlive            bool          // disable TCP keep-alive, with or without TLS
+	// SASL authenticates servers, with or without TLS. It is nil if quorum SASL is disabled.
 	SASL *link.SASL
 }
 
-// quorumSSL is the prefix of the keys for the files and rules.
+// quorumSSL is the prefix of the quorum TLS keys.
 const quorumSSL = "ssl.quorum."
 
-// used tells whether the files are needed.
+// used reports whether the keystore and truststore are needed.
 func (t QuorumTLS) used() bool { return t.Enabled || t.AcceptPlain }
 
-// validateQuorumTLS checks what protects the ensemble: nothing of it may be left out in silence.
+// validateQuorumTLS checks the quorum TLS settings. Every missing or weakened protection causes an error or a warning.
 func (l *loader) validateQuorumTLS() {
 	t := l.cfg.QuorumTLS
 	if !t.used() {
@@ -81,7 +81,7 @@ func (l *loader) validateQuorumTLS() {
 
 var tlsVersions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13, "TLS": tls.VersionTLS13}
 
-// shared are the settings that all uses of TLS have.
+// shared returns the settings that are common to all uses of TLS.
 func (t QuorumTLS) shared() TLS {
 	if t.ClientAuth == "" {
 		t.ClientAuth = "NEED"
@@ -94,8 +94,9 @@ func (t QuorumTLS) shared() TLS {
 	}
 }
 
-// Source reads the files for connections between servers; nil: they use none. hosts gives those of all members, by which certificates
-// are checked, and reloaded is told of changed files, see tlsconfig.Options. The error names the key whose file can't be used.
+// Source loads the keystore and truststore for connections between servers. It returns nil if TLS is not used. hosts returns the host
+// names of all members, against which certificates are verified. reloaded is called when files are reloaded; see tlsconfig.Options. An
+// error names the key of the unusable file.
 func (t QuorumTLS) Source(hosts func() []string, reloaded func(error)) (*tlsconfig.Source, error) {
 	if !t.used() {
 		return nil, nil
@@ -110,7 +111,7 @@ func (t QuorumTLS) Source(hosts func() []string, reloaded func(error)) (*tlsconf
 	switch {
 	case t.KeyStore == "":
 		return nil, fmt.Errorf("%skeyStore.location: no file is set", quorumSSL)
-	case t.TrustStore == "": // the system's authorities would let in too many
+	case t.TrustStore == "": // the system's CAs would admit too many peers
 		return nil, fmt.Errorf("%strustStore.location: no file is set", quorumSSL)
 	}
 	s, err := tlsconfig.New(o)
@@ -121,7 +122,7 @@ func (t QuorumTLS) Source(hosts func() []string, reloaded func(error)) (*tlsconf
 	return s, nil
 }
 
-// storeKey finds the key for a file that can't be used, without its prefix, and what its password may need.
+// storeKey returns the key, without its prefix, of the file that caused err, and a hint if the password is the problem.
 func storeKey(err error) (key, remedy string) {
 	store := "keyStore"
 	switch {
@@ -136,8 +137,8 @@ func storeKey(err error) (key, remedy string) {
 	return store + ".location", remedy
 }
 
-// Network is what connects this server to the others: TCP, or TLS if so configured. hosts gives those of all members, by which
-// certificates are checked. The error names the key whose file can't be used.
+// Network returns the transport to the other servers: TLS if it is configured, otherwise TCP. hosts returns the host names of all
+// members, against which certificates are verified. An error names the key of the unusable file.
 func (t QuorumTLS) Network(hosts func() []string) (link.Network, error) {
 	source, err := t.Source(hosts, nil)
 	if err != nil {
@@ -146,7 +147,7 @@ func (t QuorumTLS) Network(hosts func() []string) (link.Network, error) {
 	return t.NetworkOver(source)
 }
 
-// NetworkOver is Network with a Source that is there already.
+// NetworkOver is like Network but uses an existing Source.
 func (t QuorumTLS) NetworkOver(source *tlsconfig.Source) (link.Network, error) {
 	tcp := link.DefaultTCPOptions()
 	tcp.SASL = t.SASL

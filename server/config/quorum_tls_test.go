@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// Java's own stores serve as they are; errors name the key whose file can't be used, and how to mend it.
+// Stores created by Java work unchanged. Errors name the key of the unusable file and the remedy.
 func TestQuorumTLSReadsItsFiles(t *testing.T) {
 	const stores, password = "../../actors/security/tlsconfig/keystore/testdata/", "for-tests-only"
 	good := config.QuorumTLS{

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// doneHere are keys that this package itself acts on: it makes the links between servers and the list of stages, reads the dynamic
-// file, and turns a class into Metrics.Enabled.
+// doneHere lists the keys that this package consumes itself: it creates the links between servers and the list of stages, reads the
+// dynamic configuration file, and derives Metrics.Enabled from the class name.
 var doneHere = wordSet(`portUnification ssl.quorum.keyStore.location ssl.quorum.keyStore.type ssl.quorum.keyStore.password
 	ssl.quorum.keyStore.passwordPath ssl.quorum.trustStore.location ssl.quorum.trustStore.type ssl.quorum.hostnameVerification
 	ssl.quorum.clientHostnameVerification ssl.quorum.clientAuth ssl.quorum.protocol ssl.quorum.enabledProtocols stages audit.enable
@@ -22,9 +22,9 @@ var doneHere = wordSet(`portUnification ssl.quorum.keyStore.location ssl.quorum.
 	quorum.auth.learner.saslLoginContext quorum.auth.learner.password quorum.auth.kerberos.servicePrincipal
 	sslQuorum metricsProvider.ssl.need.client.auth metricsProvider.ssl.want.client.auth`)
 
-// TestKeysWithAnEffectAreRead finds keys that the help describes as working although nothing outside this package reads their field. A
-// field counts as read where a file that knows this package selects it from its group (c.Limits.FrameMax) or from a value that may be the
-// group, and where an exported method of this package uses it.
+// TestKeysWithAnEffectAreRead finds keys that are documented as effective although no code outside this package reads their field. A
+// field is considered read if an exported method of this package uses it, or if a file that imports this package selects it from its
+// group (c.Limits.FrameMax) or from a value that could be the group.
 func TestKeysWithAnEffectAreRead(t *testing.T) {
 	read := selectedFields(t, "../..")
 	for _, key := range keyTable {
@@ -37,7 +37,7 @@ func TestKeysWithAnEffectAreRead(t *testing.T) {
 	}
 }
 
-// fieldOf names the field that a key fills, and the group of the Config that it is in.
+// fieldOf returns the names of the field that a key sets and of the Config group that contains the field.
 func fieldOf(t *testing.T, key *keyRow) (group, field string) {
 	c := &Config{}
 	at := key.bind(c)
@@ -55,7 +55,7 @@ func fieldOf(t *testing.T, key *keyRow) (group, field string) {
 	return "", ""
 }
 
-// selectedFields lists the fields as Group.Field that Go files below root read, this package's tables and checks left out.
+// selectedFields returns the fields, as Group.Field, that Go files under root read. It excludes this package's tables and validation.
 func selectedFields(t *testing.T, root string) map[string]bool {
 	read := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -106,7 +106,7 @@ func selectedIn(path string, text []byte, here bool, read map[string]bool) error
 	return nil
 }
 
-// groupsOf are the groups of the Config that an expression may be: the one that it names, or any for a variable.
+// groupsOf returns the Config groups that an expression could refer to: the one that it names, or all of them for a variable.
 func groupsOf(x ast.Expr) []string {
 	var all []string
 	for i, config := 0, reflect.TypeFor[Config](); i < config.NumField(); i++ {

@@ -7,13 +7,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// hidden stands in the place of a secret.
+// hidden replaces a secret in output.
 const hidden = "***"
 
-// isSecret tells whether a value must not be shown.
+// isSecret reports whether the key's value must be redacted.
 func (k *keyRow) isSecret(written string) bool { return k.secret || secretName.MatchString(written) }
 
-// hides tells whether the value of a key as written must not be shown. A key that nobody knows counts as a secret more easily.
+// hides reports whether the value of a key, given as written, must be redacted. Unknown keys are matched against more patterns than
+// known ones.
 func hides(written string) bool {
 	if key, _ := lookupKey(written); key != nil && !key.family {
 		return key.isSecret(written)
@@ -23,7 +24,7 @@ func hides(written string) bool {
 
 const (
 	secretWords = `password|passwd|passphrase|passwort|secret|superdigest|credential|authorization`
-	// secretEnds make a secret of a name that ends so. user_NAME="password" is how JAAS lists users.
+	// secretEnds are suffixes that mark a name as secret. JAAS lists users as user_NAME="password".
 	secretEnds = `pass|pwd|token|api[._-]?key|access[._-]?key|private[._-]?key|\buser_\w+|\bsuper`
 	nameChars  = `[\w.$-]*`
 )
@@ -31,19 +32,20 @@ const (
 var (
 	secretName = regexp.MustCompile(`(?i)` + secretWords)
 	secretEnd  = regexp.MustCompile(`(?i)(` + secretEnds + `)$`)
-	// secretSet finds a name with a value behind it anywhere in a text: in a comment, a -D option, a line of JAAS.
+	// secretSet matches an assignment to a secret name anywhere in a text, such as a comment, a -D option or a JAAS line.
 	secretSet = regexp.MustCompile(`(?i)(` + nameChars + `(?:(?:` + secretWords + `)` + nameChars + `|(?:` + secretEnds + `))` +
 		`["']?\s*[=:]\s*)\S.*`)
-	// secretSaid finds such a name with a value after a blank. In prose this hides what was none, which harms less.
+	// secretAfterSpace matches a secret name followed by whitespace and a value. In prose it may redact harmless text, which is the safer
+	// error.
 	secretSaid = regexp.MustCompile(`(?i)(` + nameChars + `(?:password|passwd|passphrase|superdigest|addauth)` + nameChars + `["']?\s+)\S.*`)
-	// secretURL finds the password of a user in an address.
+	// secretURL matches the password in a URL.
 	secretURL = regexp.MustCompile(`(://[^/\s:@]*:)\S*@`)
-	// secretID finds what stands behind the user in an identity of the scheme digest, and in an option of curl.
+	// secretID matches the text after the user name in a digest identity or in curl's -u option.
 	secretID = regexp.MustCompile(`(?i)(\bdigest:[^\s:,]*:|\s-u\s*[^\s:]+:)[^\s,]+`)
 )
 
-// HideSecrets is a line of text with what looks like a password in it replaced by asterisks, up to the end of the line: nobody knows where
-// a password ends.
+// HideSecrets replaces anything in line that looks like a password with asterisks. It redacts up to the end of the line, because the
+// end of a password cannot be detected.
 func HideSecrets(line string) string {
 	for _, pattern := range []*regexp.Regexp{secretSet, secretSaid} {
 		line = pattern.ReplaceAllString(line, "${1}"+hidden)
@@ -55,7 +57,7 @@ func hideUser(value string) string {
 	return secretID.ReplaceAllString(secretURL.ReplaceAllString(value, "${1}"+hidden+"@"), "${1}"+hidden)
 }
 
-// shownValue is the value of a key as messages and commands show it.
+// shownValue returns a key's value as messages and commands display it, with secrets redacted.
 func shownValue(key, value string) string {
 	if value != "" && hides(key) {
 		return hidden
@@ -63,8 +65,8 @@ func shownValue(key, value string) string {
 	return hideUser(value)
 }
 
-// redactText is the file's text without secrets, fit to be shown by the admin server. Settings are told by their keys, however these are
-// written; comments, which hold settings too, by their looks.
+// redactText returns the file's text with secrets redacted, for display by the admin server. Settings are identified by their parsed
+// keys, however those are spelled. Comments, which may also contain settings, are matched by pattern.
 func redactText(text []byte, entries []sourceEntry) string {
 	lines := splitLines(string(messages.DecodeText(text)))
 	settled := make([]bool, len(lines))
@@ -80,7 +82,7 @@ func redactText(text []byte, entries []sourceEntry) string {
 			settled[i] = true
 		}
 	}
-	goesOn := false // a line that hid something goes on in this one
+	goesOn := false // this line continues a line that was redacted
 	for i, line := range lines {
 		switch {
 		case settled[i]:

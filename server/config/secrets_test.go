@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTextHidesSecrets: people keep old passwords in comments, and settings of other programs beside ours.
+// TestTextHidesSecrets also covers old passwords in comments and settings of other programs, both of which are common in real files.
 func TestTextHidesSecrets(t *testing.T) {
 	for _, text := range []string{
 		"ssl.keyStore.password=hunter2",
@@ -50,7 +50,7 @@ func TestTextHidesSecrets(t *testing.T) {
 	}
 }
 
-// shifted moves entries a line down.
+// shifted moves entries down by one line.
 func shifted(entries []sourceEntry) []sourceEntry {
 	for i := range entries {
 		entries[i].origin.line++
@@ -59,7 +59,7 @@ func shifted(entries []sourceEntry) []sourceEntry {
 	return entries
 }
 
-// TestTextShowsSettings: what is no secret can be read, also where its name looks like one.
+// TestTextShowsSettings checks that settings that are not secret stay visible, even if their names resemble secrets.
 func TestTextShowsSettings(t *testing.T) {
 	text := strings.Join([]string{
 		"# The usual file: http://zk.example:8080/commands, ask ops@example.com", "connection_throttle_tokens=5", "#connectionTokenFillTime=7",
@@ -72,7 +72,7 @@ func TestTextShowsSettings(t *testing.T) {
 	}
 }
 
-// TestMessagesHideSecrets: errors and warnings reach the log.
+// TestMessagesHideSecrets checks that errors and warnings contain no secrets, because they are logged.
 func TestMessagesHideSecrets(t *testing.T) {
 	files := memoryFiles{}
 	text := "clientPort=x\ndataDir=/d\nstage.audit.token=hunter2\nstages=audit\ntickTime=http://bob:hunter2@h\nmyPassword=hunter2\nhunter=2"

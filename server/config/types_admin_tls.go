@@ -7,21 +7,22 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 )
 
-// AdminTLS says which HTTP ports speak TLS. Their keys and authorities are those of QuorumTLS and, for metrics, of MetricsTLS.
+// AdminTLS configures TLS on the HTTP ports. The admin port uses the keystore and truststore of QuorumTLS, and the metrics port uses
+// those of MetricsTLS.
 type AdminTLS struct {
-	Accept     bool // the admin port speaks TLS, too
-	Force      bool // … and nothing else
-	NeedClient bool // … with clients that show a good certificate
+	Accept     bool // the admin port accepts TLS as well as plaintext
+	Force      bool // the admin port accepts only TLS
+	NeedClient bool // the admin port requires a valid client certificate
 
-	MetricsPort       int  // of the metrics provider, for TLS; -1: none
-	MetricsNeedClient bool // clients there must show a certificate
-	MetricsWantClient bool // … or are asked for one
+	MetricsPort       int  // HTTPS port of the metrics provider; -1 means none
+	MetricsNeedClient bool // the metrics port requires a client certificate
+	MetricsWantClient bool // the metrics port requests an optional client certificate
 }
 
-// Used tells whether the admin port speaks TLS.
+// Used reports whether the admin port accepts TLS.
 func (t AdminTLS) Used() bool { return t.Accept || t.Force }
 
-// Scheme is what the admin port's address begins with.
+// Scheme returns the URL scheme of the admin port.
 func (t AdminTLS) Scheme() string {
 	if t.Force {
 		return "https"
@@ -29,20 +30,21 @@ func (t AdminTLS) Scheme() string {
 	return "http"
 }
 
-// MetricsPlain tells whether the metrics provider has a port without TLS. As in ZooKeeper, to name one for TLS alone closes the other.
+// MetricsPlain reports whether the metrics provider has a plain HTTP port. As in ZooKeeper, setting only the HTTPS port disables the
+// HTTP port.
 func (c *Config) MetricsPlain() bool {
 	return c.AdminTLS.MetricsPort == noPort || c.IsSet("metricsProvider.httpPort")
 }
 
-// MetricsShare tells whether it has one port for both.
+// MetricsShare reports whether the metrics provider serves HTTP and HTTPS on the same port.
 func (c *Config) MetricsShare() bool {
 	return c.MetricsPlain() && c.Metrics.Port == c.AdminTLS.MetricsPort && c.Metrics.Port != 0
 }
 
 const metricsSSL = "metricsProvider.ssl."
 
-// AdminTLSSource reads the files for the admin port, which are those of the connections between servers. reloaded hears when they have
-// changed. The error names the key, the file, and what to do.
+// AdminTLSSource loads the keystore and truststore for the admin port, which are the quorum TLS files. reloaded is called when they are
+// reloaded. An error names the key, the file and the remedy.
 func (c *Config) AdminTLSSource(reloaded func(error)) (*tlsconfig.Source, error) {
 	q, a := c.QuorumTLS, c.AdminAccess
 	t := q.shared()
@@ -50,7 +52,7 @@ func (c *Config) AdminTLSSource(reloaded func(error)) (*tlsconfig.Source, error)
 		return strings.HasPrefix(id, "x509:")
 	})
 	switch {
-	case c.AdminTLS.NeedClient || named && t.TrustStore == "": // which is an error then
+	case c.AdminTLS.NeedClient || named && t.TrustStore == "": // serverSource reports the missing truststore
 		t.ClientAuth = "NEED"
 	case named || c.ClientCerts.SuperUser != "" || c.hasProvider(x509Provider):
 		t.ClientAuth = "WANT"
@@ -60,13 +62,13 @@ func (c *Config) AdminTLSSource(reloaded func(error)) (*tlsconfig.Source, error)
 	return c.serverSource(&t, quorumSSL, tlsconfig.Options{CRL: q.CRL, OCSP: q.OCSP, CRLFile: q.CRLFile, Reloaded: reloaded})
 }
 
-// MetricsTLSSource does so for the port of the metrics provider.
+// MetricsTLSSource is like AdminTLSSource for the metrics port.
 func (c *Config) MetricsTLSSource(reloaded func(error)) (*tlsconfig.Source, error) {
 	return c.serverSource(&c.MetricsTLS, metricsSSL, tlsconfig.Options{Reloaded: reloaded})
 }
 
-// serverSource reads the files of t. more has what t doesn't say. Certificates of operators come from no authority that isn't named: those
-// of the system would give anybody any name.
+// serverSource loads the files of t. more supplies the options that t lacks. Client certificates are accepted only from explicitly
+// configured CAs, because the system's CAs would let anyone obtain any name.
 func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*tlsconfig.Source, error) {
 	own := *t
 	if t.TrustStore == "" {
@@ -88,7 +90,7 @@ func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*t
 	return s, nil
 }
 
-// resolveAdminTLS turns ZooKeeper's two switches for the metrics port into one word.
+// resolveAdminTLS converts ZooKeeper's two client authentication booleans for the metrics port into a ClientAuth mode.
 func (c *Config) resolveAdminTLS() {
 	switch t := c.AdminTLS; {
 	case t.MetricsNeedClient:
@@ -100,8 +102,8 @@ func (c *Config) resolveAdminTLS() {
 	}
 }
 
-// validateAdminTLS refuses ports that would be open although TLS or certificates are asked for. Where nobody reaches them from elsewhere,
-// and where plaintext is allowed as well, they go on without.
+// validateAdminTLS rejects a configuration that requests TLS or client certificates but would leave a port unprotected. If the port
+// listens only on loopback, or plaintext is allowed anyway, it only warns and the port runs without TLS.
 func (l *loader) validateAdminTLS() {
 	c, t := l.cfg, &l.cfg.AdminTLS
 	reached := func(host string) bool { return !IsLoopback(host) }
@@ -122,7 +124,8 @@ func (l *loader) validateAdminTLS() {
 	}
 }
 
-// without tells of a key that asks for what can't be: as a problem if that would let somebody in, else as a warning.
+// reportUnsatisfied reports a key that requests something that cannot be provided. It is an error if a port would be left open, and a
+// warning otherwise.
 func (l *loader) without(key string, asks, open bool, text string) {
 	switch {
 	case asks && open:

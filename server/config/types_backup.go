@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// Backup says what the server that leads saves by itself.
+// Backup configures the scheduled backups that the leader saves.
 type Backup struct {
-	Dir   string // "": nothing
-	Every string // as written; see Schedule
-	Keep  string // as written; see Retention
+	Dir   string // empty disables scheduled backups
+	Every string // unparsed value; see Schedule
+	Keep  string // unparsed value; see Retention
 }
 
-// Schedule is when backups are made: after each Interval, or once a day at a time of day.
+// Schedule defines when backups are taken: at a fixed interval, or daily at a time of day.
 type Schedule struct {
-	Interval time.Duration // 0: daily
-	At       time.Duration // since midnight
+	Interval time.Duration // 0 means daily
+	At       time.Duration // time of day, as an offset from midnight
 }
 
-// Retention is which backups are kept: so many, or those of the last time.
+// Retention defines which backups are kept: a fixed number, or those below a maximum age.
 type Retention struct {
-	Count int           // 0: by age
-	Age   time.Duration // 0: by number
+	Count int           // 0 means that Age applies
+	Age   time.Duration // 0 means that Count applies
 }
 
 const (
@@ -30,7 +30,7 @@ const (
 	day                 = 24 * time.Hour
 )
 
-// Schedule reads Every.
+// Schedule parses Every.
 func (b Backup) Schedule() (Schedule, error) {
 	if t, err := time.Parse("15:04", b.Every); err == nil {
 		return Schedule{At: time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute}, nil
@@ -42,7 +42,7 @@ func (b Backup) Schedule() (Schedule, error) {
 	return Schedule{Interval: d}, nil
 }
 
-// Retention reads Keep.
+// Retention parses Keep.
 func (b Backup) Retention() (Retention, error) {
 	if n, err := strconv.Atoi(b.Keep); err == nil && n > 0 {
 		return Retention{Count: n}, nil
@@ -54,7 +54,7 @@ func (b Backup) Retention() (Retention, error) {
 	return Retention{Age: d}, nil
 }
 
-// parseAge takes what Go takes, and days.
+// parseAge parses a Go duration or a number of days such as 30d.
 func parseAge(text string) (time.Duration, error) {
 	if n := len(text); n > 1 && text[n-1] == 'd' {
 		days, err := strconv.ParseUint(text[:n-1], 10, 16)

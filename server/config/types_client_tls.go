@@ -14,26 +14,26 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 )
 
-// TLS is how one kind of connections is encrypted. Its keys have the same names behind their prefix, as ssl.keyStore.location.
+// TLS holds the TLS settings for one kind of connection. The keys differ only in their prefix, such as "ssl." in ssl.keyStore.location.
 type TLS struct {
-	KeyStore               string // path of the file with this server's certificate and key
-	KeyStoreType           string // as written; "": by the ending of the path
+	KeyStore               string // path of the file with this server's certificate and private key
+	KeyStoreType           string // format as configured; empty means auto-detect
 	KeyStorePassword       string
-	KeyStorePasswordPath   string // of a file with it
-	TrustStore             string // path of the file with authorities; "": the system's
+	KeyStorePasswordPath   string // path of a file that contains the password
+	TrustStore             string // path of the file with the CA certificates; empty means the system's CAs
 	TrustStoreType         string
 	TrustStorePassword     string
 	TrustStorePasswordPath string
-	Protocol               string   // newest version of TLS, unless Protocols is set
-	Protocols              []string // versions of TLS; empty: from TLSv1.2 to Protocol
-	CipherSuites           []string // by the names of Java; empty: those that Go's library finds secure
+	Protocol               string   // highest TLS version, unless Protocols is set
+	Protocols              []string // enabled TLS versions; empty means TLSv1.2 up to Protocol
+	CipherSuites           []string // Java names; empty means the suites that Go considers secure
 	ClientAuth             string   // NEED, WANT or NONE
 }
 
 // clientSSL is the prefix of the keys of Config.ClientTLS.
 const clientSSL = "ssl."
 
-// tlsKeys are the keys for the fields of a TLS.
+// tlsKeys returns the table rows for the fields of a TLS.
 func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 	return []*keyRow{
 		keyText(prefix+"keyStore.location", "", func(c *Config) any { return &at(c).KeyStore },
@@ -63,7 +63,7 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 	}
 }
 
-// Options translates the keys. With an error, key is the one that can't be obeyed, without its prefix.
+// Options converts the settings to tlsconfig.Options. On error, key names the invalid key without its prefix.
 func (t *TLS) Options() (o tlsconfig.Options, key string, err error) {
 	o = tlsconfig.Options{
 		Key: tlsconfig.Store{Path: t.KeyStore, Type: t.KeyStoreType, Password: t.KeyStorePassword, PasswordPath: t.KeyStorePasswordPath},
@@ -80,8 +80,8 @@ func (t *TLS) Options() (o tlsconfig.Options, key string, err error) {
 	return o, "clientAuth", err
 }
 
-// Source reads the files. With an error, key is the one whose value can't be used; prefix is that of the keys. more set what these keys
-// don't say.
+// Source loads the keystore and truststore. The functions in more set options that TLS does not cover. On error, key names the invalid
+// key, including prefix.
 func (t *TLS) Source(prefix string, more ...func(*tlsconfig.Options)) (s *tlsconfig.Source, key string, err error) {
 	o, key, err := t.Options()
 	if err != nil {
@@ -91,7 +91,7 @@ func (t *TLS) Source(prefix string, more ...func(*tlsconfig.Options)) (s *tlscon
 		set(&o)
 	}
 	s, err = tlsconfig.New(o)
-	key = "ciphersuites" // with the versions of TLS
+	key = "ciphersuites" // default: the suites do not fit the TLS versions
 	for sign, of := range map[error]string{
 		tlsconfig.ErrKey: "keyStore.location", tlsconfig.ErrTrust: "trustStore.location", tlsconfig.ErrCRL: "crl.location",
 	} {
@@ -102,7 +102,7 @@ func (t *TLS) Source(prefix string, more ...func(*tlsconfig.Options)) (s *tlscon
 	return s, prefix + key, err
 }
 
-// cipherSuite finds one by its name; nil: there is none.
+// cipherSuite returns the suite with the given name, or nil if there is none.
 func cipherSuite(name string) *tls.CipherSuite {
 	for _, suite := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {
 		if strings.EqualFold(suite.Name, name) {
@@ -112,7 +112,7 @@ func cipherSuite(name string) *tls.CipherSuite {
 	return nil
 }
 
-// SecureListen is the address to listen on for clients over TLS in the form that net.Listen takes, "" for none.
+// SecureListen returns the listen address of the TLS client port in the form that net.Listen accepts, or "" if there is no such port.
 func (c *Config) SecureListen() string {
 	if c.Client.SecurePort == noPort {
 		return ""
@@ -120,13 +120,13 @@ func (c *Config) SecureListen() string {
 	return net.JoinHostPort(c.Client.SecureAddress, strconv.Itoa(c.Client.SecurePort))
 }
 
-// UsesClientTLS tells whether there is a port at which clients speak TLS.
+// UsesClientTLS reports whether any client port accepts TLS.
 func (c *Config) UsesClientTLS() bool {
 	return c.Client.SecurePort != noPort || c.Client.PortUnification
 }
 
-// ClientTLSSource reads the files for these ports. The error names the key, the file, and what to do. reloaded hears of files that
-// have changed later.
+// ClientTLSSource loads the keystore and truststore for the client ports. reloaded is called when they are reloaded. An error names the
+// key, the file and the remedy.
 func (c *Config) ClientTLSSource(reloaded func(error)) (*tlsconfig.Source, error) {
 	k := c.ClientCerts
 	s, key, err := c.ClientTLS.Source(clientSSL, func(o *tlsconfig.Options) {
@@ -140,19 +140,19 @@ func (c *Config) ClientTLSSource(reloaded func(error)) (*tlsconfig.Source, error
 	return s, nil
 }
 
-// ClientCerts says what is asked of the certificates that clients show.
+// ClientCerts configures how client certificates are verified and mapped to identities.
 type ClientCerts struct {
-	Reload        bool   // changed files count for new connections
-	CRL           bool   // lists of revoked certificates are read from where certificates say
-	OCSP          bool   // responders are asked for revoked certificates
-	CRLFile       string // path of a file or folder with such lists
-	CheckHostname bool   // without it CheckClient is off, too
-	CheckClient   bool   // a certificate must name where its client comes from
-	ReverseLookup bool   // also by what the address is resolved back to
+	Reload        bool   // reload changed files for new connections
+	CRL           bool   // fetch CRLs from the certificates' distribution points
+	OCSP          bool   // query the certificates' OCSP responders
+	CRLFile       string // path of a CRL file or a directory of CRL files
+	CheckHostname bool   // false also disables CheckClient
+	CheckClient   bool   // a certificate must match the client's address
+	ReverseLookup bool   // also accept the reverse DNS name of that address
 
-	Provider  string // scheme by which certificates prove who clients are
-	SuperUser string // id of the super user; "": none
-	// Where the id comes from, if not from the subject; see auth.AlternativeName.
+	Provider  string // authentication scheme for client certificates
+	SuperUser string // identity of the superuser; empty means none
+	// These fields select a subject alternative name as the identity instead of the subject; see auth.AlternativeName.
 	IDType     string // "" or SAN
 	SANKind    int
 	SANMatch   string
@@ -160,8 +160,8 @@ type ClientCerts struct {
 	SANGroup   int
 }
 
-// X509Scheme makes the scheme x509; nil: the server doesn't have it, as no port for clients or operators speaks TLS.
-// The error names a key that can't be obeyed.
+// X509Scheme creates the x509 authentication scheme. It returns nil if the scheme is not enabled, that is, if no authProvider.* key
+// names it and no client or HTTP port uses TLS. An error names the invalid key.
 func (c *Config) X509Scheme() (*auth.X509, error) {
 	if !c.hasProvider(x509Provider) && !c.UsesClientTLS() && !c.AdminTLS.Used() && c.AdminTLS.MetricsPort == noPort {
 		return nil, nil
@@ -187,7 +187,7 @@ func (c *Config) X509Scheme() (*auth.X509, error) {
 	return x, nil
 }
 
-// validateClientTLS checks what a port for TLS needs.
+// validateClientTLS checks the settings that a TLS client port requires.
 func (l *loader) validateClientTLS() {
 	c, t := l.cfg, &l.cfg.ClientTLS
 	if self, ok := c.Ensemble.Self(); ok && self.SecurePort != 0 && self.SecurePort != c.Client.SecurePort {
@@ -217,8 +217,8 @@ func (l *loader) validateClientTLS() {
 	}
 }
 
-// validateWithoutCertificate lets a server serve its clients without TLS, as ZooKeeper does, where TLS is asked for and can't be had.
-// why is the key that asks.
+// validateWithoutCertificate handles a configuration that requests TLS without a keystore. As in ZooKeeper, the server continues
+// without TLS if it has a plaintext port. why names the key that requested TLS.
 func (l *loader) validateWithoutCertificate(why string) {
 	text := "must be set with " + why + ": a file with this server's certificate and its private key"
 	if l.cfg.Client.Port == noPort {
@@ -230,7 +230,7 @@ func (l *loader) validateWithoutCertificate(why string) {
 	l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "keyStore.location", Text: text})
 }
 
-// warnPassedOver tells of words in the lists of a TLS that have no effect.
+// warnUnsupported warns about unsupported cipher suites and TLS versions in t.
 func (l *loader) warnPassedOver(prefix string, t *TLS) {
 	l.warnIf(prefix+"ciphersuites", func(string) string {
 		return passedOver(t.CipherSuites, func(name string) bool { return cipherSuite(name) != nil })
@@ -240,7 +240,7 @@ func (l *loader) warnPassedOver(prefix string, t *TLS) {
 	})
 }
 
-// passedOver says which words of a list have no effect, "" if all have one.
+// unsupportedWarning returns a warning that names the unsupported entries of list, or "" if there are none.
 func passedOver(list []string, known func(string) bool) string {
 	unknown := slices.DeleteFunc(slices.Clone(list), known)
 	if len(unknown) == 0 {

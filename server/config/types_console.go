@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// Console says how the pages at the admin port look, and what they may do.
+// Console configures the web console on the admin port.
 type Console struct {
 	Enabled bool
-	Write   bool   // they may change nodes and end sessions, as far as the user may
-	Name    string // of the ensemble, for people; "": they see where the server listens
-	Color   string // in which they see it
+	Write   bool   // users may change nodes and close sessions, subject to their permissions
+	Name    string // display name of the ensemble; empty shows the server's listen address
+	Color   string // color of the name
 }
 
-// consoleColors are the words for Console.Color beside #rrggbb.
+// consoleColors are the color names that Console.Color accepts in addition to #rrggbb.
 var consoleColors = []string{"orange", "red", "green", "blue", "purple", "gray"}
 
 var hexColor = regexp.MustCompile(`^#[0-9a-fA-F]{6}$`)

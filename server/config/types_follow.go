@@ -8,19 +8,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Follow says which ZooKeeper ensemble this server follows until it takes over from it.
+// Follow identifies the ZooKeeper ensemble that this server follows until the takeover.
 type Follow struct {
-	Servers []string // host:port at which its members take learners; none: this server follows nobody
-	ID      int      // of this server as ZooKeeper's observer
+	Servers []string // quorum addresses (host:port) of ZooKeeper's members; empty disables following
+	ID      int      // this server's id as an observer of ZooKeeper
 }
 
-// firstObserver is added to this server's own id, so that the members of a small ensemble follow with ids that ZooKeeper doesn't use.
+// observerIDOffset is added to this server's id to form its default observer id, so that it does not collide with the ids of a small
+// ZooKeeper ensemble.
 const firstObserver = 100
 
-// longestObserver is the last id below which the ids of sessions, which begin with it, are positive numbers.
+// maxObserverID is the highest server id for which session ids, which start with the server id, are positive.
 const longestObserver = 127
 
-// applyFollow reads the addresses, and finds an id for this server if none is set.
+// applyFollow validates the addresses and derives the observer id if none is set.
 func (l *loader) applyFollow() {
 	f, e := &l.cfg.Follow, &l.cfg.Ensemble
 	if len(f.Servers) == 0 {
@@ -53,7 +54,7 @@ func (l *loader) applyFollow() {
 	}
 }
 
-// memberAt is the member of this server's own ensemble that has an address for learners; 0: none.
+// memberAt returns the id of the member of this server's own ensemble that has the given quorum address, or 0 if there is none.
 func (l *loader) memberAt(address string) messages.ServerID {
 	for _, m := range l.cfg.Ensemble.Membership.Members {
 		for _, at := range m.Addresses {
@@ -65,5 +66,5 @@ func (l *loader) memberAt(address string) messages.ServerID {
 	return 0
 }
 
-// Observer is this server's id as ZooKeeper's observer.
+// Observer returns this server's id as an observer of ZooKeeper.
 func (f *Follow) Observer() messages.ServerID { return messages.ServerID(f.ID) }

@@ -14,30 +14,30 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Join says how this server becomes a member of an ensemble without a line of its own in the configuration.
+// Join configures how this server joins an ensemble without a server.N line in the configuration.
 type Join struct {
-	Hosts       []string      // whom to ask for the ensemble: host or host:port; none: this server belongs to one, or runs alone
-	Address     string        // of this server for the others: host:quorumPort:electionPort, or a part of it
-	Observer    bool          // this server is to stay an observer
-	Joined      bool          // the members come from the file that an earlier start with Hosts has left
-	Pod         bool          // this server runs in a pod of Kubernetes
-	RemoveAfter time.Duration // a member that has been away for so long is removed; 0: never
-	LeaveAtStop bool          // a server that stops removes itself if the others would lose their quorum
-	// BootstrapExpect is how many servers must meet before they bootstrap an ensemble; 0: not set.
+	Hosts       []string      // members to contact, as host or host:port; empty if the server is already a member or standalone
+	Address     string        // advertised address: host:quorumPort:electionPort, or a part of that
+	Observer    bool          // the server remains an observer after joining
+	Joined      bool          // the membership comes from the file that an earlier join wrote
+	Pod         bool          // the server runs in a Kubernetes pod
+	RemoveAfter time.Duration // remove a member that has been unreachable for this long; 0 means never
+	LeaveAtStop bool          // leave the ensemble at shutdown if the others would lose their quorum
+	// BootstrapExpect is the number of servers that must be in contact before they bootstrap an ensemble. Zero means not set.
 	BootstrapExpect int
 }
 
-// Pending tells whether this server has to find its ensemble before it can start.
+// Pending reports whether this server must find its ensemble before it can start.
 func (c *Config) Pending() bool {
 	return len(c.Join.Hosts) > 0 && len(c.Ensemble.Membership.Members) == 0
 }
 
-// Joining tells whether this server came to its ensemble, or is to come, by asking a member.
+// Joining reports whether this server has joined, or will join, its ensemble by contacting a member.
 func (c *Config) Joining() bool { return len(c.Join.Hosts) > 0 || c.Join.Joined }
 
-// KeepsPlace tells whether this server asks for its place among the members when it has lost it while it was away, and whether it wants to
-// vote. It does so if it has joined, and if members leave without being asked: else an ensemble would shrink with each one that was away.
-// The configuration may not name this server any more then, as it follows the membership.
+// KeepsPlace reports whether this server rejoins the ensemble if it was removed while unreachable, and whether it wants to vote. A
+// server rejoins if it originally joined, or if automatic removal is enabled; otherwise the ensemble would shrink with every outage. By
+// then the configuration file, which tracks the membership, may no longer list this server.
 func (c *Config) KeepsPlace() (keeps, votes bool) {
 	e, j := &c.Ensemble, &c.Join
 	if c.Joining() {
@@ -47,11 +47,11 @@ func (c *Config) KeepsPlace() (keeps, votes bool) {
 	return e.HasID && e.ReconfigEnabled && (j.RemoveAfter > 0 || j.LeaveAtStop), !e.Observer && (!member || own.Role == messages.Participant)
 }
 
-// JoinedPath is the file that remembers the ensemble that a server has joined. It lies outside of the data proper: a copy of these that is
-// started elsewhere must not speak for this server.
+// JoinedPath returns the path of the file that records the ensemble that this server has joined. The file is kept outside the
+// replicated data, so that a copy of the data started elsewhere cannot act as this server.
 func (c *Config) JoinedPath() string { return filepath.Join(c.Data.Dir, "joined") }
 
-// AsMember is the configuration of a server that has joined an ensemble as a member with an id.
+// AsMember returns a copy of the configuration for a server that has joined ensemble m with the given id.
 func (c *Config) AsMember(id messages.ServerID, m messages.Membership) *Config {
 	next := *c
 	e := &next.Ensemble
@@ -65,10 +65,10 @@ func (c *Config) AsMember(id messages.ServerID, m messages.Membership) *Config {
 	return &next
 }
 
-// joinedIntro begins the file.
+// joinedIntro is the first line of the joined file.
 const joinedIntro = "# The ensemble that this server has joined. The folder troupe beside this file has the members of today.\n"
 
-// JoinedText is what the file says.
+// JoinedText returns the contents of the joined file.
 func JoinedText(m messages.Membership, observer bool) string {
 	role := messages.Participant
 	if observer {
@@ -80,7 +80,7 @@ func JoinedText(m messages.Membership, observer bool) string {
 // expectComment precedes bootstrapExpect in the file. It is a comment because the previous release rejects unknown keys there.
 const expectComment = "# bootstrapExpect="
 
-// Text is JoinedText with bootstrapExpect, which limits automatic removal also after a start without the key.
+// Text returns JoinedText plus bootstrapExpect, so that the value still limits automatic removal after a restart without the key.
 func (j *Join) Text(m messages.Membership) string {
 	text := JoinedText(m, j.Observer)
 	if j.BootstrapExpect > 0 {
@@ -89,7 +89,7 @@ func (j *Join) Text(m messages.Membership) string {
 	return text
 }
 
-// storedExpect returns the bootstrapExpect of the file; 0: it has none.
+// storedExpect returns the bootstrapExpect value in the joined file, or 0 if there is none.
 func storedExpect(text string) int {
 	_, rest, _ := strings.Cut(text, expectComment)
 	value, _, _ := strings.Cut(rest, "\n")
@@ -97,7 +97,7 @@ func storedExpect(text string) int {
 	return n
 }
 
-// AsJoined is AsMember with the members and settings in the text of the file.
+// AsJoined is like AsMember but takes the membership and settings from the text of the joined file.
 func (c *Config) AsJoined(id messages.ServerID, text string) (*Config, error) {
 	m, observer, err := ParseJoined(text)
 	if err != nil {
@@ -109,7 +109,7 @@ func (c *Config) AsJoined(id messages.ServerID, text string) (*Config, error) {
 	return next, nil
 }
 
-// ParseJoined reads it back.
+// ParseJoined parses the contents of the joined file.
 func ParseJoined(text string) (m messages.Membership, observer bool, err error) {
 	var lines []string
 	for line := range strings.Lines(text) {
@@ -123,7 +123,7 @@ func ParseJoined(text string) (m messages.Membership, observer bool, err error) 
 	return m, observer, err
 }
 
-// Ticks of a server to which the configuration gives no initLimit and syncLimit, because it names no members.
+// Default initLimit and syncLimit, in ticks, for a server whose configuration lists no members.
 const (
 	UsualInitLimit = 10
 	UsualSyncLimit = 5
@@ -132,12 +132,12 @@ const (
 const (
 	usualQuorumPort   = 2888
 	usualElectionPort = 3888
-	// podAway is after how long a member that is away is removed from an ensemble of pods, if nothing else is said: longer than
-	// Kubernetes takes to replace a pod whose node is lost.
+	// podRemoveAfter is the default for members.removeAfter in Kubernetes. It is longer than Kubernetes takes to replace a pod whose node
+	// has failed.
 	podAway = 10 * time.Minute
 )
 
-// OwnAddress reads Address. Host is "" if it leaves that to the server.
+// OwnAddress parses Address. The result's Host is empty if Address does not specify one.
 func (j *Join) OwnAddress() (messages.MemberAddress, error) {
 	a := messages.MemberAddress{QuorumPort: usualQuorumPort, ElectionPort: usualElectionPort}
 	text := strings.TrimSpace(j.Address)
@@ -173,8 +173,8 @@ func (j *Join) OwnAddress() (messages.MemberAddress, error) {
 
 var errOwnAddress = errors.New("write host, host:quorumPort:electionPort or :quorumPort:electionPort, for example zk4:2888:3888")
 
-// applyJoin finds out whether this server has joined an ensemble, or is to join one, and gives such a server the settings of a member that
-// the configuration leaves open.
+// applyJoin determines whether this server has joined or will join an ensemble. If so, it fills in the ensemble settings that the
+// configuration does not set.
 func (l *loader) applyJoin() {
 	c, j, e := l.cfg, &l.cfg.Join, &l.cfg.Ensemble
 	j.Observer = strings.EqualFold(l.entries["peerType"].value, messages.Observer.String())
@@ -232,7 +232,8 @@ func (l *loader) checkListedBootstrap() {
 	}
 }
 
-// applyPod sets what servers in pods need and others don't: a pod that is gone for good tells nobody.
+// applyPod sets the defaults for servers in Kubernetes pods. They need automatic removal because a pod can disappear permanently
+// without notice.
 func (l *loader) applyPod() {
 	j := &l.cfg.Join
 	if j.Pod = l.env["KUBERNETES_SERVICE_HOST"] != ""; !j.Pod {
@@ -243,7 +244,7 @@ func (l *loader) applyPod() {
 	}
 }
 
-// readJoined takes the members from the file of an earlier start.
+// readJoined loads the membership from the joined file of an earlier start.
 func (l *loader) readJoined() {
 	c := l.cfg
 	path := c.JoinedPath()

@@ -12,22 +12,23 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// QuorumSASL says how the servers of an ensemble authenticate each other by SASL.
+// QuorumSASL configures SASL authentication between the servers of an ensemble.
 type QuorumSASL struct {
-	Enabled         bool   // who dials may authenticate
-	ServerRequired  bool   // and must
-	LearnerRequired bool   // this server authenticates where it dials
-	ServerSection   string // of the login configuration: what those who dial are checked by
-	LearnerSection  string // of the login configuration: what this server authenticates by
-	Principal       string // of the servers that are dialled, for Kerberos; _HOST stands for the host
-	Users           string // instead of ServerSection: names, separated by commas …
-	Passwords       string // … and passwords in the same order
-	User            string // instead of LearnerSection …
-	Password        string // … with this password
+	Enabled         bool   // connecting servers may authenticate
+	ServerRequired  bool   // connecting servers must authenticate
+	LearnerRequired bool   // this server authenticates on outgoing connections
+	ServerSection   string // JAAS section for verifying connecting servers
+	LearnerSection  string // JAAS section with this server's credentials
+	Principal       string // Kerberos service principal of the other servers; _HOST is replaced by the host
+	Users           string // comma-separated user names; replaces ServerSection
+	Passwords       string // passwords of Users, in the same order
+	User            string // this server's user name; replaces LearnerSection
+	Password        string // password of User
 }
 
-// QuorumLogin makes what servers authenticate each other by; nil: they don't. hosts gives those of all members, changed is that of
-// login.Options. The error names the key, and what is wrong in the login configuration.
+// QuorumLogin creates the SASL mechanisms for authentication between servers. It returns nil if quorum SASL is disabled. hosts returns
+// the host names of all members, and changed is passed to login.Options. An error names the key and the problem in the JAAS
+// configuration.
 func (c *Config) QuorumLogin(hosts func() []string, changed func(error)) (*link.SASL, error) {
 	q := &c.QuorumSASL
 	if !q.Enabled {
@@ -82,7 +83,8 @@ func (c *Config) quorumOptions(section string, changed func(error)) login.Option
 	return o
 }
 
-// admitPrincipal lets in who has a principal service/host@REALM of a member's host, as anybody may have one of the realm.
+// admitPrincipal accepts only principals of the form service/host@REALM whose host is a member's, because any user may have a principal
+// in the realm.
 func (c *Config) admitPrincipal(principal string, hosts []string) error {
 	name, _, _ := strings.Cut(principal, "@")
 	_, host, _ := strings.Cut(name, "/")
@@ -95,8 +97,8 @@ func (c *Config) admitPrincipal(principal string, hosts []string) error {
 	return nil
 }
 
-// validateQuorumSASL checks that the servers can get together. Where nothing is required, or certificates keep others out, a setting that
-// can't be obeyed makes a warning.
+// validateQuorumSASL checks that the settings let the servers connect to each other. An inconsistent setting is only a warning if
+// authentication is not required, or if certificates already keep other hosts out.
 func (l *loader) validateQuorumSASL() {
 	q := &l.cfg.QuorumSASL
 	key, text := q.mistake(l.cfg.SASL.LoginFile != "")
@@ -110,7 +112,7 @@ func (l *loader) validateQuorumSASL() {
 	}
 }
 
-// mistake returns the key that can't be obeyed, "" if there is none, and why.
+// findConflict returns the key that cannot be satisfied and the reason, or empty strings if the settings are consistent.
 func (q *QuorumSASL) mistake(hasFile bool) (key, text string) {
 	const enable, server, learner = "quorum.auth.enableSasl", "quorum.auth.serverRequireSasl", "quorum.auth.learnerRequireSasl"
 	switch {

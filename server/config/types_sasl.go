@@ -12,21 +12,21 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 )
 
-// SASL says how clients authenticate by it, and who of them is a super user.
+// SASL configures SASL authentication of clients, including superusers.
 type SASL struct {
-	LoginFile     string // login configuration of Java; "": none
-	Section       string // of that file, for clients
-	Users         string // instead of that section: names of clients, separated by commas …
-	Passwords     string // … and their passwords in the same order
-	KeepFailed    bool   // a client whose authentication has failed goes on
-	SuperUser     string // "": none
+	LoginFile     string // path of the JAAS file; empty means none
+	Section       string // JAAS section for verifying clients
+	Users         string // comma-separated user names; replaces Section
+	Passwords     string // passwords of Users, in the same order
+	KeepFailed    bool   // keep a client connected after its authentication has failed
+	SuperUser     string // empty means none
 	SuperUsers    []string
-	SuperPassword string // of the user super; "": the one in the section
-	AnyUser       string // id of ACL entries that stand for every client with SASL; "": none does
+	SuperPassword string // password of the user super; empty means the one in the JAAS section
+	AnyUser       string // ACL id that matches every SASL-authenticated client; empty means none
 }
 
-// SASLScheme makes the scheme sasl; nil: the server doesn't have it. It reads the login configuration, and again when it has
-// changed: see login.Options. The error names the key and what is wrong in the file.
+// SASLScheme creates the sasl authentication scheme, or returns nil if it is not enabled. The JAAS file is loaded now and reloaded when
+// it changes; see login.Options. An error names the key and the problem in the file.
 func (c *Config) SASLScheme(changed func(error)) (*auth.SASL, error) {
 	mechanism, err := c.ClientLogin(changed)
 	if err != nil || mechanism == nil && !c.namesSASL() {
@@ -43,7 +43,8 @@ func (c *Config) SASLScheme(changed func(error)) (*auth.SASL, error) {
 	}, nil
 }
 
-// ClientLogin makes what clients authenticate by; nil: nothing says how. changed is that of login.Options.
+// ClientLogin creates the SASL mechanism that verifies clients, or returns nil if none is configured. changed is passed to
+// login.Options.
 func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 	s := &c.SASL
 	if s.Users != "" {
@@ -60,7 +61,7 @@ func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 	o.SuperPassword, o.Changed = s.SuperPassword, changed
 	m, err := login.Server(o)
 	if errors.Is(err, login.ErrNoSection) && !c.needsSASL() {
-		return nil, nil // the file may be there for other programs, or for servers alone
+		return nil, nil // the file may be meant only for other programs or for quorum SASL
 	}
 	if err != nil {
 		return nil, c.Wrong("java.security.auth.login.config", err.Error())
@@ -68,7 +69,7 @@ func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 	return m, nil
 }
 
-// loginOptions are those for a section of the login configuration. Its ${name} may be given as -Dname=value, as for Java.
+// loginOptions returns the options for a section of the JAAS file. As in Java, ${name} in the file can be set with -Dname=value.
 func (c *Config) loginOptions(section string) login.Options {
 	return login.Options{
 		Path: c.SASL.LoginFile, Section: section, Kerberos: login.Kerberos{Conf: c.Kerberos.Source()},
@@ -81,10 +82,11 @@ func (c *Config) loginOptions(section string) login.Options {
 	}
 }
 
-// namesSASL tells whether an authProvider.* line asks for the scheme.
+// namesSASL reports whether an authProvider.* key enables the sasl scheme.
 func (c *Config) namesSASL() bool { return c.hasProvider(saslProvider) }
 
-// RequiredSchemes are those of which each client has to have proved one; nil: there is no such rule.
+// RequiredSchemes returns the schemes of which every client must have authenticated with at least one, or nil if authentication is
+// optional.
 func (a *Access) RequiredSchemes() []string {
 	switch {
 	case a.RequireClientSASL:
@@ -95,7 +97,7 @@ func (a *Access) RequiredSchemes() []string {
 	return nil
 }
 
-// requiresSASL tells whether clients without it may do nothing.
+// requiresSASL reports whether clients must authenticate with SASL.
 func (c *Config) requiresSASL() bool {
 	return c.Access.RequireClientSASL || c.Access.EnforceAuth && slices.Equal(c.Access.EnforceSchemes, []string{auth.SchemeSASL})
 }
@@ -104,7 +106,8 @@ func (c *Config) needsSASL() bool {
 	return c.namesSASL() || c.requiresSASL() || c.IsSet("sasl.serverconfig")
 }
 
-// pairUsers pairs lists of names and passwords as Bitnami's image has them: commas, semicolons and blanks separate them.
+// pairUsers pairs a list of user names with a list of passwords. As in Bitnami's image, entries are separated by commas, semicolons or
+// spaces.
 func pairUsers(names, passwords string) (func(user string) (string, bool), error) {
 	users, secrets := splitUsers(names), splitUsers(passwords)
 	if len(users) != len(secrets) {
@@ -124,7 +127,7 @@ func splitUsers(list string) []string {
 const loginRemedy = "java.security.auth.login.config names no file that says how: set it here, or as " +
 	"-Djava.security.auth.login.config=<path> in JVMFLAGS"
 
-// validateSASL checks that clients can do what is asked of them.
+// validateSASL checks that clients are able to authenticate if SASL is required or enabled.
 func (l *loader) validateSASL() {
 	c := l.cfg
 	for _, name := range l.sortedNames() {

@@ -1,5 +1,4 @@
-// Package properties reads the syntax of Java properties files, which zoo.cfg is written in.
+// Package properties parses Java properties files, the syntax of zoo.cfg.
 //
-// What comes in: the text of a file. What goes out: its settings in their order, each with its lines. What must always hold: a line that
-// can't be read hides no other one.
+// The parser returns the settings in file order, each with its line numbers. A malformed line never affects the parsing of other lines.
 package properties

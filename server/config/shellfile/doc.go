@@ -1,6 +1,7 @@
-// Package shellfile reads variables from the files that ZooKeeper's start scripts include, as java.env, without running anything.
+// Package shellfile extracts variable assignments from the files that ZooKeeper's start scripts source, such as java.env, without
+// running a shell.
 //
-// What comes in: the text of a shell file, and the variables that are set before. What goes out: the variables that it sets, and the
-// lines that only a shell could make sense of. What must always hold: such a line sets nothing, and neither does one whose turn
-// depends on it, as those between if and fi.
+// Given a file and the variables that are already set, it returns the variables that the file sets and the lines that only a shell
+// could evaluate. Such a line never sets a variable, and neither does a line whose execution depends on it, such as one between if and
+// fi.
 package shellfile

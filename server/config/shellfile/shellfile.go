@@ -6,24 +6,24 @@ import (
 	"strings"
 )
 
-// Result is what a file sets.
+// Result holds the variables that a file sets.
 type Result struct {
 	Variables map[string]string
-	Odd       []int // lines, from 1, that are not understood
+	Odd       []int // 1-based numbers of the unsupported lines
 }
 
 var (
 	assignment = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*)(\+?)=`)
-	// reference is a variable in a value: $NAME, ${NAME} or ${NAME:-other}.
+	// reference matches a variable reference in a value: $NAME, ${NAME} or ${NAME:-other}.
 	reference = regexp.MustCompile(`^\$(?:([A-Za-z_][A-Za-z0-9_]*)|\{([A-Za-z_][A-Za-z0-9_]*)(?::?-([^{}$` + "`" + `"']*))?\})`)
 
 	opens  = []string{"if", "for", "while", "until", "case", "{", "(", "function", "select"}
 	closes = []string{"fi", "done", "esac", "}", ")"}
-	// harmless are commands that set no variable to anything new.
+	// harmless lists commands that do not change the value of any variable.
 	harmless = []string{"set", "shopt", "readonly", "true", ":"}
 )
 
-// Read reads a file. lookup gives the variables that are set before, "" for others.
+// Read parses a file. lookup returns the value of a variable that is already set, or "" if it is not set.
 func Read(text string, lookup func(name string) string) Result {
 	r := reader{text: strings.ReplaceAll(text, "\r\n", "\n"), line: 1, lookup: lookup, set: map[string]string{}}
 	depth := 0
@@ -50,10 +50,10 @@ func Read(text string, lookup func(name string) string) Result {
 	return Result{Variables: r.set, Odd: r.odd}
 }
 
-// valueMax bounds what variables that contain each other may grow to.
+// maxValueSize limits the growth of variables that reference each other.
 const valueMax = 1 << 20
 
-// word is a word of a command, as written and as the shell would pass it on.
+// word is one word of a command, both as written and after expansion.
 type word struct{ raw, value string }
 
 type reader struct {
@@ -73,7 +73,7 @@ func (r *reader) note(line int) {
 	}
 }
 
-// assign carries out a command that only sets variables; false if it is another one, which sets nothing.
+// assign executes a command that only sets variables. For any other command it sets nothing and returns false.
 func (r *reader) assign(words []word) bool {
 	if slices.Contains(harmless, words[0].raw) {
 		return true
@@ -89,7 +89,7 @@ func (r *reader) assign(words []word) bool {
 			if exported && assignment.MatchString(w.raw+"=") {
 				continue // export NAME
 			}
-			return false // what stands before a command counts for that command alone
+			return false // assignments before a command apply only to that command
 		}
 		value := strings.TrimPrefix(w.value, m[0])
 		if m[2] == "+" {
@@ -110,7 +110,8 @@ func (r *reader) get(name string) string {
 	return r.lookup(name)
 }
 
-// command reads the words up to the end of a line or a semicolon. It is whole if there is nothing in it that only a shell can do.
+// command reads words up to a newline or a semicolon. supported is false if the command contains anything that only a shell can
+// evaluate.
 func (r *reader) command() (words []word, whole bool) {
 	whole = true
 	for !r.done() {
@@ -141,7 +142,7 @@ func (r *reader) command() (words []word, whole bool) {
 	return words, whole
 }
 
-// word reads one word with its quotes and variables.
+// word reads one word, removing quotes and expanding variables.
 func (r *reader) word() (w word, ok bool) {
 	var value strings.Builder
 	var quote byte
@@ -176,7 +177,7 @@ func (r *reader) word() (w word, ok bool) {
 	return word{raw: r.text[start:r.at], value: value.String()}, ok && quote == 0
 }
 
-// escape reads what a backslash protects. At the end of a line it joins that with the next one.
+// escape reads the character after a backslash. A backslash at the end of a line continues the line.
 func (r *reader) escape(value *strings.Builder, quote byte) {
 	if r.at+1 >= len(r.text) {
 		return
@@ -193,7 +194,7 @@ func (r *reader) escape(value *strings.Builder, quote byte) {
 	value.WriteByte(c)
 }
 
-// variable puts in the value of a variable; false for what a shell would have to work out.
+// variable expands a variable reference. It returns false if the expansion needs a shell.
 func (r *reader) variable(value *strings.Builder) bool {
 	m := reference.FindStringSubmatch(r.text[r.at:])
 	if m == nil {

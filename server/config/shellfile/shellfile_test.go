@@ -30,7 +30,7 @@ func TestRead(t *testing.T) {
 		{"A=$", "A=$"},
 		{"set -e\nA=", "A="},
 
-		// What only a shell can do sets nothing, and is named.
+		// A line that needs a shell sets nothing and is reported.
 		{"A=$(hostname)\nB=1", "B=1 odd[1]"},
 		{"A=`hostname`", "odd[1]"},
 		{"ulimit -n 4096\nB=1", "B=1 odd[1]"},
