@@ -63,7 +63,8 @@ func (l *loader) applyAdminAccess() {
 		}
 	}
 	if slices.Contains(a.Admins, "world:"+messages.WorldAnyone) {
-		l.fail("admin.admins", "everybody can't be an admin, who replaces all data; admin.viewers and admin.operators take world:anyone")
+		l.fail("admin.admins", "world:anyone is not allowed here, because an admin can replace all data; use it in admin.viewers or "+
+			"admin.operators")
 	}
 	_, set := l.entries["admin.auth"]
 	switch {
@@ -71,12 +72,12 @@ func (l *loader) applyAdminAccess() {
 		a.Required = named
 	case a.Required && !named && l.cfg.Access.SuperDigest == "":
 		l.warnIf("admin.auth", func(string) string {
-			return "only who has all permissions on / by its ACL may ask, as nobody else is named: set admin.viewers, admin.operators or " +
+			return "no roles are assigned, so only users with all permissions in the ACL of / have access: set admin.viewers, admin.operators or " +
 				"admin.admins"
 		})
 	case named && !a.Required:
 		l.warnIf("admin.auth", func(string) string {
-			return "everybody may ask, although admin.viewers, admin.operators or admin.admins is set: remove this line"
+			return "authentication is disabled although admin.viewers, admin.operators or admin.admins is set: remove this line"
 		})
 	}
 }
@@ -91,10 +92,10 @@ func (l *loader) wrongIdentity(entry string) string {
 	switch id.Scheme {
 	case messages.SchemeWorld:
 		if id.ID != messages.WorldAnyone {
-			return "names nobody; everybody is world:anyone"
+			return "is not a valid identity: the only id of the world scheme is world:anyone"
 		}
 	case messages.SchemeAuth, messages.SchemeSuper:
-		return "names nobody: the super user has all roles without being listed"
+		return "is not a valid identity: the superuser has all roles without being listed"
 	case messages.SchemeDigest:
 		algorithm, length := "sha1", 20
 		switch strings.ReplaceAll(strings.ToUpper(l.cfg.Access.DigestAlgorithm), "-", "") {
@@ -105,8 +106,8 @@ func (l *loader) wrongIdentity(entry string) string {
 		}
 		_, hash, _ := strings.Cut(id.ID, ":")
 		if sum, err := base64.StdEncoding.DecodeString(hash); err != nil || len(sum) != length {
-			return fmt.Sprintf("has no hash as the scheme digest makes it; this prints the hash: "+
-				"printf %%s USER:PASSWORD | openssl dgst -%s -binary | openssl base64", algorithm)
+			return fmt.Sprintf("does not contain a valid digest hash; compute one with: printf %%s USER:PASSWORD | openssl dgst -%s -binary | "+
+				"openssl base64", algorithm)
 		}
 	}
 	return ""

@@ -177,7 +177,7 @@ func (l *loader) gather() {
 	if l.in.path != "" {
 		if l.utf16 = messages.IsUTF16(l.in.text); l.utf16 {
 			l.warnings = append(l.warnings, Warning{Source: l.in.path,
-				Text: "is saved as UTF-16 (some editors say Unicode), in which ZooKeeper finds no key; save it as UTF-8"})
+				Text: "the file is encoded as UTF-16 (called Unicode by some editors), which ZooKeeper cannot read; save it as UTF-8"})
 		}
 		l.in.text = messages.DecodeText(l.in.text)
 		entries, problems := parseProperties(l.in.path, l.in.text)
@@ -219,7 +219,7 @@ func (l *loader) add(entries []sourceEntry) {
 			continue
 		}
 		if old, ok := l.entries[name]; ok && old.origin.sameFile(e.origin) {
-			l.warn(e.origin, e.key, "is set again; this line wins over line "+strconv.Itoa(old.origin.line))
+			l.warn(e.origin, e.key, "duplicate key; this line overrides line "+strconv.Itoa(old.origin.line))
 		}
 		l.entries[name], l.keys[name] = e, key
 	}

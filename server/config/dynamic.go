@@ -47,14 +47,14 @@ func parseDynamic(path string, text []byte) (messages.Membership, []Warning, []P
 		if family, ok := isMembershipKey(e.key); ok {
 			if _, twice := last[e.key]; twice {
 				warnings = append(warnings, Warning{Source: e.origin.String(), Key: e.key,
-					Text: "is set again; this line wins"})
+					Text: "duplicate key; this line overrides the earlier one"})
 			}
 			last[e.key] = membershipLine{family, e}
 			continue
 		}
 		if e.key != "version" {
 			warnings = append(warnings, Warning{Source: e.origin.String(), Key: e.key,
-				Text: "does not belong into a dynamic configuration file, ignored; allowed: server., group., weight. and version"})
+				Text: "ignored: a dynamic configuration file may contain only server.*, group.*, weight.* and version"})
 			continue
 		}
 		written, err := messages.ParseVersion(e.value)
@@ -62,7 +62,7 @@ func parseDynamic(path string, text []byte) (messages.Membership, []Warning, []P
 		case err != nil:
 			report(e, err.Error())
 		case hasVersion && written != version:
-			report(e, fmt.Sprintf("the name of the file says version %x", uint64(version)))
+			report(e, fmt.Sprintf("does not match version %x in the file name", uint64(version)))
 		default:
 			version, hasVersion = written, true
 		}
@@ -70,7 +70,7 @@ func parseDynamic(path string, text []byte) (messages.Membership, []Warning, []P
 	m := buildMembership(orderedLines(last), report)
 	m.Version = version
 	if len(problems) == 0 && len(m.Members) == 0 {
-		problems = append(problems, Problem{Source: path, Text: "holds no server.N line"})
+		problems = append(problems, Problem{Source: path, Text: "the file contains no server.N line"})
 	}
 	return m, warnings, problems
 }
@@ -132,8 +132,8 @@ func buildMembership(lines []membershipLine, report func(sourceEntry, string)) m
 }
 
 // noServerZero is why a member of an ensemble can't have the id 0, which means "no server" in votes and between members.
-const noServerZero = "server.0: the ids of an ensemble's members are 1 to 255; give this one another id, in its line on all members and " +
-	"in its file myid"
+const noServerZero = "server.0: member ids must be 1 to 255; change this id in the server.N line on all members and in this member's " +
+	"myid file"
 
 // checkMembership looks for contradictions between the lines and returns each as a sentence. standaloneEnabled decides
 // whether a single participant may be an ensemble.
@@ -141,10 +141,10 @@ func checkMembership(m messages.Membership, standaloneEnabled bool) []string {
 	var found []string
 	participants := len(m.Voters())
 	if len(m.Members) > 0 && participants == 0 {
-		found = append(found, "there are observers but no participant; at least one server must vote")
+		found = append(found, "the ensemble has observers but no participant; at least one server must vote")
 	}
 	if participants == 1 && len(m.Members) > 1 && standaloneEnabled {
-		found = append(found, "observers need at least two participants, or standaloneEnabled=false")
+		found = append(found, "observers require at least two participants, or standaloneEnabled=false")
 	}
 	for _, s := range m.Members {
 		if s.ID == 0 && (len(m.Members) > 1 || !standaloneEnabled) {
@@ -152,7 +152,7 @@ func checkMembership(m messages.Membership, standaloneEnabled bool) []string {
 		}
 		for _, a := range s.Addresses {
 			if a.ElectionPort == 0 && (len(m.Members) > 1 || !standaloneEnabled) {
-				found = append(found, fmt.Sprintf("server.%d has no election port; write host:%d:<electionPort>",
+				found = append(found, fmt.Sprintf("server.%d has no election port; use host:%d:<electionPort>",
 					s.ID, a.QuorumPort))
 			}
 		}

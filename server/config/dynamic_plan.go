@@ -120,14 +120,14 @@ func checkTurned(path, text, dynamic string) error {
 	for _, e := range entries {
 		_, name := lookupKey(e.key)
 		if _, member := isMembershipKey(name); member {
-			return fmt.Errorf("%s:%d: %s would stand beside dynamicConfigFile", path, e.origin.line, e.key)
+			return fmt.Errorf("%s:%d: %s would remain in the file, but is not allowed together with dynamicConfigFile", path, e.origin.line, e.key)
 		}
 		if name == "dynamicConfigFile" && e.value == dynamic {
 			found++
 		}
 	}
 	if len(problems) > 0 || found != 1 {
-		return fmt.Errorf("%s: the line for %s would not be read back; write it there by hand", path, dynamic)
+		return fmt.Errorf("%s: the dynamicConfigFile line for %s would not be parsed correctly; add it manually", path, dynamic)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ type MembershipFiles struct {
 }
 
 // ErrNoMembershipFile tells that a server's members do not stand in files that it may change.
-var ErrNoMembershipFile = errors.New("the members of the ensemble do not stand in a configuration file")
+var ErrNoMembershipFile = errors.New("the ensemble's membership is not defined in a configuration file")
 
 // NewMembershipFiles takes charge of the files that a configuration was read from. The error is ErrNoMembershipFile if
 // there is none, or if variables or flags name the members: those would contradict a file at the next start.
@@ -36,7 +36,7 @@ func NewMembershipFiles(c *Config, fsys disk.FS) (*MembershipFiles, error) {
 	for name, origin := range c.origins {
 		_, member := isMembershipKey(name)
 		if (member || name == "dynamicConfigFile") && origin.kind != originFile {
-			return nil, fmt.Errorf("%w: %s comes from %s", ErrNoMembershipFile, name, origin)
+			return nil, fmt.Errorf("%w: %s is set by %s", ErrNoMembershipFile, name, origin)
 		}
 	}
 	file, err := filepath.Abs(c.File)
@@ -88,14 +88,14 @@ func (f *MembershipFiles) Activate(m messages.Membership) error {
 	s := staticSide{path: f.config, self: f.self, client: f.client}
 	var err error
 	if s.text, err = f.read(f.config); err != nil {
-		return fmt.Errorf("keep the membership of version %x: %w", uint64(m.Version), err)
+		return fmt.Errorf("save membership version %x: %w", uint64(m.Version), err)
 	}
 	if _, err := f.fs.Stat(backupName(f.config)); err == nil {
 		s.backup = true
 	}
 	changes, err := planActivation(s, m)
 	if err != nil {
-		return fmt.Errorf("keep the membership of version %x: %w", uint64(m.Version), err)
+		return fmt.Errorf("save membership version %x: %w", uint64(m.Version), err)
 	}
 	return f.apply(changes)
 }
@@ -109,7 +109,7 @@ func (f *MembershipFiles) apply(changes []fileChange) error {
 			err = f.write(c)
 		}
 		if err != nil {
-			return fmt.Errorf("keep the membership in %s: %w", c.path, err)
+			return fmt.Errorf("save membership to %s: %w", c.path, err)
 		}
 	}
 	return nil

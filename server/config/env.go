@@ -110,14 +110,14 @@ func (l *loader) variableEntries(rest, value string, origin sourcePlace) []sourc
 	case strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://"):
 		// A service named troupe-client sets TROUPE_CLIENT_PORT to an address: that is discovery, not a setting.
 		if key != "" {
-			l.warn(origin, "", "holds the address of a service, not a setting; ignored")
+			l.warn(origin, "", "ignored: the value is a service discovery address, not a setting")
 		}
 	case key != "":
 		return []sourceEntry{{key: key, value: value, origin: origin}}
 	case strings.HasPrefix(rest, stageVariables):
 		return l.stageEntry(rest, value, origin)
 	case !serviceVariable.MatchString(origin.name):
-		l.warn(origin, "", "no key has this name; ignored")
+		l.warn(origin, "", "ignored: the variable matches no configuration key")
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (l *loader) packedEntries(rest, value string, origin sourcePlace) []sourceE
 		}
 		if rest == "SERVERS" && !strings.HasPrefix(key, "server.") {
 			l.problems = append(l.problems, Problem{
-				Source: origin.String(), Text: fmt.Sprintf("%q does not begin with server.<id>=", word),
+				Source: origin.String(), Text: fmt.Sprintf("%q does not start with server.<id>=", word),
 			})
 			continue
 		}
@@ -212,7 +212,7 @@ func (l *loader) jvmEntries() []sourceEntry {
 			}
 		}
 		if len(foreign) > 0 {
-			l.warn(origin, "", "meant for a Java machine, ignored: "+strings.Join(foreign, " "))
+			l.warn(origin, "", "ignoring JVM options: "+strings.Join(foreign, " "))
 		}
 	}
 	for name, why := range map[string]string{"ZK_SERVER_HEAP": noHeap, "JMXPORT": noJava} {
@@ -277,7 +277,7 @@ func (l *loader) readScripts() {
 				continue
 			}
 			if err != nil {
-				l.warnings = append(l.warnings, Warning{Source: path, Text: "can't be read, and sets nothing: " + err.Error()})
+				l.warnings = append(l.warnings, Warning{Source: path, Text: "ignored: cannot read the file: " + err.Error()})
 				continue
 			}
 			found := shellfile.Read(string(messages.DecodeText(text)), func(name string) string { return l.env[name] })
@@ -288,7 +288,7 @@ func (l *loader) readScripts() {
 			}
 			if len(found.Odd) > 0 {
 				l.warnings = append(l.warnings, Warning{Source: path + ":" + lineList(found.Odd),
-					Text: "sets nothing: only assignments are read here, as SERVER_JVMFLAGS=\"-Dkey=value\", and no command is run"})
+					Text: "ignored: only plain assignments such as SERVER_JVMFLAGS=\"-Dkey=value\" are supported, and commands are not run"})
 			}
 		}
 	}

@@ -123,7 +123,7 @@ type sourceEntry struct {
 }
 
 // errTooLarge is returned for a configuration file beyond its size limit.
-var errTooLarge = errors.New("is larger than allowed")
+var errTooLarge = errors.New("file too large")
 
 func readLimited(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
@@ -142,7 +142,7 @@ func fileError(path, what string, err error) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("configuration: %s %s does not exist: %w", what, path, err)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("configuration: %s %s is not readable for this user: %w", what, path, err)
+		return fmt.Errorf("configuration: %s %s is not readable by this user: %w", what, path, err)
 	default:
 		return fmt.Errorf("configuration: reading %s %s: %w", what, path, err)
 	}
@@ -219,16 +219,16 @@ func ListenError(key, address string, err error) error {
 	_, port, _ := net.SplitHostPort(address)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		if strings.HasPrefix(key, "server.") {
-			key = "port in the line " + key
+			key = "port in " + key
 		}
-		return &portInUse{fmt.Sprintf("port %s is in use by another process: stop that one, or choose another %s", port, key)}
+		return &portInUse{fmt.Sprintf("port %s is in use by another process: stop that process or choose a different %s", port, key)}
 	}
 	if errors.Is(err, syscall.EADDRNOTAVAIL) && strings.HasPrefix(key, "server.") {
-		return fmt.Errorf("%s: this machine has no address %s: if it is that server, correct the line or set quorumListenOnAllIPs=true; "+
-			"if not, correct the file myid", key, address)
+		return fmt.Errorf("%s: %s is not an address of this machine: if this is the right server, correct the line or set "+
+			"quorumListenOnAllIPs=true; otherwise correct the myid file", key, address)
 	}
 	if n, _ := strconv.Atoi(port); n > 0 && n < 1024 && errors.Is(err, os.ErrPermission) {
-		return fmt.Errorf("port %s needs more rights than this user has: choose a %s above 1023", port, key)
+		return fmt.Errorf("permission denied for privileged port %s: choose a port above 1023 for %s", port, key)
 	}
-	return fmt.Errorf("%s: can't listen on %s: %w", key, address, err)
+	return fmt.Errorf("%s: cannot listen on %s: %w", key, address, err)
 }

@@ -9,26 +9,28 @@ import (
 
 const helpIntro = `Configuration keys
 
-A file in the syntax of Java properties, as zoo.cfg: key=value, # begins a comment, a backslash at
-the end continues a line. Unknown keys make a warning. Wrong values keep the server from starting,
-unless ZooKeeper takes them.
+The configuration file (zoo.cfg) uses Java properties syntax: one key=value per line, # starts a
+comment, and a trailing backslash continues the line. An unknown key causes a warning. An invalid
+value prevents startup, unless ZooKeeper also tolerates it.
 
-Without an argument the server reads $ZOO_CONF_DIR/zoo.cfg (or $ZOOCFGDIR/$ZOOCFG) or /conf/zoo.cfg,
-if it is there.
+If no file is given, the server reads $ZOO_CONF_DIR/zoo.cfg (or $ZOOCFGDIR/$ZOOCFG) or /conf/zoo.cfg,
+if one of them exists.
 
-Where a key is set twice, the later of these counts: the default, TROUPE_DEFAULTS, -Dkey=value in
-SERVER_JVMFLAGS or JVMFLAGS (also as java.env beside the file sets them), the file, the variable
-ZOO_<NAME>, the variable TROUPE_<NAME>, the flag. <NAME> is shown in brackets; underscores inside it may
-be left out. ZOO_SERVERS, ZOO_CFG_EXTRA and TROUPE_DEFAULTS hold several key=value pairs, separated by
-blanks. Each key of ZooKeeper may be written with zookeeper. before it.
+Sources, from lowest to highest precedence: the default, TROUPE_DEFAULTS, -Dkey=value in
+SERVER_JVMFLAGS or JVMFLAGS (also when set by a java.env file next to the configuration file), the
+configuration file, the environment variable ZOO_<NAME>, the environment variable TROUPE_<NAME>, and
+the command-line flag. <NAME> is shown in brackets after each key; the underscores inside it are
+optional. ZOO_SERVERS, ZOO_CFG_EXTRA and TROUPE_DEFAULTS hold several key=value pairs separated by
+spaces. Every ZooKeeper key may also be written with the prefix "zookeeper.".
 
-As in ZooKeeper's container images, ZOO_* variables don't count beside the file that was found, and a
-file myid wins over ZOO_MY_ID. Bitnami's names of variables are known, too.
+As in ZooKeeper's container images, ZOO_* variables are ignored when a configuration file is found in
+one of the locations above, and the myid file overrides ZOO_MY_ID. The variable names of the Bitnami
+image are also supported.
 
-Values mean what they mean to ZooKeeper: only yes turns skipACL on, only no turns forceSync off. Where
-that may surprise, the server says so at the start.
+Values are interpreted as ZooKeeper interprets them: only "yes" turns skipACL on, and only "no" turns
+forceSync off. The server logs a warning at startup when the result may be unexpected.
 
-"With file" is the default that counts when the server is started with a configuration file.
+"With file" marks the default that applies when the server is started with a configuration file.
 `
 
 // helpWidth is where lines of the help are broken.
@@ -62,10 +64,10 @@ func (k *keyRow) writeHelp(out *bufio.Writer) {
 	out.WriteString(strings.TrimRight(line, " ") + "\n")
 	effect := k.effect
 	if len(k.aliases) > 0 {
-		effect += " Also " + strings.Join(k.aliases, ", ") + "."
+		effect += " Aliases: " + strings.Join(k.aliases, ", ") + "."
 	}
 	if k.unused != "" {
-		effect += " Without effect: " + k.unused + "."
+		effect += " Has no effect: " + k.unused + "."
 	}
 	if !k.family || k.unused == "" {
 		effect += " [" + k.variable() + "]"

@@ -143,8 +143,8 @@ func (l *loader) remarkVolumes() {
 		if errors.Is(err, fs.ErrNotExist) || within(l.cfg.Data.Dir) || within(l.cfg.Data.LogDir) {
 			continue
 		}
-		l.warnings = append(l.warnings, Warning{Source: volume, Text: "is there, but data are in " + l.cfg.Data.Dir +
-			" and the log in " + l.cfg.Data.LogDir + ": mount the volume there, or set TROUPE_DATA_DIR or TROUPE_DATA_LOG_DIR"})
+		l.warnings = append(l.warnings, Warning{Source: volume, Text: "this volume is not used; the data directory is " + l.cfg.Data.Dir +
+			" and the transaction log is in " + l.cfg.Data.LogDir + ": mount the volume there, or set TROUPE_DATA_DIR or TROUPE_DATA_LOG_DIR"})
 	}
 }
 
@@ -176,8 +176,9 @@ func (l *loader) addZoo() {
 	}
 	l.add(counting)
 	if len(passed) > 0 {
-		l.warnings = append(l.warnings, Warning{Source: placesOf(passed), Text: "passed over, as in ZooKeeper's images where there is a file: " +
-			l.in.path + " counts. TROUPE_* variables win over it"})
+		l.warnings = append(l.warnings, Warning{Source: placesOf(passed), Text: "ignored, as in ZooKeeper's images, because the configuration " +
+			"file " +
+			l.in.path + " exists; use TROUPE_* variables to override it"})
 	}
 }
 
@@ -185,7 +186,7 @@ func (l *loader) addZoo() {
 func (l *loader) remarkOverruled() {
 	for _, line := range l.overruled {
 		if e := l.entries[canonicalName(line.key)]; e.origin.kind == originZoo {
-			l.warn(e.origin, e.key, fmt.Sprintf("counts, and not %s, which says %s", line.origin, shownValue(line.key, line.value)))
+			l.warn(e.origin, e.key, fmt.Sprintf("overrides %s, which sets it to %s", line.origin, shownValue(line.key, line.value)))
 		}
 	}
 }
@@ -208,15 +209,15 @@ type imageVariable struct {
 }
 
 const (
-	noImageLog = "the log goes to standard error; the key log.file names a file instead"
-	noHeap     = "there is no Java machine; the variable GOMEMLIMIT bounds memory, as GOMEMLIMIT=2GiB"
+	noImageLog = "the server logs to standard error; set log.file to log to a file"
+	noHeap     = "Troupe does not run on a JVM; limit memory with the GOMEMLIMIT environment variable, for example GOMEMLIMIT=2GiB"
 )
 
 // imageVariables holds the variables of both images, keyed by name without the ZOO_ prefix.
 var imageVariables = map[string]imageVariable{
 	"LOG_DIR":          {why: noImageLog},
 	"HEAP_SIZE":        {why: noHeap},
-	"HC_TIMEOUT":       {why: "the probes of the container's runtime have their own timeouts"},
+	"HC_TIMEOUT":       {why: "health checks use the timeouts of the container runtime"},
 	"LOG4J_PROP":       {keys: []string{"log.level"}},
 	"LOG_LEVEL":        {keys: []string{"log.level"}},
 	"PORT":             {keys: []string{"clientPort"}},
@@ -335,7 +336,7 @@ func (l *loader) serverEntries(value string, origin sourcePlace) []sourceEntry {
 func (l *loader) fromFile(name, path string, origin sourcePlace) (value string, ok bool) {
 	text, err := l.in.readFile(path)
 	if err != nil {
-		l.warn(origin, "", fmt.Sprintf("%s is not set, the file can't be read: %v", name, err))
+		l.warn(origin, "", fmt.Sprintf("%s is not set because the file cannot be read: %v", name, err))
 		return "", false
 	}
 	return strings.TrimSpace(string(messages.DecodeText(text))), true

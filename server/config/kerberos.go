@@ -35,7 +35,7 @@ func (c *Config) UserNames() (*kerberosname.Mapper, error) {
 		return nil, c.Wrong("requireKerberosConfig", err.Error())
 	}
 	if k.Required && realm == "" {
-		return nil, c.Wrong("requireKerberosConfig", source+" has no default_realm: set it under [libdefaults] there, or remove this setting")
+		return nil, c.Wrong("requireKerberosConfig", source+" has no default_realm: set one in its [libdefaults] section, or remove this setting")
 	}
 	mapper, err := kerberosname.New(kerberosname.Options{
 		Rules: k.Rules, DefaultRealm: realm, RemoveHost: k.RemoveHost, RemoveRealm: k.RemoveRealm,

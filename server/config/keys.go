@@ -89,7 +89,7 @@ func init() {
 // indexKey refuses two keys that claim one name: a mistake in the table must not wait for a user to find it.
 func indexKey(index map[string]*keyRow, name string, key *keyRow) {
 	if other, taken := index[name]; taken && other != key {
-		panic(fmt.Sprintf("configuration table: %q belongs to %s and to %s", name, other.name, key.name))
+		panic(fmt.Sprintf("configuration table: name %q is used by both %s and %s", name, other.name, key.name))
 	}
 	index[name] = key
 }
@@ -121,7 +121,7 @@ func tableDefaults(withFile bool) *Config {
 			continue
 		}
 		if err := key.set(c, key.defaultText(withFile)); err != nil {
-			panic(fmt.Sprintf("configuration table: default of %s: %v", key.name, err))
+			panic(fmt.Sprintf("configuration table: invalid default for %s: %v", key.name, err))
 		}
 	}
 	return c

@@ -1,48 +1,53 @@
 package config
 
 var adminGroup = &keyGroup{
-	title: "Administration and metrics",
-	intro: "HTTP commands, four-letter words, Prometheus.",
+	title: "Admin server and metrics",
+	intro: "The HTTP admin server, four-letter words and Prometheus metrics.",
 	keys: []*keyRow{
 		keyBool("admin.enableServer", "true", func(c *Config) any { return &c.Admin.Enabled },
-			"Run the HTTP admin server.").env("ADMINSERVER_ENABLED").turnedBy(onlyFalse),
+			"Enables the HTTP admin server.").env("ADMINSERVER_ENABLED").turnedBy(onlyFalse),
 		keyPort("admin.serverPort", "8080", 0, func(c *Config) any { return &c.Admin.Port },
-			"Port of the admin server; 0 takes any free one."),
+			"Port of the admin server. 0 picks a free port."),
 		keyText("admin.serverAddress", "127.0.0.1", func(c *Config) any { return &c.Admin.Address },
-			"Address of the admin server; 0.0.0.0 (ZooKeeper's default) opens it to the network."),
+			"Address that the admin server listens on. 0.0.0.0 (ZooKeeper's default) makes it reachable from the network."),
 		keyList("admin.allowedHosts", "", func(c *Config) any { return &c.Admin.AllowedHosts },
-			"Host names by which HTTP ports on loopback are asked beside localhost, and the console beside the machine's name, "+
-				"separated by commas, for example behind a proxy; "+
-				"* means any, and lets web pages read what the port tells.").ours(),
+			"Additional host names to accept in the HTTP Host header, separated by commas, for example the name of a proxy. By default, HTTP "+
+				"ports that listen on loopback accept only localhost, and a console without authentication accepts only IP addresses, localhost and "+
+				"the machine's own name. * accepts any name, which lets web pages read the responses through DNS rebinding.").ours(),
 		keyBool("IPAuthenticationProvider.usexforwardedfor", "false", func(c *Config) any { return &c.AdminAccess.ForwardedFor },
-			"The last address in the header X-Forwarded-For is who asks over HTTP; only behind a proxy that sets it, and that nobody "+
-				"gets around."),
+			"Uses the last address in the X-Forwarded-For header as the client address of HTTP requests. Enable it only behind a proxy that sets "+
+				"the header and that clients cannot bypass."),
 		keyBool("admin.auth", "false", func(c *Config) any { return &c.AdminAccess.Required },
-			"Who asks over HTTP needs a user and a password, or a certificate; probes don't. The super user and who has all permissions on "+
-				"/ by its ACL may do everything, others what the next keys say.").ours().protects().means("true if one of these is set"),
+			"Requires a user name and password, or a client certificate, for all HTTP requests except health probes. The superuser and users with "+
+				"all permissions in the ACL of / have full access. Other users get their roles from admin.viewers, admin.operators and "+
+				"admin.admins.").ours().protects().means("true if any role is assigned"),
 		keyList("admin.viewers", "", func(c *Config) any { return &c.AdminAccess.Viewers },
-			"Who may read metrics and commands: entries as in an ACL, separated by commas, for example "+
-				"digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone.").ours().hidden(),
+			"Identities with the viewer role, which can read metrics and run read-only admin commands. Entries are written as in an ACL and "+
+				"separated by commas, for example digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone.").ours().hidden(),
 		keyList("admin.operators", "", func(c *Config) any { return &c.AdminAccess.Operators },
-			"Who may also reset figures and move the leader.").ours().hidden(),
+			"Identities with the operator role, in the format of admin.viewers. Operators have the viewer's rights and can also reset statistics "+
+				"and transfer leadership.").ours().hidden(),
 		keyList("admin.admins", "", func(c *Config) any { return &c.AdminAccess.Admins },
-			"Who may also read all data, by the change feed and by snapshot, and restore.").ours().hidden(),
+			"Identities with the admin role, in the format of admin.viewers. Admins have the operator's rights and can also read all data "+
+				"(through the change feed and snapshots) and restore backups.").ours().hidden(),
 		keyText("admin.commandURL", "/commands", func(c *Config) any { return &c.Admin.CommandURL },
-			"Path of the commands."),
+			"URL path under which the admin commands are served."),
 		keyMeasure("admin.idleTimeout", "30000", unitMillis, 1, func(c *Config) any { return &c.Admin.IdleTimeout },
-			"An idle HTTP connection is closed.").below(1, "2147483647"),
+			"Time in milliseconds after which an idle HTTP connection is closed.").below(1, "2147483647"),
 		keyBool("admin.enableMetrics", "true", func(c *Config) any { return &c.Admin.Metrics },
-			"Serve /metrics for Prometheus at the admin port too.").ours(),
+			"Serves Prometheus metrics at /metrics on the admin port.").ours(),
 		keyList("4lw.commands.whitelist", "srvr", func(c *Config) any { return &c.Admin.FourLetterWhitelist },
-			"Four-letter words to answer beside srvr, separated by commas; * means all. readonlymode.enabled adds isro."),
+			"Four-letter words that the server answers in addition to srvr, separated by commas. * enables all of them. Setting "+
+				"readonlymode.enabled also enables isro."),
 		keyText("metricsProvider.className", "", func(c *Config) any { return &c.Metrics.ClassName },
-			"prometheus, or ZooKeeper's class name of it, serves /metrics at a port of its own; empty does not."),
+			"Set to prometheus, or to the class name of ZooKeeper's PrometheusMetricsProvider, to serve /metrics on a separate metrics port. If "+
+				"empty, no metrics port is opened."),
 		keyText("metricsProvider.httpHost", "0.0.0.0", func(c *Config) any { return &c.Metrics.Host },
-			"Address of that port."),
+			"Address that the metrics port listens on (see metricsProvider.className)."),
 		keyPort("metricsProvider.httpPort", "7000", 0, func(c *Config) any { return &c.Metrics.Port },
-			"That port; 0 takes any free one."),
+			"Metrics port for plain HTTP (see metricsProvider.className). 0 picks a free port."),
 		keyBool("metricsProvider.exportJvmInfo", "true", func(c *Config) any { return &c.Metrics.JVM },
-			"Memory, threads and garbage collection as jvm_… too, for ZooKeeper's dashboards."),
+			"Also exports memory, thread and garbage collection metrics under jvm_* names, so that existing ZooKeeper dashboards work."),
 	},
 }
 
@@ -50,11 +55,12 @@ var loggingGroup = &keyGroup{
 	title: "Logging",
 	keys: []*keyRow{
 		keyWord("log.level", "info", []string{"trace", "debug", "info", "warn", "error"},
-			func(c *Config) any { return &c.Logging.Level }, "Least important lines to log.").ours(),
+			func(c *Config) any { return &c.Logging.Level }, "Minimum severity of the messages that are logged.").ours(),
 		keyWord("log.format", "auto", []string{"auto", "console", "json"},
 			func(c *Config) any { return &c.Logging.Format },
-			"console is for people, json for machines; auto is console on a terminal and json elsewhere.").ours(),
+			"Log format: console is human-readable text, json is one JSON object per line, and auto uses console on a terminal and json "+
+				"otherwise.").ours(),
 		keyText("log.file", "", func(c *Config) any { return &c.Logging.File },
-			"File to append the log to; empty means standard error.").ours().ofFile(),
+			"File to append log messages to. If empty, the server logs to standard error.").ours().ofFile(),
 	},
 }

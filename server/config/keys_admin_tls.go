@@ -6,23 +6,26 @@ import (
 )
 
 var adminTLSGroup = &keyGroup{
-	title: "Administration: TLS",
-	intro: "HTTP ports, encrypted. The admin port has the certificate and the authorities of ssl.quorum.*; changed files are taken up by " +
-		"themselves.",
+	title: "Admin server and metrics: TLS",
+	intro: "HTTPS for the admin port and the metrics port. The admin port uses the keystore and truststore of ssl.quorum.*. Changed files " +
+		"are reloaded automatically.",
 	keys: slices.Concat([]*keyRow{
 		keyBool("admin.portUnification", "false", func(c *Config) any { return &c.AdminTLS.Accept },
-			"The admin port speaks HTTPS, too. What is sent first tells."),
+			"Accepts HTTPS as well as plain HTTP on the admin port. The protocol is detected from the first bytes of each connection."),
 		keyBool("admin.forceHttps", "false", func(c *Config) any { return &c.AdminTLS.Force },
-			"The admin port speaks HTTPS and nothing else.").protects(),
+			"Accepts only HTTPS on the admin port.").protects(),
 		keyBool("admin.needClientAuth", "false", func(c *Config) any { return &c.AdminTLS.NeedClient },
-			"Who asks there needs a certificate from an authority in ssl.quorum.trustStore.location.").protects(),
+			"Requires clients of the admin port to present a certificate issued by a CA in ssl.quorum.trustStore.location.").protects(),
 		keyPort("metricsProvider.httpsPort", "", 0, func(c *Config) any { return &c.AdminTLS.MetricsPort },
-			"Port for metrics over HTTPS. metricsProvider.httpPort counts then only if it is set; both may be the same port."),
+			"Metrics port for HTTPS. When it is set, the plain HTTP port is opened only if metricsProvider.httpPort is set explicitly. Both may "+
+				"be the same port."),
 		keyBool("metricsProvider.ssl.need.client.auth", "true", func(c *Config) any { return &c.AdminTLS.MetricsNeedClient },
-			"Who reads metrics there needs a certificate from an authority in metricsProvider.ssl.trustStore.location.").protects(),
+			"Requires clients of the HTTPS metrics port to present a certificate issued by a CA in "+
+				"metricsProvider.ssl.trustStore.location.").protects(),
 		keyBool("metricsProvider.ssl.want.client.auth", "true", func(c *Config) any { return &c.AdminTLS.MetricsWantClient },
-			"Without that: a certificate that is shown must be a good one."),
+			"Makes client certificates optional on the HTTPS metrics port, but verifies any that is presented. Applies only if "+
+				"metricsProvider.ssl.need.client.auth is false."),
 	}, slices.DeleteFunc(tlsKeys(metricsSSL, func(c *Config) *TLS { return &c.MetricsTLS }), func(k *keyRow) bool {
 		return strings.HasSuffix(k.name, ".clientAuth") // replaced by the two boolean keys above
-	}), []*keyRow{keyFamily(metricsSSL, "<name>", "Other rules of TLS there.").without("there is nothing like it here")}),
+	}), []*keyRow{keyFamily(metricsSSL, "<name>", "Other TLS settings for the metrics port.").without("Troupe has no equivalent setting")}),
 }

@@ -1,20 +1,24 @@
 package config
 
 var backupGroup = &keyGroup{
-	title: "Backups",
-	intro: "The server that leads saves backups by itself, and copies its log files, so that `troupe backup restore` has any moment.",
+	title: "Backup and restore",
+	intro: "The leader saves scheduled backups and copies its transaction log files, so that `troupe backup restore` can restore any point " +
+		"in time.",
 	keys: []*keyRow{
 		keyText("backup.dir", "", func(c *Config) any { return &c.Backup.Dir },
-			"Folder for them, on another disk or machine than dataDir; all members may share one. Empty: none are saved.").ours().ofFile(),
+			"Directory for scheduled backups. Put it on a different disk or machine than dataDir. All members may share one directory. If empty, "+
+				"scheduled backups are disabled.").ours().ofFile(),
 		keyText("backup.every", "24h", func(c *Config) any { return &c.Backup.Every },
-			"Time between two: a number with m, h or d, for example 6h; or a time of day, for example 03:00.").ours(),
+			"Backup schedule: either an interval with the unit m, h or d (for example 6h), or a time of day for a daily backup (for example "+
+				"03:00).").ours(),
 		keyText("backup.keep", "14", func(c *Config) any { return &c.Backup.Keep },
-			"How many are kept, or how long: a number with h or d, for example 30d. The newest one stays in any case.").ours(),
+			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). The newest "+
+				"backup is always kept.").ours(),
 		keyBool("admin.snapshot.enabled", "true", func(c *Config) any { return &c.Admin.SnapshotEnabled },
-			"Allow ZooKeeper's command snapshot over HTTP."),
+			"Enables ZooKeeper's snapshot command on the admin server."),
 		keyBool("admin.restore.enabled", "true", func(c *Config) any { return &c.Admin.RestoreEnabled },
-			"Allow ZooKeeper's command restore over HTTP."),
+			"Enables ZooKeeper's restore command on the admin server."),
 		keyMeasure("admin.rateLimiterIntervalInMS", "300000", unitMillis, 0, func(c *Config) any { return &c.Admin.RateInterval },
-			"Time between two uses of snapshot, and of restore."),
+			"Minimum time in milliseconds between two snapshot commands, and between two restore commands."),
 	},
 }

@@ -3,140 +3,164 @@ package config
 import "math"
 
 var clientGroup = &keyGroup{
-	title: "Clients",
-	intro: "Where clients connect. A `;[address:]port` at the end of this server's server.N line does the same as the first two.",
+	title: "Client connections",
+	intro: "The client port and connection limits. A `;[address:]port` suffix on this server's server.N line is equivalent to setting " +
+		"clientPortAddress and clientPort.",
 	keys: []*keyRow{
 		keyPort("clientPort", "2181", 0, func(c *Config) any { return &c.Client.Port },
-			"Plaintext port; 0 takes any free one.").inFile("").env("PORT_NUMBER").means("must be set"),
+			"Port for plaintext client connections. 0 picks a free port.").inFile("").env("PORT_NUMBER").means("required"),
 		keyText("clientPortAddress", "127.0.0.1", func(c *Config) any { return &c.Client.Address },
-			"Address or host name to listen on; empty or 0.0.0.0 means all interfaces.").inFile("").
+			"Address or host name that the client port listens on. Empty or 0.0.0.0 means all interfaces.").inFile("").
 			means("all interfaces"),
 		keyCount("clientPortListenBacklog", "-1", -1, func(c *Config) any { return &c.Client.ListenBacklog },
-			"Connections that may wait to be accepted.").means("the system's choice").below(1, "-1"),
+			"Listen backlog of the client port: the maximum number of connections waiting to be accepted. -1 uses the system "+
+				"default.").means("the system default").below(1, "-1"),
 		keyCount("maxClientCnxns", "60", 0, func(c *Config) any { return &c.Client.MaxPerIP },
-			"Connections from one address; 0 sets no limit.").below(0, "0"),
+			"Maximum number of concurrent client connections from one IP address. 0 means unlimited.").below(0, "0"),
 		keyCount("maxCnxns", "0", 0, func(c *Config) any { return &c.Client.MaxTotal },
-			"Connections of this server; 0 sets no limit.").below(0, "0"),
+			"Maximum total number of client connections to this server. 0 means unlimited.").below(0, "0"),
 		keyCount("maxSessionlessCnxns", "10000", 0, func(c *Config) any { return &c.Client.MaxSessionless },
-			"Connections that have asked for no session yet; beyond it the one that has waited longest is closed for each new one. "+
-				"0 sets no limit.").ours(),
+			"Maximum number of connections that have not yet requested a session. At the limit, each new connection closes the one that has "+
+				"waited longest. 0 means unlimited.").ours(),
 		keyMeasure("nio.sessionlessCnxnTimeout", "10000", unitMillis, 1,
 			func(c *Config) any { return &c.Client.SessionlessTimeout },
-			"A connection that has no session by then is closed.").also("sessionlessCnxnTimeout"),
+			"Time in milliseconds after which a connection that has not established a session is closed.").also("sessionlessCnxnTimeout"),
 		keyBool("clientTcpKeepAlive", "false", func(c *Config) any { return &c.Client.TCPKeepAlive },
-			"With false, clients that are gone are found out by their sessions alone, not by TCP keep-alive.").means("on"),
+			"Enables TCP keep-alive on client connections. It is on unless explicitly set to false, in which case dead clients are detected only "+
+				"by session expiry.").means("on"),
 	},
 }
 
 var sessionGroup = &keyGroup{
 	title: "Sessions",
-	intro: "The tick is the grain of time: a session expires between its timeout and one tick later.",
+	intro: "Session expiry is checked once per tick, so a session expires up to one tick after its timeout.",
 	keys: []*keyRow{
 		keyMeasure("tickTime", "2000", unitMillis, 1, func(c *Config) any { return &c.Session.Tick },
-			"Length of a tick.").inFile("3000"),
+			"Length of a tick in milliseconds. The tick is the basic time unit for session timeouts, initLimit and syncLimit.").inFile("3000"),
 		keyMeasure("minSessionTimeout", "-1", unitMillis, -1, func(c *Config) any { return &c.Session.MinTimeout },
-			"Shorter timeouts that clients ask for are raised to it.").means("2 ticks").below(-1, "0"),
+			"Minimum session timeout in milliseconds. A client that requests less gets this value. -1 means 2 "+
+				"ticks.").means("2 ticks").below(-1, "0"),
 		keyMeasure("maxSessionTimeout", "-1", unitMillis, -1, func(c *Config) any { return &c.Session.MaxTimeout },
-			"Longer timeouts that clients ask for are lowered to it.").means("20 ticks"),
+			"Maximum session timeout in milliseconds. A client that requests more gets this value. -1 means 20 ticks.").means("20 ticks"),
 		keyWord("session.passwords", "auto", []string{"auto", "random", "zookeeper"}, func(c *Config) any { return &c.Session.Passwords },
-			"Passwords of new sessions. With zookeeper they are computed from the session's id as ZooKeeper does, so that the session outlives "+
-				"a move to ZooKeeper (`troupe export`); but who knows the id can take the session. With auto a server whose data come "+
-				"from a ZooKeeper does that, and all others give random ones.").ours(),
+			"How the passwords of new sessions are generated. With random, they cannot be predicted. With zookeeper, they are derived from the "+
+				"session id as in ZooKeeper, so sessions survive a migration to ZooKeeper (`troupe export`), but anyone who knows a session id can "+
+				"take over that session. With auto, the server uses zookeeper if its data was imported from ZooKeeper, and random otherwise.").ours(),
 	},
 }
 
 var limitsGroup = &keyGroup{
-	title: "Limits",
-	intro: "What requests and new connections may cost. At a limit the server reads slower or closes; it never runs out of memory.",
+	title: "Limits and throttling",
+	intro: "Resource limits for requests and new connections. At a limit, the server reads more slowly or closes connections instead of " +
+		"running out of memory.",
 	keys: []*keyRow{
 		keyMeasure("jute.maxbuffer", "1048575", unitBytes, 1, func(c *Config) any { return &c.Limits.FrameMax },
-			"Largest request; a longer one closes its connection. Clients have a limit of the same name."),
+			"Maximum size of a request in bytes. A larger request closes its connection. Clients have a separate limit with the same name."),
 		keyMeasure("jute.maxbuffer.extrasize", "0", unitBytes, 0, func(c *Config) any { return &c.Limits.FrameExtra },
-			"Room for records between servers and on disk.").means("jute.maxbuffer").below(0, "1024").
-			without("records between servers and on disk may have 240 MiB, whatever jute.maxbuffer says"),
+			"In ZooKeeper, the bytes allowed on top of jute.maxbuffer for records on disk and between "+
+				"servers.").means("jute.maxbuffer").below(0, "1024").
+			without("records on disk and between servers may be up to 240 MiB, regardless of jute.maxbuffer"),
 		keyCount("globalOutstandingLimit", "1000", 1, func(c *Config) any { return &c.Limits.OutstandingRequests },
-			"Requests in the server beyond which connections with requests in flight are not read further.").raise(1, "1"),
+			"Maximum number of outstanding requests in the server. Above it, the server stops reading from connections that have requests in "+
+				"flight.").raise(1, "1"),
 		keyMeasure("largeRequestMaxBytes", "104857600", unitBytes, 1,
 			func(c *Config) any { return &c.Limits.LargeRequestMaxBytes },
-			"Bytes of large requests in progress at once; one that does not fit closes its connection.").raise(1, "104857600"),
+			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). A request that would exceed it closes its "+
+				"connection.").raise(1, "104857600"),
 		keyMeasure("largeRequestThreshold", "-1", unitBytes, -1, func(c *Config) any { return &c.Limits.LargeRequestMin },
-			"A longer request counts as large; -1 turns the limit off.").raise(1, "-1"),
+			"Size in bytes above which a request counts toward largeRequestMaxBytes. -1 disables the limit on large requests.").raise(1, "-1"),
 		keyCount("maxWatchesPerConnection", "1000000", 0, func(c *Config) any { return &c.Limits.WatchesPerConnection },
-			"Watches of one connection; a path counts once more for each 256 bytes. 0 sets no limit.").ours(),
+			"Maximum number of watches per connection. A watch counts once more for every 256 bytes of its path. 0 means unlimited.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
-			"Output that waits in memory because clients don't read it, of all connections; beyond it those with most are closed.").
+			"Maximum total size in bytes of the output that is buffered for clients that are not reading it, across all connections. Above it, "+
+				"the connections with the most buffered output are closed.").
 			upTo(math.MaxInt64).ours(),
 		keyCount("maxEphemeralsPerSession", "1000000", 0, func(c *Config) any { return &c.Limits.EphemeralsPerSession },
-			"Ephemeral nodes of one session; 0 sets no limit.").ours(),
+			"Maximum number of ephemeral nodes per session. 0 means unlimited.").ours(),
 		keyMeasure("maxEphemeralBytesPerSession", "268435456", unitBytes, 0,
 			func(c *Config) any { return &c.Limits.EphemeralBytesPerSession },
-			"Paths of one session's ephemeral nodes together; 0 sets no limit.").upTo(math.MaxInt64).ours(),
+			"Maximum total size in bytes of the paths of one session's ephemeral nodes. 0 means unlimited.").upTo(math.MaxInt64).ours(),
 		keyCount("maxIdentitiesPerConnection", "100", 0, func(c *Config) any { return &c.Limits.IdentitiesPerConnection },
-			"Identities that one connection may prove, its address included; 0 sets no limit.").ours(),
+			"Maximum number of authenticated identities per connection, including its IP address. 0 means unlimited.").ours(),
 		keyMeasure("maxIdentityBytesPerConnection", "16384", unitBytes, 0,
 			func(c *Config) any { return &c.Limits.IdentityBytesPerConnection },
-			"These identities together, which go to the leader with each write; 0 sets no limit.").upTo(math.MaxInt64).ours(),
+			"Maximum total size in bytes of one connection's identities, which are sent to the leader with every write. 0 means "+
+				"unlimited.").upTo(math.MaxInt64).ours(),
 		keyCount("maxAclEntries", "1000", 0, func(c *Config) any { return &c.Limits.ACLEntries },
-			"Entries of a node's ACL, in which auth counts as all identities of the client; 0 sets no limit.").ours(),
+			"Maximum number of entries in a node's ACL. An auth entry counts once for each identity of the client. 0 means unlimited.").ours(),
 		keyMeasure("maxAclBytes", "65536", unitBytes, 0, func(c *Config) any { return &c.Limits.ACLBytes },
-			"Schemes and ids of a node's ACL together; 0 sets no limit.").upTo(math.MaxInt64).ours(),
+			"Maximum total size in bytes of the schemes and ids in a node's ACL. 0 means unlimited.").upTo(math.MaxInt64).ours(),
 		keyCount("request_throttle_max_requests", "0", 0, func(c *Config) any { return &c.Limits.ThrottleMaxRequests },
-			"Requests in the pipeline at once, the rest waits before it; 0 turns the limit off.").
+			"Maximum number of requests in the pipeline at a time. Further requests wait in the request throttler. 0 disables the limit.").
 			also("requestThrottleLimit").below(0, "0"),
 		keyMeasure("request_throttle_stall_time", "100", unitMillis, 0,
 			func(c *Config) any { return &c.Limits.ThrottleStallTime },
-			"Wait at a full pipeline before another look.").also("requestThrottleStallTime"),
+			"Time in milliseconds that a throttled request waits before it checks again whether the pipeline has "+
+				"capacity.").also("requestThrottleStallTime"),
 		keyBool("request_throttle_drop_stale", "true", func(c *Config) any { return &c.Limits.ThrottleDropStale },
-			"Drop waiting requests that nobody waits for any more.").also("requestThrottleDropStale"),
+			"Drops stale requests that are waiting in the request throttler. The keys request_stale_connection_check and "+
+				"request_stale_latency_check define which requests are stale.").also("requestThrottleDropStale"),
 		keyBool("request_stale_connection_check", "true",
 			func(c *Config) any { return &c.Limits.ThrottleStaleConnection },
-			"Requests of closed connections are such requests.").also("requestStaleConnectionCheck"),
+			"Treats a request as stale if its connection is closed (see request_throttle_drop_stale).").also("requestStaleConnectionCheck"),
 		keyBool("request_stale_latency_check", "false", func(c *Config) any { return &c.Limits.ThrottleStaleLatency },
-			"Requests that waited longer than their session's timeout are such requests.").also("requestStaleLatencyCheck"),
+			"Treats a request as stale if it has waited longer than its session timeout (see "+
+				"request_throttle_drop_stale).").also("requestStaleLatencyCheck"),
 		keyMeasure("throttled_op_wait_time", "0", unitMillis, 0, func(c *Config) any { return &c.Limits.ThrottledOpWait },
-			"A request that waited longer is answered with THROTTLEDOP; 0 turns that off.").also("throttledOpWaitTime").below(0, "0"),
+			"Time in milliseconds that a request may wait in the request throttler before it fails with THROTTLEDOP. 0 disables the "+
+				"limit.").also("throttledOpWaitTime").below(0, "0"),
 		keyCount("connection_throttle_tokens", "0", 0, func(c *Config) any { return &c.Throttle.Tokens },
-			"New connections at once: size of the token bucket; 0 turns it off.").also("connectionMaxTokens"),
+			"Size of the token bucket that throttles new connections, which is the largest burst allowed. 0 disables connection "+
+				"throttling.").also("connectionMaxTokens"),
 		keyMeasure("connection_throttle_fill_time", "1", unitMillis, 1, func(c *Config) any { return &c.Throttle.FillTime },
-			"Time between fillings of the bucket.").also("connectionTokenFillTime"),
+			"Interval in milliseconds at which the connection throttle's token bucket is refilled.").also("connectionTokenFillTime"),
 		keyCount("connection_throttle_fill_count", "1", 1, func(c *Config) any { return &c.Throttle.FillCount },
-			"Tokens a filling adds.").also("connectionTokenFillCount"),
+			"Number of tokens added to the connection throttle's bucket at each refill.").also("connectionTokenFillCount"),
 		keyMeasure("connection_throttle_freeze_time", "-1", unitMillis, -1,
 			func(c *Config) any { return &c.Throttle.FreezeTime },
-			"Time between changes of the drop probability; -1 never drops at random.").also("connectionFreezeTime").below(-1, "-1"),
+			"Interval in milliseconds between adjustments of the probability that the connection throttle drops a new connection. -1 disables "+
+				"random dropping.").also("connectionFreezeTime").below(-1, "-1"),
 		keyFloat("connection_throttle_drop_increase", "0.02", func(c *Config) any { return &c.Throttle.DropIncrease },
-			"Step up of the drop probability when the bucket is empty.").also("connectionDropIncrease"),
+			"Amount by which the connection throttle raises its drop probability when the token bucket is empty.").also("connectionDropIncrease"),
 		keyFloat("connection_throttle_drop_decrease", "0.002", func(c *Config) any { return &c.Throttle.DropDecrease },
-			"Step down of the drop probability.").also("connectionDropDecrease"),
+			"Amount by which the connection throttle lowers its drop probability (see "+
+				"connection_throttle_decrease_ratio).").also("connectionDropDecrease"),
 		keyFloat("connection_throttle_decrease_ratio", "0", func(c *Config) any { return &c.Throttle.DecreaseRatio },
-			"Share of the bucket that must be full to step down.").also("connectionDecreaseRatio"),
+			"Fraction of the token bucket that must be full before the connection throttle lowers its drop "+
+				"probability.").also("connectionDecreaseRatio"),
 		keyBool("connection_throttle_weight_enabled", "false", func(c *Config) any { return &c.Throttle.Weighted },
-			"Charge connections by what they do instead of one token each."),
+			"Charges each connection a number of tokens that depends on the kind of session, instead of one token. The "+
+				"connection_throttle_*_session_weight keys set the amounts."),
 		keyCount("connection_throttle_global_session_weight", "3", 1,
-			func(c *Config) any { return &c.Throttle.WeightGlobal }, "Tokens for a new session."),
+			func(c *Config) any { return &c.Throttle.WeightGlobal }, "Tokens charged for a new global session when "+
+				"connection_throttle_weight_enabled is true."),
 		keyCount("connection_throttle_local_session_weight", "1", 1,
-			func(c *Config) any { return &c.Throttle.WeightLocal }, "Tokens for a new local session."),
+			func(c *Config) any { return &c.Throttle.WeightLocal }, "Tokens charged for a new local session when "+
+				"connection_throttle_weight_enabled is true."),
 		keyCount("connection_throttle_renew_session_weight", "2", 1,
-			func(c *Config) any { return &c.Throttle.WeightRenew }, "Tokens for a session that comes back."),
+			func(c *Config) any { return &c.Throttle.WeightRenew }, "Tokens charged for reconnecting to an existing session when "+
+				"connection_throttle_weight_enabled is true."),
 	},
 }
 
 var accessGroup = &keyGroup{
-	title: "Access",
+	title: "Authentication and ACLs",
 	keys: []*keyRow{
 		keyBool("skipACL", "no", func(c *Config) any { return &c.Access.SkipACL },
-			"Check no ACL at all: everyone may do everything.").turnedBy(onlyYes),
+			"Disables all ACL checks, which gives every client full access. Only the value yes turns it on.").turnedBy(onlyYes),
 		keyText("DigestAuthenticationProvider.superDigest", "", func(c *Config) any { return &c.Access.SuperDigest },
-			"super:<base64 hash> of a user to whom no ACL applies; empty means that there is none.").hidden(),
+			"Digest credentials of the superuser, who bypasses all ACLs, in the form super:<base64 hash>. If empty, there is no digest "+
+				"superuser.").hidden(),
 		keyBool("DigestAuthenticationProvider.enabled", "true", func(c *Config) any { return &c.Access.DigestEnabled },
-			"Accept user and password with the scheme digest."),
+			"Enables the digest authentication scheme (user name and password)."),
 		keyList("ensembleAuthName", "", func(c *Config) any { return &c.Access.EnsembleNames },
-			"Names of this ensemble. A client that asks for another one with the scheme ensemble is sent on to its next server."),
+			"Names of this ensemble for the ensemble authentication scheme, separated by commas. A client that requests a different name is "+
+				"disconnected and tries its next server."),
 		keyWord("DigestAuthenticationProvider.digestAlg", "SHA1", []string{"SHA1", "SHA-1", "SHA-256", "SHA256", "SHA-512", "SHA512"},
-			func(c *Config) any { return &c.Access.DigestAlgorithm }, "Hash of digest ids; the same on all members."),
+			func(c *Config) any { return &c.Access.DigestAlgorithm }, "Hash algorithm for digest identities. It must be the same on all members."),
 		keyBool("enforce.auth.enabled", "false", func(c *Config) any { return &c.Access.EnforceAuth },
-			"Refuse requests of clients that did not authenticate with one of the schemes below.").protects(),
+			"Rejects requests from clients that have not authenticated with one of the schemes in enforce.auth.schemes.").protects(),
 		keyList("enforce.auth.schemes", "", func(c *Config) any { return &c.Access.EnforceSchemes },
-			"Schemes that satisfy enforce.auth.enabled, separated by commas."),
+			"Authentication schemes that satisfy enforce.auth.enabled, separated by commas."),
 	},
 }

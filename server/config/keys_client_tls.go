@@ -3,59 +3,68 @@ package config
 import "slices"
 
 var clientTLSGroup = &keyGroup{
-	title: "Clients: TLS",
-	intro: "Clients may connect over TLS, at a port of its own or at clientPort. Both ports share all limits.",
+	title: "Client TLS",
+	intro: "Clients can connect over TLS on a separate port or on clientPort. All limits apply to both ports together.",
 	keys: slices.Concat([]*keyRow{
 		keyPort("secureClientPort", "", 0, func(c *Config) any { return &c.Client.SecurePort },
-			"Port for clients over TLS; 0 takes any free one. It may be the only port for clients."),
+			"Port for TLS client connections. 0 picks a free port. It may be the only client port."),
 		keyText("secureClientPortAddress", "", func(c *Config) any { return &c.Client.SecureAddress },
-			"Address or host name to listen on for them; empty or 0.0.0.0 means all interfaces.").means("all interfaces"),
+			"Address or host name that secureClientPort listens on. Empty or 0.0.0.0 means all interfaces.").means("all interfaces"),
 		keyBool("client.portUnification", "false", func(c *Config) any { return &c.Client.PortUnification },
-			"Clients may speak TLS at clientPort, too. What they send first tells."),
+			"Accepts TLS as well as plaintext connections on clientPort. The protocol is detected from the first bytes of each connection."),
 	}, tlsKeys(clientSSL, func(c *Config) *TLS { return &c.ClientTLS }), []*keyRow{
 		keyMeasure("ssl.handshakeDetectionTimeoutMillis", "5000", unitMillis, 1, func(c *Config) any { return &c.Client.FirstByte },
-			"At a port where TLS is spoken, a connection that has said nothing by then is closed.").raise(1, "5000"),
+			"Time in milliseconds that a new connection to a TLS-enabled client port has to send its first bytes before it is "+
+				"closed.").raise(1, "5000"),
 		keyCount("netty.server.outstandingHandshake.limit", "1000", 0, func(c *Config) any { return &c.Client.MaxHandshakes },
-			"Handshakes that may wait for their clients at a time; beyond it the one that has waited longest is closed for the next. "+
-				"0 sets no limit.").below(0, "0"),
-		keyBool("netty.server.earlyDropSecureConnectionHandshakes", "false", nil, "No handshakes while nothing is served.").
+			"Maximum number of TLS handshakes that are waiting for the client. At the limit, each new handshake closes the one that has waited "+
+				"longest. 0 means unlimited.").below(0, "0"),
+		keyBool("netty.server.earlyDropSecureConnectionHandshakes", "false", nil, "In ZooKeeper, skips TLS handshakes while the server is not "+
+			"serving clients.").
 			without(alwaysDone).idleAt("*"),
 		keyBool("client.certReload", "false", func(c *Config) any { return &c.ClientCerts.Reload },
-			"New connections use files of keys and authorities that have changed since the start. A broken one leaves the old in use."),
-		keyBool("client.secure", "false", nil, "TLS in the Java client.").without("it is a setting of clients").idleAt("*"),
+			"Reloads the client keystore and truststore when the files change. New connections use the new files. If a changed file is invalid, "+
+				"the previous one stays in use."),
+		keyBool("client.secure", "false", nil, "Enables TLS in ZooKeeper's Java client.").without("this is a client-side setting").idleAt("*"),
 		keyBool("ssl.clientHostnameVerification", "false", func(c *Config) any { return &c.ClientCerts.CheckClient },
-			"The certificate of a client must name the address from which it connects.").protects(),
+			"Requires a client's certificate to match the address that the client connects from.").protects(),
 		keyBool("ssl.hostnameVerification", "true", func(c *Config) any { return &c.ClientCerts.CheckHostname },
-			"With false, clientHostnameVerification is off, too. In clients it is about the server's certificate."),
+			"Setting this to false also disables ssl.clientHostnameVerification. In a client's configuration, the same key controls host name "+
+				"verification of the server's certificate."),
 		keyBool("ssl.allowReverseDnsLookup", "false", func(c *Config) any { return &c.ClientCerts.ReverseLookup },
-			"The certificate may also name what that address is resolved back to."),
+			"With ssl.clientHostnameVerification, also accepts a certificate that matches the reverse DNS name of the client's address."),
 		keyBool("ssl.crl", "false", func(c *Config) any { return &c.ClientCerts.CRL },
-			"Refuse clients whose certificate was revoked, by the lists at the addresses that certificates name. One whose list can't be "+
-				"had is refused, too.").protects(),
+			"Rejects revoked client certificates, using the CRLs at the distribution points that the certificates name. A client is also rejected "+
+				"if its CRL cannot be fetched.").protects(),
 		keyBool("ssl.ocsp", "false", func(c *Config) any { return &c.ClientCerts.OCSP },
-			"The same by asking the responders that certificates name, and by lists where none answers.").protects(),
+			"Rejects revoked client certificates, using the OCSP responders that the certificates name. Falls back to CRLs if no responder "+
+				"answers.").protects(),
 		keyText("ssl.crl.location", "", func(c *Config) any { return &c.ClientCerts.CRLFile },
-			"File with lists of revoked certificates, or a folder of such files: it needs no network. All authorities between a "+
-				"certificate and the trust store must have theirs in it, unless crl or ocsp finds them.").ofFile().ours(),
+			"CRL file, or directory of CRL files, for checking client certificates without network access. It must contain a CRL from every CA in "+
+				"the chain up to the truststore, unless ssl.crl or ssl.ocsp covers that CA.").ofFile().ours(),
 		keyText("ssl.authProvider", "x509", func(c *Config) any { return &c.ClientCerts.Provider },
-			"Scheme by which certificates prove who clients are."),
+			"Authentication scheme that derives a client's identity from its certificate."),
 		keyText("X509AuthenticationProvider.superUser", "", func(c *Config) any { return &c.ClientCerts.SuperUser },
-			"Subject of the super user's certificate, as whoAmI shows it: CN=admin,O=example."),
+			"Subject of the superuser's client certificate, as whoAmI prints it, for example CN=admin,O=example."),
 		keyWord("ssl.x509.clientCertIdType", "", []string{"", "SAN"}, func(c *Config) any { return &c.ClientCerts.IDType },
-			"SAN takes a client's id from the alternative names of its certificate, if exactly one matches; as some builds of ZooKeeper do.").
+			"Source of a client's x509 identity. SAN uses a subject alternative name of the certificate if exactly one matches, as some ZooKeeper "+
+				"builds do. If empty, the certificate's subject is used.").
 			means("the subject"),
 		keyMeasure("ssl.x509.clientCertIdSanMatchType", "-1", valueUnit{}, -1, func(c *Config) any { return &c.ClientCerts.SANKind },
-			"Kind of alternative name: 1 is an address of e-mail, 2 a host, 4 a name as that of a subject, 6 a URI, 7 an IP address, 8 a number.").
+			"Type of the subject alternative name to use when ssl.x509.clientCertIdType is SAN: 1 is an email address, 2 a DNS name, 4 a "+
+				"directory name, 6 a URI, 7 an IP address and 8 a registered ID.").
 			upTo(8).means("none"),
 		keyText("ssl.x509.clientCertIdSanMatchRegex", ".*", func(c *Config) any { return &c.ClientCerts.SANMatch },
-			"Regular expression that is in the name that counts."),
+			"Regular expression that selects the subject alternative name when ssl.x509.clientCertIdType is SAN. It may match any part of the "+
+				"name."),
 		keyText("ssl.x509.clientCertIdSanExtractRegex", ".*", func(c *Config) any { return &c.ClientCerts.SANExtract },
-			"Regular expression for the part of that name that is the id."),
+			"Regular expression that extracts the client's identity from the selected subject alternative name."),
 		keyCount("ssl.x509.clientCertIdSanExtractMatcherGroupIndex", "0", 0, func(c *Config) any { return &c.ClientCerts.SANGroup },
-			"Group of clientCertIdSanExtractRegex that is the id; 0 is all that it finds."),
-		keyText("ssl.sslProvider", "JDK", nil, "Library that encrypts.").without("Go's own library does").idleAt("*"),
-		keyText("ssl.context.supplier.class", "", nil, "Class of Java that makes connections.").
-			without("no class of Java can be loaded here: keys come from files"),
-		keyFamily("ssl.", "<name>", "Other rules of TLS for clients.").without("there is nothing like it here"),
+			"Capture group of ssl.x509.clientCertIdSanExtractRegex that holds the client's identity. 0 means the entire match."),
+		keyText("ssl.sslProvider", "JDK", nil, "In ZooKeeper, selects the TLS "+
+			"implementation.").without("Troupe always uses Go's TLS library").idleAt("*"),
+		keyText("ssl.context.supplier.class", "", nil, "In ZooKeeper, the Java class that supplies the SSLContext for client connections.").
+			without("Troupe cannot load Java classes and reads keys only from files"),
+		keyFamily("ssl.", "<name>", "Other TLS settings for client connections.").without("Troupe has no equivalent setting"),
 	}),
 }

@@ -1,16 +1,17 @@
 package config
 
 var consoleGroup = &keyGroup{
-	title: "Console",
-	intro: "Pages for people at the admin port. What they show of nodes and change there is what the user may, by the ACLs.",
+	title: "Web console",
+	intro: "The web console on the admin port. ACLs determine which nodes a console user can see and change.",
 	keys: []*keyRow{
 		keyBool("console.enabled", "true", func(c *Config) any { return &c.Console.Enabled },
-			"Serve the console at the admin port.").ours(),
+			"Serves the web console on the admin port.").ours(),
 		keyBool("console.write", "false", func(c *Config) any { return &c.Console.Write },
-			"Let its users change nodes and end sessions, after a click that says so.").ours(),
+			"Allows console users to change nodes and close sessions, after an explicit confirmation in the console.").ours(),
 		keyText("console.name", "", func(c *Config) any { return &c.Console.Name },
-			"The ensemble's name, which each page shows.").ours(),
+			"Name of the ensemble, shown on every console page.").ours(),
 		keyText("console.color", "orange", func(c *Config) any { return &c.Console.Color },
-			"The name's color, so that nobody takes one ensemble for another: orange, red, green, blue, purple, gray or #rrggbb.").ours(),
+			"Color of the ensemble name in the console, which helps to tell ensembles apart: orange, red, green, blue, purple, gray or "+
+				"#rrggbb.").ours(),
 	},
 }

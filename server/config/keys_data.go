@@ -3,67 +3,75 @@ package config
 import "math"
 
 var dataGroup = &keyGroup{
-	title: "Data",
-	intro: "Where the state lives and how long old files stay.",
+	title: "Storage and snapshots",
+	intro: "Data directories, snapshots, the transaction log, and purging of old files.",
 	keys: []*keyRow{
 		keyText("dataDir", "./troupe-data", func(c *Config) any { return &c.Data.Dir },
-			"Folder of snapshots and myid, and of the log unless dataLogDir is set.").
-			inFile("").means("must be set").ofFile(),
+			"Data directory. It holds the snapshots, the myid file and, unless dataLogDir is set, the transaction log.").
+			inFile("").means("required").ofFile(),
 		keyText("dataLogDir", "", func(c *Config) any { return &c.Data.LogDir },
-			"Folder of the transaction log; a disk of its own makes writes faster.").means("dataDir").ofFile(),
+			"Directory for the transaction log. A dedicated disk makes writes faster.").means("dataDir").ofFile(),
 		keyCount("snapCount", "100000", 2, func(c *Config) any { return &c.Data.SnapCount },
-			"Transactions between snapshots, drawn at random from the upper half so that servers don't do it at once.").raise(2, "2"),
+			"Maximum number of transactions between snapshots. The actual number is chosen at random between half of this value and the full "+
+				"value, so that servers do not all take snapshots at the same time.").raise(2, "2"),
 		keyMeasure("snapSizeLimitInKb", "4194304", unitKiB, -1, func(c *Config) any { return &c.Data.SnapSizeLimit },
-			"Size of log between snapshots; 0 or less sets no limit by size.").upTo(math.MaxInt64).below(0, "-1"),
+			"Amount of transaction log, in KiB, that triggers a snapshot. 0 or less disables size-based "+
+				"snapshots.").upTo(math.MaxInt64).below(0, "-1"),
 		keyWord("snapshot.compression.method", "", []string{"", "zstd", "gz", "snappy"},
 			func(c *Config) any { return &c.Data.SnapCompression },
-			"Compression of snapshots; gz and snappy are taken as zstd.").orAny(),
+			"Compression algorithm for snapshots. If empty, snapshots are not compressed. The values gz and snappy are treated as zstd.").orAny(),
 		keyBool("snapshot.trust.empty", "false", func(c *Config) any { return &c.Data.SnapTrustEmpty },
-			"Start even though there is a log but no snapshot. Only for a migration; it can hide lost files."),
+			"Allows startup when there is a transaction log but no snapshot. Use it only for a migration, because it can hide the loss of files."),
 		keyBool("db.autocreate", "true", func(c *Config) any { return &c.Data.Autocreate },
-			"With false, a member that has no data, or has lost some, doesn't vote until it has copied a leader's, even if it has not met "+
-				"its ensemble yet. "+
-				"A file named initialize in dataDir lets an empty one vote once; a new ensemble needs it on all members."),
+			"If false, a member with missing or incomplete data does not vote until it has synchronized with a leader, even if it has never "+
+				"contacted its ensemble. A file named initialize in dataDir lets an empty member vote once; to bootstrap a new ensemble, create "+
+				"that file on all members."),
 		keyBool("datadir.autocreate", "true", func(c *Config) any { return &c.Data.DirAutocreate },
-			"Make dataDir and dataLogDir where they don't exist. With false that is an error: a disk may not be mounted."),
+			"Creates dataDir and dataLogDir if they do not exist. If false, a missing directory is an error, which protects against starting "+
+				"without a mounted disk."),
 		keyMeasure("preAllocSize", "65536", unitKiB, 0, func(c *Config) any { return &c.Log.PreAllocSize },
-			"What a log file reserves at a time before it is used; at least 64, at most 2097152.").upTo(math.MaxInt64).below(0, "0"),
+			"Amount of disk space, in KiB, that is preallocated at a time for a transaction log file. The effective value is between 64 and "+
+				"2097152.").upTo(math.MaxInt64).below(0, "0"),
 		keyMeasure("txnLogSizeLimitInKb", "-1", unitKiB, -1, func(c *Config) any { return &c.Log.SizeLimit },
-			"Size after which a new log file is begun, at least 64. A snapshot begins one too.").
-			means("64 MiB, or preAllocSize if it is more").upTo(math.MaxInt64).below(1, "-1"),
+			"Size in KiB (at least 64) at which a new transaction log file is started. Each snapshot also starts a new file.").
+			means("64 MiB, or preAllocSize if larger").upTo(math.MaxInt64).below(1, "-1"),
 		keyBool("forceSync", "yes", func(c *Config) any { return &c.Log.ForceSync },
-			"Bring a write to the disk before it is acknowledged. With no, a power cut loses acknowledged writes.").turnedBy(onlyNo),
+			"Syncs each write to disk (fsync) before acknowledging it. If set to no, a power failure can lose acknowledged "+
+				"writes.").turnedBy(onlyNo),
 		keyMeasure("fsync.warningthresholdms", "1000", unitMillis, 0, func(c *Config) any { return &c.Log.SyncWarning },
-			"An fsync that takes longer is logged.").below(0, "0"),
+			"Logs a warning when an fsync of the transaction log takes longer than this many milliseconds.").below(0, "0"),
 		keyMeasure("flushDelay", "0", unitMillis, 0, func(c *Config) any { return &c.Log.FlushDelay },
-			"Longest wait for more writes before an fsync; 0 shares an fsync only among writes that queued already.").below(0, "0"),
+			"Maximum time in milliseconds to wait for more writes before an fsync of the transaction log. With 0, only writes that are already "+
+				"queued share an fsync.").below(0, "0"),
 		keyMeasure("maxWriteQueuePollTime", "-1", unitMillis, -1, func(c *Config) any { return &c.Log.MaxQueuePoll },
-			"With flushDelay: an idle time that ends the wait early.").means("a third of flushDelay").below(-1, "-1"),
+			"When flushDelay is set, the log is synced early if no write arrives for this many milliseconds. -1 means a third of "+
+				"flushDelay.").means("a third of flushDelay").below(-1, "-1"),
 		keyCount("maxBatchSize", "1000", 0, func(c *Config) any { return &c.Log.MaxBatchCount },
-			"Transactions that end the wait for an fsync; 0 sets no such limit.").below(0, "0"),
+			"Number of pending transactions that triggers an fsync without waiting for flushDelay. 0 means unlimited.").below(0, "0"),
 		keyMeasure("autopurge.purgeInterval", "1", unitHours, 0, func(c *Config) any { return &c.Purge.Interval },
-			"Time between removals of old snapshots and log files; 0 never removes any (ZooKeeper's default).").below(0, "0"),
+			"Interval in hours between purges of old snapshots and transaction log files. 0 disables purging (ZooKeeper's default).").below(0, "0"),
 		keyCount("autopurge.snapRetainCount", "3", 1, func(c *Config) any { return &c.Purge.RetainCount },
-			"Snapshots to keep, with the log that recovery from the oldest of them needs; raised to 3 if less.").raise(3, "3"),
+			"Number of snapshots that a purge keeps, together with the transaction log needed to recover from the oldest one. Values below 3 are "+
+				"raised to 3.").raise(3, "3"),
 	},
 }
 
 var nodesGroup = &keyGroup{
-	title: "Nodes and quotas",
+	title: "TTL nodes, containers and quotas",
 	keys: []*keyRow{
 		keyBool("extendedTypesEnabled", "true", func(c *Config) any { return &c.Nodes.ExtendedTypes },
-			"TTL nodes (off in ZooKeeper). Server ids go up to 254 then."),
+			"Enables TTL nodes (disabled by default in ZooKeeper). When enabled, the highest allowed server id is 254."),
 		keyBool("emulate353TTLNodes", "false", func(c *Config) any { return &c.Nodes.Emulate353TTL },
-			"The first start on a ZooKeeper's data finds TTL nodes as ZooKeeper 3.5.3 wrote them."),
+			"Recognizes TTL nodes in the format of ZooKeeper 3.5.3 when ZooKeeper's data is imported on the first start."),
 		keyMeasure("znode.container.checkIntervalMs", "60000", unitMillis, 1,
 			func(c *Config) any { return &c.Nodes.ContainerInterval },
-			"Time between looks for containers and TTL nodes to remove."),
+			"Interval in milliseconds between checks for empty container nodes and expired TTL nodes to delete."),
 		keyCount("znode.container.maxPerMinute", "10000", 1,
-			func(c *Config) any { return &c.Nodes.ContainerMaxPerMinute }, "Such removals a minute at most."),
+			func(c *Config) any { return &c.Nodes.ContainerMaxPerMinute }, "Maximum number of container and TTL nodes that are deleted per minute."),
 		keyMeasure("znode.container.maxNeverUsedIntervalMs", "0", unitMillis, 0,
 			func(c *Config) any { return &c.Nodes.ContainerNeverUsedMax },
-			"Remove containers that never had a child after it; 0 keeps them."),
+			"Time in milliseconds after which a container node that has never had a child is deleted. 0 keeps such containers."),
 		keyBool("enforceQuota", "false", func(c *Config) any { return &c.Nodes.EnforceQuota },
-			"Refuse writes beyond a hard quota limit; soft limits are only logged."),
+			"Rejects writes that would exceed a hard quota limit. Exceeding a soft limit is only logged."),
 	},
 }

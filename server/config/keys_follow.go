@@ -1,14 +1,17 @@
 package config
 
 var followGroup = &keyGroup{
-	title: "Moving from a running ZooKeeper",
-	intro: "The same on all members. troupe takeover ends it, and these keys have no effect from then on.",
+	title: "Migration from a running ZooKeeper",
+	intro: "Configure all members to follow the same ZooKeeper ensemble. `troupe takeover` completes the migration, and these keys have no " +
+		"effect afterward.",
 	keys: []*keyRow{
 		keyList("followZookeeper", "", func(c *Config) any { return &c.Follow.Servers },
-			"The servers of a ZooKeeper ensemble, host:port with the first port of their server.N lines, separated by commas. This server "+
-				"copies their data, keeps up with each change and serves clients: reads itself, writes through ZooKeeper.").ours(),
+			"Servers of the ZooKeeper ensemble to follow, as host:port separated by commas. Use the quorum port, which is the first port in "+
+				"ZooKeeper's server.N lines. This server replicates ZooKeeper's data and serves clients: it answers reads itself and forwards "+
+				"writes to ZooKeeper.").ours(),
 		keyMeasure("followZookeeperId", "0", valueUnit{}, 0, func(c *Config) any { return &c.Follow.ID },
-			"This server's id as an observer of that ensemble: one that no server there and no other member here has.").upTo(longestObserver).
-			ours().means("100 and its own id"),
+			"Server id that this server uses as an observer of the ZooKeeper ensemble. It must differ from the ids of all ZooKeeper servers and "+
+				"from the followZookeeperId of every other member.").upTo(longestObserver).
+			ours().means("100 + myid"),
 	},
 }

@@ -2,30 +2,34 @@ package config
 
 var kerberosGroup = &keyGroup{
 	title: "Kerberos",
-	intro: "Where Kerberos is configured, and what users are called in ACLs: the user of alice/host@REALM is sasl:alice/host@REALM unless a " +
-		"key below says otherwise.",
+	intro: "The Kerberos configuration, and the mapping from principals to ACL identities. By default, the principal alice/host@REALM has " +
+		"the identity sasl:alice/host@REALM.",
 	keys: []*keyRow{
 		keyText("java.security.krb5.conf", "", func(c *Config) any { return &c.Kerberos.ConfFile },
-			"Kerberos' configuration; without it the files in the variable KRB5_CONFIG, or else /etc/krb5.conf.").ofFile(),
+			"Path of the Kerberos configuration file (krb5.conf). If empty, the files in the KRB5_CONFIG environment variable are used, or else "+
+				"/etc/krb5.conf.").ofFile(),
 		keyText("java.security.krb5.realm", "", func(c *Config) any { return &c.Kerberos.Realm },
-			"Default realm, whatever that file says."),
+			"Default Kerberos realm. It overrides default_realm in krb5.conf."),
 		keyText("java.security.krb5.kdc", "", func(c *Config) any { return &c.Kerberos.KDC },
-			"Hosts of that realm's KDCs, with colons between."),
+			"KDC hosts for the realm in java.security.krb5.realm, separated by colons."),
 		keyBool("requireKerberosConfig", "false", func(c *Config) any { return &c.Kerberos.Required },
-			"Don't start with SASL while Kerberos' configuration has no default realm."),
+			"Prevents startup if SASL is enabled and the Kerberos configuration has no default realm."),
 		keyBool("kerberos.removeHostFromPrincipal", "false", func(c *Config) any { return &c.Kerberos.RemoveHost },
-			"Users are called without the host: alice@REALM."),
+			"Removes the host from a principal to form the user name: alice/host@REALM becomes alice@REALM."),
 		keyBool("kerberos.removeRealmFromPrincipal", "false", func(c *Config) any { return &c.Kerberos.RemoveRealm },
-			"Users are called without the realm: alice/host."),
+			"Removes the realm from a principal to form the user name: alice/host@REALM becomes alice/host."),
 		keyText("security.auth_to_local", "DEFAULT", func(c *Config) any { return &c.Kerberos.Rules },
-			"Rules that make the first part of a user's name, as Hadoop has them: RULE:[2:$1@$0](nn@.*)s/.*/hdfs/ DEFAULT."),
+			"Hadoop-style auth_to_local rules that map a principal to the first component of the user name, for example "+
+				"RULE:[2:$1@$0](nn@.*)s/.*/hdfs/ DEFAULT."),
 		keyBool("kerberos.canonicalizeHostNames", "false", func(c *Config) any { return &c.Kerberos.CanonicalDNS },
-			"Members are known to Kerberos by the name that DNS has for their address."),
-		keyMeasure("kerberos.minReLoginTimeMs", "60000", unitMillis, 0, nil, "Least time between two logins of a server.").
+			"Uses the canonical DNS name of a member's address, instead of its configured host name, in the member's Kerberos principal."),
+		keyMeasure("kerberos.minReLoginTimeMs", "60000", unitMillis, 0, nil, "In ZooKeeper, the minimum time between two Kerberos logins of "+
+			"the server.").
 			without(noRelogin).idleAt("*"),
-		keyText("kinit", "/usr/bin/kinit", nil, "Program that renews the server's tickets.").without(noRelogin).idleAt("*"),
-		keyText("jaasLoginRenew", "", nil, "Time between logins of the server.").without(noRelogin).idleAt("*"),
+		keyText("kinit", "/usr/bin/kinit", nil, "In ZooKeeper, the path of the kinit program that renews the server's "+
+			"tickets.").without(noRelogin).idleAt("*"),
+		keyText("jaasLoginRenew", "", nil, "In ZooKeeper, the interval between Kerberos logins of the server.").without(noRelogin).idleAt("*"),
 	},
 }
 
-const noRelogin = "a server logs in when it needs a ticket, and never runs kinit"
+const noRelogin = "Troupe logs in whenever it needs a ticket and never runs kinit"

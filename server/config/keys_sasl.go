@@ -1,29 +1,32 @@
 package config
 
 var saslGroup = &keyGroup{
-	title: "Clients: SASL",
-	intro: "Clients that authenticate by Kerberos, or by a name and a password that is never sent. A server has the scheme sasl if its " +
-		"login configuration has a section for clients, or if authProvider.sasl names SASLAuthenticationProvider.",
+	title: "Client SASL",
+	intro: "Clients can authenticate with Kerberos (GSSAPI) or with a user name and password (DIGEST-MD5, which never sends the password). " +
+		"The sasl scheme is enabled if the JAAS file has a section for verifying clients, or if authProvider.sasl names " +
+		"SASLAuthenticationProvider.",
 	keys: []*keyRow{
 		keyText("java.security.auth.login.config", "", func(c *Config) any { return &c.SASL.LoginFile },
-			"File of Java's login configuration (JAAS): users as user_<name>=\"<password>\", or the server's key for Kerberos.").ofFile(),
-		keyText("sasl.serverconfig", "Server", func(c *Config) any { return &c.SASL.Section }, "Section of that file for clients."),
+			"Path of the JAAS configuration file. It lists users as user_<name>=\"<password>\", or names the server's Kerberos keytab.").ofFile(),
+		keyText("sasl.serverconfig", "Server", func(c *Config) any { return &c.SASL.Section }, "JAAS section used to verify clients."),
 		keyText("sasl.users", "", func(c *Config) any { return &c.SASL.Users },
-			"Names of clients instead of that section, separated by commas.").ours(),
-		keyText("sasl.passwords", "", func(c *Config) any { return &c.SASL.Passwords }, "Their passwords, in the same order.").ours().hidden(),
+			"User names of SASL clients, separated by commas. Replaces the JAAS section in sasl.serverconfig.").ours(),
+		keyText("sasl.passwords", "", func(c *Config) any { return &c.SASL.Passwords }, "Passwords of the users in sasl.users, in the same "+
+			"order.").ours().hidden(),
 		keyBool("sessionRequireClientSASLAuth", "false", func(c *Config) any { return &c.Access.RequireClientSASL },
-			"Refuse clients without SASL, whatever enforce.auth.* says.").protects(),
+			"Rejects clients that have not authenticated with SASL. It overrides the enforce.auth.* settings.").protects(),
 		keyBool("allowSaslFailedClients", "false", func(c *Config) any { return &c.SASL.KeepFailed },
-			"Let clients go on as strangers whose authentication has failed, unless it is required."),
-		keyText("superUser", "", func(c *Config) any { return &c.SASL.SuperUser }, "SASL name of a super user."),
-		keyFamily("superUser.", "<name>", "More of them."),
+			"Lets a client whose SASL authentication failed continue unauthenticated, unless authentication is required."),
+		keyText("superUser", "", func(c *Config) any { return &c.SASL.SuperUser }, "SASL user name of a superuser, who bypasses all ACLs."),
+		keyFamily("superUser.", "<name>", "SASL user names of additional superusers, one per key."),
 		keyText("SASLAuthenticationProvider.superPassword", "", func(c *Config) any { return &c.SASL.SuperPassword },
-			"Password of the user super, if the file has that user, instead of the one there.").hidden(),
+			"Overrides the password of the user super in the JAAS file. Applies only if the file defines that user.").hidden(),
 		keyText("letAnySaslUserDoX", "", func(c *Config) any { return &c.SASL.AnyUser },
-			"Id of entries in ACLs, sasl:<id>, that stand for all clients with SASL."),
-		keyText("requireClientAuthScheme", "", nil, "Refuse clients that authenticate otherwise.").
-			without("ZooKeeper doesn't read it any more either; sessionRequireClientSASLAuth=true refuses clients without SASL"),
-		keyFamily("authProvider.", "<name>", "A scheme by ZooKeeper's class for it, of which SASLAuthenticationProvider, "+
-			"X509AuthenticationProvider and EnsembleAuthenticationProvider turn one on. digest and ip are always there, x509 with TLS for clients."),
+			"Wildcard id for ACLs: an entry sasl:<id> with this id matches every client that has authenticated with SASL."),
+		keyText("requireClientAuthScheme", "", nil, "In older ZooKeeper versions, rejects clients that use a different authentication scheme.").
+			without("ZooKeeper no longer reads it either; use sessionRequireClientSASLAuth=true to reject clients without SASL"),
+		keyFamily("authProvider.", "<name>", "Enables an authentication scheme by its ZooKeeper class name: SASLAuthenticationProvider, "+
+			"X509AuthenticationProvider or EnsembleAuthenticationProvider. The digest and ip schemes need no entry, and client TLS enables x509 "+
+			"automatically."),
 	},
 }

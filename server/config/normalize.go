@@ -82,7 +82,7 @@ func (k *keyRow) normalize(written string, from originKind, withFile bool) (valu
 	if shown == "" {
 		shown = "none"
 	}
-	return value, fmt.Sprintf("%.40q is passed over, as by ZooKeeper, and the default counts: %s; allowed: %s",
+	return value, fmt.Sprintf("ignoring invalid value %.40q and using the default (%s), as ZooKeeper does; allowed: %s",
 		written, shown, k.rangeText())
 }
 
@@ -108,7 +108,7 @@ func (k *keyRow) normalizeSwitch(written string, lenient, ours bool) (value, rem
 			return written, ""
 		}
 		return strconv.FormatBool(seems), fmt.Sprintf(
-			"%q counts as %t here; ZooKeeper takes true and false alone, and doesn't start with this", written, seems)
+			"%q is treated as %t; ZooKeeper accepts only true or false and would not start with this value", written, seems)
 	}
 	if !known && !lenient {
 		return written, ""
@@ -121,9 +121,9 @@ func (k *keyRow) normalizeSwitch(written string, lenient, ours bool) (value, rem
 	case known && ours && k.word.text == "":
 		return strconv.FormatBool(seems), ""
 	case known && seems && !means && k.guard:
-		return "true", fmt.Sprintf("%.40q counts as on, as it asks for a protection; ZooKeeper takes the word true alone", written)
+		return "true", fmt.Sprintf("%.40q is treated as on because this is a security setting; ZooKeeper accepts only true", written)
 	case !known || seems != means:
-		remark = fmt.Sprintf("is %s, as in ZooKeeper: only the word %s turns it %s, not %.40q",
+		remark = fmt.Sprintf("is %s, as in ZooKeeper: only the value %s turns it %s, not %.40q",
 			onOff(means), word.text, onOff(word.means), written)
 	}
 	return strconv.FormatBool(means), remark
@@ -144,5 +144,5 @@ func (k *keyRow) raised(written string, n int64) (value, remark string) {
 	case k.low.quiet:
 		return k.low.as, ""
 	}
-	return k.low.as, fmt.Sprintf("%s counts as %s, as in ZooKeeper", written, k.low.as)
+	return k.low.as, fmt.Sprintf("%s is treated as %s, as in ZooKeeper", written, k.low.as)
 }

@@ -19,8 +19,8 @@ func (l *loader) validateEncoding() {
 	for _, name := range l.sortedNames() {
 		entry, key := l.entries[name], l.keys[name]
 		if key.guard && entry.origin.kind == originFile && key.asks(entry.value) {
-			l.problem(entry, "a protection can't stand in a file that is saved as UTF-16, as other programs find no key in it and "+
-				"would let everybody in: save the file as UTF-8")
+			l.problem(entry, "security settings are not allowed in a UTF-16 file, because other programs cannot read it and would run "+
+				"unprotected: save the file as UTF-8")
 		}
 	}
 }

@@ -25,8 +25,8 @@ func (l *loader) collectProviders() {
 		switch entry.value {
 		case saslProvider, x509Provider, ensembleProvider, authClasses + "DigestAuthenticationProvider", authClasses + "IPAuthenticationProvider":
 		default:
-			l.warn(entry.origin, entry.key, "has no effect: no class of Java can be loaded here. The schemes digest, ip, sasl, x509 and ensemble "+
-				"are there; a Go program that embeds the server can add others")
+			l.warn(entry.origin, entry.key, "has no effect: Troupe cannot load Java classes. The digest, ip, sasl, x509 and ensemble schemes are "+
+				"built in; a Go program that embeds the server can add others")
 		}
 	}
 }

@@ -55,12 +55,12 @@ func (l *loader) validateQuorumTLS() {
 		why = "portUnification"
 	}
 	if t.KeyStore == "" {
-		l.fail(quorumSSL+"keyStore.location", fmt.Sprintf("must be set with %s=true: a file with this server's certificate, those between "+
-			"it and its authority, and its private key", why))
+		l.fail(quorumSSL+"keyStore.location", fmt.Sprintf("must be set with %s=true: a keystore with this server's certificate, any "+
+			"intermediate CA certificates, and its private key", why))
 	}
 	if t.TrustStore == "" {
-		l.fail(quorumSSL+"trustStore.location", fmt.Sprintf("must be set with %s=true: a file with the certificates of the authorities "+
-			"that make servers' certificates", why))
+		l.fail(quorumSSL+"trustStore.location", fmt.Sprintf("must be set with %s=true: a truststore with the certificates of the CAs that "+
+			"issue server certificates", why))
 	}
 	shared := t.shared()
 	if _, key, err := shared.Options(); err != nil {
@@ -69,12 +69,12 @@ func (l *loader) validateQuorumTLS() {
 	l.warnPassedOver(quorumSSL, &shared)
 	if t.ClientAuth != "NEED" {
 		l.warnIf("ssl.quorum.clientAuth", func(v string) string {
-			return v + ": whoever reaches the ports between servers can take part as a server; NEED keeps others out"
+			return v + " lets anyone who can reach the quorum and election ports act as a member; use NEED to prevent that"
 		})
 	}
 	if t.AcceptPlain {
 		l.warnIf("portUnification", func(string) string {
-			return "whoever reaches the ports between servers can take part as a server; set it to false when all servers have sslQuorum=true"
+			return "anyone who can reach the quorum and election ports can act as a member; set it to false once all servers have sslQuorum=true"
 		})
 	}
 }
@@ -110,9 +110,9 @@ func (t QuorumTLS) Source(hosts func() []string, reloaded func(error)) (*tlsconf
 	o.CRL, o.OCSP, o.CRLFile, o.Reload, o.Reloaded = t.CRL, t.OCSP, t.CRLFile, true, reloaded
 	switch {
 	case t.KeyStore == "":
-		return nil, fmt.Errorf("%skeyStore.location: no file is set", quorumSSL)
+		return nil, fmt.Errorf("%skeyStore.location is not set", quorumSSL)
 	case t.TrustStore == "": // the system's CAs would admit too many peers
-		return nil, fmt.Errorf("%strustStore.location: no file is set", quorumSSL)
+		return nil, fmt.Errorf("%strustStore.location is not set", quorumSSL)
 	}
 	s, err := tlsconfig.New(o)
 	if err != nil {

@@ -12,26 +12,26 @@ func (l *loader) remark() {
 	c := l.cfg
 	l.warnIf("snapshot.compression.method", func(v string) string {
 		if v == "gz" || v == "snappy" {
-			return v + " is not made here, snapshots are compressed with zstd"
+			return v + " is not supported; snapshots are compressed with zstd instead"
 		}
 		return ""
 	})
 	l.warnIf("metricsProvider.className", func(v string) string {
 		if v != "" && !c.Metrics.Enabled && !strings.HasSuffix(v, "DefaultMetricsProvider") &&
 			!strings.HasSuffix(v, "NullMetricsProvider") {
-			return "not known, ignored; Prometheus is the provider that exists"
+			return "unknown metrics provider, ignored; only Prometheus is supported"
 		}
 		return ""
 	})
 	l.warnIf("forceSync", func(string) string {
 		if !c.Log.ForceSync {
-			return "writes are acknowledged before they are on disk: a power cut loses acknowledged data"
+			return "writes are acknowledged before they are synced to disk: a power failure can lose acknowledged data"
 		}
 		return ""
 	})
 	l.warnIf("skipACL", func(string) string {
 		if c.Access.SkipACL {
-			return "no ACL is checked, every client may do everything"
+			return "ACL checks are disabled: every client has full access"
 		}
 		return ""
 	})
@@ -53,10 +53,13 @@ func pathRemark(path string, from originKind) string {
 		return ""
 	}
 	if literalPath.MatchString(path) {
-		return "counts as it is written: quotes, ~, variables and drives of Windows mean nothing here. It is " + full + "; write the path itself"
+		return "the path is used literally: quotes, ~, variables and Windows drive letters are not interpreted. It resolves " +
+			"to " + full + "; use a plain path"
 	}
 	if from == originFile && !filepath.IsAbs(path) && !strings.HasPrefix(path, ".") {
-		return "is relative to the folder in which the server is started, now it is " + full + "; write it in full, or with ./ if that is meant"
+		return "the path is relative to the server's working directory and currently resolves " +
+			"to " + full + "; use an absolute path, or start it with ./ if " +
+			"this is intended"
 	}
 	return ""
 }
@@ -66,7 +69,7 @@ func (e sourceEntry) commentHint() string {
 	if e.origin.kind != originFile || hides(e.key) || !comment.MatchString(e.value) {
 		return ""
 	}
-	return "; what stands behind # is no comment but part of the value: give it a line of its own"
+	return "; the text after # is part of the value, not a comment: move the comment to its own line"
 }
 
 // idleSetting has no effect though it asks for something.
@@ -144,7 +147,7 @@ func (l *loader) remarkEnsemble() {
 	if self, ok := e.Self(); ok {
 		l.warnIf("peerType", func(v string) string {
 			if !strings.EqualFold(v, self.Role.String()) {
-				return fmt.Sprintf("the server.%d line says %s, which counts", self.ID, self.Role)
+				return fmt.Sprintf("overridden by the server.%d line, which specifies %s", self.ID, self.Role)
 			}
 			return ""
 		})
@@ -154,15 +157,15 @@ func (l *loader) remarkEnsemble() {
 	}
 	if participants == 2 {
 		l.warnings = append(l.warnings, Warning{Source: source,
-			Text: "two participants: neither may fail; three are the least that survive the loss of one"})
+			Text: "an ensemble with two participants cannot tolerate any failure; at least three are needed to tolerate one"})
 	} else if participants > 0 && participants%2 == 0 {
 		l.warnings = append(l.warnings, Warning{Source: source, Text: fmt.Sprintf(
-			"%d participants survive no more failures than %d", participants, participants-1)})
+			"%d participants tolerate no more failures than %d", participants, participants-1)})
 	}
 	for _, s := range e.Membership.Members {
 		if len(s.Addresses) > 1 && !e.MultiAddress {
 			l.problems = append(l.problems, Problem{Source: source, Text: fmt.Sprintf(
-				"server.%d has several addresses; that needs multiAddress.enabled=true", s.ID)})
+				"server.%d has multiple addresses, which requires multiAddress.enabled=true", s.ID)})
 		}
 	}
 }

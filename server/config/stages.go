@@ -30,7 +30,8 @@ type Stages struct {
 
 const stagePrefix = "stage."
 
-var stageFamily = keyFamily(stagePrefix, "<id>.<key>", "A setting of a stage; those of the stages in this program are below.").ours()
+var stageFamily = keyFamily(stagePrefix, "<id>.<key>", "Sets an option of a stage. The options of the stages in this binary are listed "+
+	"under each stage.").ours()
 
 // settings are those of a stage. The two stages of the audit log write to one file unless the second is told otherwise.
 func (c *Stages) settings(id string) map[string]string {
@@ -45,13 +46,13 @@ func (c *Stages) settings(id string) map[string]string {
 }
 
 var stagesGroup = &keyGroup{
-	title: "Stages of your own",
-	intro: "Parts of the pipeline that are built into this program and run where they are named.",
+	title: "Custom stages and audit log",
+	intro: "Stages are optional request processors that are compiled into the binary. A stage runs when it is listed in stages.",
 	keys: []*keyRow{
 		keyList("stages", "", func(c *Config) any { return &c.Stages.Names },
-			"Stages that run, separated by commas; the order counts where two stand at the same place.").ours(),
+			"Stages to enable, separated by commas. Stages at the same hook point run in the order listed.").ours(),
 		keyBool("audit.enable", "false", func(c *Config) any { return &c.Stages.Audit },
-			"Write a line for each change: the stage audit runs behind those of stages."),
+			"Enables the audit log, which records one line per change. It adds the audit stage after those listed in stages."),
 		stageFamily,
 	},
 }
@@ -72,7 +73,7 @@ func (l *loader) applyStages() {
 		}
 		id, key, ok := strings.Cut(strings.TrimPrefix(name, stagePrefix), ".")
 		if !ok {
-			l.problem(l.entries[name], "not the form of a stage's key: stage.<id>.<key>")
+			l.problem(l.entries[name], "invalid stage key: expected stage.<id>.<key>")
 			continue
 		}
 		if c.Settings[id] == nil {
@@ -81,7 +82,7 @@ func (l *loader) applyStages() {
 		c.Settings[id][key] = l.entries[name].value
 		if !slices.Contains(c.Names, id) && !slices.ContainsFunc(l.in.stages, func(s custom.Spec) bool { return s.ID == id }) {
 			l.warn(l.entries[name].origin, l.entries[name].key,
-				"stage "+id+" isn't named in stages; this counts only if the program starts it by itself")
+				"stage "+id+" is not listed in stages; this setting applies only if the program adds the stage itself")
 		}
 	}
 	known := custom.Registered()
@@ -98,10 +99,10 @@ func (l *loader) applyStage(known []custom.Spec, id string, twice bool) {
 	i := slices.IndexFunc(known, func(s custom.Spec) bool { return s.ID == id })
 	switch {
 	case twice:
-		l.problem(l.entries["stages"], "stage "+id+" is named twice")
+		l.problem(l.entries["stages"], "stage "+id+" is listed twice")
 		return
 	case i < 0:
-		l.problem(l.entries["stages"], fmt.Sprintf("no stage is called %q; this program has: %s", id, stageNames(known)))
+		l.problem(l.entries["stages"], fmt.Sprintf("unknown stage %q; available stages: %s", id, stageNames(known)))
 		return
 	}
 	if active, ok := l.configure(&known[i]); ok {
@@ -143,7 +144,7 @@ func (c *Config) ActiveStages(more []custom.Spec) ([]custom.Active, error) {
 			return nil, err
 		}
 		if slices.ContainsFunc(list, func(s custom.Active) bool { return s.ID == more[i].ID }) {
-			return nil, fmt.Errorf("two stages are called %s", more[i].ID)
+			return nil, fmt.Errorf("duplicate stage id %s", more[i].ID)
 		}
 		active, err := more[i].Configure(late.over(c.Stages.settings(more[i].ID), more[i].ID))
 		if err != nil {
@@ -158,7 +159,7 @@ func (c *Config) ActiveStages(more []custom.Spec) ([]custom.Active, error) {
 func writeStagesHelp(out *bufio.Writer) {
 	for _, s := range custom.Registered() {
 		fmt.Fprintf(out, "\nSTAGE %s\n", s.ID)
-		writeWrapped(out, s.Help+" Stands "+s.Place.String()+".", "")
+		writeWrapped(out, s.Help+" Hook point: "+s.Place.String()+".", "")
 		out.WriteString("\n")
 		for _, k := range s.AllKeys() {
 			value := k.Default

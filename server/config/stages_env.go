@@ -52,8 +52,8 @@ func (l *loader) stageEntry(rest, value string, origin sourcePlace) []sourceEntr
 	case serviceVariable.MatchString(origin.name) && !isStageKey(known, keys):
 		return nil // of a service that is called troupe-stage-…
 	case len(keys) == 0:
-		l.warn(origin, "", "no stage is known that this can be of (known: "+stageNames(known)+
-			"); it counts only for one that the program starts by itself")
+		l.warn(origin, "", "the variable matches no known stage (known: "+stageNames(known)+
+			"); it applies only if the program adds such a stage itself")
 		l.cfg.loose = append(l.cfg.loose, entry)
 		return nil
 	}
@@ -62,7 +62,7 @@ func (l *loader) stageEntry(rest, value string, origin sourcePlace) []sourceEntr
 }
 
 func ambiguousText(keys []string) string {
-	return "can mean " + strings.Join(keys, " and ") + "; set the one that is meant in the file or as a flag"
+	return "ambiguous name: it matches " + strings.Join(keys, " and ") + "; set the intended key in the configuration file or with a flag"
 }
 
 // isStageKey tells whether a stage has the first of keys.

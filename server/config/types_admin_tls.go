@@ -73,7 +73,8 @@ func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*t
 	own := *t
 	if t.TrustStore == "" {
 		if t.ClientAuth == "NEED" {
-			return nil, c.Wrong(prefix+"trustStore.location", "must be set where clients need a certificate: a file with their authorities")
+			return nil, c.Wrong(prefix+"trustStore.location", "must be set when client certificates are required: a truststore with the "+
+				"certificates of the clients' CAs")
 		}
 		own.ClientAuth = "NONE"
 	}
@@ -107,11 +108,11 @@ func (c *Config) resolveAdminTLS() {
 func (l *loader) validateAdminTLS() {
 	c, t := l.cfg, &l.cfg.AdminTLS
 	reached := func(host string) bool { return !IsLoopback(host) }
-	const needed = "keyStore.location must be set for that: a file with this server's certificate and its private key"
+	const needed = "keyStore.location must also be set: a keystore with this server's certificate and private key"
 	if c.Admin.Enabled && (!t.Used() || c.QuorumTLS.KeyStore == "") {
 		text := quorumSSL + needed
 		if !t.Used() {
-			text = "there are no certificates without TLS: set admin.forceHttps=true"
+			text = "client certificates require TLS: set admin.forceHttps=true"
 		}
 		l.without("admin.portUnification", t.Accept, false, text)
 		l.without("admin.forceHttps", t.Force, reached(c.Admin.Address), text)

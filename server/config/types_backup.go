@@ -37,7 +37,7 @@ func (b Backup) Schedule() (Schedule, error) {
 	}
 	d, err := parseAge(b.Every)
 	if err != nil || d < leastBackupInterval {
-		return Schedule{}, errors.New("allowed: 1m or more, as 30m, 6h or 1d, or a time of day from 00:00 to 23:59")
+		return Schedule{}, errors.New("allowed: an interval of at least 1m, such as 30m, 6h or 1d, or a time of day from 00:00 to 23:59")
 	}
 	return Schedule{Interval: d}, nil
 }
@@ -49,7 +49,7 @@ func (b Backup) Retention() (Retention, error) {
 	}
 	d, err := parseAge(b.Keep)
 	if err != nil || d <= 0 {
-		return Retention{}, errors.New("allowed: a number of backups from 1 on, or an age as 12h or 30d")
+		return Retention{}, errors.New("allowed: a number of backups (at least 1), or an age such as 12h or 30d")
 	}
 	return Retention{Age: d}, nil
 }

@@ -37,29 +37,32 @@ const clientSSL = "ssl."
 func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 	return []*keyRow{
 		keyText(prefix+"keyStore.location", "", func(c *Config) any { return &at(c).KeyStore },
-			"File with this server's certificate, those between it and its authority, and its private key.").ofFile(),
+			"Keystore: a file with this server's certificate, any intermediate CA certificates, and its private key.").ofFile(),
 		keyWord(prefix+"keyStore.type", "", storeTypes, func(c *Config) any { return &at(c).KeyStoreType },
-			"Kind of that file: PEM, PKCS12 or JKS.").means("what the file is"),
-		keyText(prefix+"keyStore.password", "", func(c *Config) any { return &at(c).KeyStorePassword }, "Password of that file.").hidden(),
+			"Format of the keystore: PEM, PKCS12 or JKS.").means("auto-detected"),
+		keyText(prefix+"keyStore.password", "", func(c *Config) any { return &at(c).KeyStorePassword }, "Password of the keystore.").hidden(),
 		keyText(prefix+"keyStore.passwordPath", "", func(c *Config) any { return &at(c).KeyStorePasswordPath },
-			"File with the password, which counts instead of one that is set here.").ofFile(),
+			"File that contains the keystore password. It takes precedence over keyStore.password.").ofFile(),
 		keyText(prefix+"trustStore.location", "", func(c *Config) any { return &at(c).TrustStore },
-			"File with the authorities that the other side's certificate must come from, or with such certificates themselves.").ofFile().
-			means("the system's authorities"),
+			"Truststore: a file with the certificates of the CAs that issue client certificates, or with the client certificates "+
+				"themselves.").ofFile().
+			means("the system's CAs"),
 		keyWord(prefix+"trustStore.type", "", storeTypes, func(c *Config) any { return &at(c).TrustStoreType },
-			"Kind of that file: PEM, PKCS12 or JKS.").means("what the file is"),
-		keyText(prefix+"trustStore.password", "", func(c *Config) any { return &at(c).TrustStorePassword }, "Password of that file.").hidden(),
+			"Format of the truststore: PEM, PKCS12 or JKS.").means("auto-detected"),
+		keyText(prefix+"trustStore.password", "", func(c *Config) any { return &at(c).TrustStorePassword }, "Password of the "+
+			"truststore.").hidden(),
 		keyText(prefix+"trustStore.passwordPath", "", func(c *Config) any { return &at(c).TrustStorePasswordPath },
-			"File with the password, which counts instead of one that is set here.").ofFile(),
+			"File that contains the truststore password. It takes precedence over trustStore.password.").ofFile(),
 		keyWord(prefix+"protocol", "TLSv1.3", []string{"TLSv1.3", "TLSv1.2", "TLS"}, func(c *Config) any { return &at(c).Protocol },
-			"Newest version of TLS that is spoken, unless enabledProtocols says it."),
+			"Highest TLS version to use. Ignored if enabledProtocols is set."),
 		keyList(prefix+"enabledProtocols", "", func(c *Config) any { return &at(c).Protocols },
-			"Versions of TLS that are spoken: TLSv1.2, TLSv1.3.").means("from TLSv1.2 to protocol"),
+			"TLS versions to enable, separated by commas: TLSv1.2, TLSv1.3.").means("TLSv1.2 up to protocol"),
 		keyList(prefix+"ciphersuites", "", func(c *Config) any { return &at(c).CipherSuites },
-			"Cipher suites by their names in Java, separated by commas; those of TLS 1.3 are on together.").means("the secure ones"),
+			"Cipher suites to enable, by their Java names, separated by commas. The TLS 1.3 suites cannot be enabled "+
+				"individually.").means("Go's secure cipher suites"),
 		keyWord(prefix+"clientAuth", "NEED", []string{"NEED", "WANT", "NONE"}, func(c *Config) any { return &at(c).ClientAuth },
-			"Whether who connects must show a certificate: NEED lets nobody in without a good one, WANT checks one that is shown, "+
-				"NONE asks for none."),
+			"Whether a client must present a certificate: NEED requires a valid one, WANT verifies one if it is presented, and NONE does not "+
+				"request one."),
 	}
 }
 
@@ -180,7 +183,8 @@ func (c *Config) X509Scheme() (*auth.X509, error) {
 		return nil, c.Wrong("ssl.x509.clientCertIdSanExtractRegex", err.Error())
 	}
 	if k.SANGroup > extract.NumSubexp() {
-		return nil, c.Wrong("ssl.x509.clientCertIdSanExtractMatcherGroupIndex", fmt.Sprintf("clientCertIdSanExtractRegex has %d groups",
+		return nil, c.Wrong("ssl.x509.clientCertIdSanExtractMatcherGroupIndex", fmt.Sprintf("out of range: clientCertIdSanExtractRegex has %d "+
+			"capture groups",
 			extract.NumSubexp()))
 	}
 	x.SAN = &auth.AlternativeName{Kind: k.SANKind, Match: match, Extract: extract, Group: k.SANGroup}
@@ -191,10 +195,11 @@ func (c *Config) X509Scheme() (*auth.X509, error) {
 func (l *loader) validateClientTLS() {
 	c, t := l.cfg, &l.cfg.ClientTLS
 	if self, ok := c.Ensemble.Self(); ok && self.SecurePort != 0 && self.SecurePort != c.Client.SecurePort {
-		l.fail("secureClientPort", fmt.Sprintf("the server.%d line tells clients port %d for TLS; remove one of both", self.ID, self.SecurePort))
+		l.fail("secureClientPort", fmt.Sprintf("conflicts with the server.%d line, which sets the TLS client port to %d; remove one of the "+
+			"two", self.ID, self.SecurePort))
 	}
 	if c.Client.SecurePort == noPort && c.Client.SecureAddress != "" {
-		l.fail("secureClientPortAddress", "needs secureClientPort: the port to listen on there")
+		l.fail("secureClientPortAddress", "requires secureClientPort to be set")
 	}
 	if !c.UsesClientTLS() {
 		return
@@ -212,21 +217,21 @@ func (l *loader) validateClientTLS() {
 	}
 	l.warnPassedOver(clientSSL, t)
 	if t.TrustStore == "" && t.ClientAuth != "NONE" {
-		l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "trustStore.location", Text: "is not set: " +
-			"certificates of clients must come from an authority that this system trusts"})
+		l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "trustStore.location", Text: "is not set: client " +
+			"certificates are verified against the system's CAs"})
 	}
 }
 
 // validateWithoutCertificate handles a configuration that requests TLS without a keystore. As in ZooKeeper, the server continues
 // without TLS if it has a plaintext port. why names the key that requested TLS.
 func (l *loader) validateWithoutCertificate(why string) {
-	text := "must be set with " + why + ": a file with this server's certificate and its private key"
+	text := "must be set with " + why + ": a keystore with this server's certificate and private key"
 	if l.cfg.Client.Port == noPort {
 		l.fail(clientSSL+"keyStore.location", text)
 		return
 	}
 	l.cfg.Client.SecurePort, l.cfg.Client.PortUnification = noPort, false
-	text += "; until then no client can connect over TLS"
+	text += "; until it is set, clients cannot connect over TLS"
 	l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "keyStore.location", Text: text})
 }
 
@@ -246,5 +251,5 @@ func passedOver(list []string, known func(string) bool) string {
 	if len(unknown) == 0 {
 		return ""
 	}
-	return strings.Join(unknown, ", ") + ": not spoken here, the others count"
+	return strings.Join(unknown, ", ") + ": unsupported and ignored; the other entries apply"
 }

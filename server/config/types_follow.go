@@ -37,20 +37,20 @@ func (l *loader) applyFollow() {
 			f.Servers[i] = net.JoinHostPort(anyAddress(text), strconv.Itoa(usualQuorumPort))
 		}
 		if id := l.memberAt(f.Servers[i]); id != 0 {
-			l.fail("followZookeeper", fmt.Sprintf("%s is server %d of this ensemble: name ZooKeeper's servers, with the first port of "+
-				"their server.N lines there", f.Servers[i], id))
+			l.fail("followZookeeper", fmt.Sprintf("%s is server %d of this ensemble: list ZooKeeper's servers instead, each with its quorum port "+
+				"(the first port in its server.N line)", f.Servers[i], id))
 		}
 	}
 	if l.cfg.Joining() {
-		l.fail("followZookeeper", "a server that joins an ensemble can't follow a ZooKeeper: no ensemble changes its members meanwhile. "+
-			"Write a server.N line for each member instead")
+		l.fail("followZookeeper", "cannot be combined with join, because the membership cannot change while following ZooKeeper: list each "+
+			"member in a server.N line instead")
 	}
 	if f.ID != 0 {
 		return
 	}
 	if f.ID = firstObserver + max(e.MyID, 1); f.ID > longestObserver {
-		l.fail("followZookeeperId", fmt.Sprintf("must be set, as this server's own id is %d: a number from 1 to %d that neither a server of "+
-			"that ZooKeeper nor another member here has", e.MyID, longestObserver))
+		l.fail("followZookeeperId", fmt.Sprintf("must be set because this server's id (%d) is too high for the default: choose a number from 1 "+
+			"to %d that no ZooKeeper server and no other member uses", e.MyID, longestObserver))
 	}
 }
 

@@ -171,7 +171,7 @@ func (j *Join) OwnAddress() (messages.MemberAddress, error) {
 	return a, nil
 }
 
-var errOwnAddress = errors.New("write host, host:quorumPort:electionPort or :quorumPort:electionPort, for example zk4:2888:3888")
+var errOwnAddress = errors.New("expected host, host:quorumPort:electionPort or :quorumPort:electionPort, for example zk4:2888:3888")
 
 // applyJoin determines whether this server has joined or will join an ensemble. If so, it fills in the ensemble settings that the
 // configuration does not set.
@@ -180,7 +180,7 @@ func (l *loader) applyJoin() {
 	j.Observer = strings.EqualFold(l.entries["peerType"].value, messages.Observer.String())
 	if len(e.Membership.Members) > 0 || e.DynamicFile != "" {
 		if len(j.Hosts) > 0 {
-			l.fail("join", "the configuration names the members already: remove the server.N lines, or this")
+			l.fail("join", "the configuration already lists the members: remove either the server.N lines or this setting")
 		}
 		for _, key := range []string{"members.removeAfter", "members.leaveAtStop"} {
 			l.warnIf(key, func(string) string {
@@ -198,7 +198,7 @@ func (l *loader) applyJoin() {
 	}
 	if !c.Joining() {
 		if j.BootstrapExpect > 1 {
-			l.fail("bootstrapExpect", "this server has no way to find the others and would run standalone: add --join or server.N lines")
+			l.fail("bootstrapExpect", "this server cannot discover the other members and would run standalone: add --join or server.N lines")
 		}
 		return
 	}
@@ -211,7 +211,7 @@ func (l *loader) applyJoin() {
 		l.fail("join.address", err.Error())
 	}
 	if _, set := l.entries["reconfigEnabled"]; set && !e.ReconfigEnabled {
-		l.fail("reconfigEnabled", "a server that joins an ensemble needs true, as the others do")
+		l.fail("reconfigEnabled", "must be true on a server that joins an ensemble, and on all other members")
 	}
 	e.StandaloneEnabled, e.ReconfigEnabled = false, true
 	for key, limit := range map[string]*int{"initLimit": &e.InitLimit, "syncLimit": &e.SyncLimit} {
@@ -258,8 +258,8 @@ func (l *loader) readJoined() {
 		m, observer, err = ParseJoined(string(text))
 	}
 	if err != nil {
-		l.problems = append(l.problems, Problem{Source: path, Text: "doesn't say whose member this server is: " + err.Error() +
-			"; remove the file and start with --join and a host of the ensemble"})
+		l.problems = append(l.problems, Problem{Source: path, Text: "cannot determine which ensemble this server has joined: " + err.Error() +
+			"; remove the file and restart with --join and a host of the ensemble"})
 		return
 	}
 	c.Ensemble.Membership, c.Join.Joined = m, true
@@ -274,15 +274,15 @@ func checkJoinHost(text string) error {
 	if strings.Contains(text[strings.LastIndexByte(text, ']')+1:], ":") {
 		name, port, err := net.SplitHostPort(text)
 		if err != nil {
-			return fmt.Errorf("%q is not a host; write host or host:port, IPv6 in brackets", text)
+			return fmt.Errorf("invalid host %q: expected host or host:port, with IPv6 addresses in brackets", text)
 		}
 		host = name
 		if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 {
-			return fmt.Errorf("%q is not a port; allowed: 1 to 65535", port)
+			return fmt.Errorf("invalid port %q; allowed: 1 to 65535", port)
 		}
 	}
 	if host == "" || strings.ContainsAny(host, " /=;") {
-		return fmt.Errorf("%q is not a host; write host or host:port", text)
+		return fmt.Errorf("invalid host %q: expected host or host:port", text)
 	}
 	return nil
 }

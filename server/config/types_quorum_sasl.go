@@ -92,7 +92,7 @@ func (c *Config) admitPrincipal(principal string, hosts []string) error {
 		return strings.EqualFold(host, member) || c.Kerberos.CanonicalDNS && strings.EqualFold(host, gssapi.CanonicalHost(member))
 	}
 	if host == "" || !slices.ContainsFunc(hosts, is) {
-		return fmt.Errorf("%w: %s has the host of no member of the ensemble", sasl.ErrRefused, principal)
+		return fmt.Errorf("%w: the host of principal %s is not a member of the ensemble", sasl.ErrRefused, principal)
 	}
 	return nil
 }
@@ -117,11 +117,11 @@ func (q *QuorumSASL) mistake(hasFile bool) (key, text string) {
 	const enable, server, learner = "quorum.auth.enableSasl", "quorum.auth.serverRequireSasl", "quorum.auth.learnerRequireSasl"
 	switch {
 	case !q.Enabled && q.ServerRequired:
-		return server, "needs " + enable + "=true"
+		return server, "requires " + enable + "=true"
 	case !q.Enabled && q.LearnerRequired:
-		return learner, "needs " + enable + "=true"
+		return learner, "requires " + enable + "=true"
 	case q.ServerRequired && !q.LearnerRequired:
-		return server, "needs " + learner + "=true: otherwise this server wouldn't get into the ensemble itself"
+		return server, "requires " + learner + "=true: otherwise this server could not connect to the other members"
 	case q.Enabled && !hasFile && (q.Users == "" || q.LearnerRequired && q.User == ""):
 		return enable, loginRemedy
 	}

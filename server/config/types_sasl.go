@@ -111,7 +111,7 @@ func (c *Config) needsSASL() bool {
 func pairUsers(names, passwords string) (func(user string) (string, bool), error) {
 	users, secrets := splitUsers(names), splitUsers(passwords)
 	if len(users) != len(secrets) {
-		return nil, fmt.Errorf("there are %d names, but %d passwords", len(users), len(secrets))
+		return nil, fmt.Errorf("found %d user names but %d passwords", len(users), len(secrets))
 	}
 	known := make(map[string]string, len(users))
 	for i, user := range users {
@@ -124,7 +124,7 @@ func splitUsers(list string) []string {
 	return strings.FieldsFunc(list, func(c rune) bool { return strings.ContainsRune(",; ", c) })
 }
 
-const loginRemedy = "java.security.auth.login.config names no file that says how: set it here, or as " +
+const loginRemedy = "no JAAS file is configured: set java.security.auth.login.config in the configuration file, or pass " +
 	"-Djava.security.auth.login.config=<path> in JVMFLAGS"
 
 // validateSASL checks that clients are able to authenticate if SASL is required or enabled.
@@ -140,10 +140,10 @@ func (l *loader) validateSASL() {
 	}
 	switch {
 	case c.Access.RequireClientSASL:
-		l.fail("sessionRequireClientSASLAuth", "no client could authenticate, as "+loginRemedy)
+		l.fail("sessionRequireClientSASLAuth", "no client could authenticate because "+loginRemedy)
 	case c.requiresSASL():
-		l.fail("enforce.auth.schemes", "no client could authenticate, as "+loginRemedy)
+		l.fail("enforce.auth.schemes", "no client could authenticate because "+loginRemedy)
 	case c.namesSASL():
-		l.warnings = append(l.warnings, Warning{Source: l.in.path, Text: "clients can't authenticate by SASL, as " + loginRemedy})
+		l.warnings = append(l.warnings, Warning{Source: l.in.path, Text: "clients cannot authenticate with SASL because " + loginRemedy})
 	}
 }

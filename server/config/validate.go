@@ -26,7 +26,7 @@ func (l *loader) applyServers() {
 		return
 	}
 	if len(lines) > 0 {
-		report(lines[0].entry, "server, group and weight lines must not stand next to dynamicConfigFile; move them into "+
+		report(lines[0].entry, "server, group and weight lines are not allowed together with dynamicConfigFile; move them to "+
 			e.DynamicFile)
 		return
 	}
@@ -71,7 +71,7 @@ func (l *loader) applyID() {
 		return
 	}
 	if err != nil {
-		l.problems = append(l.problems, Problem{Source: path, Text: "can't be read: " + err.Error()})
+		l.problems = append(l.problems, Problem{Source: path, Text: "cannot read the file: " + err.Error()})
 		return
 	}
 	first, _, _ := strings.Cut(string(messages.DecodeText(text)), "\n")
@@ -80,17 +80,19 @@ func (l *loader) applyID() {
 	switch {
 	case err != nil || id < 0 || id > messages.MaxServerID:
 		// A server without an ensemble does not need its id; a stray file must not keep it from starting.
-		text := fmt.Sprintf("%.20q is not a server id; the first line must hold a number from 1 to %d", first, messages.MaxServerID)
+		text := fmt.Sprintf("invalid server id %.20q; the first line must be a number from 1 to %d", first, messages.MaxServerID)
 		if len(c.Ensemble.Membership.Members) == 0 {
 			l.warnings = append(l.warnings, Warning{Source: path + ":1", Text: text})
 			return
 		}
 		l.problems = append(l.problems, Problem{Source: path + ":1", Text: text})
 	case given && id != c.Ensemble.MyID && entry.origin.kind == originZoo:
-		l.warn(entry.origin, "", fmt.Sprintf("says %d, but %s says %d, which counts, as in ZooKeeper's images", c.Ensemble.MyID, path, id))
+		l.warn(entry.origin, "", fmt.Sprintf("id %d is ignored because %s contains %d and takes precedence, as in ZooKeeper's "+
+			"images", c.Ensemble.MyID, path, id))
 		c.Ensemble.MyID = id
 	case given && id != c.Ensemble.MyID:
-		l.problem(entry, fmt.Sprintf("%s says %d; the id of a server never changes, remove the wrong one", path, id))
+		l.problem(entry, fmt.Sprintf("conflicts with %s, which contains %d; a server's id must never change, so remove the incorrect "+
+			"value", path, id))
 	default:
 		c.Ensemble.MyID, c.Ensemble.HasID = id, true
 	}
@@ -103,7 +105,7 @@ func (l *loader) firstServer() {
 	if e.HasID || entry.origin.name != "ZOO_SERVERS" || !e.Distributed() {
 		return
 	}
-	l.warn(entry.origin, "", "neither ZOO_MY_ID nor a file myid says which server this is: it is server 1, as in ZooKeeper's images")
+	l.warn(entry.origin, "", "ZOO_MY_ID is not set and there is no myid file: using server id 1, as ZooKeeper's images do")
 	e.MyID, e.HasID = 1, true
 }
 
@@ -185,16 +187,16 @@ func anyAddress(host string) string {
 func (l *loader) validate() {
 	c := l.cfg
 	if c.Data.Dir == "" {
-		l.fail("dataDir", "must be set: the folder for snapshots and the transaction log")
+		l.fail("dataDir", "must be set: the directory for snapshots and the transaction log")
 	}
 	l.validateLeftData()
 	if c.Session.MinTimeout > c.Session.MaxTimeout {
-		l.fail("minSessionTimeout", fmt.Sprintf("the shortest session timeout (%d ms) is above the longest (%d ms)",
+		l.fail("minSessionTimeout", fmt.Sprintf("the minimum session timeout (%d ms) is greater than the maximum (%d ms)",
 			c.Session.MinTimeout.Milliseconds(), c.Session.MaxTimeout.Milliseconds()))
 	}
 	if c.Session.MaxTimeout.Milliseconds() > math.MaxInt32 {
-		l.fail("tickTime", fmt.Sprintf("the longest session timeout would be %d ms; at most %d fit into the protocol, "+
-			"set maxSessionTimeout or a shorter tick", c.Session.MaxTimeout.Milliseconds(), math.MaxInt32))
+		l.fail("tickTime", fmt.Sprintf("the maximum session timeout would be %d ms, but the protocol allows at most %d; set maxSessionTimeout "+
+			"or reduce tickTime", c.Session.MaxTimeout.Milliseconds(), math.MaxInt32))
 	}
 	if c.Limits.FrameMax > math.MaxInt32 {
 		l.fail("jute.maxbuffer", fmt.Sprintf("out of range; allowed: 1 to %d bytes", math.MaxInt32))
@@ -203,7 +205,7 @@ func (l *loader) validate() {
 		l.fail("admin.commandURL", "must be a path such as /commands")
 	}
 	if c.Access.EnforceAuth && len(c.Access.EnforceSchemes) == 0 {
-		l.fail("enforce.auth.enabled", "needs enforce.auth.schemes, for example digest")
+		l.fail("enforce.auth.enabled", "requires enforce.auth.schemes, for example digest")
 	}
 	if super := c.Access.SuperDigest; super != "" && !strings.Contains(super, ":") {
 		l.fail("DigestAuthenticationProvider.superDigest", "not of the form super:<base64 of the SHA1 of super:password>")
@@ -228,8 +230,8 @@ func (l *loader) validateLeftData() {
 		return
 	}
 	if !l.hasData(dir) && l.hasData(usual) {
-		l.fail("dataDir", fmt.Sprintf("there are no data, but there are some in %s, where this image kept them before: "+
-			"set dataDir=%s, or move its folder troupe here, or away if nobody needs it", usual, usual))
+		l.fail("dataDir", fmt.Sprintf("this directory contains no data, but %s, which earlier versions of this image used, does: set "+
+			"dataDir=%s, move its troupe subdirectory here, or move that subdirectory away if the data is no longer needed", usual, usual))
 	}
 }
 
@@ -266,8 +268,8 @@ func (l *loader) validateClientPort() {
 	}
 	address := anyAddress(self.ClientAddress)
 	if self.ClientPort != c.Client.Port || (c.Client.Address != "" && address != c.Client.Address) {
-		l.fail("clientPort", fmt.Sprintf("the server.%d line tells clients %s, but this server would listen "+
-			"at %s; remove one of both", self.ID, self.Client(), c.ClientListen()))
+		l.fail("clientPort", fmt.Sprintf("the server.%d line sets the client address to %s, but this server would listen on %s; remove one of "+
+			"the two", self.ID, self.Client(), c.ClientListen()))
 	}
 }
 
@@ -279,13 +281,13 @@ func (l *loader) validateEnsemble() {
 		l.problems = append(l.problems, Problem{Source: l.membershipSource(), Text: text})
 	}
 	if !e.StandaloneEnabled && len(e.Membership.Members) == 0 && !c.Pending() {
-		l.fail("standaloneEnabled", "with false at least one server.N line is needed")
+		l.fail("standaloneEnabled", "false requires at least one server.N line")
 	}
 	if c.Nodes.ExtendedTypes {
 		for _, s := range e.Membership.Members {
 			if s.ID == messages.MaxServerID {
 				l.problems = append(l.problems, Problem{Source: l.membershipSource(),
-					Text: "server id 255 can't be used with TTL nodes; set extendedTypesEnabled=false or take an id up to 254"})
+					Text: "server id 255 is not allowed when TTL nodes are enabled; set extendedTypesEnabled=false or use an id up to 254"})
 			}
 		}
 	}
@@ -305,11 +307,11 @@ func (l *loader) validateEnsemble() {
 	myidPath := filepath.Join(c.Data.Dir, "myid")
 	if !e.HasID {
 		l.problems = append(l.problems, Problem{Source: myidPath,
-			Text: "missing: an ensemble member needs this file with its id, the N of its server.N line; or set myid=N"})
+			Text: "file not found: an ensemble member needs this file, containing the N of its server.N line; alternatively, set myid=N"})
 		return
 	}
 	if _, ok := e.Self(); !ok && e.MyID == 0 {
-		l.problems = append(l.problems, Problem{Source: myidPath, Text: "says 0; allowed in an ensemble: 1 to 255"})
+		l.problems = append(l.problems, Problem{Source: myidPath, Text: "invalid server id 0; allowed in an ensemble: 1 to 255"})
 	} else if !ok {
 		text := fmt.Sprintf("this server's id is %d, but there is no server.%d line", e.MyID, e.MyID)
 		if !e.ReconfigEnabled {

@@ -75,7 +75,7 @@ func (k *keyRow) setBool(target any, value string) error {
 		b = true
 	case "false", "no":
 	default:
-		return errors.New("not a yes or no; allowed: true, false, yes, no")
+		return errors.New("not a boolean; allowed: true, false, yes, no")
 	}
 	if p, ok := target.(*bool); ok {
 		*p = b != k.opposite
@@ -103,7 +103,7 @@ func (k *keyRow) setWord(target any, value string) error {
 			return nil
 		}
 	}
-	return errors.New("not known; allowed: " + k.rangeText())
+	return errors.New("unknown value; allowed: " + k.rangeText())
 }
 
 func (k *keyRow) setWhole(target any, value string) error {
@@ -118,7 +118,7 @@ func (k *keyRow) setWhole(target any, value string) error {
 		if errors.Is(err, strconv.ErrRange) {
 			return errors.New("out of range; allowed: " + k.rangeText())
 		}
-		return errors.New("not a whole number; allowed: " + k.rangeText())
+		return errors.New("not an integer; allowed: " + k.rangeText())
 	}
 	if n < k.min || n > k.max {
 		return errors.New("out of range; allowed: " + k.rangeText())

@@ -146,7 +146,7 @@ func unescapeProperty(s string) (string, error) {
 func unescapeUnicode(s string) (char rune, used int, err error) {
 	first, ok := hexUnit(s)
 	if !ok {
-		return 0, 0, fmt.Errorf("malformed escape %.6q: \\u needs four hexadecimal digits", s)
+		return 0, 0, fmt.Errorf("malformed escape %.6q: \\u must be followed by four hexadecimal digits", s)
 	}
 	if utf16.IsSurrogate(first) && len(s) > 6 {
 		if second, ok := hexUnit(s[6:]); ok {
