@@ -17,14 +17,14 @@ func TestAdminRoles(t *testing.T) {
 		warning string
 	}{
 		{map[string]string{}, false, nil, ""},
-		{map[string]string{"admin.auth": "true"}, true, nil, "all permissions on /"},
+		{map[string]string{"admin.auth": "true"}, true, nil, "all permissions in the ACL of /"},
 		{map[string]string{"admin.viewers": annHash}, true, []string{annHash}, ""},
 		{map[string]string{"admin.operators": "ip:10.0.0.0/8, x509:CN=ann"}, true, nil, ""},
 		{
 			map[string]string{"admin.viewers": "x509:CN=ann,OU=a b,O=Example , " + annHash + ",ip:::1"}, true,
 			[]string{"x509:CN=ann,OU=a b,O=Example", annHash, "ip:::1"}, "",
 		},
-		{map[string]string{"admin.viewers": "world:anyone", "admin.auth": "false"}, false, []string{"world:anyone"}, "everybody may ask"},
+		{map[string]string{"admin.viewers": "world:anyone", "admin.auth": "false"}, false, []string{"world:anyone"}, "authentication is disabled"},
 	} {
 		conf, warnings, err := loadText("dataDir=/d\nclientPort=1\n", memoryFiles{}, nil, c.keys)
 		if err != nil {
@@ -50,7 +50,7 @@ func TestWrongAdminRoles(t *testing.T) {
 		annHash + ",digest:ann:": "entry 2",
 		"super:hunter2":          "without being listed",
 		"world:hunter2":          "world:anyone",
-		"world:anyone":           "everybody can't be an admin",
+		"world:anyone":           "world:anyone is not allowed here",
 	} {
 		_, _, err := loadText("dataDir=/d\nclientPort=1\nadmin.admins="+entry, memoryFiles{}, nil, nil)
 		if err == nil || !strings.Contains(err.Error(), remedy) || !strings.Contains(err.Error(), "admin.admins") ||

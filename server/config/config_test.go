@@ -215,7 +215,7 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 			t.Errorf("%s: the text for the admin server is %q", name, c.Text)
 		}
 		wide := strings.HasPrefix(name, "UTF-16")
-		if got := strings.Contains(fmt.Sprint(warnings), "/zoo.cfg: is saved as UTF-16"); got != wide {
+		if got := strings.Contains(fmt.Sprint(warnings), "/zoo.cfg: the file is encoded as UTF-16"); got != wide {
 			t.Errorf("%s: the warnings are %v", name, warnings)
 		}
 		text = encode("dataDir=/d\r\nclientPort=1\r\nenforce.auth.enabled=true\r\nenforce.auth.schemes=digest\r\n")
@@ -250,7 +250,7 @@ func TestLoadConfigReadsDisk(t *testing.T) {
 		t.Errorf("a missing file gives %v", err)
 	}
 	big := write("big.cfg", strings.Repeat("#\n", fileMax))
-	if _, _, err := Load(big, nil, nil); err == nil || !strings.Contains(err.Error(), "larger than allowed") {
+	if _, _, err := Load(big, nil, nil); err == nil || !strings.Contains(err.Error(), "file too large") {
 		t.Errorf("a huge file gives %v", err)
 	}
 }

@@ -267,7 +267,7 @@ func (l *loader) readScripts() {
 	case l.in.path != "":
 		folders = []string{filepath.Dir(l.in.path)}
 	case len(l.in.env) > 0:
-		folders = configFolders(l.env)[:1]
+		folders = configDirs(l.env)[:1]
 	}
 	for _, folder := range folders {
 		for _, name := range scriptFiles {

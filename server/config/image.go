@@ -18,18 +18,18 @@ import (
 // apply.
 
 // imageConfigDirs are the directories in which the images keep zoo.cfg, unless an environment variable names another.
-var imageFolders = []string{"/conf", "/opt/bitnami/zookeeper/conf"}
+var imageConfigDirs = []string{"/conf", "/opt/bitnami/zookeeper/conf"}
 
 // configDirs returns the directories in which ZooKeeper's scripts and images search for zoo.cfg. Directories named by environment
 // variables come first.
-func configFolders(env map[string]string) []string {
-	var folders []string
+func configDirs(env map[string]string) []string {
+	var dirs []string
 	for _, name := range []string{"ZOOCFGDIR", "ZOO_CONF_DIR"} {
-		if folder := strings.TrimSpace(env[name]); folder != "" && !slices.Contains(folders, folder) {
-			folders = append(folders, folder)
+		if dir := strings.TrimSpace(env[name]); dir != "" && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
 		}
 	}
-	return append(folders, imageFolders...)
+	return append(dirs, imageConfigDirs...)
 }
 
 // findFile searches for the configuration file to use when none is given. It finds nothing if the environment is empty.
@@ -38,8 +38,8 @@ func (in *sources) findFile() error {
 		return nil
 	}
 	env := variableMap(in.env)
-	for _, folder := range configFolders(env) {
-		path := filepath.Join(folder, fileName(env))
+	for _, dir := range configDirs(env) {
+		path := filepath.Join(dir, fileName(env))
 		text, err := in.readFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -101,7 +101,7 @@ func (l *loader) defaultEntries() []sourceEntry {
 		if servers != "" || inOfficialImage(l.env) {
 			set("ZOO_SERVERS", "clientPortAddress", "") // accept clients from other containers
 		}
-		if saysYes(l.env["ZOO_TLS_CLIENT_ENABLE"]) {
+		if isTruthy(l.env["ZOO_TLS_CLIENT_ENABLE"]) {
 			set("ZOO_TLS_CLIENT_ENABLE", "secureClientPort", "3181")
 		}
 		if isBitnamiList(servers) {
@@ -152,31 +152,31 @@ func (l *loader) remarkVolumes() {
 // scripts pass to the server apply. With any other file, all variables apply and override the file, except those that the official
 // image sets itself.
 func (l *loader) addZoo() {
-	var counting []sourceEntry
-	var passed []sourcePlace
+	var applied []sourceEntry
+	var ignored []sourcePlace
 	official := inOfficialImage(l.env)
 	for _, e := range l.envEntries("ZOO_") {
 		fromFile, set := l.entries[canonicalName(e.key)]
 		differs := !set || fromFile.value != e.value
-		usual := official && l.env[e.origin.name] == officialDefaults[e.origin.name]
+		isImageDefault := official && l.env[e.origin.name] == officialDefaults[e.origin.name]
 		switch {
-		case l.in.path == "" || countsBesideFile[e.origin.name]:
-			counting = append(counting, e)
-		case usual:
+		case l.in.path == "" || appliesWithFile[e.origin.name]:
+			applied = append(applied, e)
+		case isImageDefault:
 		case e.key == "myid" && !set || strings.HasPrefix(e.key, stagePrefix):
-			counting = append(counting, e)
+			applied = append(applied, e)
 		case l.in.image && differs:
-			passed = append(passed, e.origin)
+			ignored = append(ignored, e.origin)
 		case !l.in.image:
 			if set && differs && fromFile.origin.kind == originFile {
 				l.overruled = append(l.overruled, fromFile)
 			}
-			counting = append(counting, e)
+			applied = append(applied, e)
 		}
 	}
-	l.add(counting)
-	if len(passed) > 0 {
-		l.warnings = append(l.warnings, Warning{Source: placesOf(passed), Text: "ignored, as in ZooKeeper's images, because the configuration " +
+	l.add(applied)
+	if len(ignored) > 0 {
+		l.warnings = append(l.warnings, Warning{Source: placesOf(ignored), Text: "ignored, as in ZooKeeper's images, because the configuration " +
 			"file " +
 			l.in.path + " exists; use TROUPE_* variables to override it"})
 	}
@@ -192,7 +192,7 @@ func (l *loader) remarkOverruled() {
 }
 
 // appliesWithFile lists the variables that belong to ZooKeeper's scripts rather than to an image. They apply even if there is a file.
-var countsBesideFile = map[string]bool{"ZOO_DATADIR_AUTOCREATE_DISABLE": true, "ZOO_LOG4J_PROP": true}
+var appliesWithFile = map[string]bool{"ZOO_DATADIR_AUTOCREATE_DISABLE": true, "ZOO_LOG4J_PROP": true}
 
 func canonicalName(written string) string {
 	_, name := lookupKey(written)
@@ -262,7 +262,7 @@ var imageVariables = map[string]imageVariable{
 }
 
 // isTruthy parses a boolean as Bitnami's scripts do.
-func saysYes(value string) bool {
+func isTruthy(value string) bool {
 	value = strings.ToLower(strings.TrimSpace(value))
 	return value == "1" || value == "yes" || value == "true"
 }
@@ -275,9 +275,9 @@ func (l *loader) imageEntries(v imageVariable, value string, origin sourcePlace)
 			l.idle = append(l.idle, idleSetting{origin: origin, why: v.why})
 		}
 		return nil
-	case v.with != "" && !saysYes(l.env["ZOO_"+v.with]):
+	case v.with != "" && !isTruthy(l.env["ZOO_"+v.with]):
 		return nil
-	case v.on != "" && saysYes(value):
+	case v.on != "" && isTruthy(value):
 		value = v.on
 	case v.on != "":
 		value = v.off

@@ -47,7 +47,7 @@ func TestJoinedServerStartsAsMember(t *testing.T) {
 	}
 }
 
-func TestPodsLookAfterMembers(t *testing.T) {
+func TestPodsRemoveUnreachableMembers(t *testing.T) {
 	for _, pod := range []bool{false, true} {
 		var env []string
 		if pod {
@@ -72,12 +72,12 @@ func TestBootstrapExpect(t *testing.T) {
 
 func TestWrongJoin(t *testing.T) {
 	for text, want := range map[string]string{
-		"join=zk1\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1":          "names the members already",
+		"join=zk1\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1":          "already lists the members",
 		"bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "list only 2 voters",
 		"bootstrapExpect=3":               "add --join or server.N lines",
 		"join=zk1\nbootstrapExpect=-1":    "bootstrapExpect",
-		"join=zk1:x":                      `"x" is not a port`,
-		"join=zk1\nreconfigEnabled=false": "needs true",
+		"join=zk1:x":                      `"x" invalid port`,
+		"join=zk1\nreconfigEnabled=false": "must be true",
 		"join=zk1\njoin.address=zk4:2888": "host:quorumPort:electionPort",
 		"join=zk1\njoin.address=zk4:1:1":  "must differ",
 	} {

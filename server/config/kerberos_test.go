@@ -25,7 +25,7 @@ func TestUserNames(t *testing.T) {
 		{empty + "kerberos.removeRealmFromPrincipal=true", "zk/host@A", ""},
 		{empty + "java.security.krb5.realm=A\nkerberos.removeRealmFromPrincipal=true", "zk/host", ""},
 		{full + "security.auth_to_local=DEFAULT RULE:[2:$3]", "", `zoo.cfg:4: security.auth_to_local = "DEFAULT RULE:[2:$3]": rule 2, at`},
-		{empty + "requireKerberosConfig=true", "", "empty has no default_realm: set it under [libdefaults]"},
+		{empty + "requireKerberosConfig=true", "", "empty has no default_realm: set one in its [libdefaults] section"},
 		{"java.security.krb5.conf=/none", "zk/host@A", ""},
 		{"requireKerberosConfig=true\njava.security.krb5.conf=/none", "", `zoo.cfg:3: requireKerberosConfig = "true": configuration of`},
 	} {
@@ -46,8 +46,8 @@ func TestUserNames(t *testing.T) {
 	}
 }
 
-// TestRulesCountWithSASLAlone checks that an invalid auth_to_local rule is an error only if the sasl scheme is enabled.
-func TestRulesCountWithSASLAlone(t *testing.T) {
+// TestRulesApplyOnlyWithSASL checks that an invalid auth_to_local rule is an error only if the sasl scheme is enabled.
+func TestRulesApplyOnlyWithSASL(t *testing.T) {
 	const text = "dataDir=/d\nclientPort=2181\nsecurity.auth_to_local=RULE\n"
 	cfg, _, err := loadText(text, nil, nil, nil)
 	if err != nil {

@@ -11,7 +11,7 @@ var followGroup = &keyGroup{
 				"writes to ZooKeeper.").ours(),
 		keyMeasure("followZookeeperId", "0", valueUnit{}, 0, func(c *Config) any { return &c.Follow.ID },
 			"Server id that this server uses as an observer of the ZooKeeper ensemble. It must differ from the ids of all ZooKeeper servers and "+
-				"from the followZookeeperId of every other member.").upTo(longestObserver).
+				"from the followZookeeperId of every other member.").upTo(maxObserverID).
 			ours().means("100 + myid"),
 	},
 }

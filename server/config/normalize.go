@@ -32,7 +32,7 @@ type lowRule struct {
 }
 
 // strictKeys are the keys for which ZooKeeper fails to start if the value is invalid. Its other keys are system properties.
-var refusesWrong = wordSet(`clientPort clientPortListenBacklog secureClientPort observerMasterPort tickTime maxClientCnxns minSessionTimeout
+var strictKeys = wordSet(`clientPort clientPortListenBacklog secureClientPort observerMasterPort tickTime maxClientCnxns minSessionTimeout
 	maxSessionTimeout initLimit syncLimit connectToLearnerMasterLimit electionAlg autopurge.snapRetainCount autopurge.purgeInterval
 	localSessionsEnabled localSessionsUpgradingEnabled quorumListenOnAllIPs syncEnabled standaloneEnabled reconfigEnabled sslQuorum
 	portUnification sslQuorumReloadCertFiles quorum.auth.enableSasl quorum.auth.serverRequireSasl quorum.auth.learnerRequireSasl
@@ -50,7 +50,7 @@ func wordSet(text string) map[string]bool {
 }
 
 // strict reports whether an invalid value for this key is an error.
-func (k *keyRow) strict() bool { return k.own || refusesWrong[k.name] }
+func (k *keyRow) strict() bool { return k.own || strictKeys[k.name] }
 
 // normalize rewrites a value so that it has the same meaning as in ZooKeeper. It also returns a warning if that meaning is surprising.
 // An invalid value is returned unchanged, for set to reject, if ZooKeeper would reject it or if it comes from a source that only Troupe

@@ -6,51 +6,51 @@ import (
 	"testing"
 )
 
-// In TestValuesMeanWhatZooKeeperMakesOfThem, each row holds a line of zoo.cfg, the effective value, and part of the expected warning,
+// In TestValuesMatchZooKeeperSemantics, each row holds a line of zoo.cfg, the effective value, and part of the expected warning,
 // if any. The expected values are those of ZooKeeper 3.9.
-func TestValuesMeanWhatZooKeeperMakesOfThem(t *testing.T) {
+func TestValuesMatchZooKeeperSemantics(t *testing.T) {
 	for _, c := range []struct{ line, want, warns string }{
 		// Only one specific word changes these keys, whatever other words seem to mean.
-		{"skipACL=yes", "yes", "no ACL is checked"},
-		{"skipACL=true", "no", "only the word yes turns it on"},
-		{"skipACL=YES", "no", "only the word yes turns it on"},
+		{"skipACL=yes", "yes", "ACL checks are disabled"},
+		{"skipACL=true", "no", "only the value yes turns it on"},
+		{"skipACL=YES", "no", "only the value yes turns it on"},
 		{"skipACL=no", "no", ""},
 		{"skipACL=false", "no", ""},
-		{"forceSync=no", "no", "a power cut loses"},
-		{"forceSync=false", "yes", "only the word no turns it off"},
-		{"forceSync=0", "yes", "only the word no turns it off"},
+		{"forceSync=no", "no", "a power failure can lose"},
+		{"forceSync=false", "yes", "only the value no turns it off"},
+		{"forceSync=0", "yes", "only the value no turns it off"},
 		{"forceSync=true", "yes", ""},
 		{"leaderServes=no", "no", ""},
-		{"leaderServes=false", "yes", "only the word no turns it off"},
+		{"leaderServes=false", "yes", "only the value no turns it off"},
 		{"admin.enableServer=false", "false", ""},
-		{"admin.enableServer=no", "true", "only the word false turns it off"},
-		{"admin.enableServer=FALSE", "true", "only the word false turns it off"},
+		{"admin.enableServer=no", "true", "only the value false turns it off"},
+		{"admin.enableServer=FALSE", "true", "only the value false turns it off"},
 		{"enforceQuota=true", "true", ""},
 		{"enforceQuota=TRUE", "true", ""},
-		{"enforceQuota=yes", "false", "only the word true turns it on"},
-		{"DigestAuthenticationProvider.enabled=yes", "false", "only the word true turns it on"},
+		{"enforceQuota=yes", "false", "only the value true turns it on"},
+		{"DigestAuthenticationProvider.enabled=yes", "false", "only the value true turns it on"},
 		{"DigestAuthenticationProvider.enabled=no", "false", ""},
 		// A requested security feature is either enabled or reported as disabled.
-		{"ssl.quorum.hostnameVerification=yes", "true", "counts as on, as it asks for a protection"},
-		{"enforce.auth.schemes=digest\nenforce.auth.enabled=yes", "digest", "counts as on, as it asks for a protection"},
+		{"ssl.quorum.hostnameVerification=yes", "true", "is treated as on because this is a security setting"},
+		{"enforce.auth.schemes=digest\nenforce.auth.enabled=yes", "digest", "is treated as on because this is a security setting"},
 		{"ssl.quorum.clientHostnameVerification=no", "false", ""},
-		{"db.autocreate=on", "false", "only the word true turns it on"},
+		{"db.autocreate=on", "false", "only the value true turns it on"},
 		// ZooKeeper rejects these words. Troupe accepts them with their obvious meaning.
-		{"reconfigEnabled=yes", "true", "ZooKeeper takes true and false alone"},
-		{"sslQuorum=no", "false", "ZooKeeper takes true and false alone"},
+		{"reconfigEnabled=yes", "true", "ZooKeeper accepts only true or false"},
+		{"sslQuorum=no", "false", "ZooKeeper accepts only true or false"},
 
 		{"maxClientCnxns=-1", "0", ""},
 		{"maxCnxns=-5", "0", ""},
 		{"clientPortListenBacklog=0", "-1", ""},
-		{"autopurge.snapRetainCount=0", "3", "0 counts as 3"},
+		{"autopurge.snapRetainCount=0", "3", "0 is treated as 3"},
 		{"autopurge.snapRetainCount=3", "3", ""},
 		{"autopurge.purgeInterval=-1", "0", ""},
-		{"snapCount=1", "2", "1 counts as 2"},
-		{"snapCount=-7", "2", "-7 counts as 2"},
-		{"snapCount=ten", "100000", `"ten" is passed over`},
-		{"snapCount=3000000000", "100000", `"3000000000" is passed over`},
+		{"snapCount=1", "2", "1 is treated as 2"},
+		{"snapCount=-7", "2", "-7 is treated as 2"},
+		{"snapCount=ten", "100000", `ignoring invalid value "ten"`},
+		{"snapCount=3000000000", "100000", `ignoring invalid value "3000000000"`},
 		{"snapSizeLimitInKb=-12", "-1", ""},
-		{"snapshot.compression.method=zip", "", `"zip" is passed over`},
+		{"snapshot.compression.method=zip", "", `ignoring invalid value "zip"`},
 		{"preAllocSize=1", "1", ""},
 		{"preAllocSize=3", "3", ""},
 		{"preAllocSize=0", "0", ""},
@@ -60,15 +60,15 @@ func TestValuesMeanWhatZooKeeperMakesOfThem(t *testing.T) {
 		{"txnLogSizeLimitInKb=0", "-1", ""},
 		{"flushDelay=-1", "0", ""},
 		{"maxBatchSize=-1", "0", ""},
-		{"largeRequestThreshold=0", "-1", "0 counts as -1"},
-		{"largeRequestMaxBytes=0", "104857600", "0 counts as 104857600"},
-		{"globalOutstandingLimit=0", "1", "0 counts as 1"},
-		{"electionPortBindRetry=-1", "3", "-1 counts as 3"},
-		{"snapshotSizeFactor=2", "0.33", `"2" is passed over`},
+		{"largeRequestThreshold=0", "-1", "0 is treated as -1"},
+		{"largeRequestMaxBytes=0", "104857600", "0 is treated as 104857600"},
+		{"globalOutstandingLimit=0", "1", "0 is treated as 1"},
+		{"electionPortBindRetry=-1", "3", "-1 is treated as 3"},
+		{"snapshotSizeFactor=2", "0.33", `ignoring invalid value "2"`},
 		{"snapshotSizeFactor=-1", "-1", ""},
 		{"minSessionTimeout=-2", "0", ""},
 		{"leader.maxTimeToWaitForEpoch=-9", "-1", ""},
-		{"jute.maxbuffer=4MB", "1048575", `"4MB" is passed over`},
+		{"jute.maxbuffer=4MB", "1048575", `ignoring invalid value "4MB"`},
 		{"jute.maxbuffer=0x400000", "4194304", ""},
 	} {
 		key, _, _ := strings.Cut(c.line, "=")
@@ -134,24 +134,24 @@ func TestOwnSourcesAreStrict(t *testing.T) {
 	}
 }
 
-// TestPathsCountAsWritten checks that paths are not expanded, and that a path that seems to rely on expansion causes a warning.
-func TestPathsCountAsWritten(t *testing.T) {
+// TestPathsAreLiteral checks that paths are not expanded, and that a path that seems to rely on expansion causes a warning.
+func TestPathsAreLiteral(t *testing.T) {
 	for _, c := range []struct{ line, warns string }{
 		{"dataDir=/var/lib/troupe", ""},
 		{"dataDir=/var/lib/my data", ""},
 		{"dataDir=./data", ""},
 		{"dataDir=data", "is relative"},
-		{`dataDir="/var/lib/troupe"`, "/\"/var/lib/troupe\"; write the path itself"},
-		{"dataDir='/d'", "as it is written"},
-		{"dataDir=~/zk", "as it is written"},
-		{"dataDir=$HOME/zk", "as it is written"},
-		{"dataDir=/data/${USER}", "as it is written"},
-		{`dataDir=C:\zk\data`, "/C:zkdata; write the path itself"}, // the backslashes are escapes in a properties file
-		{`dataDir=C:\\zk`, "as it is written"},
-		{"dataDir=D:/zk", "as it is written"},
-		{"dataDir=/d\ndataLogDir=~/log", "dataLogDir: counts as it is written"},
-		{"dataDir=/d\nlog.file=$HOME/troupe.log", "log.file: counts as it is written"},
-		{"dataDir=/d\nstage.audit.file=~/audit.log\nstages=audit", "stage.audit.file: counts as it is written"},
+		{`dataDir="/var/lib/troupe"`, "/\"/var/lib/troupe\"; use a plain path"},
+		{"dataDir='/d'", "used literally"},
+		{"dataDir=~/zk", "used literally"},
+		{"dataDir=$HOME/zk", "used literally"},
+		{"dataDir=/data/${USER}", "used literally"},
+		{`dataDir=C:\zk\data`, "/C:zkdata; use a plain path"}, // the backslashes are escapes in a properties file
+		{`dataDir=C:\\zk`, "used literally"},
+		{"dataDir=D:/zk", "used literally"},
+		{"dataDir=/d\ndataLogDir=~/log", "dataLogDir: the path is used literally"},
+		{"dataDir=/d\nlog.file=$HOME/troupe.log", "log.file: the path is used literally"},
+		{"dataDir=/d\nstage.audit.file=~/audit.log\nstages=audit", "stage.audit.file: the path is used literally"},
 	} {
 		_, warnings, err := loadText(c.line+"\nclientPort=1", nil, nil, nil)
 		if err != nil {
@@ -163,8 +163,8 @@ func TestPathsCountAsWritten(t *testing.T) {
 	}
 }
 
-// TestDataInTheImagesFolder covers data left by earlier images, which used their own data directory regardless of a mounted file.
-func TestDataInTheImagesFolder(t *testing.T) {
+// TestDataInImageDataDir covers data left by earlier images, which used their own data directory regardless of a mounted file.
+func TestDataInImageDataDir(t *testing.T) {
 	env := []string{"TROUPE_DEFAULTS=dataDir=/data"}
 	files := memoryFiles{"/data/troupe/format": "x"}
 	_, _, err := loadText("dataDir=/new\nclientPort=1", files, env, nil)
@@ -193,7 +193,7 @@ func TestVolumesOfOtherImages(t *testing.T) {
 
 // Booleans in Troupe's own variables and flags have their obvious meaning instead of ZooKeeper's, except where that would disable a
 // safety feature.
-func TestSwitchesFromSourcesOfOurOwn(t *testing.T) {
+func TestBooleansFromTroupeSources(t *testing.T) {
 	env := []string{"TROUPE_ENFORCE_QUOTA=yes", "TROUPE_SKIP_ACL=true", "TROUPE_FORCE_SYNC=false"}
 	conf, _, err := loadText("dataDir=/d\nclientPort=1\n", nil, env, map[string]string{"readonlymode.enabled": "on"})
 	if err != nil {

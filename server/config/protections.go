@@ -6,7 +6,7 @@ import (
 )
 
 // quorumRequiresCerts reports whether other servers must present certificates.
-func quorumIsClosed(c *Config) bool {
+func quorumRequiresCerts(c *Config) bool {
 	return c.Ensemble.Distributed() && c.QuorumTLS.Enabled && !c.QuorumTLS.AcceptPlain && c.QuorumTLS.ClientAuth == "NEED"
 }
 

@@ -66,7 +66,7 @@ func (l *loader) validateQuorumTLS() {
 	if _, key, err := shared.Options(); err != nil {
 		l.fail(quorumSSL+key, err.Error())
 	}
-	l.warnPassedOver(quorumSSL, &shared)
+	l.warnUnsupported(quorumSSL, &shared)
 	if t.ClientAuth != "NEED" {
 		l.warnIf("ssl.quorum.clientAuth", func(v string) string {
 			return v + " lets anyone who can reach the quorum and election ports act as a member; use NEED to prevent that"

@@ -37,7 +37,8 @@ var (
 		`["']?\s*[=:]\s*)\S.*`)
 	// secretAfterSpace matches a secret name followed by whitespace and a value. In prose it may redact harmless text, which is the safer
 	// error.
-	secretSaid = regexp.MustCompile(`(?i)(` + nameChars + `(?:password|passwd|passphrase|superdigest|addauth)` + nameChars + `["']?\s+)\S.*`)
+	secretAfterSpace = regexp.MustCompile(`(?i)(` + nameChars + `(?:password|passwd|passphrase|superdigest|addauth)` + nameChars +
+		`["']?\s+)\S.*`)
 	// secretURL matches the password in a URL.
 	secretURL = regexp.MustCompile(`(://[^/\s:@]*:)\S*@`)
 	// secretID matches the text after the user name in a digest identity or in curl's -u option.
@@ -47,7 +48,7 @@ var (
 // HideSecrets replaces anything in line that looks like a password with asterisks. It redacts up to the end of the line, because the
 // end of a password cannot be detected.
 func HideSecrets(line string) string {
-	for _, pattern := range []*regexp.Regexp{secretSet, secretSaid} {
+	for _, pattern := range []*regexp.Regexp{secretSet, secretAfterSpace} {
 		line = pattern.ReplaceAllString(line, "${1}"+hidden)
 	}
 	return hideUser(line)
@@ -82,18 +83,18 @@ func redactText(text []byte, entries []sourceEntry) string {
 			settled[i] = true
 		}
 	}
-	goesOn := false // this line continues a line that was redacted
+	continued := false // this line continues a line that was redacted
 	for i, line := range lines {
 		switch {
 		case settled[i]:
-			goesOn = false
+			continued = false
 			continue
-		case goesOn:
+		case continued:
 			lines[i] = hidden
 		default:
 			lines[i] = HideSecrets(line)
 		}
-		goesOn = lines[i] != line && strings.HasSuffix(line, `\`)
+		continued = lines[i] != line && strings.HasSuffix(line, `\`)
 	}
 	return strings.Join(lines, "\n")
 }

@@ -53,7 +53,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=": "",
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=y": "environment TROUPE_STAGE_AUDIT_SESSIONS_FILES: stage.audit-sessions.files = \"y\": " +
 			"it has no such key",
-		"TROUPE_STAGE_MY_STAGE_RATE=3": "environment TROUPE_STAGE_MY_STAGE_RATE: can mean stage.my-stage.rate and stage.my.stage-rate",
+		"TROUPE_STAGE_MY_STAGE_RATE=3": "environment TROUPE_STAGE_MY_STAGE_RATE: ambiguous name: it matches stage.my-stage.rate and stage.my.stage-rate",
 		"TROUPE_STAGE_MY_MOST_ITEMS=10": "environment TROUPE_STAGE_MY_MOST_ITEMS: stage.my.most-items = \"10\": " +
 			"allowed: 1 to 9",
 		"TROUPE_STAGE_MY_MOST=1": "environment TROUPE_STAGE_MY_MOST: stage.my.most = \"1\": it has no such key; " +
@@ -68,7 +68,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 		}
 		// The same of a program that reads its configuration first and names its stages then.
 		c, warnings, err := Load("", []string{env}, nil)
-		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "no stage is known that this can be of (known: audit,") {
+		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "matches no known stage (known: audit,") {
 			t.Fatalf("%s: %v, %v", env, err, warnings)
 		}
 		if _, err = c.ActiveStages(mine); err == nil || !strings.Contains(err.Error(), want) {
@@ -77,7 +77,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 	}
 	_, warnings, err := Load("", []string{"TROUPE_STAGE_AUDIT_FILE=x"}, nil)
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "TROUPE_STAGE_AUDIT_FILE") ||
-		!strings.Contains(warnings[0].String(), "stage audit isn't named in stages") {
+		!strings.Contains(warnings[0].String(), "stage audit is not listed in stages") {
 		t.Errorf("of a stage that doesn't run: %v, %v", err, warnings)
 	}
 }

@@ -114,20 +114,20 @@ func (l *loader) validateAdminTLS() {
 		if !t.Used() {
 			text = "client certificates require TLS: set admin.forceHttps=true"
 		}
-		l.without("admin.portUnification", t.Accept, false, text)
-		l.without("admin.forceHttps", t.Force, reached(c.Admin.Address), text)
-		l.without("admin.needClientAuth", t.NeedClient, reached(c.Admin.Address), text)
+		l.reportUnsatisfied("admin.portUnification", t.Accept, false, text)
+		l.reportUnsatisfied("admin.forceHttps", t.Force, reached(c.Admin.Address), text)
+		l.reportUnsatisfied("admin.needClientAuth", t.NeedClient, reached(c.Admin.Address), text)
 		t.Accept, t.Force, t.NeedClient = false, false, false
 	}
 	if c.Metrics.Enabled && t.MetricsPort != noPort && c.MetricsTLS.KeyStore == "" {
-		l.without("metricsProvider.httpsPort", true, reached(c.Metrics.Host) && !c.IsSet("metricsProvider.httpPort"), metricsSSL+needed)
+		l.reportUnsatisfied("metricsProvider.httpsPort", true, reached(c.Metrics.Host) && !c.IsSet("metricsProvider.httpPort"), metricsSSL+needed)
 		t.MetricsPort = noPort
 	}
 }
 
 // reportUnsatisfied reports a key that requests something that cannot be provided. It is an error if a port would be left open, and a
 // warning otherwise.
-func (l *loader) without(key string, asks, open bool, text string) {
+func (l *loader) reportUnsatisfied(key string, asks, open bool, text string) {
 	switch {
 	case asks && open:
 		l.fail(key, text)

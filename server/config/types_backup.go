@@ -26,8 +26,8 @@ type Retention struct {
 }
 
 const (
-	leastBackupInterval = time.Minute
-	day                 = 24 * time.Hour
+	minBackupInterval = time.Minute
+	day               = 24 * time.Hour
 )
 
 // Schedule parses Every.
@@ -36,7 +36,7 @@ func (b Backup) Schedule() (Schedule, error) {
 		return Schedule{At: time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute}, nil
 	}
 	d, err := parseAge(b.Every)
-	if err != nil || d < leastBackupInterval {
+	if err != nil || d < minBackupInterval {
 		return Schedule{}, errors.New("allowed: an interval of at least 1m, such as 30m, 6h or 1d, or a time of day from 00:00 to 23:59")
 	}
 	return Schedule{Interval: d}, nil

@@ -215,7 +215,7 @@ func (l *loader) validateClientTLS() {
 	if _, key, err := t.Options(); err != nil {
 		l.fail(clientSSL+key, err.Error())
 	}
-	l.warnPassedOver(clientSSL, t)
+	l.warnUnsupported(clientSSL, t)
 	if t.TrustStore == "" && t.ClientAuth != "NONE" {
 		l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "trustStore.location", Text: "is not set: client " +
 			"certificates are verified against the system's CAs"})
@@ -236,17 +236,17 @@ func (l *loader) validateWithoutCertificate(why string) {
 }
 
 // warnUnsupported warns about unsupported cipher suites and TLS versions in t.
-func (l *loader) warnPassedOver(prefix string, t *TLS) {
+func (l *loader) warnUnsupported(prefix string, t *TLS) {
 	l.warnIf(prefix+"ciphersuites", func(string) string {
-		return passedOver(t.CipherSuites, func(name string) bool { return cipherSuite(name) != nil })
+		return unsupportedWarning(t.CipherSuites, func(name string) bool { return cipherSuite(name) != nil })
 	})
 	l.warnIf(prefix+"enabledProtocols", func(string) string {
-		return passedOver(t.Protocols, func(name string) bool { return tlsVersions[name] != 0 })
+		return unsupportedWarning(t.Protocols, func(name string) bool { return tlsVersions[name] != 0 })
 	})
 }
 
 // unsupportedWarning returns a warning that names the unsupported entries of list, or "" if there are none.
-func passedOver(list []string, known func(string) bool) string {
+func unsupportedWarning(list []string, known func(string) bool) string {
 	unknown := slices.DeleteFunc(slices.Clone(list), known)
 	if len(unknown) == 0 {
 		return ""

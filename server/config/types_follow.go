@@ -16,10 +16,10 @@ type Follow struct {
 
 // observerIDOffset is added to this server's id to form its default observer id, so that it does not collide with the ids of a small
 // ZooKeeper ensemble.
-const firstObserver = 100
+const observerIDOffset = 100
 
 // maxObserverID is the highest server id for which session ids, which start with the server id, are positive.
-const longestObserver = 127
+const maxObserverID = 127
 
 // applyFollow validates the addresses and derives the observer id if none is set.
 func (l *loader) applyFollow() {
@@ -34,7 +34,7 @@ func (l *loader) applyFollow() {
 			return
 		}
 		if _, _, err := net.SplitHostPort(text); err != nil {
-			f.Servers[i] = net.JoinHostPort(anyAddress(text), strconv.Itoa(usualQuorumPort))
+			f.Servers[i] = net.JoinHostPort(anyAddress(text), strconv.Itoa(defaultQuorumPort))
 		}
 		if id := l.memberAt(f.Servers[i]); id != 0 {
 			l.fail("followZookeeper", fmt.Sprintf("%s is server %d of this ensemble: list ZooKeeper's servers instead, each with its quorum port "+
@@ -48,9 +48,9 @@ func (l *loader) applyFollow() {
 	if f.ID != 0 {
 		return
 	}
-	if f.ID = firstObserver + max(e.MyID, 1); f.ID > longestObserver {
+	if f.ID = observerIDOffset + max(e.MyID, 1); f.ID > maxObserverID {
 		l.fail("followZookeeperId", fmt.Sprintf("must be set because this server's id (%d) is too high for the default: choose a number from 1 "+
-			"to %d that no ZooKeeper server and no other member uses", e.MyID, longestObserver))
+			"to %d that no ZooKeeper server and no other member uses", e.MyID, maxObserverID))
 	}
 }
 

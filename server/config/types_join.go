@@ -130,16 +130,16 @@ const (
 )
 
 const (
-	usualQuorumPort   = 2888
-	usualElectionPort = 3888
+	defaultQuorumPort   = 2888
+	defaultElectionPort = 3888
 	// podRemoveAfter is the default for members.removeAfter in Kubernetes. It is longer than Kubernetes takes to replace a pod whose node
 	// has failed.
-	podAway = 10 * time.Minute
+	podRemoveAfter = 10 * time.Minute
 )
 
 // OwnAddress parses Address. The result's Host is empty if Address does not specify one.
 func (j *Join) OwnAddress() (messages.MemberAddress, error) {
-	a := messages.MemberAddress{QuorumPort: usualQuorumPort, ElectionPort: usualElectionPort}
+	a := messages.MemberAddress{QuorumPort: defaultQuorumPort, ElectionPort: defaultElectionPort}
 	text := strings.TrimSpace(j.Address)
 	if text == "" {
 		return a, nil
@@ -240,7 +240,7 @@ func (l *loader) applyPod() {
 		return
 	}
 	if _, set := l.entries["members.removeAfter"]; !set {
-		j.RemoveAfter = podAway
+		j.RemoveAfter = podRemoveAfter
 	}
 }
 

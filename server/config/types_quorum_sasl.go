@@ -101,10 +101,10 @@ func (c *Config) admitPrincipal(principal string, hosts []string) error {
 // authentication is not required, or if certificates already keep other hosts out.
 func (l *loader) validateQuorumSASL() {
 	q := &l.cfg.QuorumSASL
-	key, text := q.mistake(l.cfg.SASL.LoginFile != "")
+	key, text := q.findConflict(l.cfg.SASL.LoginFile != "")
 	switch {
 	case key == "":
-	case quorumIsClosed(l.cfg), !q.ServerRequired && !q.LearnerRequired:
+	case quorumRequiresCerts(l.cfg), !q.ServerRequired && !q.LearnerRequired:
 		l.warnIf(key, func(string) string { return "has no effect: " + text })
 		*q = QuorumSASL{}
 	default:
@@ -113,7 +113,7 @@ func (l *loader) validateQuorumSASL() {
 }
 
 // findConflict returns the key that cannot be satisfied and the reason, or empty strings if the settings are consistent.
-func (q *QuorumSASL) mistake(hasFile bool) (key, text string) {
+func (q *QuorumSASL) findConflict(hasFile bool) (key, text string) {
 	const enable, server, learner = "quorum.auth.enableSasl", "quorum.auth.serverRequireSasl", "quorum.auth.learnerRequireSasl"
 	switch {
 	case !q.Enabled && q.ServerRequired:

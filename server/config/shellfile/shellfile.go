@@ -29,8 +29,8 @@ func Read(text string, lookup func(name string) string) Result {
 	depth := 0
 	for !r.done() {
 		first := r.line
-		words, whole := r.command()
-		if len(words) == 0 && whole {
+		words, supported := r.command()
+		if len(words) == 0 && supported {
 			continue
 		}
 		name := ""
@@ -43,7 +43,7 @@ func Read(text string, lookup func(name string) string) Result {
 		case slices.Contains(opens, name) || len(words) > 0 && words[len(words)-1].raw == "{":
 			depth++
 			r.note(first)
-		case depth > 0 || !whole || !r.assign(words):
+		case depth > 0 || !supported || !r.assign(words):
 			r.note(first)
 		}
 	}
@@ -51,7 +51,7 @@ func Read(text string, lookup func(name string) string) Result {
 }
 
 // maxValueSize limits the growth of variables that reference each other.
-const valueMax = 1 << 20
+const maxValueSize = 1 << 20
 
 // word is one word of a command, both as written and after expansion.
 type word struct{ raw, value string }
@@ -112,17 +112,17 @@ func (r *reader) get(name string) string {
 
 // command reads words up to a newline or a semicolon. supported is false if the command contains anything that only a shell can
 // evaluate.
-func (r *reader) command() (words []word, whole bool) {
-	whole = true
+func (r *reader) command() (words []word, supported bool) {
+	supported = true
 	for !r.done() {
 		switch c := r.text[r.at]; c {
 		case '\n':
 			r.at++
 			r.line++
-			return words, whole
+			return words, supported
 		case ';':
 			r.at++
-			return words, whole
+			return words, supported
 		case ' ', '\t':
 			r.at++
 		case '#':
@@ -131,15 +131,15 @@ func (r *reader) command() (words []word, whole bool) {
 			}
 		case '&', '|', '<', '>', '(', ')':
 			r.at++
-			whole = false
+			supported = false
 			words = append(words, word{raw: string(c)})
 		default:
 			w, ok := r.word()
-			whole = whole && ok
+			supported = supported && ok
 			words = append(words, w)
 		}
 	}
-	return words, whole
+	return words, supported
 }
 
 // word reads one word, removing quotes and expanding variables.
@@ -207,7 +207,7 @@ func (r *reader) variable(value *strings.Builder) bool {
 	if found == "" {
 		found = m[3]
 	}
-	if value.Len()+len(found) > valueMax {
+	if value.Len()+len(found) > maxValueSize {
 		return false
 	}
 	value.WriteString(found)
