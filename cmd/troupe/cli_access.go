@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// listProfiles prints the names that --context takes, one a line.
+// listProfiles prints the names that --context accepts, one per line.
 func listProfiles(out io.Writer, access *connect.Flags) error {
 	file, err := access.File()
 	if err != nil {
@@ -20,7 +20,8 @@ func listProfiles(out io.Writer, access *connect.Flags) error {
 	return nil
 }
 
-// otherContext finds the way to other contexts than the one that the flags lead to.
+// otherContext returns a function that resolves the connection settings of a named context, in addition to the one that the flags
+// select.
 func otherContext(access *connect.Flags) func(name string, ask bool) (*connect.Connection, error) {
 	return func(name string, ask bool) (*connect.Connection, error) {
 		f := *access
@@ -31,7 +32,7 @@ func otherContext(access *connect.Flags) func(name string, ask bool) (*connect.C
 	}
 }
 
-// contextNames gives the names of all contexts, none if they can't be read.
+// contextNames returns a function that lists the context names. It returns nil if the contexts file cannot be read.
 func contextNames(access *connect.Flags) func() []string {
 	return func() []string {
 		file, err := access.File()
@@ -42,7 +43,7 @@ func contextNames(access *connect.Flags) func() []string {
 	}
 }
 
-// shownCredential warns of a password that is an argument of the command addauth.
+// shownCredential returns a warning if words is an addauth command with a password on the command line.
 func shownCredential(words []string) []string {
 	if len(words) == 3 && strings.EqualFold(words[0], "addauth") && connect.HoldsPassword(words[1], words[2]) {
 		return []string{connect.CommandLineNote(words[0])}

@@ -13,12 +13,12 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// harmlessWord has no character that means something to a shell. Others choose the names of nodes, and what several of them begin with
-// goes into the command line as it is.
+// harmlessWord matches words without shell metacharacters. Node names are untrusted, and the shell inserts the common prefix of several
+// completions into the command line unquoted.
 var harmlessWord = regexp.MustCompile(`^[\p{L}\p{M}\p{N}_./:@%+=,-]+$`)
 
-// completeCLI proposes what may come behind the flags of cli, which the library doesn't parse: the value of one, a command, or its
-// arguments. Paths come from the server that the command line leads to. Nobody is asked for a password, and nobody hears of errors.
+// completeCLI completes the arguments of cli, which cobra does not parse: a flag value, a command or a command's arguments. Paths are
+// fetched from the server that the command line selects. It never prompts for a password and never prints errors.
 func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, args []string, word string) (
 	list []string, directive cobra.ShellCompDirective,
 ) {
@@ -28,7 +28,7 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 		if last != nil && last.Name == "context" {
 			return access.CompleteProfile(cmd, args, word)
 		}
-		return nil, cobra.ShellCompDirectiveDefault // the value of another flag: a file, if anything
+		return nil, cobra.ShellCompDirectiveDefault // the value of another flag, which may be a file name
 	}
 	words := flags.Args()
 	if name, is := strings.CutPrefix(word, "@"); is && len(words) == 0 {
@@ -42,7 +42,7 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 		return access.CompleteProfile(cmd, args, name)
 	}
 	if len(words) == 0 && strings.HasPrefix(word, "-") {
-		return nil, cobra.ShellCompDirectiveNoFileComp // the library knows the flags
+		return nil, cobra.ShellCompDirectiveNoFileComp // cobra completes flag names
 	}
 	to, err := access.Connection()
 	if err != nil {
@@ -75,8 +75,8 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 	return list, directive
 }
 
-// completeOptions proposes the options of a command of cli, where the library would propose the flags of cli itself. done tells that there
-// was something of that kind to do. args are those of the program.
+// completeOptions completes the options of a cli subcommand, where cobra would offer the flags of cli itself. args are the program's
+// arguments. done reports whether they were such a completion request.
 func completeOptions(root *cobra.Command, args []string) (done bool) {
 	if len(args) < 4 || !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) || args[1] != "cli" ||
 		!strings.HasPrefix(args[len(args)-1], "-") {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// runCLI runs `troupe cli` as a process that has these variables alone, and returns what it prints to both of its outputs.
+// runCLI runs `troupe cli` in a process with only the given environment variables, and returns its combined output.
 func runCLI(t *testing.T, variables []string, args ...string) string {
 	t.Helper()
 	return runProgram(t, variables, append([]string{"cli"}, args...)...)
@@ -40,13 +40,13 @@ func writeSecret(t *testing.T, name, text string) string {
 	return path
 }
 
-// jaasOfBoth has the users of a server, and one of them as a client.
+// jaasOfBoth is a JAAS configuration with a Server section and a matching Client section.
 const jaasOfBoth = `
 Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="geheim"; };
 Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="ann" password="geheim"; };
 `
 
-// TestSecureCLI: each way to say how the shell connects leads to the TLS port of a real server, and a wrong one is named with its remedy.
+// TestSecureCLI checks that every way to configure TLS connects the shell to a real server, and that errors name a remedy.
 func TestSecureCLI(t *testing.T) {
 	ca := certtest.New(t, "authority")
 	trust, key := ca.Trust(), ca.Store(certtest.Named("ann"))
@@ -95,7 +95,7 @@ func TestSecureCLI(t *testing.T) {
 	}
 }
 
-// TestCompletionOfCLI: shells propose the flags, the profiles and the commands.
+// TestCompletionOfCLI checks the completion of flags, profiles and commands.
 func TestCompletionOfCLI(t *testing.T) {
 	folder := t.TempDir()
 	if err := os.Mkdir(filepath.Join(folder, "troupe"), 0o700); err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// bashScript completes in bash. That of the library needs the package bash-completion, which many machines don't have, and evaluates the
-// command line.
+// bashScript is the completion script for bash. Cobra's script needs the bash-completion package, which many machines lack, and
+// evaluates the command line.
 //
 //go:embed completion.bash
 var bashScript string
@@ -23,7 +23,7 @@ troupe cli get /ser<Tab>. Run the line for your shell once, and open a new termi
 A path comes from the server that the command line leads to. Where none answers within a second, or a password would be
 needed, nothing is proposed.`
 
-// addScripts completes what the library has made of the command completion.
+// addScripts replaces the help text and the bash script of cobra's built-in completion command.
 func addScripts(root *cobra.Command) {
 	for _, c := range root.Commands() {
 		if c.Name() != "completion" {

@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// openTerminal gives both ends of a terminal: the one for a person, and the one for a program.
+// openTerminal opens a pseudo-terminal and returns the user's end and the program's end.
 func openTerminal(t *testing.T) (person, program *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
@@ -41,7 +41,7 @@ func openTerminal(t *testing.T) (person, program *os.File) {
 	return person, program
 }
 
-// await reads until a text has come.
+// await reads until text appears.
 func await(t *testing.T, from io.Reader, text string) {
 	t.Helper()
 	var seen strings.Builder
@@ -54,7 +54,7 @@ func await(t *testing.T, from io.Reader, text string) {
 	}
 }
 
-// TestShellsCompletePaths types the beginning of a path and Tab into each shell that is there.
+// TestShellsCompletePaths types a partial path and Tab into each installed shell.
 func TestShellsCompletePaths(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	c, err := client.Connect(t.Context(), client.Options{Servers: []string{addr}})
@@ -67,7 +67,7 @@ func TestShellsCompletePaths(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The names of nodes are others' and go into a command line that a shell will read.
+	// Node names are untrusted, and completion inserts them into a shell command line.
 	got := runProgram(t, nil, cobra.ShellCompNoDescRequestCmd, "cli", "--server", addr, "get", "/services/")
 	if strings.Contains(got, "touch") || !strings.Contains(got, ":25") {
 		t.Errorf("a name that is a command is proposed: %s", got)

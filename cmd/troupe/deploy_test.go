@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// TestServiceFile: systemd understands each line of the unit, and leaves a wrong configuration alone.
+// TestServiceFile checks that systemd accepts the unit, and that the unit does not restart a server with an invalid configuration.
 func TestServiceFile(t *testing.T) {
 	text, err := os.ReadFile("deploy/troupe.service")
 	if err != nil {
@@ -38,7 +38,7 @@ func TestServiceFile(t *testing.T) {
 	}
 }
 
-// manifest is what Kubernetes and the tests have to find in one document of kubernetes.yaml.
+// manifest holds the fields of one document in kubernetes.yaml that the tests check.
 type manifest struct {
 	Kind string
 	Spec struct {
@@ -65,7 +65,7 @@ type hook struct {
 	HTTPGet struct{ Path, Port string } `yaml:"httpGet"`
 }
 
-// TestKubernetes: the manifests name ports that there are, probes that the server answers, and arguments that it takes.
+// TestKubernetes checks that the manifests use declared ports, existing probe routes and valid arguments.
 func TestKubernetes(t *testing.T) {
 	text, err := os.ReadFile("deploy/kubernetes.yaml")
 	if err != nil {
@@ -109,7 +109,7 @@ func TestKubernetes(t *testing.T) {
 	}
 }
 
-// takesArguments tests that the program knows the flags of a command line.
+// takesArguments checks that args is a valid serve command line.
 func takesArguments(t *testing.T, args []string) {
 	t.Helper()
 	cmd, rest, err := newRoot().Find(args)
@@ -121,7 +121,7 @@ func takesArguments(t *testing.T, args []string) {
 	}
 }
 
-// TestCompose: the files are YAML, and the program takes the commands in them.
+// TestCompose checks that the Compose files are valid YAML and contain valid command lines.
 func TestCompose(t *testing.T) {
 	for name, services := range map[string]int{"compose.yaml": 1, "ensemble.yaml": 3} {
 		text, err := os.ReadFile("deploy/" + name)

@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// When the program that runs an ensemble is killed, its servers live on, and the next start stops them. The folder is locked while an
-// ensemble runs: one of another terminal is no leftover.
+// If `troupe ensemble` is killed, its servers keep running, and the next run stops them. A running ensemble locks its directory, so
+// that the servers of an ensemble in another terminal are not mistaken for leftovers.
 
-// lock takes the folder for this process, until release. The error names the process that has it.
+// lock locks the directory until release is called. If another process holds the lock, the error names that process.
 func (l ensembleLayout) lock() (release func(), err error) {
 	f, err := os.OpenFile(filepath.Join(l.Folder, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -42,7 +42,7 @@ func writeAt(f *os.File, text string) error {
 	return err
 }
 
-// serving finds the processes that serve this ensemble, by the configuration that they were started with: pids by server id.
+// serving returns the pids of this ensemble's running servers by server id. It recognizes them by their configuration file argument.
 func (l ensembleLayout) serving() (map[int]int, error) {
 	commands, err := commandLines()
 	if err != nil {
@@ -59,7 +59,7 @@ func (l ensembleLayout) serving() (map[int]int, error) {
 	return found, nil
 }
 
-// commandLines are those of all processes of this machine, the words separated by spaces.
+// commandLines returns the command line of every process on this machine by pid, with arguments separated by spaces.
 func commandLines() (map[int]string, error) {
 	all := map[int]string{}
 	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
@@ -83,8 +83,8 @@ func commandLines() (map[int]string, error) {
 	return all, err
 }
 
-// stopLeft ends the servers that an earlier start has left behind, and says so. Their data stays. Those that take longer than patience
-// are killed.
+// stopLeftovers stops the servers that an earlier run left behind, and reports each one to out. Their data is kept. Servers that do not
+// exit within timeout are killed.
 func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 	left, err := l.serving()
 	if err != nil || len(left) == 0 {
@@ -93,10 +93,11 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 	for _, id := range slices.Sorted(maps.Keys(left)) {
 		fmt.Fprintf(out, "server %d of an earlier start still runs as process %d: it is stopped and started anew\n", id, left[id])
 	}
-	for _, signals := range [][]syscall.Signal{{syscall.SIGTERM, syscall.SIGCONT}, {syscall.SIGKILL}} { // a paused one must go on to hear it
+	// a paused process needs SIGCONT to handle SIGTERM
+	for _, signals := range [][]syscall.Signal{{syscall.SIGTERM, syscall.SIGCONT}, {syscall.SIGKILL}} {
 		for _, pid := range left {
 			for _, s := range signals {
-				_ = syscall.Kill(pid, s) // it may have ended
+				_ = syscall.Kill(pid, s) // the process may have exited already
 			}
 		}
 		if left, err = l.awaitEnd(patience); err != nil || len(left) == 0 {
@@ -106,7 +107,7 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 	return fmt.Errorf("processes that can't be stopped serve this ensemble: %v (server:process)", left)
 }
 
-// awaitEnd waits until no process serves this ensemble, at most for patience, and returns those that still do.
+// awaitExit waits up to timeout for all servers of this ensemble to exit, and returns those that are still running.
 func (l ensembleLayout) awaitEnd(patience time.Duration) (left map[int]int, err error) {
 	tick := time.NewTicker(ensembleStartPause)
 	defer tick.Stop()

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// helpOutput runs a command line that only prints.
+// helpOutput runs a command line in this process and returns its standard output.
 func helpOutput(args ...string) (string, error) {
 	var out bytes.Buffer
 	root := newRoot()

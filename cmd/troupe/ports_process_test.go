@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// listening are the TCP addresses that a process listens on, and the addresses of its UDP sockets.
+// listening returns the addresses of a process's listening TCP sockets and of its UDP sockets.
 func listening(t *testing.T, pid int) (addresses []string) {
 	t.Helper()
 	links, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
@@ -48,7 +48,7 @@ func listening(t *testing.T, pid int) (addresses []string) {
 	return addresses
 }
 
-// kernelAddress reads 0100007F:0885: words of four bytes, each turned round, and the port.
+// kernelAddress parses an address in /proc/net, such as 0100007F:0885: little-endian 32-bit words, followed by the port.
 func kernelAddress(t *testing.T, text string) string {
 	t.Helper()
 	host, port, _ := strings.Cut(text, ":")
@@ -63,11 +63,12 @@ func kernelAddress(t *testing.T, text string) string {
 	return net.JoinHostPort(net.IP(ip).String(), strconv.FormatUint(n, 10))
 }
 
-// TestPortsOfADefaultServer: without a file two ports are open, both on loopback, and who speaks another protocol there learns nothing.
+// TestPortsOfADefaultServer checks that a server without a configuration file opens two ports, both on loopback, and that neither
+// reveals anything to a client of another protocol.
 func TestPortsOfADefaultServer(t *testing.T) {
 	ports := freeport.ForTest(t, 2)
 	p := prepareServe(t, nil)
-	p.Args = p.Args[:2] // without the file
+	p.Args = p.Args[:2] // omit the configuration file
 	p.address = fmt.Sprintf("127.0.0.1:%d", ports[0])
 	admin := fmt.Sprintf("127.0.0.1:%d", ports[1])
 	p.Env = append(p.Env, fmt.Sprintf("TROUPE_CLIENT_PORT=%d", ports[0]), fmt.Sprintf("TROUPE_ADMIN_SERVER_PORT=%d", ports[1]),
@@ -77,7 +78,7 @@ func TestPortsOfADefaultServer(t *testing.T) {
 	want := []string{"tcp " + p.address, "tcp " + admin}
 	slices.Sort(want)
 	if got := listening(t, p.Process.Pid); !slices.Equal(got, want) {
-		t.Fatalf("open are %q, want %q", got, want) // nothing is asked that may be another process's
+		t.Fatalf("open are %q, want %q", got, want) // stop here, to avoid probing another process's port
 	}
 	const notHTTP = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n400 Bad Request"
 	for name, greeting := range map[string]string{
@@ -96,7 +97,7 @@ func TestPortsOfADefaultServer(t *testing.T) {
 	}
 }
 
-// greet says something to a port and gives what it answers.
+// greet sends greeting to address and returns the response.
 func greet(t *testing.T, address, greeting string) string {
 	t.Helper()
 	c, err := net.Dial("tcp", address)
@@ -107,11 +108,11 @@ func greet(t *testing.T, address, greeting string) string {
 	_ = c.SetDeadline(time.Now().Add(time.Minute))
 	_, _ = io.WriteString(c, greeting)
 	_ = c.(*net.TCPConn).CloseWrite()
-	answer, _ := io.ReadAll(c) // a reset is an answer, too
+	answer, _ := io.ReadAll(c) // a connection reset counts as an empty response
 	return string(answer)
 }
 
-// clientHello is what a client of TLS says first.
+// clientHello returns a TLS ClientHello message.
 func clientHello(t *testing.T) string {
 	t.Helper()
 	client, server := net.Pipe()

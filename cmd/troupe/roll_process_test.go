@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestRoll restarts an ensemble as a new program while a client writes. Then it is given a program that ends at once: the first member
-// doesn't come back, and the others are left alone.
+// TestRoll upgrades an ensemble to a new binary while a client writes. It then installs a binary that exits immediately, and checks
+// that the rolling restart stops after the first member fails to return.
 func TestRoll(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "troupe")
 	installProgram(t, program, os.Args[0])
@@ -69,14 +69,14 @@ func TestRoll(t *testing.T) {
 		!strings.Contains(err.Error(), "0 of 3 servers were restarted") {
 		t.Errorf("%v\n%s", err, out)
 	}
-	end := <-e.ends // the process may take longer to exit than the command has waited
+	end := <-e.ends // the process may exit after the command has stopped waiting
 	end.p.end(end)
 	if more := len(e.ends); more > 0 {
 		t.Errorf("%d servers have exited, want 1", 1+more)
 	}
 }
 
-// installProgram puts a copy of a program into a place, as package managers do: the file that runs stays as it is.
+// installProgram replaces the binary at path by renaming, as package managers do, so that a running binary is not modified.
 func installProgram(t *testing.T, place, from string) {
 	t.Helper()
 	program, err := os.ReadFile(from)
@@ -91,11 +91,11 @@ func installProgram(t *testing.T, place, from string) {
 	}
 }
 
-// runsProgram tells whether a process is that of the file which lies in a place now.
+// runsProgram reports whether process pid is running the binary that is currently at path.
 func runsProgram(t *testing.T, pid int, place string) bool {
 	t.Helper()
 	if runtime.GOOS != "linux" {
-		return true // nobody tells
+		return true // only Linux exposes this
 	}
 	runs, err := os.Stat("/proc/" + strconv.Itoa(pid) + "/exe")
 	if err != nil {
@@ -124,7 +124,7 @@ func startWriting(ctx context.Context, t *testing.T, servers []string) <-chan er
 	return written
 }
 
-// writeAlways writes until the context ends. A write whose connection breaks is repeated, as clients do; no other may fail.
+// writeAlways writes until ctx is done. It retries after a connection loss, as clients do, and returns any other error.
 func writeAlways(ctx context.Context, c *client.Client) error {
 	defer c.Close()
 	for n := 0; ; n++ {

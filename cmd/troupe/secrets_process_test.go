@@ -23,7 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// secrets gives out passwords, each once, and finds them again in any text.
+// secrets generates unique passwords and detects them in output.
 type secrets struct {
 	t     *testing.T
 	given map[string]string // password → where it was used
@@ -35,20 +35,20 @@ func (s *secrets) new(where string) string {
 	return password
 }
 
-// digest is the hash of user:password as ZooKeeper has it, which is a secret, too: it has no salt.
+// digest returns user:hash in ZooKeeper's digest format. The hash is unsalted, so it counts as a secret too.
 func (s *secrets) digest(user, where string) string {
-	sum := sha1.Sum([]byte(user + ":" + s.new(where))) //nolint:gosec // see above
+	sum := sha1.Sum([]byte(user + ":" + s.new(where))) //nolint:gosec // ZooKeeper's digest scheme uses SHA-1
 	hash := base64.StdEncoding.EncodeToString(sum[:])
 	s.given[hash] = "the hash of " + where
 	return user + ":" + hash
 }
 
-// find reports each password in a text, as it is or as base64 or hexadecimal numbers, in which bytes are logged.
+// find fails the test for each password in text, whether literal or encoded in base64 or hexadecimal, as logged bytes are.
 func (s *secrets) find(text, where string) {
 	s.t.Helper()
 	for password, used := range s.given {
 		forms := []string{password, hex.EncodeToString([]byte(password))}
-		for skip := range 3 { // base64 has three faces, by where the text begins
+		for skip := range 3 { // the base64 encoding depends on the offset modulo 3
 			coded := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("x", skip) + password))
 			forms = append(forms, coded[4:len(coded)-4])
 		}
@@ -61,7 +61,7 @@ func (s *secrets) find(text, where string) {
 	}
 }
 
-// TestNoSecretIsTold: a server with a password in each place that can have one tells none of them, however much it is asked.
+// TestNoSecretIsTold configures a password in every setting that accepts one, and checks that no output reveals any of them.
 func TestNoSecretIsTold(t *testing.T) {
 	s := &secrets{t: t, given: map[string]string{}}
 	dir := t.TempDir()
@@ -122,7 +122,7 @@ func TestNoSecretIsTold(t *testing.T) {
 	s.find(log(), "the log")
 }
 
-// lookIntoBundle makes the bundle for a ticket, and looks into each of its files.
+// checkBundle creates a support bundle and searches each of its files for secrets.
 func lookIntoBundle(t *testing.T, s *secrets, admin string) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "bundle.tar.gz")
@@ -164,7 +164,7 @@ func lookIntoBundle(t *testing.T, s *secrets, admin string) {
 	}
 }
 
-// tellSecrets sends passwords in each kind of packet that has one, to a server that logs all it can.
+// sendSecrets sends a password in every packet type that can carry one, to a server with the most verbose logging.
 func tellSecrets(t *testing.T, s *secrets, address string) {
 	t.Helper()
 	for _, auth := range [][2]string{
@@ -195,7 +195,7 @@ func tellSecrets(t *testing.T, s *secrets, address string) {
 	}
 }
 
-// askEverything asks for all commands in both forms, with credentials that are right, wrong and odd.
+// runAllCommands runs every admin command and four-letter word, with valid, wrong and malformed credentials.
 func askEverything(t *testing.T, s *secrets, clients, admin string) {
 	t.Helper()
 	get := func(path, authorization string) string {

@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// serveProcess is a `troupe serve` of this test's own program.
+// serveProcess is `troupe serve`, run from the test binary.
 type serveProcess struct {
 	*exec.Cmd
 	t       *testing.T
@@ -27,7 +27,7 @@ type serveProcess struct {
 	address string
 }
 
-// prepareServe makes a process with a free port and a folder of its own. Its output goes to both.
+// prepareServe creates a process with a free port and its own directory. Its stdout and stderr both go to output.
 func prepareServe(t *testing.T, output *os.File, keys ...string) *serveProcess {
 	t.Helper()
 	dir, port := t.TempDir(), freeport.ForTest(t, 1)[0]
@@ -54,7 +54,7 @@ func (p *serveProcess) start() {
 	p.t.Cleanup(func() { _ = p.Process.Kill() })
 }
 
-// serves waits until a client gets an answer.
+// serves waits until a client can connect.
 func (p *serveProcess) serves() {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
@@ -77,7 +77,7 @@ func (p *serveProcess) signal(signals ...syscall.Signal) {
 	}
 }
 
-// exitOf is how a process ended: its exit code, or -1 and the signal.
+// exitOf returns a process's exit code (-1 if a signal killed it) and a description of how it exited.
 func exitOf(err error) (code int, by string) {
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
@@ -96,7 +96,7 @@ func pipe(t *testing.T) (r, w *os.File) {
 	return r, w
 }
 
-// fill writes line ends until a pipe takes no more.
+// fill writes newlines until the pipe is full.
 func fill(t *testing.T, w *os.File) {
 	t.Helper()
 	raw, err := w.SyscallConn()
@@ -104,7 +104,7 @@ func fill(t *testing.T, w *os.File) {
 		t.Fatal(err)
 	}
 	err = raw.Write(func(fd uintptr) bool {
-		for _, size := range []int{4096, 1} { // the last page takes single bytes still
+		for _, size := range []int{4096, 1} { // the last page may still have space for single bytes
 			for err = nil; err == nil; {
 				_, err = syscall.Write(int(fd), bytes.Repeat([]byte{'\n'}, size))
 			}
@@ -116,7 +116,7 @@ func fill(t *testing.T, w *os.File) {
 	}
 }
 
-// TestServeWithoutReader: the server goes on when nobody reads its output any more, and when its terminal is closed.
+// TestServeWithoutReader checks that the server keeps running after its output pipe or terminal is closed.
 func TestServeWithoutReader(t *testing.T) {
 	r, w := pipe(t)
 	p := prepareServe(t, w)
@@ -133,7 +133,7 @@ func TestServeWithoutReader(t *testing.T) {
 	}
 }
 
-// TestServeWithHangingReader: the server starts, serves and stops although its output is full from the beginning.
+// TestServeWithHangingReader checks that the server starts, serves and stops even if its output pipe is full from the start.
 func TestServeWithHangingReader(t *testing.T) {
 	r, w := pipe(t)
 	fill(t, w)
@@ -152,7 +152,7 @@ func TestServeWithHangingReader(t *testing.T) {
 	}
 }
 
-// TestServeReopensItsLog: a log rotator renames the file and sends SIGHUP.
+// TestServeReopensItsLog renames the log file and sends SIGHUP, as a log rotator does.
 func TestServeReopensItsLog(t *testing.T) {
 	p := prepareServe(t, nil, "log.file=troupe.log", "log.level=debug")
 	p.start()
@@ -161,7 +161,7 @@ func TestServeReopensItsLog(t *testing.T) {
 	if err := os.Rename(log, old); err != nil {
 		t.Fatal(err)
 	}
-	p.signal(syscall.SIGHUP, syscall.SIGTERM, syscall.SIGTERM) // a wrapper and the service manager may both ask for the end
+	p.signal(syscall.SIGHUP, syscall.SIGTERM, syscall.SIGTERM) // a wrapper script and the service manager may both send SIGTERM
 	if code, by := exitOf(p.Wait()); code != 0 {
 		t.Errorf("after SIGTERM: %s", by)
 	}
@@ -174,7 +174,7 @@ func TestServeReopensItsLog(t *testing.T) {
 	}
 }
 
-// TestServePrintsGoroutines: SIGQUIT is how people look into a server that is slow.
+// TestServePrintsGoroutines checks that SIGQUIT dumps goroutine stacks without stopping the server.
 func TestServePrintsGoroutines(t *testing.T) {
 	r, w := pipe(t)
 	p := prepareServe(t, w)
@@ -198,7 +198,7 @@ func TestServePrintsGoroutines(t *testing.T) {
 	}
 }
 
-// TestServeExitCodes: a service manager tries again after 1, not after 2.
+// TestServeExitCodes checks the exit codes: a service manager restarts the server after 1, but not after 2.
 func TestServeExitCodes(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

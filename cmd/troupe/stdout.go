@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// checkedOutput is standard output that remembers whether all of it could be written. Much of what is printed, such as help, goes through
-// code that doesn't look; the exit code tells it in the end.
+// checkedOutput wraps standard output and remembers the first write error. Much output, such as help, is printed by code that ignores
+// errors, so the failure is reported through the exit code.
 type checkedOutput struct {
 	*os.File
 	failed error
@@ -26,7 +26,7 @@ func (o *checkedOutput) Write(p []byte) (int, error) {
 // WriteString implements io.StringWriter.
 func (o *checkedOutput) WriteString(s string) (int, error) { return o.Write([]byte(s)) }
 
-// orFailed is the outcome of a command: err, or that its output is missing. A reader that has seen enough, such as head, is no failure.
+// orFailed returns err, or else the first write error. A closed pipe is not an error, because readers such as head stop early.
 func (o *checkedOutput) orFailed(err error) error {
 	if err != nil || o.failed == nil || errors.Is(o.failed, syscall.EPIPE) {
 		return err

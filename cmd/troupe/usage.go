@@ -18,7 +18,7 @@ type usageError struct{ error }
 // Unwrap lets the cause be found.
 func (e usageError) Unwrap() error { return e.error }
 
-// checkUsage makes all commands below root answer to wrong words and flags alike: with a usageError that names what was probably meant.
+// checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
 func checkUsage(root *cobra.Command) {
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return usageError{nearestFlag(c, err)} })
 	for _, c := range root.Commands() {
@@ -33,10 +33,10 @@ func checkArgs(c *cobra.Command) {
 			if err == nil || errors.As(err, &usageError{}) {
 				return err
 			}
-			if strings.Contains(err.Error(), "arg(s)") { // the library counts them, and doesn't say what they are
+			if strings.Contains(err.Error(), "arg(s)") { // cobra's message gives only the number of arguments
 				return usageError{fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
 			}
-			// The library takes each argument that there is no place for to be a command.
+			// Cobra reports every surplus argument as an unknown command.
 			return usageError{errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
 		}
 	}
@@ -52,7 +52,8 @@ func given(args []string) string {
 	return fmt.Sprintf("%q can't be used so", strings.Join(args, " "))
 }
 
-// unknownCommand is the error for a word in the place of a command. Flags aren't looked at before: they would be those of that command.
+// unknownCommand returns an error if args names a command that does not exist. It runs before flags are parsed, because the flags would
+// belong to the misspelled command.
 func unknownCommand(root *cobra.Command, args []string) error {
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		return nil
@@ -78,7 +79,7 @@ func isShellCommand(word string) bool {
 	return slices.ContainsFunc(commands.All(), func(c *commands.Command) bool { return strings.EqualFold(c.Name, word) })
 }
 
-// nearestFlag adds the flag that was probably meant, also when a long one was written with one dash.
+// nearestFlag adds a suggestion to an unknown-flag error. It also handles a long flag written with a single dash.
 func nearestFlag(c *cobra.Command, err error) error {
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
@@ -88,7 +89,7 @@ func nearestFlag(c *cobra.Command, err error) error {
 	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
 		name = strings.TrimLeft(letters, "-")
 	}
-	var flags []*cobra.Command // the library knows how to find near names of commands
+	var flags []*cobra.Command // cobra can suggest only command names, so wrap the flags as commands
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
 			flags = append(flags, &cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
@@ -101,7 +102,7 @@ func nearestFlag(c *cobra.Command, err error) error {
 	return fmt.Errorf("%w%s; see %s --help", err, didYouMean("--", near), c.CommandPath())
 }
 
-// nearest is the name in a list that word was probably meant to be, "" if none is near.
+// nearest returns the command name in list that is most similar to word, or "" if none is similar.
 func nearest(list []*cobra.Command, word string) string {
 	all := &cobra.Command{}
 	for _, c := range list {

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// TestWrongWords: what can't be meant ends with 2 and says what was probably meant, whichever command it belongs to.
+// TestWrongWords checks that misspelled commands and flags exit with 2 and a suggestion.
 func TestWrongWords(t *testing.T) {
 	for line, want := range map[string]string{
 		"srve --client-port 1":      "did you mean serve?",
@@ -41,7 +41,7 @@ func TestWrongWords(t *testing.T) {
 	}
 }
 
-// TestHelpConfigFinds: nobody reads hundreds of lines for one key.
+// TestHelpConfigFinds checks that search terms narrow the output of --help-config.
 func TestHelpConfigFinds(t *testing.T) {
 	out, err := helpOutput("serve", "--help-config", "initlimit", "Ticks")
 	if err != nil || !strings.HasPrefix(out, "  initLimit ") || strings.Contains(out, "dataDir ") || !strings.Contains(out, "[INIT_LIMIT]") {
@@ -52,7 +52,7 @@ func TestHelpConfigFinds(t *testing.T) {
 	}
 }
 
-// TestOwnVariables: what steers the shell is no setting that a server doesn't know.
+// TestOwnVariables checks that a server does not warn about the environment variables of client commands.
 func TestOwnVariables(t *testing.T) {
 	own := []string{"TROUPE_SERVER=zk1", "TROUPE_ADMIN=zk1:8080", "TROUPE_AUTH=digest:ann:secret", "TROUPE_CONFIG=zoo.cfg"}
 	if _, warnings, err := config.Load("", own, nil); err != nil || len(warnings) > 0 {
@@ -60,7 +60,7 @@ func TestOwnVariables(t *testing.T) {
 	}
 }
 
-// TestVersion: in each way that people ask for it.
+// TestVersion checks each way to print the version.
 func TestVersion(t *testing.T) {
 	for _, word := range []string{"version", "--version", "-v"} {
 		if out, err := helpOutput(word); out != versionLine+"\n" || err != nil {
@@ -69,7 +69,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// TestFullOutput: a script must hear that the file it asked for lacks something.
+// TestFullOutput checks that commands fail when their output cannot be written, so that scripts notice a truncated file.
 func TestFullOutput(t *testing.T) {
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
@@ -91,7 +91,7 @@ func TestFullOutput(t *testing.T) {
 	}
 }
 
-// commandPaths are the words that lead to each command but the shell's.
+// commandPaths returns the path of every command except cli.
 func commandPaths(c *cobra.Command) (paths []string) {
 	for _, below := range c.Commands() {
 		if below.Name() != "cli" {

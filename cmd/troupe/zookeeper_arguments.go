@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// zookeeperArguments turns what people give to ZooKeeper's images, as `docker run IMAGE zkServer.sh start-foreground`, into this
-// program's arguments. The error names the command that does what was meant, where that is another one.
+// zookeeperArguments translates the arguments of ZooKeeper's container images, as in `docker run IMAGE zkServer.sh start-foreground`,
+// into troupe arguments. For an unsupported script, the error names the equivalent troupe command.
 func zookeeperArguments(args []string) ([]string, error) {
 	if len(args) > 0 && isScript(args[0], "docker-entrypoint.sh", "entrypoint.sh") {
 		args = args[1:]
@@ -19,7 +19,7 @@ func zookeeperArguments(args []string) ([]string, error) {
 	switch name := filepath.Base(args[0]); {
 	case isScript(args[0], "zkServer.sh"):
 		return zkServerArguments(args[1:])
-	case strings.HasSuffix(args[0], "/zookeeper/run.sh"): // Bitnami's
+	case strings.HasSuffix(args[0], "/zookeeper/run.sh"): // Bitnami's image
 		return []string{"serve"}, nil
 	case isScript(args[0], "zkCli.sh"):
 		return zkCliArguments(args[1:]), nil
@@ -29,7 +29,7 @@ func zookeeperArguments(args []string) ([]string, error) {
 	return args, nil
 }
 
-// isScript tells whether a command is one of these scripts, with or without its folder.
+// isScript reports whether command is one of the named scripts, with or without a directory.
 func isScript(command string, names ...string) bool {
 	for _, name := range names {
 		if command == name || strings.HasSuffix(command, "/"+name) {
@@ -39,7 +39,7 @@ func isScript(command string, names ...string) bool {
 	return false
 }
 
-// zkServerArguments reads [--config FOLDER] start-foreground [FILE].
+// zkServerArguments translates [--config DIR] start-foreground [FILE].
 func zkServerArguments(args []string) ([]string, error) {
 	folder := ""
 	if len(args) > 1 && args[0] == "--config" {
@@ -69,7 +69,7 @@ func zkServerArguments(args []string) ([]string, error) {
 	return serve, nil
 }
 
-// zkCliArguments gives the options before the command, as in -server HOST:PORT ls /, their second dash.
+// zkCliArguments adds a second dash to the options before the command, as in -server HOST:PORT ls /.
 func zkCliArguments(args []string) []string {
 	cli := []string{"cli"}
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") {

@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// entry is a file or a folder in an archive. Its name has no slash in front; a folder's ends with one.
+// entry is a file or a directory in an archive. Its name has no leading slash, and a directory's name ends with a slash.
 type entry struct {
 	name    string
 	mode    int64
-	owner   int // user and group
+	owner   int // uid and gid
 	content []byte
 }
 
-// tarOf packs entries, with the folders that they are in. prefix stands before each name.
+// tarOf returns a tar archive of entries and their parent directories, with prefix prepended to each name.
 func tarOf(prefix string, entries []entry, at time.Time) ([]byte, error) {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
@@ -72,7 +72,7 @@ func tarOf(prefix string, entries []entry, at time.Time) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// gzipped compresses; the same bytes give the same result.
+// gzipped compresses content reproducibly.
 func gzipped(content []byte) ([]byte, error) {
 	var b bytes.Buffer
 	w, err := gzip.NewWriterLevel(&b, gzip.BestCompression)
@@ -88,7 +88,7 @@ func gzipped(content []byte) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// writeAr packs files as ar does.
+// writeAr writes files as an ar archive.
 func writeAr(w io.Writer, files []entry, at time.Time) error {
 	if _, err := io.WriteString(w, "!<arch>\n"); err != nil {
 		return err

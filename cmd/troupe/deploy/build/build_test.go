@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// testRelease is one whose program is a script, so that nothing has to be built.
+// testRelease returns a release whose binary is a shell script, so that nothing has to be compiled.
 func testRelease(t *testing.T) (r *release, program []byte) {
 	r = &release{root: "../../../..", out: t.TempDir(), version: "1.2.3", made: time.Unix(1_000_000_000, 0)}
 	return r, []byte("#!/bin/sh\necho $0 $*\n")
@@ -55,7 +55,7 @@ func unzip(t *testing.T, content []byte) []byte {
 	return all
 }
 
-// TestDebianPackage: dpkg reads the package, finds the unit with its places, and keeps the configuration.
+// TestDebianPackage checks that dpkg can read the package, that the unit has the package's paths, and that zoo.cfg is a conffile.
 func TestDebianPackage(t *testing.T) {
 	dpkg, err := exec.LookPath("dpkg-deb")
 	if err != nil {
@@ -93,7 +93,7 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// TestImage: the image is run as the Dockerfile says, and any user may write to /data.
+// TestImage checks that the image's run configuration matches the Dockerfile and that any user can write to /data.
 func TestImage(t *testing.T) {
 	r, program := testRelease(t)
 	var image bytes.Buffer

@@ -10,12 +10,13 @@ import (
 	"strings"
 )
 
-// scripts are those that dpkg runs.
+// scripts holds the maintainer scripts and the copyright file.
 //
 //go:embed debian
 var scripts embed.FS
 
-// debian packs a program as a Debian package: with its unit, a configuration that an upgrade leaves alone, completion and a manual page.
+// debian writes a Debian package with the binary, a systemd unit, a configuration file that upgrades preserve, shell completion and a
+// man page.
 func (r *release) debian(w io.Writer, arch string, program []byte, text map[string]string) error {
 	files, err := r.debianFiles(program, text)
 	if err != nil {
@@ -77,13 +78,13 @@ func (r *release) debianFiles(program []byte, text map[string]string) ([]entry, 
 		file("usr/share/fish/vendor_completions.d/troupe.fish", text["completion fish"]),
 		{name: "usr/share/man/man1/troupe.1.gz", mode: 0o644, content: manual},
 		{name: "usr/share/doc/troupe/changelog.gz", mode: 0o644, content: changes},
-		// A static program runs on any release of any distribution.
+		// The binary is static so that it runs on every distribution and release.
 		file("usr/share/lintian/overrides/troupe", "troupe: statically-linked-binary [usr/bin/troupe]\n"),
 		{name: "usr/share/doc/troupe/copyright", mode: 0o644, content: copyright},
 	}, nil
 }
 
-// debianUnit is the unit with the places and the user of the package. The comment on how to install it by hand goes.
+// debianUnit adapts the systemd unit to the package's paths and user, and removes the comment about manual installation.
 func debianUnit(unit string) string {
 	_, unit, _ = strings.Cut(unit, "\n[Unit]\n")
 	places := strings.NewReplacer("/usr/local/bin/troupe", "/usr/bin/troupe", "DynamicUser=yes\n", "User=troupe\nGroup=troupe\n")
@@ -92,12 +93,12 @@ func debianUnit(unit string) string {
 
 const maintainer = "Troupe maintainers <maintainers@troupekeeper.example>"
 
-// debianControl packs what dpkg has to know.
+// debianControl returns the package's control archive.
 func (r *release) debianControl(arch string, files []entry) ([]byte, error) {
 	size, sums := 0, ""
 	for _, f := range files {
 		size += (len(f.content) + 1023) / 1024
-		sums += fmt.Sprintf("%x  %s\n", md5.Sum(f.content), f.name) //nolint:gosec // see above
+		sums += fmt.Sprintf("%x  %s\n", md5.Sum(f.content), f.name) //nolint:gosec // dpkg requires MD5
 	}
 	control := fmt.Sprintf(`Package: troupe
 Version: %s
@@ -129,7 +130,7 @@ Description: coordination service for ZooKeeper's clients
 	return tarOf("./", parts, r.made)
 }
 
-// manualPage shows what troupe help prints, as man wants it.
+// manualPage formats the output of troupe help as a man page.
 func manualPage(version, help string) string {
 	text := strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(help)
 	lines := strings.Split(strings.TrimSpace(text), "\n")

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The documents of an image, as far as they are needed here (https://github.com/opencontainers/image-spec).
+// These types are the required subset of the OCI image specification (https://github.com/opencontainers/image-spec).
 type (
 	imageConfig struct {
 		Created      time.Time   `json:"created"`
@@ -42,8 +42,8 @@ type (
 	}
 )
 
-// image packs a program as the image that the Dockerfile describes. The file is an OCI layout with the list that older versions of
-// docker load want.
+// image writes the container image that the Dockerfile describes. The archive is an OCI layout, plus the manifest.json that older
+// versions of docker load require.
 func (r *release) image(w io.Writer, arch string, program []byte) error {
 	dockerfile, err := os.ReadFile(filepath.Join(r.root, "Dockerfile"))
 	if err != nil {
@@ -105,12 +105,12 @@ func blobName(d descriptor) string { return "blobs/" + strings.Replace(d.Digest,
 func document(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // these are plain values
+		panic(err) // only plain values are passed
 	}
 	return text
 }
 
-// runOf reads how the last stage of a Dockerfile is run, so that both ways make the same image.
+// runOf parses the run configuration of a Dockerfile's last stage, so that this command and docker build create the same image.
 func runOf(dockerfile string) (run imageRun, err error) {
 	_, last, ok := strings.Cut(dockerfile, "\nFROM scratch\n")
 	if !ok {
@@ -145,7 +145,7 @@ func runOf(dockerfile string) (run imageRun, err error) {
 	return run, err
 }
 
-// variables reads NAME=value NAME="several words" ….
+// variables parses the arguments of an ENV instruction: NAME=value NAME="several words" ….
 func variables(line string) (all []string) {
 	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
 		name, rest, _ := strings.Cut(line, "=")

@@ -28,16 +28,16 @@ func main() {
 	}
 }
 
-// release is what is being made.
+// release is the set of artifacts being built.
 type release struct {
-	root    string // of the repository
+	root    string // the repository root
 	out     string
 	version string
-	made    time.Time // that of all files
-	files   []string  // made so far, relative to out
+	made    time.Time // the modification time of all archived files
+	files   []string  // the artifacts written so far, relative to out
 }
 
-// commitTime is that of the sources, so that the same sources give the same files. Without git it is the present.
+// commitTime returns the time of the last commit, which makes the output reproducible. Without git it returns the current time.
 func commitTime() time.Time {
 	text, err := exec.Command("git", "log", "-1", "--format=%ct").Output()
 	seconds, bad := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
@@ -66,7 +66,7 @@ func (r *release) make(platforms []string) error {
 	return r.checksums()
 }
 
-// platform makes the program, and what it is packed into.
+// platform builds the binary and the packages for one platform.
 func (r *release) platform(system, arch string) error {
 	name := fmt.Sprintf("troupe-%s-%s-%s", r.version, system, arch)
 	program := filepath.Join(r.out, name)
@@ -107,7 +107,7 @@ func mustAbs(path string) string {
 	return abs
 }
 
-// texts are what the program says about itself, by what was asked. It runs on this machine, whatever the platform is.
+// texts returns the binary's help and completion scripts, keyed by their arguments. It runs a binary for the host platform.
 func (r *release) texts() (map[string]string, error) {
 	program := filepath.Join(mustAbs(r.out), fmt.Sprintf("troupe-%s-%s-%s", r.version, runtime.GOOS, runtime.GOARCH))
 	args := []string{program}
@@ -127,13 +127,13 @@ func (r *release) texts() (map[string]string, error) {
 	return text, nil
 }
 
-// write makes a file of the release.
+// write creates one artifact.
 func (r *release) write(name string, content func(w io.Writer) error) error {
 	f, err := os.Create(filepath.Join(r.out, name))
 	if err != nil {
 		return err
 	}
-	defer f.Close() // again, after an error
+	defer f.Close() // for the error paths; closing twice is harmless
 	if err := content(f); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -149,7 +149,7 @@ func (r *release) did(name string) {
 	r.files = append(r.files, name)
 }
 
-// checksums are those of all files, in the form of sha256sum -c.
+// checksums writes SHA256SUMS for all artifacts, in the format of sha256sum -c.
 func (r *release) checksums() error {
 	slices.Sort(r.files)
 	var sums strings.Builder
