@@ -22,21 +22,21 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-const cliLong = `Talks to a running ensemble, of Troupe or of ZooKeeper. With a command it carries that out and ends; its
-exit code is not 0 when the command failed. Without one it reads commands: from a terminal with history and completion,
-otherwise line by line (the exit code tells whether one failed).
+const cliLong = `Connects to a running Troupe or ZooKeeper ensemble. With a command, it runs the command and exits, with a non-zero exit
+code if the command failed. Without one, it reads commands from standard input: interactively, with history and
+completion, or line by line from a script (the exit code is non-zero if any command failed).
 
-The commands are those of ZooKeeper's zkCli with the same options and output. "help" lists them, "help create" explains
-one.
+The commands, their options and their output match ZooKeeper's zkCli. "help" lists them, and "help create" describes one.
+See also: troupe help command-line
 
-A value may come from a file, "set /x @FILE", or from standard input, "set /x -". What stands behind -- is stored as it is:
-"set /x -- -" stores a dash. A script should write -- in front of values that others have chosen: set /x -- "$name".
+A value can come from a file ("set /x @FILE") or from standard input ("set /x -"). Arguments after -- are stored literally:
+"set /x -- -" stores a dash. Scripts should put -- before untrusted values: set /x -- "$name".
 
-Others can read the command line, so passwords come from variables and files, or are asked for. $TROUPE_TLS_KEY_STORE is the
-variable of --tls-key-store, and so on; where both are set, the flag counts. -client-configuration, CLIENT_JVMFLAGS and JVMFLAGS
-work as with zkCli.
+Other users can see the command line, so passwords come from environment variables, files or a prompt. --tls-key-store has
+the variable $TROUPE_TLS_KEY_STORE, and so on; a flag overrides its variable. -client-configuration, CLIENT_JVMFLAGS and
+JVMFLAGS work as in zkCli.
 
-@prod, or --context prod, goes to the ensemble that "troupe context" knows by that name, with its TLS, login and credentials.`
+@prod, or --context prod, selects the ensemble, TLS settings and credentials that "troupe context" saved under that name.`
 
 const cliExample = `  troupe cli ls /
   troupe cli --server 10.0.0.1:2181,10.0.0.2:2181/app get -s /limits
@@ -65,16 +65,16 @@ func newCLICommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
 	flags.StringVarP(&o.Servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; also $TROUPE_SERVER")
-	flags.StringVar(&o.Admin, "admin", "", "HTTP commands of a server, for leader and move-leader: [https://]host:port[/path]; "+
-		"also $TROUPE_ADMIN; without it port 8080 of --server")
+	flags.StringVar(&o.Admin, "admin", "", "admin server address for leader and move-leader: [https://]host:port[/path]; also $TROUPE_ADMIN "+
+		"(default: port 8080 of --server)")
 	flags.VarP((*milliseconds)(&o.Timeout), "timeout", "t", "session timeout, in milliseconds or as 10s")
-	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "be content with a server that answers only reads")
-	flags.BoolVarP(&o.Wait, "waitforconnection", "w", false, "keep trying until a server answers")
+	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "allow connecting to a read-only server")
+	flags.BoolVarP(&o.Wait, "waitforconnection", "w", false, "retry until a server responds")
 	addOutputFlags(flags, &o)
-	flags.BoolVarP(&o.Verbose, "verbose", "v", false, "print changes of the session's state")
-	flags.BoolVar(&o.Stop, "fail-fast", false, "a script ends with its first failure")
-	flags.StringArrayVar(&o.Sure, "confirm", nil, "`NAME` of a protected context: what a script deletes there is meant")
-	profiles := flags.Bool("list-profiles", false, "print the names of the profiles, and end")
+	flags.BoolVarP(&o.Verbose, "verbose", "v", false, "print session state changes")
+	flags.BoolVar(&o.Stop, "fail-fast", false, "stop a script at the first failed command")
+	flags.StringArrayVar(&o.Sure, "confirm", nil, "confirm a script's deletions in the protected context `NAME`")
+	profiles := flags.Bool("list-profiles", false, "print the profile names and exit")
 	access := connect.Add(flags, nil)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		return completeCLI(cmd, o, access, args, begun)
@@ -121,13 +121,13 @@ func newCLICommand() *cobra.Command {
 // addOutputFlags adds those that say in which form results are printed.
 func addOutputFlags(flags *pflag.FlagSet, o *shell.Options) {
 	flags.VarP(&o.Output, "output", "o", "print results as text, table, json or yaml")
-	flags.BoolFunc("json", "the same as -o json: a document a line", func(text string) error {
+	flags.BoolFunc("json", "same as -o json: one JSON document per line", func(text string) error {
 		if yes, err := strconv.ParseBool(text); err != nil || !yes || o.Output != "" {
 			return err
 		}
 		return o.Output.Set(string(commands.JSON))
 	})
-	flags.BoolVarP(&o.Quiet, "quiet", "q", false, "print names alone: create the new path, ls and getEphemerals a name a line")
+	flags.BoolVarP(&o.Quiet, "quiet", "q", false, "print only names: the new path for create, one name per line for ls and getEphemerals")
 }
 
 func runShell(ctx context.Context, o shell.Options, words []string) int {
@@ -219,7 +219,7 @@ func (m *milliseconds) Set(text string) error {
 		d, err = time.Duration(n)*time.Millisecond, nil
 	}
 	if err != nil || d < time.Millisecond {
-		return fmt.Errorf("%q is not a time: expected milliseconds or a duration such as 10s, at least 1 ms", text)
+		return fmt.Errorf("invalid duration %q: expected milliseconds or a duration such as 10s, at least 1 ms", text)
 	}
 	*m = milliseconds(d)
 	return nil

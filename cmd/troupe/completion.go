@@ -13,15 +13,15 @@ import (
 //go:embed completion.bash
 var bashScript string
 
-const completionLong = `Prints a script by which a shell completes commands, flags, contexts, and the paths of nodes:
-troupe cli get /ser<Tab>. Run the line for your shell once, and open a new terminal:
+const completionLong = `Prints a shell script that completes commands, flags, contexts and node paths: troupe cli get /ser<Tab>.
+Run the line for your shell once, then open a new terminal:
 
   bash   echo 'source <(troupe completion bash)' >> ~/.bashrc
   zsh    echo 'autoload -U compinit && compinit; source <(troupe completion zsh)' >> ~/.zshrc
   fish   echo 'troupe completion fish | source' >> ~/.config/fish/config.fish
 
-A path comes from the server that the command line leads to. Where none answers within a second, or a password would be
-needed, nothing is proposed.`
+Paths are fetched from the server that the command line selects. No paths are offered if the server does not respond
+within a second or a password prompt would be needed.`
 
 // addScripts replaces the help text and the bash script of cobra's built-in completion command.
 func addScripts(root *cobra.Command) {
@@ -29,7 +29,7 @@ func addScripts(root *cobra.Command) {
 		if c.Name() != "completion" {
 			continue
 		}
-		c.Short, c.Long = "Let bash, zsh or fish complete commands and paths", completionLong
+		c.Short, c.Long = "Generate a completion script for bash, zsh or fish", completionLong
 		for _, script := range c.Commands() {
 			script.Long = completionLong
 			if script.Name() == "bash" {

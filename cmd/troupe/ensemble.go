@@ -26,18 +26,18 @@ func newEnsembleCommand() *cobra.Command {
 	f := &ensembleFlags{}
 	c := &cobra.Command{
 		Use:   "ensemble",
-		Short: "Start several servers on this machine, to try out an ensemble",
-		Long: "Start several servers on this machine that agree, each a process of its own with a folder of its own, and show who\n" +
-			"leads. On a terminal, keys kill, stop, pause and revive them. The folder stays; the next start takes it up again.\n" +
-			"Everything listens on loopback only: this is for trying out and for tests.",
+		Short: "Start a local ensemble for experiments and tests",
+		Long: "Starts an ensemble on this machine, with one process and one directory per server, and shows which server is the leader.\n" +
+			"On a terminal, you can kill, stop, pause and restart servers from the keyboard. The data directory is kept and reused by\n" +
+			"the next run. All servers listen on loopback only, so use this command for experiments and tests.",
 		Example: "  troupe ensemble\n  troupe ensemble --servers 5 --observers 1 --data-dir ./five",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
-	c.Flags().IntVar(&f.servers, "servers", 3, "servers that vote")
-	c.Flags().IntVar(&f.observers, "observers", 0, "servers that only follow")
-	c.Flags().IntVar(&f.basePort, "base-port", 2181, "client port of the first server; the next one takes the next port")
-	c.Flags().StringVar(&f.folder, "data-dir", "./troupe-ensemble", "folder for configurations, data and logs")
+	c.Flags().IntVar(&f.servers, "servers", 3, "number of voting servers")
+	c.Flags().IntVar(&f.observers, "observers", 0, "number of observers")
+	c.Flags().IntVar(&f.basePort, "base-port", 2181, "client port of the first server; the others use the following ports")
+	c.Flags().StringVar(&f.folder, "data-dir", "./troupe-ensemble", "directory for configuration, data and logs")
 	return c
 }
 
@@ -50,7 +50,7 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	defer release()
 	binary, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program, which the servers are to run: %w", err)
+		return fmt.Errorf("cannot locate the troupe binary to start the servers: %w", err)
 	}
 	quit := make(chan os.Signal, 2)
 	signal.Notify(quit, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE) // who reads this has gone
@@ -139,8 +139,8 @@ func (f *ensembleFlags) compare(cmd *cobra.Command, found ensembleLayout) error 
 		{"base-port", f.basePort, found.Servers[0].ClientPort},
 	} {
 		if cmd.Flags().Changed(c.flag) && c.asked != c.has {
-			return usageError{fmt.Errorf("%s holds an ensemble whose --%s is %d, not %d: leave the flag out, choose another --data-dir, "+
-				"or remove the folder", found.Folder, c.flag, c.has, c.asked)}
+			return usageError{fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another --data-dir, or "+
+				"remove the directory", found.Folder, c.flag, c.has, c.asked)}
 		}
 	}
 	return nil

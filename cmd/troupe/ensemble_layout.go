@@ -79,16 +79,17 @@ func planEnsemble(folder string, voters, observers, basePort int, free func(int)
 	total := voters + observers
 	switch {
 	case voters < 1 || observers < 0 || total > ensembleMost:
-		return l, usageError{fmt.Errorf("%d servers and %d observers: at least one server must vote, and at most %d fit in all",
+		return l, usageError{fmt.Errorf("invalid size of %d servers and %d observers: the ensemble needs at least one voting server and at "+
+			"most %d members",
 			voters, observers, ensembleMost)}
 	case basePort < 1 || basePort+total-1 > 65535:
-		return l, usageError{fmt.Errorf("--base-port %d: allowed are 1 to %d for %d servers", basePort, 65536-total, total)}
+		return l, usageError{fmt.Errorf("invalid --base-port %d: must be between 1 and %d for %d servers", basePort, 65536-total, total)}
 	}
 	taken := map[int]bool{}
 	for i := range total {
 		taken[basePort+i] = true
 		if !free(basePort + i) {
-			return l, fmt.Errorf("port %d is in use by another process: stop that one, or choose another --base-port", basePort+i)
+			return l, fmt.Errorf("port %d is in use by another process: stop that process, or choose another --base-port", basePort+i)
 		}
 	}
 	next := func(start int) int {
@@ -169,7 +170,7 @@ func (l ensembleLayout) write() error {
 		}
 	}
 	if err := os.Remove(l.Folder); err != nil && !errors.Is(err, fs.ErrNotExist) { // an empty one may be in the place
-		return fmt.Errorf("%s holds something else than an ensemble: choose another --data-dir: %w", l.Folder, err)
+		return fmt.Errorf("%s exists and does not contain an ensemble: choose another --data-dir: %w", l.Folder, err)
 	}
 	return os.Rename(temp, l.Folder)
 }
@@ -198,7 +199,7 @@ func readEnsemble(folder string) (ensembleLayout, error) {
 	}
 	slices.SortFunc(l.Servers, func(a, b ensembleServer) int { return a.ID - b.ID })
 	if len(l.Servers) > ensembleMost {
-		return l, fmt.Errorf("%s holds %d servers; at most %d are run", folder, len(l.Servers), ensembleMost)
+		return l, fmt.Errorf("%s contains %d servers, but the maximum is %d", folder, len(l.Servers), ensembleMost)
 	}
 	return l, nil
 }
@@ -210,10 +211,10 @@ func (l ensembleLayout) readServer(id int) (ensembleServer, error) {
 		return s, err
 	}
 	if c.Ensemble.MyID != id {
-		return s, fmt.Errorf("%s: the folder of server %d holds server %d", l.configFile(id), id, c.Ensemble.MyID)
+		return s, fmt.Errorf("%s: the directory of server %d is configured for server %d", l.configFile(id), id, c.Ensemble.MyID)
 	}
 	if !strings.HasPrefix(c.Data.Dir, l.dir(id)+string(filepath.Separator)) {
-		return s, fmt.Errorf("%s: dataDir=%s lies outside of the server's folder; was the folder moved? Move it back or correct the file",
+		return s, fmt.Errorf("%s: dataDir=%s is outside the server's directory; if the directory was moved, move it back or correct the file",
 			l.configFile(id), c.Data.Dir)
 	}
 	s.ClientPort, s.AdminPort, s.Observer = c.Client.Port, c.Admin.Port, c.Ensemble.Observer
@@ -228,8 +229,8 @@ func (l ensembleLayout) checkPorts(free func(int) bool) error {
 	for _, s := range l.Servers {
 		for _, p := range s.ports() {
 			if p.number != 0 && !free(p.number) {
-				return fmt.Errorf("the %s port %d of server %d is in use by another process: stop that one, perhaps a server "+
-					"of an earlier start, or change the port in %s", p.purpose, p.number, s.ID, l.configFile(s.ID))
+				return fmt.Errorf("the %s port %d of server %d is in use by another process, possibly a server from an earlier run: stop that "+
+					"process, or change the port in %s", p.purpose, p.number, s.ID, l.configFile(s.ID))
 			}
 		}
 	}

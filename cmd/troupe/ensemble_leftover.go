@@ -27,7 +27,7 @@ func (l ensembleLayout) lock() (release func(), err error) {
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		owner, _ := io.ReadAll(io.LimitReader(f, 20))
 		_ = f.Close()
-		return nil, fmt.Errorf("process %s runs the ensemble in %s: stop that one, or choose another --data-dir and --base-port",
+		return nil, fmt.Errorf("process %s is already running the ensemble in %s: stop it, or choose another --data-dir and --base-port",
 			strings.TrimSpace(string(owner)), l.Folder)
 	}
 	if err := errors.Join(f.Truncate(0), writeAt(f, strconv.Itoa(os.Getpid())+"\n")); err != nil {
@@ -91,7 +91,7 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(left)) {
-		fmt.Fprintf(out, "server %d of an earlier start still runs as process %d: it is stopped and started anew\n", id, left[id])
+		fmt.Fprintf(out, "server %d from an earlier run is still running as process %d: restarting it\n", id, left[id])
 	}
 	// a paused process needs SIGCONT to handle SIGTERM
 	for _, signals := range [][]syscall.Signal{{syscall.SIGTERM, syscall.SIGCONT}, {syscall.SIGKILL}} {
@@ -104,7 +104,7 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 			return err
 		}
 	}
-	return fmt.Errorf("processes that can't be stopped serve this ensemble: %v (server:process)", left)
+	return fmt.Errorf("cannot stop leftover servers of this ensemble: %v (server:pid)", left)
 }
 
 // awaitExit waits up to timeout for all servers of this ensemble to exit, and returns those that are still running.

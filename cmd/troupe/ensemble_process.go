@@ -31,7 +31,7 @@ type processEnd struct {
 }
 
 // errStillRuns tells that there is nothing to revive.
-var errStillRuns = errors.New("it runs")
+var errStillRuns = errors.New("already running")
 
 // start starts the process, whose end arrives at ends. What it prints is added to the log file.
 func (p *ensembleProcess) start(ends chan<- processEnd) error {
@@ -136,7 +136,7 @@ func (p *ensembleProcess) state(s serverSample) string {
 	case p.wish == "stopped":
 		return "stopping"
 	case !s.answered && p.heard:
-		return "no answer"
+		return "no response"
 	case !s.answered:
 		return "starting"
 	case s.mode == "":

@@ -212,7 +212,7 @@ func TestEnsembleWithoutServers(t *testing.T) {
 	if err := syscall.Kill(e.processes[0].pid(), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if err := e.serve(nil, nil); err == nil || !strings.Contains(err.Error(), "no server is left") {
+	if err := e.serve(nil, nil); err == nil || !strings.Contains(err.Error(), "all servers have exited") {
 		t.Errorf("without servers: %v", err)
 	}
 	out.await(t, "server 1: ended: signal: killed")
@@ -242,7 +242,7 @@ func TestEnsembleLeftBehind(t *testing.T) {
 	}
 	want := ""
 	for _, p := range e.processes {
-		want += fmt.Sprintf("server %d of an earlier start still runs as process %d: it is stopped and started anew\n", p.server.ID, p.pid())
+		want += fmt.Sprintf("server %d from an earlier run is still running as process %d: restarting it\n", p.server.ID, p.pid())
 	}
 	var out bytes.Buffer
 	if err := e.layout.stopLeft(&out, time.Minute); err != nil || out.String() != want {
@@ -278,7 +278,7 @@ func TestEnsembleServes(t *testing.T) {
 	keys <- 'k'
 	out.await(t, fmt.Sprintf("server %d: killed", leader))
 	keys <- 'r'
-	out.await(t, fmt.Sprintf("server %d starts", leader))
+	out.await(t, fmt.Sprintf("server %d is starting", leader))
 	out.await(t, fmt.Sprintf("server %d is follower", leader), fmt.Sprintf("server %d is leader", leader))
 	keys <- 'q'
 	if err := <-ended; err != nil {

@@ -90,7 +90,7 @@ func (e *ensemble) await(ctx context.Context) error {
 			}
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				return fmt.Errorf("after %v not all servers serve: %s; their logs are in %s", ensembleStartPatience,
+				return fmt.Errorf("not all servers are serving after %v: %s; see their logs in %s", ensembleStartPatience,
 					strings.Join(ensembleNews(nil, e.rows), ", "), e.layout.Folder)
 			}
 			return ctx.Err()
@@ -168,17 +168,17 @@ func (e *ensemble) draw() {
 func (e *ensemble) introduce() {
 	fmt.Fprintf(e.out, "\n  Troupe %s, an ensemble of %d servers on this machine\n\n", server.Version, len(e.processes))
 	fmt.Fprintf(e.out, "  clients  %s\n", e.layout.connectString())
-	fmt.Fprintf(e.out, "  data     %s, with the log of each server\n", e.layout.Folder)
+	fmt.Fprintf(e.out, "  data     %s (includes each server's log)\n", e.layout.Folder)
 	fmt.Fprintf(e.out, "  connect  troupe cli --server %s    (or zkCli, Curator, Kazoo …)\n", e.layout.connectString())
 	if port := e.layout.Servers[0].AdminPort; port != 0 {
 		fmt.Fprintf(e.out, "  operate  troupe status --admin %s    (or backup, history …)\n", loopback(port))
 	}
 	if e.keys {
-		fmt.Fprintf(e.out, "  keys     a digit chooses a server, then: k kill -9, s stop, p pause or resume, r revive\n")
-		fmt.Fprintf(e.out, "  stop     q or Ctrl-C; the data stays\n\n")
+		fmt.Fprintf(e.out, "  keys     a digit selects a server, then: k kill -9, s stop, p pause or resume, r restart\n")
+		fmt.Fprintf(e.out, "  stop     q or Ctrl-C; the data is kept\n\n")
 		return
 	}
-	fmt.Fprintf(e.out, "  stop     Ctrl-C; the data stays\n\n")
+	fmt.Fprintf(e.out, "  stop     Ctrl-C; the data is kept\n\n")
 }
 
 // serve shows the view and obeys keys until q or a closed quit. In a script, without a view, it also ends when no server
@@ -202,7 +202,7 @@ func (e *ensemble) serve(keys <-chan byte, quit <-chan os.Signal) error {
 			end.p.end(end)
 			e.refresh()
 			if !e.live && e.noneRuns() {
-				return errors.New("no server is left; their logs are in " + e.layout.Folder)
+				return errors.New("all servers have exited; see their logs in " + e.layout.Folder)
 			}
 		case <-tick.C:
 			if !looking {

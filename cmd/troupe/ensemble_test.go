@@ -47,9 +47,9 @@ func TestPlanEnsembleErrors(t *testing.T) {
 	}{
 		{0, 3, 2181, "at least one server must vote"},
 		{3, -1, 2181, "at least one server must vote"},
-		{8, 2, 2181, "at most 9 fit in all"},
-		{3, 0, 65534, "--base-port 65534: allowed are 1 to 65533"},
-		{3, 0, 0, "--base-port 0: allowed are 1 to 65533"},
+		{8, 2, 2181, "at most 9 members"},
+		{3, 0, 65534, "--base-port 65534: must be between 1 and 65533"},
+		{3, 0, 0, "--base-port 0: must be between 1 and 65533"},
 		{3, 0, 3000, "port 3001 is in use by another process"},
 	} {
 		_, err := planEnsemble("/e", c.voters, c.observers, c.base, func(port int) bool { return port != 3001 })
@@ -122,7 +122,7 @@ func TestEnsembleFolderMoved(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(folder, "1", "data", "myid"), []byte("1\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readEnsemble(moved); err == nil || !strings.Contains(err.Error(), "was the folder moved?") {
+	if _, err := readEnsemble(moved); err == nil || !strings.Contains(err.Error(), "if the directory was moved") {
 		t.Errorf("a moved folder gives %v", err)
 	}
 }
@@ -134,7 +134,7 @@ var testRows = []serverView{
 }
 
 func TestRenderEnsemble(t *testing.T) {
-	want := `  server 2 leads in epoch 4; 1 of 2 learners are up to date
+	want := `  server 2 is the leader in epoch 4; 1 of 2 learners are in sync
 
     #  state              zxid  clients    req/s    cpu    memory      pid
     1  follower    0x300000007        2     1234     7%     35 MB      101
@@ -144,7 +144,7 @@ func TestRenderEnsemble(t *testing.T) {
 		t.Errorf("the view is\n%s\nwant\n%s", got, want)
 	}
 	rows := []serverView{{ID: 1, State: "looking", Running: true}, {ID: 2, State: "stopped"}}
-	if got := leaderLine(rows); got != "nobody leads; 1 of 2 servers run" {
+	if got := leaderLine(rows); got != "no leader; 1 of 2 servers are running" {
 		t.Errorf("without a leader: %s", got)
 	}
 	if got := redraw([]string{"a", "b"}, 3); got != "\x1b[3A\ra\x1b[K\n\rb\x1b[K\n\x1b[J" {

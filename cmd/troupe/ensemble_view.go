@@ -55,7 +55,7 @@ func renderEnsemble(rows []serverView, selected int) []string {
 func leaderLine(rows []serverView) string {
 	for _, v := range rows {
 		if v.State == "leader" {
-			return fmt.Sprintf("server %d leads in epoch %d; %d of %d learners are up to date", v.ID, v.Epoch, v.Synced, v.Learners)
+			return fmt.Sprintf("server %d is the leader in epoch %d; %d of %d learners are in sync", v.ID, v.Epoch, v.Synced, v.Learners)
 		}
 	}
 	running, serving := 0, 0
@@ -68,9 +68,9 @@ func leaderLine(rows []serverView) string {
 		}
 	}
 	if serving > 0 {
-		return fmt.Sprintf("no leader is seen; %d of %d servers run", running, len(rows))
+		return fmt.Sprintf("leader unknown; %d of %d servers are running", running, len(rows))
 	}
-	return fmt.Sprintf("nobody leads; %d of %d servers run", running, len(rows))
+	return fmt.Sprintf("no leader; %d of %d servers are running", running, len(rows))
 }
 
 // ensembleNews lists what has changed between two looks, a sentence each: for who reads no live view.
@@ -89,9 +89,9 @@ func ensembleNews(old, now []serverView) []string {
 		case "leader", "follower", "observer", "standalone":
 			news = append(news, fmt.Sprintf("server %d is %s", v.ID, v.State))
 		case "looking":
-			news = append(news, fmt.Sprintf("server %d looks for a leader", v.ID))
+			news = append(news, fmt.Sprintf("server %d is looking for a leader", v.ID))
 		case "starting":
-			news = append(news, fmt.Sprintf("server %d starts", v.ID))
+			news = append(news, fmt.Sprintf("server %d is starting", v.ID))
 		default:
 			news = append(news, fmt.Sprintf("server %d: %s", v.ID, v.State))
 		}

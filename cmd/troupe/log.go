@@ -17,24 +17,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-const logDumpLong = `Prints the transactions of a log, a line each: zxid, the same as epoch/counter, time, session, operation,
-what it changed. A multi has a further line for each of its operations, a closed session one for each ephemeral
-that goes with it. An ACL is shown unless it is world:anyone:cdrwa. Nothing is written, and a server may be running.
+const logDumpLong = `Prints the transactions in a log, one per line: zxid (also as epoch/counter), time, session, operation and change.
+A multi has an extra line for each of its operations, and a closed session has one for each ephemeral node that it deletes.
+ACLs other than world:anyone:cdrwa are shown. The command only reads, so the server may be running.
 
-FILE|DIR is a dataDir or dataLogDir, its troupe folder, or one segment; without it, the log of the configuration.
+FILE|DIR is a dataDir or dataLogDir, its troupe subdirectory, or one segment. The default is the configured log.
 
-Exit code: 0 all of it was printed; 1 the log is damaged, what is before the damage was printed; 2 it can't be read.
+Exit code: 0 success; 1 the log is corrupt, and the records before the damage were printed; 2 the log cannot be read.
 
 With --json: `
 
-const logCheckLong = `Verifies all of a log: each record's checksum, place and contents, and that the log fits the newest
-snapshot beside it. Nothing is written, and a server may be running.
+const logCheckLong = `Verifies a log: the checksum, position and contents of each record, and that the log is consistent with the newest
+snapshot. The check only reads, so the server may be running.
 
-With --cut it repairs a damaged log by giving up what follows a spot, which is what the remedy in the report of a damage
-names. It tells what will be lost, asks, and sets the bytes aside in files that begin with "cut." in the same folder. The
-server must be stopped.
+--cut repairs a corrupt log by truncating it at the position that the damage report suggests. The command shows what will
+be lost, asks for confirmation, and saves the removed bytes in files named "cut.*" in the same directory. The server must
+be stopped.
 
-Exit code: 0 the log is whole; 1 it is damaged; 2 used wrongly, or it can't be read, or the cut wasn't carried out.`
+Exit code: 0 the log is intact; 1 it is corrupt; 2 usage error, unreadable log, or the log was not truncated.`
 
 // newLogCommand makes the subcommand log, which reads and repairs transaction logs.
 func newLogCommand() *cobra.Command {
@@ -71,7 +71,7 @@ func newLogDumpCommand() *cobra.Command {
 	f.where.add(c)
 	f.style.add(c)
 	f.filter.add(c)
-	c.Flags().IntVar(&f.tail, "tail", 0, "only the last `N` transactions (that match)")
+	c.Flags().IntVar(&f.tail, "tail", 0, "print only the last `N` matching transactions")
 	return c
 }
 
@@ -81,7 +81,7 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return usageError{err}
 	}
 	if f.tail < 0 {
-		return usageError{fmt.Errorf("--tail %d: it must be at least 1", f.tail)}
+		return usageError{fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
 		place, err := f.where.log(args)
@@ -118,9 +118,9 @@ func newLogCheckCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args) },
 	}
 	f.where.add(c)
-	c.Flags().BoolVar(&f.utc, "utc", false, "times in UTC instead of local time")
-	c.Flags().StringVar(&f.cut, "cut", "", "give up what follows the spot `FILE@OFFSET`")
-	c.Flags().BoolVar(&f.yes, "yes", false, "with --cut: don't ask")
+	c.Flags().BoolVar(&f.utc, "utc", false, "print times in UTC instead of local time")
+	c.Flags().StringVar(&f.cut, "cut", "", "truncate the log at `FILE@OFFSET`")
+	c.Flags().BoolVar(&f.yes, "yes", false, "with --cut: do not ask for confirmation")
 	return c
 }
 
@@ -130,7 +130,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return f.runCut(cmd, args, style)
 	}
 	if f.yes {
-		return usageError{errors.New("--yes goes with --cut")}
+		return usageError{errors.New("--yes requires --cut")}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
 		place, err := f.where.log(args)
@@ -143,7 +143,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 
 func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Style) error {
 	if len(args) > 0 || f.where.isSet() {
-		return usageError{errors.New("--cut names the file; give no other file, folder or configuration")}
+		return usageError{errors.New("--cut already names the file: do not pass another file, directory or configuration")}
 	}
 	file, off, err := txnlog.ParseCut(f.cut)
 	if err != nil {
@@ -161,9 +161,9 @@ func (f *logCheckFlags) agree(cmd *cobra.Command) (bool, error) {
 	if !f.yes {
 		in, isFile := cmd.InOrStdin().(*os.File)
 		if isFile && !isTerminal(in) {
-			return false, errors.New("--yes is needed when standard input is no terminal")
+			return false, errors.New("confirmation required, but standard input is not a terminal: pass --yes")
 		}
-		fmt.Fprint(cmd.OutOrStdout(), "Go on? Type yes: ")
+		fmt.Fprint(cmd.OutOrStdout(), "Continue? Type yes: ")
 		answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 		if strings.TrimSpace(strings.ToLower(answer)) != "yes" {
 			return false, nil

@@ -58,7 +58,7 @@ func (f *whereFlags) snapshots(args []string) (dump.Place, error) {
 func (f *whereFlags) folder(args []string, of func(*config.Config) string) (string, error) {
 	if len(args) > 0 {
 		if f.isSet() {
-			return "", errors.New("give either a file or folder, or --config, --data-dir and --data-log-dir")
+			return "", errors.New("a file or directory cannot be combined with --config, --data-dir or --data-log-dir")
 		}
 		return args[0], nil
 	}
@@ -90,11 +90,11 @@ type styleFlags struct {
 }
 
 func (f *styleFlags) add(c *cobra.Command) {
-	c.Flags().BoolVar(&f.JSON, "json", false, "an object a line, with the fields listed above")
-	c.Flags().BoolVar(&f.Data, "data", false, "show data: text if it can be printed, otherwise hexadecimal")
-	c.Flags().BoolVar(&f.Full, "full", false, "with --data: all of it, not only the first 200 bytes")
-	c.Flags().BoolVar(&f.Secrets, "secrets", false, "show passwords of sessions")
-	c.Flags().BoolVar(&f.utc, "utc", false, "times in UTC instead of local time")
+	c.Flags().BoolVar(&f.JSON, "json", false, "print one JSON object per line, with the fields listed above")
+	c.Flags().BoolVar(&f.Data, "data", false, "show node data: as text if it is printable, otherwise in hexadecimal")
+	c.Flags().BoolVar(&f.Full, "full", false, "with --data: show all data instead of the first 200 bytes")
+	c.Flags().BoolVar(&f.Secrets, "secrets", false, "show session passwords")
+	c.Flags().BoolVar(&f.utc, "utc", false, "print times in UTC instead of local time")
 }
 
 func (f *styleFlags) style() dump.Style {
@@ -118,10 +118,10 @@ type filterFlags struct {
 }
 
 func (f *filterFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.from, "from", "", "begin with this `ZXID`: 0x10000002a, 1/42 (epoch/counter) or decimal")
-	c.Flags().StringVar(&f.to, "to", "", "end with this `ZXID`")
-	c.Flags().StringVar(&f.path, "path", "", "only this node and those below; `PATH`* for all paths that begin so")
-	c.Flags().StringVar(&f.session, "session", "", "only this session's `ID`: 0x10000a1b2c30000 or decimal")
+	c.Flags().StringVar(&f.from, "from", "", "start at this `ZXID`: 0x10000002a, 1/42 (epoch/counter) or decimal")
+	c.Flags().StringVar(&f.to, "to", "", "stop after this `ZXID`")
+	c.Flags().StringVar(&f.path, "path", "", "only the subtree at `PATH`; PATH* matches all paths with that prefix")
+	c.Flags().StringVar(&f.session, "session", "", "only the session with this `ID`: 0x10000a1b2c30000 or decimal")
 	c.Flags().StringSliceVar(&f.ops, "op", nil, "only these operations: `NAME`[,NAME…], such as delete")
 }
 

@@ -44,7 +44,7 @@ func run(args []string) int {
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "troupe",
-		Short:         "A coordination service for ZooKeeper's clients, made of actors",
+		Short:         "A ZooKeeper-compatible coordination service built from actors",
 		Version:       server.Version,
 		SilenceErrors: true,
 		SilenceUsage:  true,

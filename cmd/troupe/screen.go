@@ -43,13 +43,13 @@ func printScreen(w io.Writer, s *server.Server, conf *config.Config) {
 // mode is what the server is, as far as the configuration says.
 func mode(conf *config.Config) string {
 	e := conf.Ensemble
-	serves := "it serves when a majority is there"
+	serves := "it serves clients once a quorum is formed"
 	if len(conf.Follow.Servers) > 0 {
-		serves = "it follows a ZooKeeper until it has taken over"
+		serves = "following ZooKeeper until the takeover"
 	}
 	switch {
 	case conf.Pending():
-		return "a new member of its ensemble"
+		return "joining an ensemble"
 	case e.Distributed():
 		return fmt.Sprintf("member %d of an ensemble of %d; %s", e.MyID, len(e.Membership.Members), serves)
 	case len(conf.Follow.Servers) > 0:
@@ -79,6 +79,6 @@ func newProgress(w io.Writer) func(persistence.Progress) {
 		if p.Total > 0 {
 			percent = 100 * p.Done / p.Total
 		}
-		fmt.Fprintf(w, "recovering: %s %d %%, %d records\n", p.Phase, percent, p.Records)
+		fmt.Fprintf(w, "recovering: %s %d%%, %d records\n", p.Phase, percent, p.Records)
 	}
 }

@@ -32,17 +32,17 @@ type serveFlags struct {
 
 // namedKeys are the keys that most people set, by the flag that sets them.
 var namedKeys = []namedKey{
-	{"client-port", "clientPort", "port for clients; 0 takes any free one"},
+	{"client-port", "clientPort", "client port; 0 picks a free port"},
 	{"client-address", "clientPortAddress", "address to listen on for clients"},
-	{"data-dir", "dataDir", "folder for snapshots and, unless --data-log-dir is given, the log"},
-	{"data-log-dir", "dataLogDir", "folder for the transaction log"},
-	{"admin-port", "admin.serverPort", "HTTP port of the admin server; 0 takes any free one"},
-	{"join", "join", "become a member of the ensemble of these hosts: host[:port],…"},
-	{"bootstrap-expect", "bootstrapExpect", "create a new ensemble only when this many empty servers have met"},
-	{"join-address", "join.address", "where other members find this server: host, or host:quorumPort:electionPort"},
+	{"data-dir", "dataDir", "directory for snapshots, and for the transaction log unless --data-log-dir is set"},
+	{"data-log-dir", "dataLogDir", "directory for the transaction log"},
+	{"admin-port", "admin.serverPort", "HTTP port of the admin server; 0 picks a free port"},
+	{"join", "join", "join the ensemble that these hosts belong to: host[:port],…"},
+	{"bootstrap-expect", "bootstrapExpect", "bootstrap a new ensemble once this many empty servers have found each other"},
+	{"join-address", "join.address", "address at which other members reach this server: host, or host:quorumPort:electionPort"},
 	{"myid", "myid", "this server's id in its ensemble, 1 to 254"},
 	{"log-level", "log.level", "trace, debug, info, warn or error"},
-	{"log-format", "log.format", "console, json, or auto: console on a terminal"},
+	{"log-format", "log.format", "console, json, or auto (console on a terminal, otherwise json)"},
 }
 
 type namedKey struct{ flag, key, usage string }
@@ -60,11 +60,11 @@ func newServeCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve [zoo.cfg]",
 		Short: "Start a server",
-		Long: "Start a server. Without a file it serves on 127.0.0.1:2181 and keeps its data in ./troupe-data.\n" +
-			"An unchanged zoo.cfg works. If none is named, one in $ZOO_CONF_DIR, $ZOOCFGDIR or /conf counts, as in ZooKeeper's\n" +
-			"images. Flags win over TROUPE_* variables, these over ZOO_* variables and the file.\n\n" +
-			"SIGTERM and Ctrl-C stop it, SIGHUP opens log.file anew, SIGQUIT prints what its goroutines do.\n" +
-			"Exit code: 0 stopped by a signal; 1 it can't start or go on; 2 wrong arguments or configuration.",
+		Long: "Starts a server. Without a configuration file, it listens on 127.0.0.1:2181 and stores its data in ./troupe-data.\n" +
+			"An existing zoo.cfg works unchanged. If no file is given, it looks for one in $ZOO_CONF_DIR, $ZOOCFGDIR and /conf, as\n" +
+			"ZooKeeper's images do. Flags override TROUPE_* environment variables, which override ZOO_* variables and the file.\n\n" +
+			"SIGTERM and Ctrl-C stop the server, SIGHUP reopens log.file, and SIGQUIT prints goroutine stacks.\n" +
+			"Exit code: 0 stopped by a signal; 1 failed to start or fatal error; 2 invalid arguments or configuration.",
 		Example: "  troupe serve\n  troupe serve zoo.cfg\n  troupe serve --help-config initLimit",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if f.helpConfig {
@@ -77,13 +77,13 @@ func newServeCommand() *cobra.Command {
 	for _, k := range namedKeys {
 		f.keys[k.key] = c.Flags().String(k.flag, "", k.usage)
 	}
-	c.Flags().StringArrayVar(&f.set, "set", nil, "set any key of the configuration: --set key=value")
-	c.Flags().BoolVar(&f.observer, "observer", false, "with --join: follow without a vote for good")
+	c.Flags().StringArrayVar(&f.set, "set", nil, "set any configuration key: --set key=value")
+	c.Flags().BoolVar(&f.observer, "observer", false, "with --join: join as a permanent non-voting observer")
 	c.Flags().BoolVar(&f.helpConfig, "help-config", false,
-		"print every key with unit, default and effect; with words behind it, those that have them")
-	c.Flags().StringVar(&f.pprof, "pprof", "", "serve Go's profiles at this address, for example 127.0.0.1:6060")
+		"print every configuration key with its unit, default and effect; further arguments are search terms")
+	c.Flags().StringVar(&f.pprof, "pprof", "", "serve Go pprof profiles at this address, for example 127.0.0.1:6060")
 	c.Flags().StringVar(&f.restore, "restore", "",
-		"begin with the data of this backup; only for the first start, of all members of a new ensemble")
+		"initialize the data from this backup; use it on every member of a new ensemble, at the first start only")
 	return c
 }
 
@@ -141,7 +141,7 @@ func writeKeys(out io.Writer, words []string) error {
 		}
 	}
 	if !found {
-		return usageError{fmt.Errorf("no key has %q in its name or text", strings.Join(words, " "))}
+		return usageError{fmt.Errorf("no configuration key has %q in its name or description", strings.Join(words, " "))}
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (f *serveFlags) settings(cmd *cobra.Command) (map[string]string, error) {
 	for _, pair := range f.set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return nil, usageError{fmt.Errorf("--set %q: write it as key=value", config.HideSecrets(pair))}
+			return nil, usageError{fmt.Errorf("invalid --set %q: expected key=value", config.HideSecrets(pair))}
 		}
 		flags[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}

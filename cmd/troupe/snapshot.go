@@ -9,21 +9,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-const snapshotDumpLong = `Prints a snapshot: its header, ACLs, sessions, then a line for each node, and a sum at the end.
-An ACL is shown at its node unless it is world:anyone:cdrwa. Nothing is written, and a server may be running.
+const snapshotDumpLong = `Prints a snapshot: its header, ACLs and sessions, one line per node, and totals. Node ACLs other than
+world:anyone:cdrwa are shown. The command only reads, so the server may be running.
 
-FILE|DIR is a dataDir, its troupe folder, or one snapshot; a folder means the newest one in it. Without it, the dataDir
-of the configuration.
+FILE|DIR is a dataDir, its troupe subdirectory, or one snapshot. For a directory, the newest snapshot is used. The default
+is the configured dataDir.
 
-Exit code: 0 all of it was printed; 1 it is damaged, what is before the damage was printed; 2 it can't be read.
+Exit code: 0 success; 1 the snapshot is corrupt, and the records before the damage were printed; 2 it cannot be read.
 
 With --json: `
 
-const snapshotCheckLong = `Verifies all snapshots of a folder, or one: every checksum, and that the records make a tree with the
-digest that was written. It needs as much memory as a server does for that tree. Nothing is written, and a server may be
-running.
+const snapshotCheckLong = `Verifies one snapshot, or all snapshots in a directory: every checksum, and that the records form a
+tree with the stored digest. It needs as much memory as a server with that tree. The check only reads, so the server may
+be running.
 
-Exit code: 0 all are whole; 1 one is damaged; 2 used wrongly, or nothing could be read.`
+Exit code: 0 all snapshots are intact; 1 at least one is corrupt; 2 usage error, or nothing could be read.`
 
 // newSnapshotCommand makes the subcommand snapshot, which reads snapshots.
 func newSnapshotCommand() *cobra.Command {
@@ -58,10 +58,10 @@ func newSnapshotDumpCommand() *cobra.Command {
 	}
 	f.where.add(c)
 	f.style.add(c)
-	c.Flags().StringVar(&f.path, "path", "", "only this node and those below; `PATH`* for all paths that begin so")
-	c.Flags().StringVar(&f.session, "session", "", "only the session with this `ID` and its ephemerals")
-	c.Flags().BoolVar(&f.sort, "sort", false, "sort nodes by path; holds all of them in memory")
-	c.Flags().BoolVar(&f.summary, "summary", false, "instead of sessions and nodes, the ten largest of several kinds")
+	c.Flags().StringVar(&f.path, "path", "", "only the subtree at `PATH`; PATH* matches all paths with that prefix")
+	c.Flags().StringVar(&f.session, "session", "", "only the session with this `ID` and its ephemeral nodes")
+	c.Flags().BoolVar(&f.sort, "sort", false, "sort nodes by path; loads all of them into memory")
+	c.Flags().BoolVar(&f.summary, "summary", false, "print top-ten lists instead of all sessions and nodes")
 	return c
 }
 
@@ -103,6 +103,6 @@ func newSnapshotCheckCommand() *cobra.Command {
 		},
 	}
 	where.add(c)
-	c.Flags().BoolVar(&utc, "utc", false, "times in UTC instead of local time")
+	c.Flags().BoolVar(&utc, "utc", false, "print times in UTC instead of local time")
 	return c
 }

@@ -31,5 +31,5 @@ func (o *checkedOutput) orFailed(err error) error {
 	if err != nil || o.failed == nil || errors.Is(o.failed, syscall.EPIPE) {
 		return err
 	}
-	return fmt.Errorf("not all of the output could be written: %w", o.failed)
+	return fmt.Errorf("failed to write the output: %w", o.failed)
 }

@@ -47,9 +47,9 @@ func checkArgs(c *cobra.Command) {
 
 func given(args []string) string {
 	if len(args) == 0 {
-		return "something is missing"
+		return "missing argument"
 	}
-	return fmt.Sprintf("%q can't be used so", strings.Join(args, " "))
+	return fmt.Sprintf("invalid arguments %q", strings.Join(args, " "))
 }
 
 // unknownCommand returns an error if args names a command that does not exist. It runs before flags are parsed, because the flags would
@@ -68,7 +68,7 @@ func unknownCommand(root *cobra.Command, args []string) error {
 			if c == root && isShellCommand(word) {
 				meant = "troupe cli " + word
 			}
-			return usageError{fmt.Errorf("there is no command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+			return usageError{fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
 				didYouMean("", meant), c.CommandPath())}
 		}
 	}

@@ -109,12 +109,12 @@ Depends: adduser, init-system-helpers (>= 1.54~)
 Section: net
 Priority: optional
 Homepage: https://github.com/troupekeeper/troupe
-Description: coordination service for ZooKeeper's clients
- Troupe keeps locks, elections, configuration and membership for distributed
- programs. ZooKeeper's clients, recipes and zoo.cfg work with it unchanged.
+Description: ZooKeeper-compatible coordination service
+ Troupe stores locks, elections, configuration and membership for distributed
+ systems. ZooKeeper's clients, recipes and zoo.cfg work with it unchanged.
  .
- An upgrade of this package doesn't restart the server: troupe roll restarts a
- whole ensemble as the new version, one member at a time.
+ Upgrading this package does not restart the server. Run troupe roll for a
+ rolling restart of the ensemble onto the new version.
 `, r.version, arch, maintainer, size)
 	parts := []entry{
 		{name: "control", mode: 0o644, content: []byte(control)}, {name: "conffiles", mode: 0o644, content: []byte("/etc/troupe/zoo.cfg\n")},
@@ -139,6 +139,6 @@ func manualPage(version, help string) string {
 			lines[i] = `\&` + line
 		}
 	}
-	return ".TH TROUPE 1 \"\" \"troupe " + version + "\"\n.SH NAME\ntroupe \\- coordination service for ZooKeeper's clients\n" +
+	return ".TH TROUPE 1 \"\" \"troupe " + version + "\"\n.SH NAME\ntroupe \\- ZooKeeper-compatible coordination service\n" +
 		".SH SYNOPSIS\n.B troupe\n.I command\n.RI [ arguments ]\n.SH DESCRIPTION\n.nf\n" + strings.Join(lines, "\n") + "\n.fi\n"
 }

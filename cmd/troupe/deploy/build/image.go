@@ -114,7 +114,7 @@ func document(v any) []byte {
 func runOf(dockerfile string) (run imageRun, err error) {
 	_, last, ok := strings.Cut(dockerfile, "\nFROM scratch\n")
 	if !ok {
-		return run, errors.New("the Dockerfile has no stage FROM scratch")
+		return run, errors.New("the Dockerfile has no FROM scratch stage")
 	}
 	run.ExposedPorts, run.Volumes = map[string]struct{}{}, map[string]struct{}{}
 	for line := range strings.SplitSeq(strings.ReplaceAll(last, "\\\n", " "), "\n") {
@@ -139,7 +139,7 @@ func runOf(dockerfile string) (run imageRun, err error) {
 		case "ENV":
 			run.Env = append(run.Env, variables(rest)...)
 		default:
-			err = errors.Join(err, fmt.Errorf("the Dockerfile's line %q isn't known here", line))
+			err = errors.Join(err, fmt.Errorf("unsupported Dockerfile instruction %q", line))
 		}
 	}
 	return run, err

@@ -18,8 +18,8 @@ import (
 )
 
 func main() {
-	out := flag.String("out", "dist", "folder for the files")
-	platforms := flag.String("platforms", "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64", "systems and processors, as Go names them")
+	out := flag.String("out", "dist", "output directory")
+	platforms := flag.String("platforms", "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64", "comma-separated GOOS/GOARCH pairs")
 	flag.Parse()
 	r := &release{root: ".", out: *out, version: server.Version, made: commitTime()}
 	if err := r.make(strings.Split(*platforms, ",")); err != nil {
@@ -49,7 +49,7 @@ func commitTime() time.Time {
 
 func (r *release) make(platforms []string) error {
 	if _, err := os.Stat(filepath.Join(r.root, "cmd/troupe/deploy/troupe.service")); err != nil {
-		return fmt.Errorf("begin it in the repository's top folder: %w", err)
+		return fmt.Errorf("run this command in the repository root: %w", err)
 	}
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
@@ -57,7 +57,7 @@ func (r *release) make(platforms []string) error {
 	for _, p := range platforms {
 		system, arch, ok := strings.Cut(p, "/")
 		if !ok {
-			return fmt.Errorf("platform %q: write it as linux/amd64", p)
+			return fmt.Errorf("invalid platform %q: expected a form such as linux/amd64", p)
 		}
 		if err := r.platform(system, arch); err != nil {
 			return fmt.Errorf("%s: %w", p, err)
