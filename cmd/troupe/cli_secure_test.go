@@ -97,11 +97,11 @@ func TestSecureCLI(t *testing.T) {
 
 // TestCompletionOfCLI checks the completion of flags, profiles and commands.
 func TestCompletionOfCLI(t *testing.T) {
-	folder := t.TempDir()
-	if err := os.Mkdir(filepath.Join(folder, "troupe"), 0o700); err != nil {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "troupe"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(folder, "troupe", "profiles"), []byte("[prod]\nserver=zk1\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "troupe", "profiles"), []byte("[prod]\nserver=zk1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
@@ -109,7 +109,7 @@ func TestCompletionOfCLI(t *testing.T) {
 		"cli --tls g": "get\t", "cli --server 127.0.0.1:0 get /": ":4\n",
 		"cli @p": "@prod\n", "cli --server 127.0.0.1:0 get -": "-s\t", "cli @prod help del": "delete\n", "cli --context=": "prod\n",
 	} {
-		out := runProgram(t, []string{"XDG_CONFIG_HOME=" + folder}, append([]string{"__complete"}, strings.Split(line, " ")...)...)
+		out := runProgram(t, []string{"XDG_CONFIG_HOME=" + dir}, append([]string{"__complete"}, strings.Split(line, " ")...)...)
 		if !strings.HasPrefix(out, want) {
 			t.Errorf("%s: proposed %q, want %q", line, out, want)
 		}

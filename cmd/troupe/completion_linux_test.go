@@ -72,8 +72,8 @@ func TestShellsCompletePaths(t *testing.T) {
 	if strings.Contains(got, "touch") || !strings.Contains(got, ":25") {
 		t.Errorf("a name that is a command is proposed: %s", got)
 	}
-	folder := t.TempDir()
-	if err := os.Symlink(os.Args[0], filepath.Join(folder, "troupe")); err != nil {
+	dir := t.TempDir()
+	if err := os.Symlink(os.Args[0], filepath.Join(dir, "troupe")); err != nil {
 		t.Fatal(err)
 	}
 	for _, shell := range []struct {
@@ -92,7 +92,7 @@ func TestShellsCompletePaths(t *testing.T) {
 			person, program := openTerminal(t)
 			cmd := exec.Command(shell.name, shell.args...)
 			cmd.Dir = t.TempDir()
-			cmd.Env = []string{asMember + "=real", "HOME=" + cmd.Dir, "TERM=xterm", "PATH=" + folder + ":" + os.Getenv("PATH")}
+			cmd.Env = []string{asMember + "=real", "HOME=" + cmd.Dir, "TERM=xterm", "PATH=" + dir + ":" + os.Getenv("PATH")}
 			cmd.Stdin, cmd.Stdout, cmd.Stderr = program, program, program
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 			if err := cmd.Start(); err != nil {

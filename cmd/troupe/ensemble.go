@@ -112,7 +112,7 @@ func (f *ensembleFlags) layout(cmd *cobra.Command, out io.Writer) (l ensembleLay
 	if release, err = l.lock(); err != nil {
 		return l, nil, err
 	}
-	if err = l.stopLeft(out, ensembleStopPatience); err == nil {
+	if err = l.stopLeftovers(out, ensembleStopPatience); err == nil {
 		err = l.checkPorts(portFree)
 	}
 	if err != nil {

@@ -85,7 +85,7 @@ func commandLines() (map[int]string, error) {
 
 // stopLeftovers stops the servers that an earlier run left behind, and reports each one to out. Their data is kept. Servers that do not
 // exit within timeout are killed.
-func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
+func (l ensembleLayout) stopLeftovers(out io.Writer, timeout time.Duration) error {
 	left, err := l.serving()
 	if err != nil || len(left) == 0 {
 		return err
@@ -100,7 +100,7 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 				_ = syscall.Kill(pid, s) // the process may have exited already
 			}
 		}
-		if left, err = l.awaitEnd(patience); err != nil || len(left) == 0 {
+		if left, err = l.awaitExit(timeout); err != nil || len(left) == 0 {
 			return err
 		}
 	}
@@ -108,10 +108,10 @@ func (l ensembleLayout) stopLeft(out io.Writer, patience time.Duration) error {
 }
 
 // awaitExit waits up to timeout for all servers of this ensemble to exit, and returns those that are still running.
-func (l ensembleLayout) awaitEnd(patience time.Duration) (left map[int]int, err error) {
+func (l ensembleLayout) awaitExit(timeout time.Duration) (left map[int]int, err error) {
 	tick := time.NewTicker(ensembleStartPause)
 	defer tick.Stop()
-	late := time.After(patience)
+	late := time.After(timeout)
 	for {
 		if left, err = l.serving(); err != nil || len(left) == 0 {
 			return left, err

@@ -245,7 +245,7 @@ func TestEnsembleLeftBehind(t *testing.T) {
 		want += fmt.Sprintf("server %d from an earlier run is still running as process %d: restarting it\n", p.server.ID, p.pid())
 	}
 	var out bytes.Buffer
-	if err := e.layout.stopLeft(&out, time.Minute); err != nil || out.String() != want {
+	if err := e.layout.stopLeftovers(&out, time.Minute); err != nil || out.String() != want {
 		t.Errorf("%v; told: %q, want %q", err, out.String(), want)
 	}
 	for !e.noneRuns() {

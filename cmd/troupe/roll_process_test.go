@@ -77,14 +77,14 @@ func TestRoll(t *testing.T) {
 }
 
 // installProgram replaces the binary at path by renaming, as package managers do, so that a running binary is not modified.
-func installProgram(t *testing.T, place, from string) {
+func installProgram(t *testing.T, path, from string) {
 	t.Helper()
 	program, err := os.ReadFile(from)
 	if err == nil {
-		err = os.WriteFile(place+".new", program, 0o700)
+		err = os.WriteFile(path+".new", program, 0o700)
 	}
 	if err == nil {
-		err = os.Rename(place+".new", place)
+		err = os.Rename(path+".new", path)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func installProgram(t *testing.T, place, from string) {
 }
 
 // runsProgram reports whether process pid is running the binary that is currently at path.
-func runsProgram(t *testing.T, pid int, place string) bool {
+func runsProgram(t *testing.T, pid int, path string) bool {
 	t.Helper()
 	if runtime.GOOS != "linux" {
 		return true // only Linux exposes this
@@ -101,11 +101,11 @@ func runsProgram(t *testing.T, pid int, place string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lies, err := os.Stat(place)
+	installed, err := os.Stat(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return os.SameFile(runs, lies)
+	return os.SameFile(runs, installed)
 }
 
 // startWriting creates an ephemeral node, and then writes to it in the background. The channel receives the result of writeAlways.
@@ -128,7 +128,7 @@ func startWriting(ctx context.Context, t *testing.T, servers []string) <-chan er
 func writeAlways(ctx context.Context, c *client.Client) error {
 	defer c.Close()
 	for n := 0; ; n++ {
-		begun := time.Now()
+		start := time.Now()
 		for {
 			_, err := c.Set(ctx, "/rolled", []byte(strconv.Itoa(n)), -1)
 			if err == nil {
@@ -137,7 +137,7 @@ func writeAlways(ctx context.Context, c *client.Client) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			if !errors.Is(err, client.ErrConnectionLoss) || time.Since(begun) > client.DefaultTimeout {
+			if !errors.Is(err, client.ErrConnectionLoss) || time.Since(start) > client.DefaultTimeout {
 				return err
 			}
 		}

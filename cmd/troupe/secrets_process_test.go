@@ -101,7 +101,7 @@ func TestNoSecretIsTold(t *testing.T) {
 		"ZOO_SERVER_PASSWORDS="+s.new("an image's variable"), "TROUPE_AUTH=digest:me:"+s.new("the shell's variable"))
 	p.start()
 	p.serves()
-	tellSecrets(t, s, p.address)
+	sendSecrets(t, s, p.address)
 	log := func() string {
 		text, err := os.ReadFile(output.Name())
 		if err != nil {
@@ -113,8 +113,8 @@ func TestNoSecretIsTold(t *testing.T) {
 	if found == nil {
 		t.Fatalf("no admin port in %s", log())
 	}
-	askEverything(t, s, p.address, found[1])
-	lookIntoBundle(t, s, found[1])
+	runAllCommands(t, s, p.address, found[1])
+	checkBundle(t, s, found[1])
 	p.signal(syscall.SIGQUIT, syscall.SIGTERM)
 	if code, by := exitOf(p.Wait()); code != 0 {
 		t.Errorf("after SIGTERM: %s", by)
@@ -123,7 +123,7 @@ func TestNoSecretIsTold(t *testing.T) {
 }
 
 // checkBundle creates a support bundle and searches each of its files for secrets.
-func lookIntoBundle(t *testing.T, s *secrets, admin string) {
+func checkBundle(t *testing.T, s *secrets, admin string) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "bundle.tar.gz")
 	if code := run([]string{"status", "--admin", admin, "--bundle", name}); code != 0 {
@@ -165,7 +165,7 @@ func lookIntoBundle(t *testing.T, s *secrets, admin string) {
 }
 
 // sendSecrets sends a password in every packet type that can carry one, to a server with the most verbose logging.
-func tellSecrets(t *testing.T, s *secrets, address string) {
+func sendSecrets(t *testing.T, s *secrets, address string) {
 	t.Helper()
 	for _, auth := range [][2]string{
 		{"digest", "ann:" + s.new("addauth")}, {"digest", s.new("addauth without a user")}, {"nosuch", s.new("an unknown scheme")},
@@ -196,7 +196,7 @@ func tellSecrets(t *testing.T, s *secrets, address string) {
 }
 
 // runAllCommands runs every admin command and four-letter word, with valid, wrong and malformed credentials.
-func askEverything(t *testing.T, s *secrets, clients, admin string) {
+func runAllCommands(t *testing.T, s *secrets, clients, admin string) {
 	t.Helper()
 	get := func(path, authorization string) string {
 		r, err := http.NewRequest(http.MethodGet, "http://"+admin+path, nil)

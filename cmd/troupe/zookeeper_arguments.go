@@ -41,9 +41,9 @@ func isScript(command string, names ...string) bool {
 
 // zkServerArguments translates [--config DIR] start-foreground [FILE].
 func zkServerArguments(args []string) ([]string, error) {
-	folder := ""
+	dir := ""
 	if len(args) > 1 && args[0] == "--config" {
-		folder, args = args[1], args[2:]
+		dir, args = args[1], args[2:]
 	}
 	if len(args) == 0 {
 		args = []string{"start-foreground"}
@@ -60,12 +60,12 @@ func zkServerArguments(args []string) ([]string, error) {
 		return nil, usageError{fmt.Errorf("zkServer.sh %s is not supported: `troupe serve` starts a server, and SIGTERM stops it", args[0])}
 	}
 	switch {
-	case len(args) > 1 && !strings.Contains(args[1], "/") && folder != "":
-		serve = append(serve, filepath.Join(folder, args[1]))
+	case len(args) > 1 && !strings.Contains(args[1], "/") && dir != "":
+		serve = append(serve, filepath.Join(dir, args[1]))
 	case len(args) > 1:
 		serve = append(serve, args[1])
-	case folder != "":
-		serve = append(serve, filepath.Join(folder, "zoo.cfg"))
+	case dir != "":
+		serve = append(serve, filepath.Join(dir, "zoo.cfg"))
 	}
 	return serve, nil
 }

@@ -22,7 +22,7 @@ type entry struct {
 func tarOf(prefix string, entries []entry, at time.Time) ([]byte, error) {
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
-	there := map[string]bool{"./": true, "/": true}
+	added := map[string]bool{"./": true, "/": true}
 	put := func(e entry) error {
 		h := &tar.Header{
 			Name: prefix + e.name, Mode: e.mode, Uid: e.owner, Gid: e.owner, Size: int64(len(e.content)), ModTime: at, Typeflag: tar.TypeReg,
@@ -40,17 +40,17 @@ func tarOf(prefix string, entries []entry, at time.Time) ([]byte, error) {
 		_, err := w.Write(e.content)
 		return err
 	}
-	var folders func(name string) error
-	folders = func(name string) error {
-		folder := path.Dir(path.Clean(name)) + "/"
-		if there[folder] {
+	var addParents func(name string) error
+	addParents = func(name string) error {
+		dir := path.Dir(path.Clean(name)) + "/"
+		if added[dir] {
 			return nil
 		}
-		there[folder] = true
-		if err := folders(folder); err != nil {
+		added[dir] = true
+		if err := addParents(dir); err != nil {
 			return err
 		}
-		return put(entry{name: folder, mode: 0o755})
+		return put(entry{name: dir, mode: 0o755})
 	}
 	if prefix != "" {
 		if err := put(entry{mode: 0o755}); err != nil {
@@ -58,10 +58,10 @@ func tarOf(prefix string, entries []entry, at time.Time) ([]byte, error) {
 		}
 	}
 	for _, e := range entries {
-		if err := folders(e.name); err != nil {
+		if err := addParents(e.name); err != nil {
 			return nil, err
 		}
-		there[e.name] = true
+		added[e.name] = true
 		if err := put(e); err != nil {
 			return nil, err
 		}

@@ -126,12 +126,12 @@ func TestImage(t *testing.T) {
 	if config.RootFS.DiffIDs[0] != digest(layer) {
 		t.Error("the layer has another digest than the configuration says")
 	}
-	data, there := false, false
+	data, added := false, false
 	if err := untar(layer, func(h *tar.Header, content []byte) error {
 		data = data || h.Name == "data/" && h.Mode == 0o1777 && h.Uid == 65532
-		there = there || h.Name == "usr/local/bin/troupe" && h.Mode == 0o755 && bytes.Equal(content, program)
+		added = added || h.Name == "usr/local/bin/troupe" && h.Mode == 0o755 && bytes.Equal(content, program)
 		return nil
-	}); err != nil || !data || !there {
-		t.Errorf("%v; the folder for data is right: %v, the program: %v", err, data, there)
+	}); err != nil || !data || !added {
+		t.Errorf("%v; the folder for data is right: %v, the program: %v", err, data, added)
 	}
 }

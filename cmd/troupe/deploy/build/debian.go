@@ -87,8 +87,8 @@ func (r *release) debianFiles(program []byte, text map[string]string) ([]entry, 
 // debianUnit adapts the systemd unit to the package's paths and user, and removes the comment about manual installation.
 func debianUnit(unit string) string {
 	_, unit, _ = strings.Cut(unit, "\n[Unit]\n")
-	places := strings.NewReplacer("/usr/local/bin/troupe", "/usr/bin/troupe", "DynamicUser=yes\n", "User=troupe\nGroup=troupe\n")
-	return "[Unit]\n" + places.Replace(unit)
+	paths := strings.NewReplacer("/usr/local/bin/troupe", "/usr/bin/troupe", "DynamicUser=yes\n", "User=troupe\nGroup=troupe\n")
+	return "[Unit]\n" + paths.Replace(unit)
 }
 
 const maintainer = "Troupe maintainers <maintainers@troupekeeper.example>"

@@ -80,7 +80,7 @@ func (r *release) platform(system, arch string) error {
 	if err := build.Run(); err != nil {
 		return err
 	}
-	r.did(name)
+	r.record(name)
 	if system != "linux" {
 		return nil
 	}
@@ -115,14 +115,14 @@ func (r *release) texts() (map[string]string, error) {
 		args = []string{"go", "run", "./cmd/troupe"}
 	}
 	text := map[string]string{}
-	for _, question := range []string{"completion bash", "completion zsh", "completion fish", "help"} {
-		cmd := exec.Command(args[0], append(args[1:len(args):len(args)], strings.Fields(question)...)...)
+	for _, arguments := range []string{"completion bash", "completion zsh", "completion fish", "help"} {
+		cmd := exec.Command(args[0], append(args[1:len(args):len(args)], strings.Fields(arguments)...)...)
 		cmd.Dir, cmd.Stderr = r.root, os.Stderr
-		answer, err := cmd.Output()
+		output, err := cmd.Output()
 		if err != nil {
-			return nil, fmt.Errorf("troupe %s: %w", question, err)
+			return nil, fmt.Errorf("troupe %s: %w", arguments, err)
 		}
-		text[question] = string(answer)
+		text[arguments] = string(output)
 	}
 	return text, nil
 }
@@ -140,11 +140,11 @@ func (r *release) write(name string, content func(w io.Writer) error) error {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	r.did(name)
+	r.record(name)
 	return nil
 }
 
-func (r *release) did(name string) {
+func (r *release) record(name string) {
 	fmt.Println(filepath.Join(r.out, name))
 	r.files = append(r.files, name)
 }
