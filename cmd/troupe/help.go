@@ -1,37 +1,34 @@
 package main
 
 import (
-	"embed"
+	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"path"
-	"regexp"
+	"os"
+	"os/signal"
 	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/internal/markdown"
+	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 )
 
-// manual holds the pages that `troupe help TOPIC` prints, and their pictures, which the console shows. A page's first line is "# " and its
-// title.
-//
-//go:embed manual/*.md manual/*.png
-var manual embed.FS
+// maxPageWidth is the width of a manual page in a pipe, and its maximum width on a terminal.
+const maxPageWidth = 100
 
-// manualPages are those of the manual, without their folder.
-func manualPages() fs.FS {
-	pages, err := fs.Sub(manual, "manual")
-	if err != nil {
-		panic(err) // the folder is part of the program
-	}
-	return pages
-}
+const helpLong = `Describes a command, or prints a page of the manual. For any other text, it lists the pages that contain the text.
 
-// addHelp makes `troupe help` know the manual's pages beside the commands.
+On a terminal, a long page is shown in $PAGER (default: less; PAGER=cat disables it). NO_COLOR=1 disables color.`
+
+// addHelp extends `troupe help` with the manual's pages.
 func addHelp(root *cobra.Command) {
 	root.SetHelpCommand(&cobra.Command{
-		Use:   "help [command or topic]",
-		Short: "Explain a command, or print a page of the manual",
+		Use:     "help [command or topic]",
+		Short:   "Describe a command, or print a page of the manual",
+		Long:    helpLong,
+		Example: "  troupe help getting-started\n  troupe help backup save\n  troupe help session timeout",
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp
@@ -53,71 +50,56 @@ func addHelp(root *cobra.Command) {
 	})
 }
 
-// help explains a command, which may be one below another, or prints a page.
+// help prints the page or describes the command that args names. A topic may be written with spaces instead of dashes.
 func help(c, root *cobra.Command, args []string) error {
-	if len(args) == 1 {
-		if page, err := manual.ReadFile(pageFile(args[0])); err == nil {
-			_, err = io.WriteString(c.OutOrStdout(), plain(string(page)))
-			return err
-		}
+	if page, ok := findPage(strings.Join(args, "-")); ok {
+		return showPage(c.OutOrStdout(), page)
 	}
 	found, _, err := root.Find(args)
 	if err == nil {
 		err = unknownCommand(root, args)
 	}
 	if err != nil {
-		return usageError{fmt.Errorf("there is no command or topic %q; topics: %s; `troupe help` lists the commands",
-			strings.Join(args, " "), strings.Join(topics(), ", "))}
+		return unknownTopic(strings.Join(args, " "))
 	}
 	found.InitDefaultHelpFlag() // as cobra does, so that the flag is listed
 	return found.Help()
 }
 
-func pageFile(topic string) string { return "manual/" + topic + ".md" }
-
-// topics lists the pages by name.
-func topics() []string {
-	files, err := fs.Glob(manual, pageFile("*"))
-	if err != nil {
-		panic(err) // the pattern is right
+func unknownTopic(text string) error {
+	if found := searchManual(text); len(found) > 0 {
+		return usageError{fmt.Errorf("no command or topic is named %q, but these topics mention it: %s", text, strings.Join(found, ", "))}
 	}
-	names := make([]string, 0, len(files))
-	for _, f := range files {
-		names = append(names, strings.TrimSuffix(path.Base(f), ".md"))
-	}
-	return names
+	return usageError{fmt.Errorf("no command or topic is named %q; `troupe help` lists the commands; the topics are: %s",
+		text, strings.Join(topics(), ", "))}
 }
 
 func listTopics(out io.Writer) {
-	fmt.Fprintln(out, "\nTopics of the manual, for `troupe help TOPIC`:")
-	for _, name := range topics() {
-		page, _ := manual.ReadFile(pageFile(name))
-		title, _, _ := strings.Cut(string(page), "\n")
-		fmt.Fprintf(out, "  %-12s %s\n", name, strings.TrimPrefix(title, "# "))
+	fmt.Fprintln(out, "\nManual pages, for `troupe help TOPIC`:")
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	for _, p := range readManual() {
+		fmt.Fprintf(table, "  %s\t%s\n", p.topic, p.title())
 	}
+	_ = table.Flush() // checkedOutput reports write errors
 }
 
-var (
-	pageLink    = regexp.MustCompile(`\[([^\]]+)\]\([^)]+\)`)
-	pagePicture = regexp.MustCompile(`(?m)^!\[.*\)\n\n?`) // a paragraph of its own
-)
-
-// plain is a page as a terminal shows it best: links are their text, pictures and remarks for machines are left out. Code stays as it is.
-func plain(page string) string {
-	var b strings.Builder
-	code := false
-	for line := range strings.Lines(pagePicture.ReplaceAllString(page, "")) {
-		if strings.HasPrefix(line, "```") {
-			code = !code
-		}
-		switch {
-		case code:
-		case strings.HasPrefix(line, "<!--"):
-			continue
-		default:
-			line = pageLink.ReplaceAllString(line, "$1")
-		}
-		b.WriteString(line)
+// showPage renders a page. On a terminal it uses the terminal's width, color and the pager.
+func showPage(out io.Writer, page manualPage) error {
+	if stdout, ok := out.(*checkedOutput); !ok || !isTerminal(stdout.File) {
+		_, err := io.WriteString(out, markdown.Render([]byte(page.text), markdown.Options{Width: maxPageWidth}))
+		return err
 	}
-	return b.String()
+	o := markdown.Options{Width: maxPageWidth, Color: os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"}
+	if columns := terminal.Columns(); columns > 0 {
+		o.Width = min(columns, maxPageWidth)
+	}
+	// Ctrl-C belongs to the pager. If it ended this process, the shell and the pager would compete for the terminal.
+	interrupts := make(chan os.Signal, 1)
+	pager := terminal.NewPager(terminal.NewScreen(out, true), true,
+		func() { signal.Notify(interrupts, os.Interrupt) }, func() { signal.Stop(interrupts) })
+	_, err := io.WriteString(pager, markdown.Render([]byte(page.text), o))
+	if errors.Is(err, terminal.ErrPagerLeft) {
+		err = nil
+	}
+	return errors.Join(err, pager.Close())
 }

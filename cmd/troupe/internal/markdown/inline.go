@@ -1,0 +1,112 @@
+package markdown
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/mattn/go-runewidth"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/util"
+)
+
+// style is the parameter of an ANSI SGR escape sequence.
+type style string
+
+const (
+	normal style = ""
+	bold   style = "1"
+	code   style = "36"
+)
+
+// span is a run of text with one style.
+type span struct {
+	text  string
+	style style
+}
+
+var (
+	escapeSequence = regexp.MustCompile("\x1b\\[[0-9]*m")
+	pageLink       = regexp.MustCompile(`^([\w-]+)\.md(#.*)?$`)
+)
+
+// spans returns the text of parent's inline children. Text without markup gets the style s.
+func (r *renderer) spans(parent ast.Node, s style) (spans []span) {
+	for n := parent.FirstChild(); n != nil; n = n.NextSibling() {
+		switch n := n.(type) {
+		case *ast.Text:
+			text := n.Value(r.source)
+			if !n.IsRaw() {
+				text = util.UnescapePunctuations(text)
+			}
+			spans = append(spans, span{string(text), s})
+			if n.SoftLineBreak() || n.HardLineBreak() {
+				spans = append(spans, span{" ", s})
+			}
+		case *ast.CodeSpan:
+			spans = append(spans, r.codeSpan(n)...)
+		case *ast.Emphasis:
+			spans = append(spans, r.spans(n, bold)...)
+		case *ast.Link:
+			spans = append(append(spans, r.spans(n, s)...), span{linkTarget(string(n.Destination)), s})
+		case *ast.AutoLink:
+			spans = append(spans, span{string(n.URL(r.source)), s})
+		case *ast.RawHTML: // a placeholder such as <NAME>
+			spans = append(spans, span{string(n.Segments.Value(r.source)), s})
+		}
+	}
+	return spans
+}
+
+// codeSpan marks inline code by color or, without color, by backticks.
+func (r *renderer) codeSpan(n *ast.CodeSpan) []span {
+	if r.color {
+		return r.spans(n, code)
+	}
+	return append(append([]span{{"`", normal}}, r.spans(n, code)...), span{"`", normal})
+}
+
+// linkTarget returns the text that follows a link's label: the command that prints another page, or a URL. It is empty for links
+// within a page and for links to files of the repository.
+func linkTarget(destination string) string {
+	if m := pageLink.FindStringSubmatch(destination); m != nil {
+		return " (troupe help " + m[1] + ")"
+	}
+	if strings.Contains(destination, "://") {
+		return " (" + destination + ")"
+	}
+	return ""
+}
+
+// words splits spans at whitespace. Each word carries its own escape sequences, so a line can break after any of them.
+func (r *renderer) words(spans []span) []string {
+	var b strings.Builder
+	for _, s := range spans {
+		for i, part := range strings.Split(strings.ReplaceAll(s.text, "\n", " "), " ") {
+			if i > 0 {
+				b.WriteByte(' ')
+			}
+			if r.color && s.style != normal && part != "" {
+				part = "\x1b[" + string(s.style) + "m" + part + "\x1b[0m"
+			}
+			b.WriteString(part)
+		}
+	}
+	return strings.Fields(b.String())
+}
+
+// wrap breaks spans into lines of at most width columns. A longer word gets a line of its own.
+func (r *renderer) wrap(spans []span, width int) (lines []string) {
+	for _, word := range r.words(spans) {
+		if last := len(lines) - 1; last >= 0 && columns(lines[last])+1+columns(word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}
+
+// columns returns the width of text on the screen.
+func columns(text string) int {
+	return runewidth.StringWidth(escapeSequence.ReplaceAllString(text, ""))
+}

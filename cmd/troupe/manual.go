@@ -1,0 +1,89 @@
+package main
+
+import (
+	"cmp"
+	"embed"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// manual holds the pages that `troupe help TOPIC` prints, and their screenshots, which the console shows.
+//
+//go:embed manual/*.md manual/*.png
+var manual embed.FS
+
+// manualPages returns the files of the manual, without the directory prefix.
+func manualPages() fs.FS {
+	pages, err := fs.Sub(manual, "manual")
+	if err != nil {
+		panic(err) // the directory is embedded
+	}
+	return pages
+}
+
+// manualPage is the file TOPIC.md. Its first line is "# " and the title.
+type manualPage struct{ topic, text string }
+
+// aliasComment lists the other topic names of a page. The console reads it too.
+var aliasComment = regexp.MustCompile(`(?m)^<!-- aliases: (.*) -->$`)
+
+// readManual returns all pages, sorted by topic.
+func readManual() (pages []manualPage) {
+	files, _ := fs.Glob(manualPages(), "*.md") // the pattern is valid
+	for _, file := range files {
+		text, _ := fs.ReadFile(manualPages(), file) // reading an embedded file cannot fail
+		pages = append(pages, manualPage{strings.TrimSuffix(file, ".md"), string(text)})
+	}
+	slices.SortFunc(pages, func(a, b manualPage) int { return cmp.Compare(a.topic, b.topic) })
+	return pages
+}
+
+func (p manualPage) title() string {
+	line, _, _ := strings.Cut(p.text, "\n")
+	return strings.TrimPrefix(line, "# ")
+}
+
+// names returns the page's topic and its aliases.
+func (p manualPage) names() []string {
+	names := []string{p.topic}
+	if m := aliasComment.FindStringSubmatch(p.text); m != nil {
+		names = append(names, strings.Fields(m[1])...)
+	}
+	return names
+}
+
+// findPage returns the page with the given topic or alias.
+func findPage(name string) (manualPage, bool) {
+	for _, p := range readManual() {
+		if slices.Contains(p.names(), strings.ToLower(name)) {
+			return p, true
+		}
+	}
+	return manualPage{}, false
+}
+
+// topics returns the topics of all pages.
+func topics() (names []string) {
+	for _, p := range readManual() {
+		names = append(names, p.topic)
+	}
+	return names
+}
+
+// searchManual returns the topics of the pages that contain phrase, those with the most matches first. It ignores case and line breaks.
+func searchManual(phrase string) (found []string) {
+	normalize := func(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
+	if phrase = normalize(phrase); phrase == "" {
+		return nil
+	}
+	matches := map[string]int{}
+	for _, p := range readManual() {
+		if matches[p.topic] = strings.Count(normalize(p.text), phrase); matches[p.topic] > 0 {
+			found = append(found, p.topic)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b string) int { return matches[b] - matches[a] })
+	return found
+}
