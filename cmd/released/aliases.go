@@ -14,7 +14,7 @@ import (
 // aliases maps the full name of a type to the released name that is an alias of it.
 type aliases map[string]string
 
-// readAliases finds the released names that are aliases, and what each stands for in the end: an alias may be one of another.
+// readAliases finds the released names that are type aliases, and resolves each to its final target, following chains of aliases.
 func readAliases(repository fs.FS) (aliases, error) {
 	all := map[string]string{}
 	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -48,13 +48,13 @@ func readAliases(repository fs.FS) (aliases, error) {
 	return found, nil
 }
 
-// addAliases takes the lines "type Old = package.New" of a file.
+// addAliases records a file's declarations of the form "type Old = package.New".
 func addAliases(all map[string]string, folder string, file *ast.File) {
 	imports := map[string]string{}
 	for _, i := range file.Imports {
 		target, err := strconv.Unquote(i.Path.Value)
 		if err != nil {
-			continue // the parser has seen to it
+			continue // the parser has validated the path
 		}
 		name := path.Base(target)
 		if i.Name != nil {

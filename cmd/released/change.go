@@ -7,15 +7,15 @@ import (
 )
 
 var (
-	// change matches "- ./actors.(*Item).Op: changed from X to Y": folder, name, what has changed.
+	// change matches "- ./actors.(*Item).Op: changed from X to Y" and captures the directory, the name and the change.
 	change = regexp.MustCompile(`^- \./([\w/]+)\.\(?\*?(\w+)[^:]*: (.*)$`)
 	// gone matches "- package github.com/…/bench/cli: removed".
 	gone = regexp.MustCompile(`^- package ` + module + `/([\w/]+): removed$`)
-	// named matches a type of this module: folder, name.
+	// named matches a type of this module and captures its directory and name.
 	named = regexp.MustCompile(module + `/([\w/]+)\.(\w+)`)
 )
 
-// breaks tells whether a line of apidiff is a change that a program outside can notice.
+// breaks reports whether a line of apidiff's output is a change that can break an external program.
 func (a aliases) breaks(line string) bool {
 	if m := gone.FindStringSubmatch(line); m != nil {
 		_, ok := released[m[1]]
@@ -27,7 +27,7 @@ func (a aliases) breaks(line string) bool {
 	}
 	folder, name, what := m[1], m[2], m[3]
 	if folder == "server" && name == "Version" && strings.HasPrefix(what, "value changed") {
-		return false // each release has its own
+		return false // the version changes with every release
 	}
 	before, after, ok := strings.Cut(strings.TrimPrefix(what, "changed from "), " to ")
 	return !ok || !strings.HasPrefix(what, "changed from ") || a.plain(folder, before) != a.plain(folder, after)
@@ -38,8 +38,8 @@ func isReleased(folder, name string) bool {
 	return ok && (names == nil || slices.Contains(names, name))
 }
 
-// plain returns a type as a program outside sees it from a folder: a released type by its released name, and any other by its
-// last word, because such a program can't write its package down.
+// plain normalizes a type as seen by an external program that imports dir. A released type gets its released name. Any other type loses
+// its package qualifier, because such a program cannot name that package.
 func (a aliases) plain(folder, typ string) string {
 	return named.ReplaceAllStringFunc(typ, func(full string) string {
 		if old, ok := a[full]; ok {

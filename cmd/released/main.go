@@ -12,7 +12,7 @@ import (
 
 const module = "github.com/troupekeeper/troupe"
 
-// released are the packages that programs outside are written with. Of the one that maps to a list only its names count.
+// released lists the packages that external programs use. If a package maps to a list of names, only those names are checked.
 var released = map[string][]string{
 	"actors": strings.Fields(actorNames), "actors/auth": nil, "actors/stagetest": nil,
 	"bench": nil, "bench/cli": nil, "bench/page": nil,
@@ -23,7 +23,7 @@ var released = map[string][]string{
 //go:embed actors.txt
 var actorNames string
 
-// main reads the output of "apidiff -m -incompatible". The working directory is the top of the repository.
+// main reads the output of "apidiff -m -incompatible". It must run in the repository root.
 func main() {
 	found, err := run(os.DirFS("."), os.Stdin)
 	if err != nil {
@@ -38,7 +38,7 @@ func main() {
 	}
 }
 
-// run returns the lines of changes that break a program outside.
+// run returns the lines of changes that break an external program.
 func run(repository fs.FS, changes io.Reader) ([]string, error) {
 	known, err := readAliases(repository)
 	if err != nil {

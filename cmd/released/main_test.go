@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 )
 
-// The lines are apidiff's own, for a stage's types that have moved to actors/custom and were partly renamed.
+// The input is real apidiff output, for the stage types that moved to actors/custom and were partly renamed.
 func TestRun(t *testing.T) {
 	repository := fstest.MapFS{"actors/released.go": {Data: []byte(`package actors
 

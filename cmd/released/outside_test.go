@@ -1,8 +1,8 @@
-// Package released_test is a program outside of this repository, as far as the compiler can tell: it uses the names that such
-// programs are written with. A type may move or get another name; then its package keeps the old one as an alias.
+// This package acts as an external program: it uses the names that such programs depend on. A type may be moved or renamed as long as
+// its package keeps the old name as an alias.
 //
-// The files named after packages have each name with its type, field by field and method by method. They only grow. Of
-// package actors they have what stages are written with, listed in actors.txt.
+// The files named after packages list each name with its type, field by field and method by method. Entries are never removed. For
+// package actors they cover the API for custom stages, which actors.txt lists.
 package main_test
 
 import (
@@ -24,10 +24,10 @@ import (
 // has compiles if each value can be used as a T.
 func has[T any](...T) {}
 
-// is compiles if each place holds exactly a T.
+// is compiles if each pointer's target has exactly the type T.
 func is[T any](...*T) {}
 
-// frozen lets nobody write below a path. It sets each field that a stage has.
+// frozen rejects all writes below a path. It sets every field of a stage.
 var frozen = actors.CustomStage{
 	ID: "frozen", Help: "Nobody writes below a path.", Place: actors.BeforePrep,
 	Roles: []actors.Role{actors.RoleStandalone, actors.RoleLeader}, Class: actors.Rebuildable,
@@ -64,7 +64,7 @@ func TestStage(t *testing.T) {
 	}
 }
 
-// badge is a scheme of authentication: who knows the word is who it says.
+// badge is an authentication scheme that accepts any name with the prefix "word:".
 type badge struct{}
 
 func (badge) Scheme() string                { return "badge" }

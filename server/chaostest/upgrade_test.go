@@ -12,8 +12,8 @@ import (
 
 var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for TestRollingUpgrade")
 
-// Members of the last release are replaced one at a time, back, and again, while clients write. No write is lost, and the ensemble gets
-// one id that it keeps.
+// TestRollingUpgrade replaces members of the last release one at a time, rolls them back, and upgrades them again, while clients write.
+// No write may be lost, and the ensemble must get one id and keep it.
 func TestRollingUpgrade(t *testing.T) {
 	if *releasedFlag == "" {
 		t.Skip("needs the binary of the last release: pass -released")

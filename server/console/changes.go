@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	changesMost  = 64                     // streams at once: each has a session
-	changesPause = 200 * time.Millisecond // between two lines at least
-	// changesRest is how much longer a stream rests than it has worked: a long log takes a moment to read.
+	changesMost  = 64                     // concurrent streams; each needs a session
+	changesPause = 200 * time.Millisecond // minimum time between two lines
+	// changesRest is the ratio of a stream's idle time to its working time. It limits the cost of reading a long log.
 	changesRest  = 20
-	changesIdle  = 10 * time.Second // a line without changes tells that the server is there
-	changesWrite = 20 * time.Second // a reader that takes nothing for so long is left
+	changesIdle  = 10 * time.Second // after this idle time, an empty line is sent as a heartbeat
+	changesWrite = 20 * time.Second // a reader that stalls for this long is disconnected
 )
 
-// ChangesLine is what one line of the stream has. A line without anything tells that the server is there.
+// ChangesLine is one line of the change stream. An empty line is a heartbeat.
 type ChangesLine struct {
-	Changes []history.Change `json:"changes,omitempty"` // the oldest first
+	Changes []history.Change `json:"changes,omitempty"` // oldest first
 	LeftOut int              `json:"left_out,omitempty"`
-	// Gap tells that the server was without a leader, or has begun anew: changes of that time are missing.
+	// Gap reports that changes are missing, because the server had no leader or was restarted.
 	Gap bool `json:"gap,omitempty"`
 }
 
@@ -34,11 +34,11 @@ func (s *Service) changesRoutes() []Route {
 	return []Route{{Pattern: "GET /console/api/changes", Need: access.Viewer, Handler: s.changes}}
 }
 
-// changes streams what happens to a node and below it as lines of JSON, until the reader goes:
+// changes streams the changes to a subtree as JSON lines until the reader disconnects:
 //
 //	GET /console/api/changes?path=/app
 //
-// A watch of the user's own tells what has changed, so that ACLs decide. Only of those changes the log tells what they were.
+// A watch in the user's own session selects the changes, so ACLs apply. The details of those changes are then read from the log.
 func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 	path, err := pathOf(r)
 	var c *client.Client
@@ -63,7 +63,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 		if s.life.Err() != nil {
 			c.Abandon()
 		} else {
-			_ = c.Close() // it ends with its timeout otherwise
+			_ = c.Close() // on failure, the session expires after its timeout
 		}
 	}()
 	h := w.Header()
@@ -73,7 +73,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 	s.streamChanges(ctx, w, seen, c)
 }
 
-// watchBelow opens a session that hears of all changes below a path which its user may see.
+// watchBelow opens a session with a recursive watch on path. It receives events only for nodes that the user may read.
 func (s *Service) watchBelow(ctx context.Context, path string, caller access.Caller) (*client.Client, *news, error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
 	defer cancel()
@@ -89,13 +89,13 @@ func (s *Service) watchBelow(ctx context.Context, path string, caller access.Cal
 	return c, seen, nil
 }
 
-// streamChanges writes a line when there is something to tell, and nothing that the reader is too slow for.
+// streamChanges writes a line whenever there are new events. Events that the reader is too slow for are dropped.
 func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen *news, c *client.Client) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	known := people{}
 	line := &ChangesLine{}
 	for c.Err() == nil {
-		_ = control.SetWriteDeadline(time.Now().Add(changesWrite)) // where there is none, the reader's end is noticed all the same
+		_ = control.SetWriteDeadline(time.Now().Add(changesWrite)) // if deadlines are unsupported, a disconnect is still detected
 		if out.Encode(line) != nil || control.Flush() != nil {
 			return
 		}
@@ -117,7 +117,7 @@ func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen
 	}
 }
 
-// tell finds in the log what the events were about.
+// describe looks up the details of a burst's events in the log.
 func (s *Service) tell(ctx context.Context, b burst, known people) *ChangesLine {
 	line := &ChangesLine{LeftOut: b.left, Gap: b.gap}
 	if len(b.events) == 0 {
@@ -136,7 +136,7 @@ func (s *Service) tell(ctx context.Context, b burst, known people) *ChangesLine 
 		line.Changes = append(line.Changes, one)
 	}
 	from := history.Source{FS: s.env.FS, Store: s.env.Store, Upto: b.events[len(b.events)-1].Zxid}
-	// What can't be read any more stays as the event has told it.
+	// If a transaction can no longer be read, the change keeps only the information from its event.
 	_ = history.Recent(ctx, from, b.events[0].Zxid-1, func(c history.Change) {
 		if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok {
 			line.Changes[i] = c

@@ -8,24 +8,24 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// newsMost is how many events a reader gets at once: the latest. More than that nobody can read.
+// maxBurst is the maximum number of events that a reader receives in one line. Only the latest events are kept.
 const newsMost = 200
 
-// eventChanges are the kinds of changes by the events that tell of them.
+// eventChanges maps watch event types to kinds of change.
 var eventChanges = map[messages.EventType]string{
 	messages.EventNodeCreated: history.Created, messages.EventNodeDataChanged: history.Changed, messages.EventNodeDeleted: history.Deleted,
 }
 
-// burst is what has happened since the reader has taken the last one.
+// burst holds the events since the reader's previous burst.
 type burst struct {
-	events []client.Event // the latest, the oldest of them first
-	left   int            // how many came before these
-	gap    bool           // the connection was lost meanwhile
+	events []client.Event // the latest events, oldest first
+	left   int            // the number of earlier events that were dropped
+	gap    bool           // the connection was lost during this period
 }
 
-// news collects events for one reader. However many come and however slow the reader is, it keeps few of them.
+// eventBuffer collects events for one reader. Its size is bounded, regardless of the event rate and the reader's speed.
 type news struct {
-	ready chan struct{} // has something when there is something to take
+	ready chan struct{} // signaled when take has something to return
 
 	mu  sync.Mutex
 	now burst
@@ -33,7 +33,7 @@ type news struct {
 
 func newNews() *news { return &news{ready: make(chan struct{}, 1)} }
 
-// event fits client.Options.OnEvent.
+// event is the callback for client.Options.OnEvent.
 func (n *news) event(e client.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

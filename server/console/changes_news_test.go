@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestSlowReadersGetTheLatest: however much has happened, a reader gets a few hundred changes and the number of the others.
+// TestSlowReadersGetTheLatest checks that a slow reader gets the latest few hundred changes and a count of the dropped ones.
 func TestSlowReadersGetTheLatest(t *testing.T) {
 	const all = 100_000
 	n := newNews()

@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	peopleMost     = 1000                   // sessions that a stream remembers
-	peopleAtOnce   = 8                      // that it asks for before a line; the others stay without a name
-	peoplePatience = 300 * time.Millisecond // for the members to tell of them: a line isn't late because one of them hangs
+	peopleMost     = 1000                   // sessions that one stream caches
+	peopleAtOnce   = 8                      // sessions looked up per line; further changes have no author
+	peoplePatience = 300 * time.Millisecond // limits the lookups, so that a stalled member does not delay a line
 )
 
-// person is whose session one is; nothing if nobody knows, as of one that has ended.
+// author identifies the client of a session. It is empty if the client is unknown, for example after the session has ended.
 type person struct{ user, address string }
 
-// people are those whose changes a stream has told.
+// authorCache caches the authors of the changes that a stream has reported.
 type people map[messages.SessionID]person
 
-// name adds to changes who has made them.
+// annotate adds the user and the client address to each change in list.
 func (p people) name(ctx context.Context, s *Service, list []history.Change) {
 	if len(p) > peopleMost {
 		clear(p)
@@ -41,7 +41,7 @@ func (p people) name(ctx context.Context, s *Service, list []history.Change) {
 	var all sync.WaitGroup
 	for i, id := range asked {
 		all.Go(func() {
-			if c, _ := s.env.Clients.Holder(ctx, id); c != nil { // what a member that hangs knows is missing
+			if c, _ := s.env.Clients.Holder(ctx, id); c != nil { // sessions on a stalled member remain unknown
 				found[i] = person{user: strings.Join(c.Users, ", "), address: c.Address}
 			}
 		})

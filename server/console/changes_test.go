@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// TestChangesAreThoseThatTheUserMayRead: the stream tells what was written and by whom, of a user's own nodes nothing to others.
+// TestChangesAreThoseThatTheUserMayRead checks that the stream reports each write and its author, and omits unreadable nodes.
 func TestChangesAreThoseThatTheUserMayRead(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{})
 	if err != nil {
@@ -42,7 +42,7 @@ func TestChangesAreThoseThatTheUserMayRead(t *testing.T) {
 	defer answer.Body.Close()
 	lines := json.NewDecoder(answer.Body)
 	var line console.ChangesLine
-	must(lines.Decode(&line)) // the watch is set
+	must(lines.Decode(&line)) // the first line confirms that the watch is set
 
 	_, err = ann.CreateWith(t.Context(), "/app/own", []byte("secret"), client.CreateOptions{
 		ACL: []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}},

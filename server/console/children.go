@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// childrenRoutes are those of the list of a node's children.
+// childrenRoutes returns the routes that list a node's children.
 func (s *Service) childrenRoutes() []Route {
 	return []Route{
 		{Pattern: "GET /console/api/children", Need: access.Viewer, Handler: s.answer(s.children)},
@@ -19,33 +19,33 @@ func (s *Service) childrenRoutes() []Route {
 	}
 }
 
-// Children is a page of them, in the order of their names.
+// Children is one page of a node's children, sorted by name.
 type Children struct {
 	Path     string  `json:"path"`
 	Prefix   string  `json:"prefix"`
-	After    string  `json:"after"`    // the page begins behind this name; "" if it is the first page
-	Before   string  `json:"before"`   // the page ends before this name; "" if it was asked for otherwise
-	Total    int32   `json:"total"`    // whatever their names
-	Matching int     `json:"matching"` // those with the prefix; -1 as long as Sorted is below 1
-	First    int     `json:"first"`    // how many of these come before the page; -1 likewise
-	More     bool    `json:"more"`     // there are others behind the last one
-	Sorted   float64 `json:"sorted"`   // below 1: the server still puts names in order, and this is what there is until then
+	After    string  `json:"after"`    // the page starts after this name; "" for the first page
+	Before   string  `json:"before"`   // the page ends before this name; "" unless the request set it
+	Total    int32   `json:"total"`    // all children, ignoring the prefix
+	Matching int     `json:"matching"` // children with the prefix; -1 while Sorted is below 1
+	First    int     `json:"first"`    // matching children before this page; -1 while Sorted is below 1
+	More     bool    `json:"more"`     // more children follow this page
+	Sorted   float64 `json:"sorted"`   // progress of sorting the names; below 1, the page is provisional
 	Children []Child `json:"children"`
 }
 
-// Child is what the list shows of one.
+// Child is one entry in the list of children.
 type Child struct {
 	Name     string `json:"name"`
-	Denied   bool   `json:"denied,omitempty"` // the user may not read it, and the rest is empty
-	Kind     string `json:"kind,omitempty"`   // ephemeral, container or ttl; "" for all others
-	Owner    string `json:"owner,omitempty"`  // the session of an ephemeral
-	Size     int32  `json:"size"`             // of its value in bytes
+	Denied   bool   `json:"denied,omitempty"` // the user may not read the node; the other fields are empty
+	Kind     string `json:"kind,omitempty"`   // ephemeral, container or ttl; "" for other nodes
+	Owner    string `json:"owner,omitempty"`  // the session that owns an ephemeral node
+	Size     int32  `json:"size"`             // size of the value in bytes
 	Children int32  `json:"children"`
-	Changed  int64  `json:"changed"` // when the value was written, in milliseconds since 1970
+	Changed  int64  `json:"changed"` // modification time of the value, in Unix milliseconds
 }
 
-// children answers with a page: of the names that begin with prefix, those behind after, the last ones before before, or the page that
-// has the child at.
+// children returns one page of the names that start with the query parameter "prefix". The page starts after the name "after", ends
+// before the name "before", or contains the name "at".
 func (s *Service) children(r *Request) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {
@@ -85,7 +85,7 @@ func isBehind(name string, page *client.Page) bool {
 	return page.More && page.Sorted == 1 && n > 0 && page.Children[n-1].Name < name
 }
 
-// pageAround reads the page that has the name in its middle, and sets After to where it begins.
+// pageAround reads the page that has name in its middle, and sets o.After to the start of that page.
 func pageAround(ctx context.Context, c *client.Client, path, name string, o *client.PageOptions) (*client.Page, error) {
 	half := *o
 	half.Before, half.Limit = name, o.Limit/2+1
@@ -112,7 +112,7 @@ func childOf(c *client.Child) Child {
 	return child
 }
 
-// Nearest is the node that exists, or the parent next to it that does.
+// Nearest is the requested node if it exists, and otherwise its nearest existing ancestor.
 type Nearest struct {
 	Path string `json:"path"`
 }

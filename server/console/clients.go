@@ -5,7 +5,7 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
-// clientsRoutes are those about sessions, connections, watches and locks.
+// clientsRoutes returns the routes for sessions, connections, watches and locks.
 func (s *Service) clientsRoutes() []Route {
 	c := s.env.Clients
 	return []Route{
@@ -19,7 +19,7 @@ func (s *Service) clientsRoutes() []Route {
 	}
 }
 
-// ofClients lets package clients answer.
+// ofClients adapts a handler of package clients.
 func ofClients(answer clients.Answer) func(*Request) (any, error) {
 	return func(r *Request) (any, error) {
 		a, err := answer(r.Context(), r.URL.Query())

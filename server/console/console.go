@@ -10,18 +10,18 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// Service answers the console's requests. Any goroutine may use it.
+// Service handles the console's requests. It is safe for concurrent use.
 type Service struct {
 	env       *command.Environment
 	status    *status.Collector
 	sessions  sessions
 	overviews overviews
-	streams   chan struct{}   // has something for each stream of changes
-	life      context.Context //nolint:containedctx // ends with the service
+	streams   chan struct{}   // a semaphore that limits the change streams
+	life      context.Context //nolint:containedctx // canceled when the service closes
 	end       context.CancelFunc
 }
 
-// Start makes the service of a server. Close ends its sessions.
+// Start creates a server's console service. The caller must Close it.
 func Start(env *command.Environment, collector *status.Collector) *Service {
 	s := &Service{env: env, status: collector, streams: make(chan struct{}, changesMost)}
 	s.sessions.connect = s.connect
@@ -29,7 +29,7 @@ func Start(env *command.Environment, collector *status.Collector) *Service {
 	return s
 }
 
-// Close ends all sessions of the console's users, and the answers that go on until their reader has gone.
+// Close closes the sessions of all console users and ends all streaming responses.
 func (s *Service) Close() {
 	if s != nil {
 		s.end()
@@ -37,19 +37,19 @@ func (s *Service) Close() {
 	}
 }
 
-// Route is one path of the console. Package admin lets only requests pass that may ask.
+// Route is one HTTP route of the console. Package admin authorizes each request before it calls the handler.
 type Route struct {
-	Pattern string      // as http.ServeMux has it, with a method
-	Need    access.Role // where the port isn't open to everybody
-	// Guarded asks for the role also where the port is open, as access.Authorizer.WrapAlways does.
+	Pattern string      // an http.ServeMux pattern with a method
+	Need    access.Role // the role required if the port has access control
+	// Guarded requires the role even if the port has no access control, as access.Authorizer.WrapAlways does.
 	Guarded bool
-	Open    bool // pages of other origins may link to it: it is a page itself
+	Open    bool // the route is a page, so other origins may link to it
 	Handler http.HandlerFunc
-	// Parameters are those that the query of a POST may have.
+	// Parameters lists the query parameters that a POST may have.
 	Parameters []string
 }
 
-// Routes are all paths of the console.
+// Routes returns all routes of the console.
 func (s *Service) Routes() []Route {
 	return slices.Concat(
 		s.pageRoutes(),
@@ -64,7 +64,7 @@ func (s *Service) Routes() []Route {
 	)
 }
 
-// ownRoutes are those about the console and its user.
+// ownRoutes returns the routes that describe the console and its user.
 func (s *Service) ownRoutes() []Route {
 	return []Route{{Pattern: "GET /console/api/me", Need: access.Viewer, Handler: s.answer(s.me)}}
 }

@@ -1,12 +1,12 @@
-// Package console is what people see in a browser at the admin port: the ensemble, its nodes, locks, clients and changes.
+// Package console is the web console on the admin port. It shows the ensemble and its nodes, locks, clients and changes.
 //
-// In come requests for pages, which are files of the folder web, and for what these ask under /console/api/. A request for nodes is
-// carried out by a session of the user's own identity (sessions.go), so that ACLs, limits and the audit log hold for it as for any client.
+// It serves the static files in the directory web, and the API under /console/api/ that they call. Node requests run in a session with
+// the user's own identity (sessions.go), so ACLs, limits and the audit log apply as they do to any client.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Nothing is changed unless the configuration allows it and the page's user has switched it on (request.go).
-//   - Pages of other origins can neither read nor write here: package admin sees to that for each route.
-//   - What users have stored is text, whatever it contains. The pages put it into the document as text nodes alone, and the security policy
-//     of their answers forbids scripts that are not files of web.
+//   - Nothing is changed unless the configuration allows writing and the user has enabled it on the page (request.go).
+//   - Pages from other origins can neither read nor write. Package admin enforces this for every route.
+//   - Stored data is always treated as text. The pages insert it only as DOM text nodes, and the Content Security Policy forbids any
+//     script that is not a file in web.
 package console

@@ -17,40 +17,40 @@ import (
 )
 
 const (
-	mostFound    = 2000                   // nodes that one search shows
-	findEvery    = 100 * time.Millisecond // lines are sent together that come within this time
-	findPatience = 10 * time.Second       // for the page to take them
+	mostFound    = 2000                   // maximum number of results of one search
+	findEvery    = 100 * time.Millisecond // results are batched for this long
+	findPatience = 10 * time.Second       // timeout for sending a batch to the page
 )
 
-// findRoutes are those of the search below a node.
+// findRoutes returns the route for searching a subtree.
 func (s *Service) findRoutes() []Route {
 	return []Route{{Pattern: "GET /console/api/find", Need: access.Viewer, Handler: s.find}}
 }
 
-// Found is a line of a search's answer: a node that fits.
+// Found is a line of a search response that holds one matching node.
 type Found struct {
 	Path string `json:"path"`
 	Child
-	Hit *Hit `json:"hit,omitempty"` // where a value was searched
+	Hit *Hit `json:"hit,omitempty"` // set if the search was for text in values
 }
 
-// Hit is a piece of a value around what was searched.
+// Hit is the matched text in a value, with some context on both sides.
 type Hit struct {
 	Before string `json:"before"`
 	Text   string `json:"text"`
 	After  string `json:"after"`
 }
 
-// Searched is the line that tells how far a search is. The last one is Done.
+// Searched is a line of a search response that reports progress. The last such line has Done set.
 type Searched struct {
-	Seen   int      `json:"seen"`             // nodes that have been looked at
-	Denied int      `json:"denied,omitempty"` // nodes that this user may not read
+	Seen   int      `json:"seen"`             // nodes examined so far
+	Denied int      `json:"denied,omitempty"` // nodes that the user may not read
 	Done   bool     `json:"done,omitempty"`
-	More   bool     `json:"more,omitempty"` // the search has ended at its limit
+	More   bool     `json:"more,omitempty"` // the search stopped at the result limit
 	Fail   *Failure `json:"failure,omitempty"`
 }
 
-// find answers with lines of JSON, as application/x-ndjson, until all below the path has been looked at or the page has gone.
+// find streams JSON lines (application/x-ndjson) until it has searched the whole subtree or the page disconnects.
 func (s *Service) find(w http.ResponseWriter, r *http.Request) {
 	f := &search{r: &Request{r, access.CallerOf(r.Context()), s}, w: w, control: http.NewResponseController(w), most: mostFound}
 	if err := f.run(r.Context()); err != nil && !f.begun {
@@ -58,7 +58,7 @@ func (s *Service) find(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// search is one that runs.
+// search is a search in progress.
 type search struct {
 	r       *Request
 	w       http.ResponseWriter
@@ -66,15 +66,15 @@ type search struct {
 	most    int
 	what    client.Find
 
-	begun bool // the answer has a status
+	begun bool // the response header has been sent
 	lines bytes.Buffer
 	sent  time.Time
-	kept  time.Time // when the user's session was last asked for: it ends if nobody does
+	kept  time.Time // when the user's session was last used; an idle session is closed
 	found int
 	state Searched
 }
 
-// errMostFound ends a walk at the limit.
+// errResultLimit stops the walk at the result limit.
 var errMostFound = errors.New("enough found")
 
 func (f *search) run(ctx context.Context) error {
@@ -112,7 +112,7 @@ func (f *search) run(ctx context.Context) error {
 	}, f.add)
 	switch {
 	case ctx.Err() != nil:
-		return nil //nolint:nilerr // the page has gone
+		return nil //nolint:nilerr // the page has disconnected
 	case errors.Is(err, errMostFound):
 		f.state.More = true
 	case err != nil && !f.begun:
@@ -124,7 +124,7 @@ func (f *search) run(ctx context.Context) error {
 	return f.send(true)
 }
 
-// add takes a node that fits.
+// add records a matching node.
 func (f *search) add(n *client.Walked) error {
 	if f.found++; f.found > f.most {
 		return errMostFound
@@ -137,7 +137,7 @@ func (f *search) add(n *client.Walked) error {
 	return f.send(false)
 }
 
-// send hands the page what there is, with how far the search is, now or once it is time.
+// send flushes the buffered results and the progress to the page. Unless now is set, it does so at most once per findEvery.
 func (f *search) send(now bool) error {
 	at := time.Now()
 	if !now && at.Sub(f.sent) < findEvery {
@@ -169,14 +169,14 @@ func (f *search) send(now bool) error {
 	return f.control.Flush()
 }
 
-// How many bytes a Hit has of each.
+// The maximum sizes of the parts of a Hit, in bytes.
 const (
 	hitBefore = 30
 	hitText   = 60
 	hitAfter  = 60
 )
 
-// hitIn is the first place where the value has the text; nil without one. Pieces begin and end with whole characters.
+// hitIn returns the first occurrence of text in value, or nil if there is none. The parts are cut at character boundaries.
 func hitIn(value, text []byte) *Hit {
 	at := bytes.Index(value, text)
 	if len(text) == 0 || at < 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// ask is the status of a request that a browser makes for a page of some site.
+// ask sends a request with the given Sec-Fetch-Site header, as a browser would, and returns the status and the response header.
 func ask(t *testing.T, e *server.Embedded, method, path, site string) (int, http.Header) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, "http://"+e.Server(1).AdminAddress()+path, http.NoBody)
@@ -24,7 +24,7 @@ func ask(t *testing.T, e *server.Embedded, method, path, site string) (int, http
 	return answer.StatusCode, answer.Header
 }
 
-// TestForeignPages: a page of another origin may link to the console, and neither read what it asks for nor show it in a frame.
+// TestForeignPages checks that another origin may link to the console, but can neither call its API nor embed it in a frame.
 func TestForeignPages(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{})
 	if err != nil {

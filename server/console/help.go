@@ -23,7 +23,7 @@ type ManualPage struct {
 	Text string `json:"text"`
 }
 
-// manual gives all pages at once: they are short, and the browser searches them.
+// manual returns all pages in one response, because they are short and the browser searches them.
 func (s *Service) manual(*Request) (any, error) {
 	pages := []ManualPage{}
 	if s.env.Manual == nil {
@@ -43,7 +43,7 @@ func (s *Service) manual(*Request) (any, error) {
 	return pages, nil
 }
 
-// picture gives one that a page of the manual shows.
+// picture serves an image of the manual.
 func (s *Service) picture(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("picture")
 	if s.env.Manual != nil && path.Ext(name) == ".png" {
@@ -55,11 +55,11 @@ func (s *Service) picture(w http.ResponseWriter, r *http.Request) {
 	http.NotFound(w, r)
 }
 
-// ExplainedSetting is a key of the configuration, as package config explains it. Secrets are asterisks.
+// ExplainedSetting is a configuration key with its description and current value. Secrets are replaced by asterisks.
 type ExplainedSetting struct {
 	Key      string `json:"key"`
 	Value    string `json:"value"`
-	Source   string `json:"source"` // where it was set; "" for a family of keys
+	Source   string `json:"source"` // where the value was set; "" for a family of keys
 	Group    string `json:"group"`
 	Range    string `json:"range"`
 	Default  string `json:"default"`

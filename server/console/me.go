@@ -8,14 +8,14 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// Me is what a page needs to know of the ensemble and its user.
+// Me describes the ensemble and the current user to a page.
 type Me struct {
-	Ensemble string            `json:"ensemble"` // its name, or where this server listens
-	Color    string            `json:"color"`    // a word or #rrggbb
+	Ensemble string            `json:"ensemble"` // the ensemble's name, or else this server's client address
+	Color    string            `json:"color"`    // a color name or #rrggbb
 	Version  string            `json:"version"`
-	Server   messages.ServerID `json:"server"` // 0: it runs alone
-	Write    bool              `json:"write"`  // the configuration lets users change something
-	// Users are the identities that ACLs see, as "digest:ann".
+	Server   messages.ServerID `json:"server"` // 0 for a standalone server
+	Write    bool              `json:"write"`  // the configuration allows writing through the console
+	// Users lists the user's ACL identities, such as "digest:ann".
 	Users []string `json:"users"`
 }
 
@@ -34,5 +34,5 @@ func (s *Service) me(r *Request) (any, error) {
 	return me, nil
 }
 
-// looks is the part of Me that the configuration says.
+// configured returns the fields of Me that come from the configuration.
 func looks(c config.Console) Me { return Me{Ensemble: c.Name, Color: c.Color, Write: c.Write} }

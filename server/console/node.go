@@ -10,10 +10,10 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// firstBytes is how much of a value an answer has, unless all of it is asked for.
+// firstBytes limits the part of a value that a response contains, unless the complete value is requested.
 const firstBytes = 256 << 10
 
-// nodeRoutes are those about one node.
+// nodeRoutes returns the routes for a single node.
 func (s *Service) nodeRoutes() []Route {
 	return []Route{
 		{Pattern: "GET /console/api/node", Need: access.Viewer, Handler: s.answer(s.node)},
@@ -28,33 +28,34 @@ func (s *Service) nodeRoutes() []Route {
 	}
 }
 
-// Node is what a page shows of one. All of it is as the user may see it.
+// Node describes a node to a page. It contains only information that the user may read.
 type Node struct {
 	Path string  `json:"path"`
-	Data []byte  `json:"data"` // null: the node has no value
-	Size int     `json:"size"` // of the whole value in bytes; Data may only have its beginning
+	Data []byte  `json:"data"` // null if the node has no value
+	Size int     `json:"size"` // size of the complete value in bytes; Data may be only a prefix
 	Stat Stat    `json:"stat"`
 	ACL  []Grant `json:"acl"`
 	Kind string  `json:"kind"`          // persistent, ephemeral, container or ttl
-	TTL  int64   `json:"ttl,omitempty"` // milliseconds without a change and without children after which it goes
-	Made int32   `json:"made"`          // children that were ever made: the next sequential one gets this number; -1: not known
-	Most int64   `json:"most"`          // how large a value may be in bytes
-	Self string  `json:"self"`          // the session with which the console has asked
-	// Later counts the transactions behind the one that wrote the value, in the log that tells who that was; -1: it isn't a recent one.
+	TTL  int64   `json:"ttl,omitempty"` // the node expires after this many milliseconds without changes or children
+	Made int32   `json:"made"`          // children ever created, which is the next sequence number; -1 if unknown
+	Most int64   `json:"most"`          // maximum size of the value in bytes
+	Self string  `json:"self"`          // the console's own session
+	// Later is the number of transactions since the one that wrote the value, which bounds the log search for its author. It is -1 if the
+	// value was written in an earlier epoch.
 	Later int64 `json:"later"`
 }
 
-// Stat is a node's, with zxids and sessions as text, since JavaScript rounds large numbers.
+// Stat is a node's Stat with zxids and session ids as strings, because JavaScript rounds large numbers.
 type Stat struct {
 	Created   string `json:"czxid"`
 	Modified  string `json:"mzxid"`
-	Below     string `json:"pzxid"` // of the last change of the list of children
+	Below     string `json:"pzxid"` // zxid of the last change to the list of children
 	CreatedMs int64  `json:"ctime"`
 	ChangedMs int64  `json:"mtime"`
 	Version   int32  `json:"version"`
 	Cversion  int32  `json:"cversion"`
 	Aversion  int32  `json:"aversion"`
-	Owner     string `json:"owner,omitempty"` // session of an ephemeral
+	Owner     string `json:"owner,omitempty"` // the session that owns an ephemeral node
 	Children  int32  `json:"children"`
 }
 
@@ -62,8 +63,8 @@ type Stat struct {
 type Grant struct {
 	Scheme string `json:"scheme"`
 	ID     string `json:"id"`
-	Perms  string `json:"perms"` // of the letters cdrwa
-	// Password is only in requests, with the scheme digest: the id is a user then, without a hash.
+	Perms  string `json:"perms"` // a subset of the letters cdrwa
+	// Password appears only in requests, for the digest scheme. ID is then a user name without a hash.
 	Password string `json:"password,omitempty"`
 }
 
@@ -86,7 +87,7 @@ func (r *Request) users() []string {
 	return list
 }
 
-// node tells all about a node but who uses it: GET /console/api/node?path=/app&whole=true, whole for more than the value's beginning.
+// node returns a node's value, Stat and ACL: GET /console/api/node?path=/app&whole=true. Without whole, a long value is truncated.
 func (s *Service) node(r *Request) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {
@@ -121,15 +122,15 @@ func (s *Service) node(r *Request) (any, error) {
 	return n, n.addOwner(ctx, c)
 }
 
-// mostValue is how large a value may be, in bytes: the request that sets it has to fit the server's limit.
+// maxValueSize returns the largest value, in bytes, for which a setData request on path fits the server's frame limit.
 func (s *Service) mostValue(path string) int64 {
-	const others = 64 // fields of the request beside path and value
+	const others = 64 // the request's fields other than path and value
 	return max(s.env.Config.Limits.FrameMax-int64(len(path))-others, 0)
 }
 
 var errEnough = errors.New("one node is enough")
 
-// addOwner adds what a Stat doesn't have.
+// addOwner adds the node's kind, TTL and sequence counter, which a Stat does not contain.
 func (n *Node) addOwner(ctx context.Context, c *client.Client) error {
 	err := c.Walk(ctx, n.Path, client.WalkOptions{}, func(w *client.Walked) error {
 		n.Made = w.Creates

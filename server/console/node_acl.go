@@ -12,32 +12,32 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// Rights is the ACL that a page gives a node.
+// Rights is a page's request to set a node's ACL.
 type Rights struct {
 	Path    string  `json:"path"`
 	ACL     []Grant `json:"acl"`
-	Version *int32  `json:"aversion"` // that the node's ACL has to have
-	Below   bool    `json:"below"`    // also all nodes below it
+	Version *int32  `json:"aversion"` // the expected ACL version
+	Below   bool    `json:"below"`    // apply to the whole subtree
 }
 
-// Foreseen is what would come of it.
+// Foreseen is a preview of an ACL change.
 type Foreseen struct {
-	LocksOut bool  `json:"locks_out"` // this user could not change the ACL any more
+	LocksOut bool  `json:"locks_out"` // the user would lose the permission to change the ACL
 	Nodes    int64 `json:"nodes"`
-	Same     int64 `json:"same"`   // of these, which have that ACL already
-	Denied   int64 `json:"denied"` // of these, which this user may not read
+	Same     int64 `json:"same"`   // nodes that already have this ACL
+	Denied   int64 `json:"denied"` // nodes that the user may not read
 }
 
-// Changed is what has come of it.
+// Changed is the result of an ACL change.
 type Changed struct {
 	Nodes int64    `json:"nodes"`
-	Left  int      `json:"left"` // nodes that keep their ACL
-	Why   []string `json:"why"`  // the first reasons, each with its node
+	Left  int      `json:"left"` // nodes whose ACL could not be changed
+	Why   []string `json:"why"`  // the first errors, each with its node's path
 }
 
 const mostReasons = 20
 
-// rights reads a request for an ACL.
+// rights parses and validates a request to set an ACL.
 func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
 	q := &Rights{}
 	if err := r.read(q, 0); err != nil {
@@ -57,7 +57,8 @@ func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
 	return q, acl, c, err
 }
 
-// foresee tells what an ACL would change, and changes nothing: POST /console/api/node/acl/preview, with lines of Work.
+// previewACL reports the effect of an ACL change without making it: POST /console/api/node/acl/preview. The response is a stream of
+// Work lines.
 func (s *Service) foresee(r *Request, progress func(int)) (any, error) {
 	q, acl, c, err := r.rights()
 	if err != nil {
@@ -75,7 +76,7 @@ func (s *Service) foresee(r *Request, progress func(int)) (any, error) {
 	return f, nil
 }
 
-// setACL gives a node its ACL, or a whole subtree the same: POST /console/api/node/acl, with lines of Work.
+// setACL sets the ACL of a node or of a whole subtree: POST /console/api/node/acl. The response is a stream of Work lines.
 func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 	q, acl, c, err := r.rights()
 	if err != nil {
@@ -108,7 +109,7 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 	return out, err
 }
 
-// unchanged rejects to change a subtree whose first node has another ACL than the page has shown.
+// checkACLVersion returns an error if the ACL of the subtree's root has changed since the page read it.
 func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
 	stat, err := c.Exists(ctx, q.Path)
 	if err == nil && stat.Aversion != *q.Version {
@@ -118,7 +119,7 @@ func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
 	return err
 }
 
-// aclOf reads the entries of an ACL.
+// aclOf converts and validates the entries of an ACL.
 func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 	if len(grants) == 0 {
 		return nil, misuse("acl: it has no entry, and nobody could do anything with the node")
@@ -143,10 +144,10 @@ func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 	return acl, nil
 }
 
-// maskedHash stands for the hash of a digest in what those read who may not change an ACL.
+// maskedHash replaces the hash of a digest identity for readers without the admin permission.
 const maskedHash = "x"
 
-// hashed is the identity of a user and a password.
+// hashed returns the digest identity for a user and a password.
 func (s *Service) hashed(user, password string) (messages.Identity, error) {
 	if password == "" {
 		return messages.Identity{}, misuse("acl: the digest user %q needs a password: nobody could be that user without one", user)
@@ -163,7 +164,7 @@ func (s *Service) hashed(user, password string) (messages.Identity, error) {
 	return messages.Identity{}, misuse("acl: %q can't stand in an ACL", user)
 }
 
-// permsOf reads letters of permissions.
+// permsOf parses permission letters.
 func permsOf(letters string) (p messages.Perm, err error) {
 	for _, l := range letters {
 		bit := messages.Perm(1)

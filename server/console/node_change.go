@@ -11,11 +11,11 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Write is a value that a page saves.
+// Write is a page's request to set a node's value.
 type Write struct {
 	Path    string `json:"path"`
-	Data    []byte `json:"data"`    // null: none
-	Version *int32 `json:"version"` // that the node has to have: what somebody else has saved meanwhile stays
+	Data    []byte `json:"data"`    // null for no value
+	Version *int32 `json:"version"` // the expected version, which protects concurrent changes
 }
 
 // setNode changes a value: POST /console/api/node/set.
@@ -44,7 +44,7 @@ func (s *Service) setNode(r *Request) (any, error) {
 	return statOf(stat), nil
 }
 
-// fits rejects what the server would answer by closing the connection.
+// fits rejects a value so large that the server would close the connection.
 func (s *Service) fits(path string, data []byte) error {
 	if most := s.mostValue(path); int64(len(data)) > most {
 		return &problem{http.StatusRequestEntityTooLarge,
@@ -60,7 +60,7 @@ func validPath(path string) error {
 	return nil
 }
 
-// denied says who it is that may not do something.
+// denied adds the operation and the user's identities to a NoAuth error. It returns other errors unchanged.
 func (r *Request) denied(err error, what, path string) error {
 	if !errors.Is(err, messages.ErrNoAuth) {
 		return err
@@ -69,28 +69,28 @@ func (r *Request) denied(err error, what, path string) error {
 		what, path, strings.Join(r.users(), ", "), err)}
 }
 
-// Creation is a node to make.
+// Creation is a page's request to create a node.
 type Creation struct {
 	Path       string  `json:"path"`
 	Data       []byte  `json:"data"`
 	Kind       string  `json:"kind"`       // persistent, container or ttl
-	Sequential bool    `json:"sequential"` // a number is appended to the name; not with containers
-	TTL        int64   `json:"ttl"`        // milliseconds, with the kind ttl
-	ACL        []Grant `json:"acl"`        // null: everybody may do everything
+	Sequential bool    `json:"sequential"` // append a sequence number to the name; not for containers
+	TTL        int64   `json:"ttl"`        // milliseconds; only for the kind ttl
+	ACL        []Grant `json:"acl"`        // null for the open ACL (world:anyone:cdrwa)
 }
 
-// Created is the answer.
+// Created is the response to a Creation.
 type Created struct {
-	Path string `json:"path"` // with the number of a sequential node
+	Path string `json:"path"` // includes the sequence number of a sequential node
 }
 
-// createNode makes a node: POST /console/api/node/create.
+// createNode creates a node: POST /console/api/node/create.
 func (s *Service) createNode(r *Request) (any, error) {
 	var q Creation
 	if err := r.read(&q, 1); err != nil {
 		return nil, err
 	}
-	if !q.Sequential || !strings.HasSuffix(q.Path, "/") { // a sequential node may have nothing but its number for a name
+	if !q.Sequential || !strings.HasSuffix(q.Path, "/") { // a sequential node's name may consist of the sequence number alone
 		if err := validPath(q.Path); err != nil {
 			return nil, err
 		}

@@ -6,24 +6,24 @@ import (
 	"net/http"
 )
 
-// Comparison is what a page wants to know of texts before it saves one. Nothing of it is kept.
+// Comparison is a page's request to compare versions of a value before saving it. The server stores none of it.
 type Comparison struct {
 	Before string `json:"before"`
 	After  string `json:"after"`
-	// Theirs is what somebody else has made of Before meanwhile; null: nobody has.
+	// Theirs is the value that another client has saved since Before was read, or null if there is none.
 	Theirs *string `json:"theirs"`
 }
 
-// Compared is the answer.
+// Compared is the response to a Comparison.
 type Compared struct {
-	Format string `json:"format"` // of Before: json, yaml, xml or text
-	Lines  []Line `json:"lines"`  // what differs between Before and After; null: nothing
+	Format string `json:"format"` // the format of Before: json, yaml, xml or text
+	Lines  []Line `json:"lines"`  // the diff between Before and After; null if they are equal
 	Fault  *Fault `json:"fault,omitempty"`
-	// Merged has both changes of Before. It is null where these touch each other.
+	// Merged is the three-way merge of After and Theirs. It is null if their changes conflict.
 	Merged *string `json:"merged"`
 }
 
-// check compares texts: POST /console/api/check. Fault tells where After has ceased to be of the format of Before.
+// check compares texts: POST /console/api/check. Fault reports where After is no longer valid in the format of Before.
 func (s *Service) check(r *Request) (any, error) {
 	var q Comparison
 	if err := r.read(&q, 3); err != nil {
@@ -41,11 +41,11 @@ func (s *Service) check(r *Request) (any, error) {
 	return out, nil
 }
 
-// read takes the document that a request brings, in which there may be so many values of nodes.
+// read decodes the request's JSON body. The size limit allows for the given number of node values.
 func (r *Request) read(into any, values int64) error {
 	const (
-		escaped = 2       // how much larger JSON or base64 make a value, as a rule
-		others  = 1 << 20 // bytes beside values, as an ACL
+		escaped = 2       // the typical expansion of a value by JSON or base64
+		others  = 1 << 20 // bytes for other fields, such as an ACL
 	)
 	most := values*escaped*r.s.env.Config.Limits.FrameMax + others
 	decoder := json.NewDecoder(http.MaxBytesReader(nil, r.Body, most))

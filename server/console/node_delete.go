@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// below counts what a node and all below it have: GET /console/api/node/below?path=/app, with lines of Work. Its Result is a
+// below measures a subtree: GET /console/api/node/below?path=/app. The response is a stream of Work lines, and its Result is a
 // subtree.Measured.
 func (s *Service) below(r *Request, progress func(int)) (any, error) {
 	path, err := pathOf(r.Request)
@@ -24,18 +24,18 @@ func (s *Service) below(r *Request, progress func(int)) (any, error) {
 	return subtree.Measure(r.Context(), subtree.Place{Client: c, Path: path, Progress: progress})
 }
 
-// Deletion is what a page deletes.
+// Deletion is a page's request to delete a node.
 type Deletion struct {
 	Path  string `json:"path"`
-	Below bool   `json:"below"` // with all below it
+	Below bool   `json:"below"` // delete the whole subtree
 }
 
-// Deleted is the answer, also where it has ended early.
+// Deleted is the result of a Deletion. It is also sent if the deletion stopped early.
 type Deleted struct {
 	Nodes int `json:"nodes"`
 }
 
-// deleteNode deletes a node: POST /console/api/node/delete, with lines of Work.
+// deleteNode deletes a node: POST /console/api/node/delete. The response is a stream of Work lines.
 func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 	var q Deletion
 	if err := r.read(&q, 0); err != nil {

@@ -8,15 +8,15 @@ import (
 	"github.com/aymanbagabas/go-udiff/lcs"
 )
 
-// Line is one of a difference between two texts.
+// Line is one line of a diff.
 type Line struct {
-	// Kind is "same", "deleted", "added", "changed" (parts of it are deleted and others added), or "skipped": Count lines are the same.
+	// Kind is "same", "deleted", "added", "changed" (some parts are deleted and others added) or "skipped" (Count unchanged lines).
 	Kind  string `json:"kind"`
 	Count int    `json:"count,omitempty"`
 	Parts []Part `json:"parts,omitempty"`
 }
 
-// Part is some text of a line.
+// Part is a piece of a line.
 type Part struct {
 	Kind string `json:"kind,omitempty"` // "", "deleted" or "added"
 	Text string `json:"text"`
@@ -29,13 +29,13 @@ const (
 	added   = "added"
 	skipped = "skipped"
 
-	contextLines = 3        // that are shown around a change
-	mostWords    = 2000     // of a line in which single words are compared
-	mostShown    = 64 << 10 // bytes of a line that a difference has
-	mostSame     = 240      // characters without a change that are shown in a row
+	contextLines = 3        // unchanged lines shown around a change
+	mostWords    = 2000     // longer lines are not compared word by word
+	mostShown    = 64 << 10 // maximum bytes of one line in a diff
+	mostSame     = 240      // maximum run of unchanged characters that is shown
 )
 
-// difference lists what two texts don't have in common, with some lines around it; nil if they are equal.
+// difference returns the diff between two texts, with context lines. It returns nil if they are equal.
 func difference(before, after string) []Line {
 	if before == after {
 		return nil
@@ -70,7 +70,7 @@ func difference(before, after string) []Line {
 	return out
 }
 
-// splitLines cuts a text behind each line's end. A last line without one differs from the same line with it.
+// splitLines splits text after each newline. The newlines are kept, so that a missing final newline counts as a difference.
 func splitLines(text string) []string {
 	lines := strings.SplitAfter(text, "\n")
 	if lines[len(lines)-1] == "" {
@@ -87,7 +87,7 @@ func whole(kind, line string) Line {
 	return Line{Kind: kind, Parts: []Part{{Text: text}}}
 }
 
-// elided leaves out the middle of a long text that nobody has changed, so that changes of long lines are found.
+// elided omits the middle of a long unchanged text, so that changes in long lines are easy to find.
 func elided(text string) string {
 	runes := []rune(text)
 	if len(runes) <= mostSame {
@@ -104,7 +104,7 @@ func shown(line string) string {
 	return line
 }
 
-// replaced shows lines that stand in the place of others. Where two have enough in common, they are one line with its changes.
+// replaced returns the diff lines for a block that replaces another. Two similar lines are merged into one line with inline changes.
 func replaced(before, after []string) (out []Line) {
 	done := 0
 	flush := func(upto int) {
@@ -129,10 +129,10 @@ func replaced(before, after []string) (out []Line) {
 
 var word = regexp.MustCompile(`[\pL\pN_]+|\s+|.`)
 
-// lineEnd stands for the end of the last line, which it may have or not.
+// lineEnd marks a final newline that was added or removed.
 const lineEnd = "↵"
 
-// words marks what differs between two lines; nil if they have too little in common to be read as one.
+// words returns the word-level diff of two lines, or nil if they are too different to be shown as one line.
 func words(before, after string) (parts []Part) {
 	ended := strings.HasSuffix(before, "\n")
 	before, after = strings.TrimSuffix(before, "\n"), strings.TrimSuffix(after, "\n")
@@ -171,7 +171,7 @@ func words(before, after string) (parts []Part) {
 	return parts
 }
 
-// merged joins two changes of one text. ok is false where both have changed the same lines, or lines next to each other.
+// merged performs a three-way merge. ok is false if both sides changed the same or adjacent lines.
 func merged(base, mine, theirs string) (text string, ok bool) {
 	x, y := udiff.Lines(base, mine), udiff.Lines(base, theirs)
 	for _, one := range x {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// render prints a difference as the page shows it.
+// render prints a diff as the page shows it.
 func render(lines []Line) string {
 	var b strings.Builder
 	for _, line := range lines {

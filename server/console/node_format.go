@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// The formats that are checked. A value of any other kind is text.
+// The formats whose syntax is checked. Any other value counts as text.
 const (
 	formatText = "text"
 	formatJSON = "json"
@@ -21,14 +21,14 @@ const (
 	formatXML  = "xml"
 )
 
-// Fault is the first place where a text isn't of its format.
+// Fault is the first syntax error in a text.
 type Fault struct {
 	Format string `json:"format"`
-	Line   int    `json:"line"` // from 1; 0: not known
+	Line   int    `json:"line"` // starts at 1; 0 if unknown
 	Text   string `json:"text"`
 }
 
-// formatOf finds out what a text is. It is JSON, YAML or XML only if all of it is, and has some structure.
+// formatOf detects a text's format. A text is JSON, YAML or XML only if it is completely valid and is more than a single scalar.
 func formatOf(text string) string {
 	trimmed := strings.TrimSpace(text)
 	switch {
@@ -47,10 +47,10 @@ func formatOf(text string) string {
 	return formatText
 }
 
-// yamlKey is a key as settings have it. Prose that happens to be YAML ("Please note: …") has others.
+// yamlKey matches keys that are typical of configuration. It excludes prose that happens to be valid YAML ("Please note: …").
 var yamlKey = regexp.MustCompile(`^[\w./@$-]+$`)
 
-// looksLikeYAML tells of a mapping or a sequence of several lines.
+// looksLikeYAML reports whether text is a YAML mapping or sequence of several lines.
 func looksLikeYAML(text string) bool {
 	if !strings.Contains(text, "\n") || !strings.ContainsAny(text, ":-") {
 		return false
@@ -70,7 +70,7 @@ func looksLikeYAML(text string) bool {
 	return root.Kind == yaml.MappingNode || root.Kind == yaml.SequenceNode
 }
 
-// faultOf is nil if a text is of that format.
+// faultOf returns the first syntax error, or nil if text is valid in the given format.
 func faultOf(format, text string) *Fault {
 	line, err := 0, error(nil)
 	switch format {
@@ -116,7 +116,7 @@ func checkYAML(text string) (line int, err error) {
 	}
 	line, _ = strconv.Atoi(found[1])
 	text = text[len(found[0]):]
-	// The library counts lines from 0 in what its parser says, and from 1 in what its scanner says; the first line it never names.
+	// The library numbers lines from 0 in parser errors and from 1 in scanner errors, and omits the number for the first line.
 	if line == 0 || strings.HasPrefix(text, "did not find expected") {
 		line++
 	}
@@ -125,7 +125,7 @@ func checkYAML(text string) (line int, err error) {
 
 func checkXML(text string) (line int, err error) {
 	decoder := xml.NewDecoder(bytes.NewReader([]byte(text)))
-	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // a text is decoded already
+	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the text is already decoded
 	elements := 0
 	for {
 		token, err := decoder.Token()

@@ -13,15 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// page is one that a browser has opened.
+// page simulates a console page in a browser.
 type page struct {
 	t        *testing.T
 	base     string
-	password string // of the user ann; "": nobody is logged in
-	reads    bool   // writing is off
+	password string // the password of the user ann; "" if not logged in
+	reads    bool   // writing is disabled
 }
 
-// ask gives the status of a request and the last line of the answer. A body makes it a POST.
+// ask sends a request and returns the status and the last line of the response. With a body, the request is a POST.
 func (p page) ask(path, body string) (int, map[string]any) {
 	p.t.Helper()
 	method, content := http.MethodGet, io.Reader(http.NoBody)
@@ -55,7 +55,7 @@ func (p page) ask(path, body string) (int, map[string]any) {
 	return answer.StatusCode, document
 }
 
-// wants fails unless the answer has this status and all these texts somewhere.
+// wants fails the test unless the response has the given status and contains all the texts.
 func (p page) wants(path, body string, status int, texts ...string) {
 	p.t.Helper()
 	got, document := p.ask(path, body)
@@ -94,7 +94,7 @@ func create(t *testing.T, c *client.Client, path, value string, acl ...messages.
 	}
 }
 
-// TestNodeRequests: what a page asks for a node is done once, over the version that it knows, and what nobody can mean is rejected.
+// TestNodeRequests checks that node requests are applied once and only to the expected version, and that invalid requests are rejected.
 func TestNodeRequests(t *testing.T) {
 	p, c := embed(t, map[string]string{"console.write": "true"})
 	create(t, c, "/a", "one")
@@ -128,7 +128,7 @@ func TestNodeRequests(t *testing.T) {
 	p.wants("node?path=/a", "", 404)
 }
 
-// TestNodeRights: a user sees and changes what ACLs let him, and is told who he is where they don't.
+// TestNodeRights checks that ACLs limit what a user can read and change, and that a denial names the user's identities.
 func TestNodeRights(t *testing.T) {
 	p, c := embed(t, map[string]string{"console.write": "true"})
 	create(t, c, "/own", "secret value", messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "auth"}})
@@ -153,7 +153,7 @@ func TestNodeRights(t *testing.T) {
 	p.wants("node/set", `{"path":"/own/below","version":0}`, 403)
 }
 
-// TestWritingOff: nothing is changed unless the configuration and the page's user have switched writing on.
+// TestWritingOff checks that nothing changes unless both the configuration and the user have enabled writing.
 func TestWritingOff(t *testing.T) {
 	for _, write := range []string{"true", "false"} {
 		p, c := embed(t, map[string]string{"console.write": write})
@@ -171,13 +171,13 @@ func TestWritingOff(t *testing.T) {
 	}
 }
 
-// TestNodeWait: a page hears of another's change without asking again and again.
+// TestNodeWait checks that a long poll returns when another client changes the node.
 func TestNodeWait(t *testing.T) {
 	p, c := embed(t, nil)
 	create(t, c, "/a", "one")
 	_, node := p.ask("node?path=/a", "")
 	mzxid := node["stat"].(map[string]any)["mzxid"].(string)
-	p.wants("node/wait?path=/a&mzxid=0x1", "", 200, mzxid) // it has changed before
+	p.wants("node/wait?path=/a&mzxid=0x1", "", 200, mzxid) // the node has already changed
 	p.wants("node/wait?path=/none&mzxid=0x1", "", 200, `"gone":true`)
 	changed := make(chan map[string]any)
 	go func() {
@@ -192,7 +192,7 @@ func TestNodeWait(t *testing.T) {
 	}
 }
 
-// TestRequiredSchemes: where clients have to authenticate, the console's users have to as well, if nobody else asks them who they are.
+// TestRequiredSchemes checks that if clients must authenticate, so must console users, unless the admin port authenticates them.
 func TestRequiredSchemes(t *testing.T) {
 	p, c := embed(t, map[string]string{"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
 	create(t, c, "/a", "one")

@@ -10,17 +10,17 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// waitPatience is how long a page waits for a change before it asks anew. A user's session lives longer than that without requests.
+// waitTimeout is the maximum duration of a long poll. It must be shorter than sessionIdle.
 const waitPatience = 25 * time.Second
 
-// Waited is what has become of a node.
+// Waited is the state of a node at the end of a long poll.
 type Waited struct {
-	Gone bool  `json:"gone,omitempty"` // it doesn't exist
+	Gone bool  `json:"gone,omitempty"` // the node does not exist
 	Stat *Stat `json:"stat,omitempty"`
 }
 
-// wait answers when the value of a node is no longer that of a transaction, or after waitPatience:
-// GET /console/api/node/wait?path=/app&mzxid=0x100000005. Without mzxid it waits for a node that doesn't exist.
+// wait responds when a node's mzxid differs from the given one, or after waitTimeout: GET
+// /console/api/node/wait?path=/app&mzxid=0x100000005. Without mzxid, it waits for the node to be created.
 func (s *Service) wait(r *Request) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {
@@ -58,9 +58,9 @@ func (s *Service) wait(r *Request) (any, error) {
 	}
 }
 
-// watches are those of a session of the console, of which several pages may wait for the same node. The zero value can be used.
+// watches tracks the watches of one console session. Several pages may wait for the same node. The zero value is ready to use.
 type watches struct {
-	setting sync.Mutex // held while a watch is set or removed, so that nobody removes that of another page
+	setting sync.Mutex // held while a watch is set or removed, so that one page cannot remove another page's watch
 
 	mu      sync.Mutex
 	waiting map[string]*watched
@@ -71,7 +71,7 @@ type watched struct {
 	changed chan struct{} // closed by the next event
 }
 
-// event is told what the session hears.
+// event receives the session's watch events.
 func (w *watches) event(e client.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -81,7 +81,8 @@ func (w *watches) event(e client.Event) {
 	}
 }
 
-// exists reads a node's Stat. changed is closed when that may be no longer true; leave has to be called when nobody waits for it.
+// exists returns a node's Stat and sets a watch. changed is closed when the node may have changed. The caller must call leave when it
+// stops waiting.
 func (w *watches) exists(
 	ctx context.Context, c *client.Client, path string,
 ) (changed <-chan struct{}, leave func(), stat messages.Stat, err error) {
@@ -107,7 +108,7 @@ func (w *watches) exists(
 	return changed, leave, stat, err
 }
 
-// removePatience is for a server that doesn't answer: the watch ends with the session then.
+// removeTimeout limits the removal of a watch. If the server does not reply, the watch ends with the session.
 const removePatience = 5 * time.Second
 
 func (w *watches) leave(c *client.Client, path string, one *watched) {
@@ -123,6 +124,6 @@ func (w *watches) leave(c *client.Client, path string, one *watched) {
 	if last {
 		ctx, cancel := context.WithTimeout(context.Background(), removePatience)
 		defer cancel()
-		_ = c.RemoveWatches(ctx, path, messages.WatcherData, true) // an event may have used it up
+		_ = c.RemoveWatches(ctx, path, messages.WatcherData, true) // the watch may have fired already
 	}
 }

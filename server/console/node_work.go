@@ -9,19 +9,20 @@ import (
 )
 
 const (
-	workEvery    = 200 * time.Millisecond // a page hears so often how far something is
-	workPatience = 20 * time.Second       // for it to take that
+	workEvery    = 200 * time.Millisecond // interval between progress reports
+	workPatience = 20 * time.Second       // timeout for sending one line to the page
 )
 
-// Work is a line of the answer to what takes long. The last one is Done.
+// Work is one line of the response to a long-running request. The last line has Done set.
 type Work struct {
-	Seen   int      `json:"seen,omitempty"` // nodes so far
+	Seen   int      `json:"seen,omitempty"` // nodes processed so far
 	Done   bool     `json:"done,omitempty"`
 	Result any      `json:"result,omitempty"`
 	Fail   *Failure `json:"failure,omitempty"`
 }
 
-// work is answer for what may take long: the answer is lines of JSON. When the page goes, or stops it, the request's context ends.
+// work is like answer, for long-running requests: the response is a stream of JSON lines. The request's context is canceled when the
+// page disconnects or aborts the request.
 func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		q := &Request{r, access.CallerOf(r.Context()), s}
@@ -36,12 +37,12 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 				h.Set("Cache-Control", "no-store")
 			}
 			_ = control.SetWriteDeadline(time.Now().Add(workPatience))
-			_ = json.NewEncoder(w).Encode(line) // who has gone needs no answer, and the context tells f
+			_ = json.NewEncoder(w).Encode(line) // if the page has disconnected, the canceled context stops f
 			_ = control.Flush()
 		}
 		result, err := f(q, func(seen int) {
 			now := time.Now()
-			if now.Sub(kept) > sessionIdle/4 { // a session ends if nobody asks for it
+			if now.Sub(kept) > sessionIdle/4 { // keep the user's session from being closed as idle
 				kept = now
 				_, _ = q.Client()
 			}
@@ -61,7 +62,7 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 	}
 }
 
-// changing is change for work.
+// changing adds the write permission check to a handler for work, as change does for answer.
 func (s *Service) changing(f func(*Request, func(int)) (any, error)) func(*Request, func(int)) (any, error) {
 	return func(r *Request, progress func(int)) (any, error) {
 		if err := r.mayChange(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// Overview is what the first page shows: the verdict of troupe status, and how the load has gone in the last minutes.
+// Overview is the content of the first page: the report of troupe status, and the load over the last few minutes.
 type Overview struct {
 	*status.Report
 	Course *status.Course `json:"course"`
@@ -18,14 +18,14 @@ func (s *Service) overviewRoutes() []Route {
 	return []Route{{Pattern: "GET /console/api/overview", Need: access.Viewer, Handler: s.answer(s.overview)}}
 }
 
-// overviewAgeUs is how old an answer may be, in microseconds. In a bad night many people have the page open, and each answer asks all
-// members.
+// overviewAgeUs is how long an overview is cached, in microseconds. Each overview queries all members, and during an incident many
+// users have the page open.
 const overviewAgeUs = 1e6
 
-// overviews shares one answer among all who ask at the same time.
+// overviews caches one overview for all concurrent requests.
 type overviews struct {
 	mu   sync.Mutex
-	us   int64 // when it was made, monotonic
+	us   int64 // monotonic time at which last was created
 	last *Overview
 }
 
@@ -36,7 +36,7 @@ func (s *Service) overview(r *Request) (any, error) {
 	if o.last != nil && clock.MonoUs()-o.us < overviewAgeUs {
 		return o.last, nil
 	}
-	ctx := context.WithoutCancel(r.Context()) // the others who wait want it also if this one has gone
+	ctx := context.WithoutCancel(r.Context()) // other requests wait for the result even if this one is canceled
 	next := &Overview{}
 	var both sync.WaitGroup
 	both.Go(func() { next.Report = s.status.Report(ctx) })

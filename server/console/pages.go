@@ -16,12 +16,12 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
-// files are the pages, and what these load. All of them are one document, whose script looks at the address.
+// files holds the console's static files. All pages share one HTML document, whose script selects the page by URL.
 //
 //go:embed web
 var files embed.FS
 
-// policy lets the pages load files of this server alone, and nobody show them in a frame.
+// policy is the Content Security Policy: pages may load resources only from this server, and may not be embedded in a frame.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
 	"form-action 'none'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -35,13 +35,13 @@ func (s *Service) pageRoutes() []Route {
 
 func page(w http.ResponseWriter, r *http.Request) { serve(w, r, "index.html", index()) }
 
-// file gives one that the document loads. Its address has the edition, so that a browser asks once for each: there are many, and one comes
-// after the other where the way is long.
+// file serves a static file. The URL contains a content hash, so browsers can cache the file permanently. Revalidating the many files
+// would be slow over a high-latency link.
 func file(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("file")
 	if of, rest, ok := strings.Cut(name, "/"); ok && strings.HasPrefix(of, editionMark) {
 		name = rest
-		if of == edition() { // another one is that of a member with another release, behind the same proxy
+		if of == edition() { // a different hash comes from a member of another release behind the same proxy
 			w.Header().Set("Cache-Control", "private, max-age=31536000, immutable")
 		}
 	}
@@ -54,10 +54,10 @@ func file(w http.ResponseWriter, r *http.Request) {
 	serve(w, r, name, text)
 }
 
-// editionMark begins the part of an address that is no folder.
+// editionMark starts the path element that holds the content hash.
 const editionMark = "@"
 
-// edition names what all files have in them.
+// edition returns a hash of all static files.
 var edition = sync.OnceValue(func() string {
 	all := sha256.New()
 	each(func(name string) {
@@ -75,15 +75,16 @@ func each(f func(name string)) {
 		return err
 	})
 	if err != nil {
-		panic(err) // the files are a part of this program
+		panic(err) // the files are embedded
 	}
 }
 
-// index is the document. It names all modules, so that a browser asks for them at once: it would find some only in those that it has read.
+// index returns the HTML document. It preloads all modules, so that the browser fetches them concurrently instead of discovering them
+// import by import.
 var index = sync.OnceValue(func() []byte {
 	text, err := files.ReadFile("web/index.html")
 	if err != nil {
-		panic(err) // as in each
+		panic(err) // the file is embedded
 	}
 	var modules strings.Builder
 	each(func(name string) {
@@ -95,7 +96,7 @@ var index = sync.OnceValue(func() []byte {
 	return bytes.ReplaceAll(text, []byte("/console/web/"), []byte("/console/web/"+edition()+"/"))
 })
 
-// types are those of the files that there are: the machine's own table may have others.
+// types maps file extensions to content types, because the system's MIME table may differ.
 var types = map[string]string{
 	".html": "text/html; charset=utf-8", ".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml",
 	".png": "image/png",
@@ -110,7 +111,7 @@ func serve(w http.ResponseWriter, r *http.Request, name string, text []byte) {
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	if h.Get("Cache-Control") == "" {
-		h.Set("Cache-Control", "no-cache") // the next release has other ones under the same names
+		h.Set("Cache-Control", "no-cache") // the next release serves different content under the same names
 	}
 	h.Set("ETag", fmt.Sprintf("\"%x\"", sha256.Sum256(text)))
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(text))

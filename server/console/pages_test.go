@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestFilesAreAskedForOnce: a browser keeps the files of an edition, and asks again for those of another one.
+// TestFilesAreAskedForOnce checks that files with the current content hash are cached, and that others are revalidated.
 func TestFilesAreAskedForOnce(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{})
 	if err != nil {

@@ -13,17 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
-// Request is one that a page has made.
+// Request is an API request from a console page.
 type Request struct {
 	*http.Request
 	Caller access.Caller
 	s      *Service
 }
 
-// Client is the session of the request's user.
+// Client returns the session of the request's user.
 func (r *Request) Client() (*client.Client, error) { return r.s.sessions.of(r.Context(), r.Caller) }
 
-// problem is an error with the status that its answer has.
+// problem is an error with an HTTP status.
 type problem struct {
 	status int
 	err    error
@@ -32,12 +32,12 @@ type problem struct {
 func (p *problem) Error() string { return p.err.Error() }
 func (p *problem) Unwrap() error { return p.err }
 
-// misuse is the error of a request that nobody can answer.
+// badRequest returns an error with status 400.
 func misuse(format string, args ...any) error {
 	return &problem{http.StatusBadRequest, fmt.Errorf(format, args...)}
 }
 
-// answer makes a handler of a function that returns a document.
+// answer adapts a function that returns a JSON document to an HTTP handler.
 func (s *Service) answer(f func(*Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		document, err := f(&Request{r, access.CallerOf(r.Context()), s})
@@ -50,10 +50,10 @@ func (s *Service) answer(f func(*Request) (any, error)) http.HandlerFunc {
 	}
 }
 
-// writeHeader tells that a page's user has switched writing on. No page of another origin can send it.
+// writeHeader indicates that the user has enabled writing. Pages from other origins cannot send it.
 const writeHeader = "X-Troupe-Write"
 
-// change is answer for what changes something.
+// change is like answer, for requests that modify data.
 func (s *Service) change(f func(*Request) (any, error)) http.HandlerFunc {
 	return s.answer(func(r *Request) (any, error) {
 		if err := r.mayChange(); err != nil {
@@ -63,7 +63,7 @@ func (s *Service) change(f func(*Request) (any, error)) http.HandlerFunc {
 	})
 }
 
-// mayChange tells whether the configuration and the user have switched writing on.
+// mayChange returns an error unless both the configuration and the user have enabled writing.
 func (r *Request) mayChange() error {
 	switch {
 	case !r.s.env.Config.Console.Write:
@@ -74,13 +74,13 @@ func (r *Request) mayChange() error {
 	return nil
 }
 
-// Failure is the answer to what went wrong.
+// Failure is the body of an error response.
 type Failure struct {
-	Error string `json:"error"`          // a sentence for people
-	Code  string `json:"code,omitempty"` // ZooKeeper's name of it, as "NoNode", if the error is one of those
+	Error string `json:"error"`          // a human-readable message
+	Code  string `json:"code,omitempty"` // ZooKeeper's name for the error, such as "NoNode", if it has one
 }
 
-// codeNames are those of what a request for nodes can meet.
+// codeNames has the names of the errors that a node request can return.
 var codeNames = map[messages.ErrCode]string{
 	messages.ErrBadArguments:            "BadArguments",
 	messages.ErrNoNode:                  "NoNode",
@@ -100,7 +100,8 @@ func codeOf(err error) string {
 	return codeNames[code]
 }
 
-// failureOf tells people what went wrong. A session of the console has no address that would say anything to them.
+// failureOf converts err to an error response. It replaces connection errors, because the address of the console's internal session
+// would mean nothing to the user.
 func failureOf(r *http.Request, err error) *Failure {
 	switch f := (&Failure{Error: err.Error(), Code: codeOf(err)}); {
 	case !errors.Is(err, client.ErrConnectionLoss) && !errors.Is(err, client.ErrNoServer) && !errors.Is(err, clients.ErrNotServing):
@@ -138,10 +139,10 @@ func writeJSON(w http.ResponseWriter, status int, document any) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(document) // who has gone needs no answer
+	_ = json.NewEncoder(w).Encode(document) // an error means that the client has disconnected
 }
 
-// pathOf is the parameter path, which has to be one; without it, the root.
+// pathOf returns the validated query parameter "path", or the root if it is absent.
 func pathOf(r *http.Request) (string, error) {
 	path := r.URL.Query().Get("path")
 	if path == "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
-// TestNotServing: the console of a server that has ceased to serve says that, and nothing of an address that nobody has set.
+// TestNotServing checks that the console reports a server that is not serving, without mentioning the internal session's address.
 func TestNotServing(t *testing.T) {
 	for _, err := range []error{client.ErrConnectionLoss, client.ErrNoServer, clients.ErrNotServing} {
 		err = fmt.Errorf("getData /a: %w: no server answers at 127.0.0.1:2181", err)

@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	sessionIdle     = time.Minute      // a user's session ends when he has asked nothing for so long
-	sessionPatience = 10 * time.Second // for a server to serve again, as after a change of leaders
-	mostSessions    = 256              // of users at the same time
+	sessionIdle     = time.Minute      // a user's session is closed after this long without requests
+	sessionPatience = 10 * time.Second // how long to wait for the server to serve again, as after a leader change
+	mostSessions    = 256              // maximum number of concurrent user sessions
 )
 
-// errNotServing tells that there is nobody to answer.
+// errNotServing reports that the server cannot handle client requests.
 var errNotServing = errors.New("this server serves no clients at the moment: look at the overview, or ask another member")
 
-// connect opens a session of somebody. Where everybody may ask at the HTTP port, that is no way around what the client port demands.
+// connect opens a session for caller. An admin port without access control must not bypass the authentication that the client port
+// requires.
 func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error) {
 	required := s.env.Config.Access.RequiredSchemes()
 	proved := func(id messages.Identity) bool { return slices.Contains(required, id.Scheme) }
@@ -39,7 +40,7 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 	return c, nil
 }
 
-// sessions are those of the console's users, one each as long as somebody asks for something.
+// sessions holds one session for each active console user.
 type sessions struct {
 	connect func(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error)
 
@@ -49,19 +50,19 @@ type sessions struct {
 }
 
 type session struct {
-	opening sync.Mutex // held while the session begins
+	opening sync.Mutex // held while the session is being opened
 	client  *client.Client
 	idle    *time.Timer
 	watches watches
 }
 
-// of is the session of somebody with these identities.
+// of returns the session for the caller's address and identities.
 func (s *sessions) of(ctx context.Context, caller access.Caller) (*client.Client, error) {
 	c, _, err := s.watcher(ctx, caller)
 	return c, err
 }
 
-// watcher is of, with what tells of changes of nodes.
+// watcher is like of, and also returns the session's watches.
 func (s *sessions) watcher(ctx context.Context, caller access.Caller) (*client.Client, *watches, error) {
 	key := keyOf(caller)
 	u, err := s.find(key)
@@ -113,7 +114,7 @@ func (s *sessions) end(key string, u *session) {
 	u.opening.Lock()
 	defer u.opening.Unlock()
 	if u.client != nil {
-		_ = u.client.Close() // it ends with its timeout otherwise
+		_ = u.client.Close() // on failure, the session expires after its timeout
 	}
 }
 

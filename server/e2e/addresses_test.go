@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// A member has two networks to the others, and nobody reaches it on the first one: it listens on both, and is found on the second. It
-// is the one that leads, so the others have to connect to both of its ports.
+// A member has two addresses, and the first one is unreachable. It listens on both and is reached on the second. It is the leader, so
+// the other members must connect to both its quorum port and its election port.
 func TestMemberWithSeveralAddresses(t *testing.T) {
 	t.Parallel()
 	for check, keys := range map[string][]string{
@@ -24,7 +24,7 @@ func TestMemberWithSeveralAddresses(t *testing.T) {
 			for i := range e.configs {
 				first := fmt.Sprintf("%d:%d", ports[0], ports[1])
 				if i != 2 {
-					first = fmt.Sprintf("%d:%d", ports[2], ports[3]) // where nobody listens
+					first = fmt.Sprintf("%d:%d", ports[2], ports[3]) // nothing listens on these ports
 				}
 				e.reload(i, func(line string) string {
 					return strings.Replace(line, "server.3=", "server.3=127.0.0.1:"+first+":participant|", 1)
@@ -45,7 +45,7 @@ func TestMemberWithSeveralAddresses(t *testing.T) {
 	}
 }
 
-// Another process has the election port, and goes later: with electionPortBindRetry the member waits for that, as long as it is told to.
+// Another process holds the election port and releases it later. The member retries as often as electionPortBindRetry allows.
 func TestElectionPortIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	for retry, waits := range map[string]bool{"0": true, "2": false} {

@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestWhoMayTakeSnapshots: as in ZooKeeper 3.9, who has all permissions on / by its ACL may, and who doesn't is told so by the status.
+// TestWhoMayTakeSnapshots checks that, as in ZooKeeper 3.9, a snapshot requires all permissions on /, and that others get an error
+// status.
 func TestWhoMayTakeSnapshots(t *testing.T) {
 	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("admin.restore.enabled", "false"),
 		with("admin.rateLimiterIntervalInMS", "0"),
@@ -39,8 +40,8 @@ func TestWhoMayTakeSnapshots(t *testing.T) {
 	ask(200, "GET", "srvr", "digest guest:pw", "version")
 }
 
-// TestCertificatesAtTheAdminPort: a certificate says who an operator is, where no client speaks TLS as well, and its authority must be
-// one that the configuration names.
+// TestCertificatesAtTheAdminPort checks that a certificate authenticates an operator even if the client port has no TLS, and that it
+// must be issued by a configured CA.
 func TestCertificatesAtTheAdminPort(t *testing.T) {
 	authority, others := certtest.New(t, "authority"), certtest.New(t, "authority")
 	keys := []override{with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("admin.forceHttps", "true"),
@@ -54,7 +55,7 @@ func TestCertificatesAtTheAdminPort(t *testing.T) {
 	for _, c := range []struct {
 		who             string
 		by              *certtest.Authority
-		reset, snapshot int // 0: no handshake
+		reset, snapshot int // expected HTTP status; 0 if the handshake fails
 	}{
 		{"amy", authority, 200, 403}, {"root", authority, 200, 200}, {"eve", authority, 403, 403}, {"", authority, 401, 401},
 		{"amy", others, 0, 0},
@@ -66,7 +67,7 @@ func TestCertificatesAtTheAdminPort(t *testing.T) {
 		}
 		asker := http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}
 		for command, want := range map[string]int{"stat_reset": c.reset, "snapshot": c.snapshot} {
-			for _, header := range []string{"", "x509"} { // ZooKeeper wants to be told that the certificate counts
+			for _, header := range []string{"", "x509"} { // ZooKeeper requires the header to use the certificate
 				r, err := http.NewRequest(http.MethodGet, "https://"+s.AdminAddress()+"/commands/"+command, nil)
 				if err != nil {
 					t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestAuditNamesWhoDidIt: the audit log has its users as ZooKeeper has them, the operators among them, and no line has a secret.
+// TestAuditNamesWhoDidIt checks that the audit log names users, including operators, in ZooKeeper's format, and contains no secrets.
 func TestAuditNamesWhoDidIt(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {

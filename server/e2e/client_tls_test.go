@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// secureServer is a server with a TLS port, and what its clients need.
+// secureServer is a server with a TLS port, together with the CA for its clients.
 type secureServer struct {
 	*server.Server
 	t    *testing.T
@@ -44,7 +44,7 @@ func startSecure(t *testing.T, overrides ...override) *secureServer {
 	return s
 }
 
-// settings are those of a client with a certificate of the issuer.
+// settings returns the TLS configuration of a client with a certificate from the given issuer.
 func (s *secureServer) settings(by *issuer, name string) *tls.Config {
 	s.t.Helper()
 	file := []byte(by.keys(name))
@@ -56,12 +56,12 @@ func (s *secureServer) settings(by *issuer, name string) *tls.Config {
 	pool.AddCert(s.by.cert)
 	return &tls.Config{
 		RootCAs: pool, ServerName: "127.0.0.1",
-		// Otherwise the library keeps a certificate back that the server wouldn't like.
+		// Otherwise crypto/tls withholds a certificate whose issuer the server does not accept.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil },
 	}
 }
 
-// dialSecure opens a connection to a port over TLS.
+// dialSecure opens a TLS connection.
 func dialSecure(t *testing.T, address string, config *tls.Config) (*wire, error) {
 	w := dialWire(t, address)
 	c := tls.Client(w.Conn, config)
@@ -77,7 +77,7 @@ func (s *secureServer) dial(address string, config *tls.Config) *client.Client {
 	})
 }
 
-// works writes and reads, small values and one that fills many records.
+// works writes and reads small values, and one that spans many TLS records.
 func works(t *testing.T, c *client.Client, path string) {
 	t.Helper()
 	for i, size := range []int{0, 1, 16 << 10, 1_000_000} {
@@ -91,8 +91,8 @@ func works(t *testing.T, c *client.Client, path string) {
 	}
 }
 
-// Clients with a good certificate are served at the TLS port, by each version of TLS, and four-letter words are answered there. Both
-// ports serve the same data.
+// The TLS port serves clients with a valid certificate and answers four-letter words, with each TLS version. Both ports serve the same
+// data.
 func TestClientsOverTLS(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t)
@@ -114,7 +114,8 @@ func TestClientsOverTLS(t *testing.T) {
 	}
 }
 
-// A server may have the TLS port alone. Who has no certificate, one of somebody else, or no TLS is not let in, and the log says why.
+// A server may have only a TLS port. It rejects clients without a certificate, with an untrusted certificate or without TLS, and logs
+// the reason.
 func TestTLSPortAlone(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, with("clientPort", ""))
@@ -132,7 +133,7 @@ func TestTLSPortAlone(t *testing.T) {
 		{s.settings(newIssuer(t, "somebody else"), "client"), "unknown authority"},
 	} {
 		w, err := dialSecure(t, s.ClientAddress(), c.config)
-		if err == nil { // with TLS 1.3 the client hears of it later
+		if err == nil { // with TLS 1.3, the client sees the rejection only on its first read
 			_, err = w.handshake(time.Second, 0, nil)
 		}
 		if err == nil {
@@ -147,7 +148,7 @@ func TestTLSPortAlone(t *testing.T) {
 	eventually(t, "the log says so", func() bool { return s.book.has("doesn't speak TLS") })
 }
 
-// With client.portUnification one port takes both.
+// With client.portUnification, one port accepts both TLS and plaintext.
 func TestTLSAndPlaintextAtOnePort(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, with("secureClientPort", ""), with("secureClientPortAddress", ""), with("client.portUnification", "true"))
@@ -158,7 +159,7 @@ func TestTLSAndPlaintextAtOnePort(t *testing.T) {
 	}
 }
 
-// A start without usable keys ends with the key and the file that are to blame.
+// If the keystore is unusable, startup fails with an error that names the configuration key and the file.
 func TestWrongKeysOfTLSPort(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.pem")
@@ -171,7 +172,7 @@ func TestWrongKeysOfTLSPort(t *testing.T) {
 	}
 }
 
-// With client.certReload a renewed certificate and other authorities count without a restart. A broken file changes nothing.
+// With client.certReload, a renewed certificate and new CAs take effect without a restart. An invalid file changes nothing.
 func TestTLSPortTakesRenewedFiles(t *testing.T) {
 	t.Parallel()
 	var key, trust string
@@ -206,11 +207,11 @@ func TestTLSPortTakesRenewedFiles(t *testing.T) {
 	}
 }
 
-// Who connects and says nothing, or leaves a handshake half done, gives way to others when there are too many of them.
+// When there are too many silent connections or unfinished handshakes, the oldest are closed to make space for new clients.
 func TestStrangersGiveWay(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, with("maxSessionlessCnxns", "3"), with("netty.server.outstandingHandshake.limit", "2"))
-	port := s.SecureClientAddress() // connections to one port are accepted in their order
+	port := s.SecureClientAddress() // connections to one port are accepted in order
 	silent := []*wire{dialWire(t, port), dialWire(t, port), dialWire(t, port)}
 	works(t, s.dial(port, s.settings(s.by, "client")), "/x")
 	silent[0].mustEnd("the first of four that have said nothing")
@@ -218,7 +219,7 @@ func TestStrangersGiveWay(t *testing.T) {
 	var half []*wire
 	for range 3 {
 		w := dialWire(t, port)
-		w.write([]byte{22, 3, 1, 1, 0, 1}) // a record of 256 bytes, and the first of them
+		w.write([]byte{22, 3, 1, 1, 0, 1}) // the header of a 256-byte record, and its first byte
 		half = append(half, w)
 	}
 	half[0].mustEnd("the first of three handshakes that wait")
@@ -226,7 +227,8 @@ func TestStrangersGiveWay(t *testing.T) {
 	works(t, s.dial(port, s.settings(s.by, "client")), "/y")
 }
 
-// A first frame that can't be a request for a session is not waited for, and one of TLS is named.
+// The server does not wait for the rest of a first frame that cannot be a connect request, and it recognizes a TLS handshake in its
+// log.
 func TestFirstFrameIsShort(t *testing.T) {
 	t.Parallel()
 	book := &logBook{}
@@ -242,7 +244,7 @@ func TestFirstFrameIsShort(t *testing.T) {
 	}
 }
 
-// The subject of a client's certificate is its identity: ACLs and enforce.auth know it, and the super user by it.
+// The subject of a client's certificate is its identity for ACLs, enforce.auth and the superuser setting.
 func TestCertificatesAreIdentities(t *testing.T) {
 	t.Parallel()
 	s := startSecure(t, with("X509AuthenticationProvider.superUser", "CN=root"), with("enforce.auth.enabled", "true"),

@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestDashboard10465Fills: each panel of ZooKeeper's dashboard finds its data on an ensemble under load, and what is left out on purpose
-// is not there either.
+// TestDashboard10465Fills checks that each panel of ZooKeeper's Grafana dashboard has data on an ensemble under load, and that the
+// deliberately omitted metrics are absent.
 func TestDashboard10465Fills(t *testing.T) {
 	list, err := os.ReadFile("testdata/dashboard-10465")
 	if err != nil {
@@ -30,7 +30,7 @@ func TestDashboard10465Fills(t *testing.T) {
 		}
 	}()
 	eventually(t, "every panel has data", func() bool {
-		values := map[string]float64{} // the largest of all members
+		values := map[string]float64{} // the maximum over all members
 		for i := range e.Addresses() {
 			scrape(t, e.Server(i+1).AdminAddress(), values)
 		}
@@ -46,7 +46,7 @@ func TestDashboard10465Fills(t *testing.T) {
 	})
 }
 
-// work does at one member what the dashboard counts.
+// work sends one member every kind of request that the dashboard counts.
 func work(t *testing.T, address, root string) {
 	t.Helper()
 	c, ctx := connectTo(t, address), serveContext(t)
@@ -60,7 +60,7 @@ func work(t *testing.T, address, root string) {
 	must(err)
 	for i := range 20 {
 		path := root + "/n" + strconv.Itoa(i)
-		_, _ = c.ExistsW(ctx, path) // there is no such node yet
+		_, _ = c.ExistsW(ctx, path) // the node does not exist yet
 		_, _, err = c.ChildrenW(ctx, root)
 		must(err)
 		_, err = c.Create(ctx, path, []byte("data"), client.Ephemeral)
@@ -79,7 +79,7 @@ func work(t *testing.T, address, root string) {
 	}
 }
 
-// scrape reads the metrics of a member as Prometheus does, and keeps the largest value of each name.
+// scrape reads a member's Prometheus metrics and keeps the maximum value of each name.
 func scrape(t *testing.T, address string, into map[string]float64) {
 	t.Helper()
 	answer, err := http.Get("http://" + address + "/metrics")
@@ -96,7 +96,7 @@ func scrape(t *testing.T, address string, into map[string]float64) {
 		if name, _, _ = strings.Cut(name, "{"); name == "#" {
 			continue
 		}
-		if at := strings.LastIndexByte(value, ' '); at >= 0 { // a label with a space
+		if at := strings.LastIndexByte(value, ' '); at >= 0 { // a label contains a space
 			value = value[at+1:]
 		}
 		v, err := strconv.ParseFloat(value, 64)

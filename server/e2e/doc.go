@@ -1,4 +1,5 @@
-// Package e2e has the tests of whole servers: alone or as an ensemble, within the test's process, used as clients use them.
+// Package e2e tests complete servers, standalone and in ensembles, through the client protocol. The servers run inside the test
+// process.
 //
-// What needs processes of its own is in chaostest and killtest, other programs' clients in interop.
+// Tests that need separate processes are in chaostest and killtest. Tests with third-party clients are in interop.
 package e2e

@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// mixedEnsemble has three members, of which a test chooses the ones that have followZookeeper.
+// mixedEnsemble has three members. Each test chooses which of them have followZookeeper set.
 type mixedEnsemble struct {
 	*troupe
 	predecessor *predecessor
@@ -67,8 +67,8 @@ func (e *mixedEnsemble) awaitStopped() {
 	}
 }
 
-// Two members without followZookeeper have a leader and data when they meet the third. They stop, also across a restart during which the
-// third is down, and serve their data again once it is configured like them.
+// Two members without followZookeeper already have a leader and data when the third member starts. They stop serving, and stay stopped
+// after a restart during which the third is down. They serve their data again once the third is configured like them.
 func TestMembersWithoutFollowZookeeperStopServing(t *testing.T) {
 	e, ctx := newMixedEnsemble(t), serveContext(t)
 	e.replace(0, false)

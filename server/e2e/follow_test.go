@@ -20,18 +20,18 @@ import (
 	"github.com/troupekeeper/troupe/server/freeport"
 )
 
-// predecessor stands for a ZooKeeper ensemble: a leader of Troupe's own, to which the followers' actors pass on what their learners say.
-// What ZooKeeper's protocol adds is tested in cluster/zookeeper.
+// predecessor simulates a ZooKeeper ensemble. It is a Troupe leader, and a relay actor on each follower forwards the learner's messages
+// to it. The parts specific to ZooKeeper's protocol are tested in cluster/zookeeper.
 type predecessor struct {
 	*server.Server
 	quorum, clients string
-	// frozen lets no more requests through: the followers of a ZooKeeper's leader are suspended.
+	// frozen blocks further requests, which simulates suspending ZooKeeper's followers.
 	frozen atomic.Bool
-	// unanswered counts the requests that were let through and have no outcome yet.
+	// unanswered counts the forwarded requests that have no result yet.
 	unanswered atomic.Int64
-	// wrong is a transaction after which the predecessor is said to have another tree; 0: none.
+	// wrong is the zxid after which the predecessor reports a different tree digest, or 0 for none.
 	wrong atomic.Uint64
-	// followed counts how often a learner has begun to follow.
+	// followed counts how often a learner has started to follow.
 	followed atomic.Int64
 }
 
@@ -48,16 +48,16 @@ func startPredecessor(t *testing.T) *predecessor {
 	return p
 }
 
-// relay is what stands for the predecessor to one learner.
+// relay connects one learner to the predecessor.
 type relay struct {
 	engine.PrivateChildren
 	o     zookeeper.Options
 	self  messages.ServerID
 	to    *predecessor
 	owner *actor.PID
-	link  *actor.PID // nil: the predecessor has ended
+	link  *actor.PID // nil after the predecessor has stopped
 	last  messages.Zxid
-	open  map[messages.RequestID]bool // its part of what is unanswered
+	open  map[messages.RequestID]bool // this relay's unanswered requests
 }
 
 func (a *relay) Receive(ctx actor.Context) {
@@ -112,14 +112,15 @@ func (a *relay) Receive(ctx actor.Context) {
 		*messages.UpToDate, *messages.Ping, *messages.Revalidated:
 		ctx.Send(a.owner, m)
 	case actor.SystemMessage, actor.AutoReceiveMessage, engine.Drained, link.Close, *messages.KeepAlive:
-	default: // of the learner
+	default: // a message from the learner
 		if a.link != nil {
 			ctx.Send(a.link, m)
 		}
 	}
 }
 
-// requests lets them through unless the predecessor is frozen. They count before that is looked at, so who freezes it misses none.
+// requests forwards requests unless the predecessor is frozen. It increments the counter before checking the flag, so a test that
+// freezes the predecessor and then waits for zero misses no request.
 func (a *relay) requests(ctx actor.Context, m *messages.Requests) {
 	a.to.unanswered.Add(1)
 	defer a.to.unanswered.Add(-1)
@@ -154,7 +155,7 @@ func newFollowers(t *testing.T, p *predecessor, voters int) *troupe {
 	return e
 }
 
-// lead lets a member follow the predecessor.
+// lead returns the option that makes a member follow the predecessor.
 func (p *predecessor) lead(self messages.ServerID) func(*cluster.Options) {
 	return func(o *cluster.Options) {
 		if o.Follow == nil {
@@ -170,7 +171,8 @@ func (p *predecessor) lead(self messages.ServerID) func(*cluster.Options) {
 	}
 }
 
-// end ends the predecessor as troupe takeover does: nothing more is committed, all have what was, and its process is gone.
+// end stops the predecessor as troupe takeover does: it blocks new commits, waits until all followers have caught up, and stops the
+// server.
 func (p *predecessor) end(t *testing.T, followers ...*server.Server) messages.Zxid {
 	t.Helper()
 	p.frozen.Store(true)
@@ -210,7 +212,7 @@ func (e *troupe) takeOver(to int, zxid messages.Zxid) {
 	}
 }
 
-// takeOver lets a member take over, as soon as it has heard of the end.
+// takeOver makes a member take over, retrying until it has noticed that the predecessor has stopped.
 func takeOver(t *testing.T, s *server.Server, to messages.ServerID, zxid messages.Zxid) {
 	t.Helper()
 	eventually(t, "a server takes over", func() bool {
@@ -220,8 +222,8 @@ func takeOver(t *testing.T, s *server.Server, to messages.ServerID, zxid message
 	})
 }
 
-// Members follow, clients of each of them write through their predecessor, it ends, and one of the members leads. No client loses its
-// connection, no request fails, and each write happens once. A restart finds the ensemble as it is.
+// Members follow the predecessor while their clients write through it. The predecessor stops, and one member becomes the leader. No
+// client loses its connection, no request fails, and each write is applied once. The ensemble's state survives a restart.
 func TestTakeOverCostsNobodyAnything(t *testing.T) {
 	p := startPredecessor(t)
 	e := newFollowers(t, p, 3).startAll()
@@ -257,7 +259,7 @@ func TestTakeOverCostsNobodyAnything(t *testing.T) {
 	}
 }
 
-// A member that was down while the others took over has still to follow, and joins them when it is told.
+// A member that was down during the takeover starts in the following phase, and joins the others when it learns of the takeover.
 func TestTakeOverWhileAMemberIsAway(t *testing.T) {
 	p := startPredecessor(t)
 	e := newFollowers(t, p, 3).startAll()
@@ -283,7 +285,7 @@ func TestTakeOverWhileAMemberIsAway(t *testing.T) {
 	}
 }
 
-// All members are restarted when the predecessor has ended, and take over then.
+// All members restart after the predecessor has stopped, and then take over.
 func TestTakeOverAfterARestart(t *testing.T) {
 	p := startPredecessor(t)
 	e := newFollowers(t, p, 3).startAll()
@@ -304,7 +306,7 @@ func TestTakeOverAfterARestart(t *testing.T) {
 	}
 }
 
-// A server that runs alone follows, takes over with its clients, and after a restart is what it was configured to be.
+// A standalone server follows and takes over without losing its clients. After a restart it is an ordinary standalone server.
 func TestTakeOverAlone(t *testing.T) {
 	p := startPredecessor(t)
 	fsys := disk.NewMemFS()
@@ -334,8 +336,8 @@ func TestTakeOverAlone(t *testing.T) {
 	}
 }
 
-// Who finds that its tree isn't the predecessor's copies that anew. When that doesn't help it serves nobody any more, and says why, also
-// after a restart.
+// A follower whose tree differs from the predecessor's copies the tree again. If that keeps failing, it stops serving and reports the
+// reason, also after a restart.
 func TestFollowerWhoseTreeDiffers(t *testing.T) {
 	p := startPredecessor(t)
 	fsys := disk.NewMemFS()
@@ -346,7 +348,7 @@ func TestFollowerWhoseTreeDiffers(t *testing.T) {
 	}}
 	s := startServer(t, follower...)
 	c := dialClient(t, p.clients)
-	const copies = 4 // the first one, and three renewals
+	const copies = 4 // the first copy and three retries
 	for i := range copies {
 		eventually(t, "it follows", func() bool {
 			_, serves := s.Serving()
@@ -382,8 +384,8 @@ func TestFollowerWhoseTreeDiffers(t *testing.T) {
 	}
 }
 
-// A ZooKeeper that was started again has led a member on, which was away when the others took over. It has other transactions than they
-// under the same zxids, and stays out of their elections.
+// A member was down during the takeover, and then followed a restarted ZooKeeper. It now has different transactions under the same
+// zxids as the other members, so it must stay out of their elections.
 func TestTakeOverBeforeWhatAMemberHas(t *testing.T) {
 	p := startPredecessor(t)
 	s := startServer(t, with("followZookeeper", p.quorum), func(s *setup) {
@@ -399,7 +401,7 @@ func TestTakeOverBeforeWhatAMemberHas(t *testing.T) {
 	eventually(t, "it has more", func() bool { return lastZxid(t, s) > end })
 	done := make(chan error, 2)
 	order := zookeeper.TakeOver{Zxid: end, Done: func(err error) { done <- err }}
-	for range 2 { // the second one comes when it has stopped
+	for range 2 { // the second order arrives after the server has stopped serving
 		s.TakeOver(order)
 		if err := receive(t, "the answer", done); err == nil || !strings.Contains(err.Error(), "the other members have taken over") {
 			t.Errorf("%v", err)

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// hangUp sends text and closes this direction of the connection at once, as nc -N does.
+// hangUp sends text and immediately half-closes the connection, as nc -N does.
 func hangUp(t *testing.T, address, text string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", address)
@@ -30,7 +30,7 @@ func hangUp(t *testing.T, address, text string) net.Conn {
 	return conn
 }
 
-// Probes close their direction behind the question, on each port.
+// Health probes half-close the connection after their request. Every port must still respond.
 func TestProbesThatHangUpAreAnswered(t *testing.T) {
 	e := embed(t, server.EmbedOptions{Keys: map[string]string{"stages": "feed", "4lw.commands.whitelist": "ruok"}})
 	s := e.Server(1)
@@ -45,7 +45,7 @@ func TestProbesThatHangUpAreAnswered(t *testing.T) {
 	if err != nil || !strings.Contains(string(got), `"command": "monitor"`) {
 		t.Errorf("the admin port answers %q, %v", got, err)
 	}
-	// A stream goes on as long as it is read.
+	// A stream continues as long as it is read.
 	feed := bufio.NewScanner(hangUp(t, s.AdminAddress(), "GET /feed HTTP/1.0\r\n\r\n"))
 	for feed.Scan() && !strings.HasPrefix(feed.Text(), "id: ") {
 	}

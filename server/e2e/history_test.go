@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// TestUndeleteAtAFollower deletes a subtree and puts it back by another member than the leader, which says who did what.
+// TestUndeleteAtAFollower deletes a subtree and restores it through a follower, whose history must name the author of each change.
 func TestUndeleteAtAFollower(t *testing.T) {
 	t.Parallel()
 	ctx := serveContext(t)
@@ -81,7 +81,7 @@ func TestUndeleteAtAFollower(t *testing.T) {
 	}
 	want := 5
 	if app := stats["/app"]; app.Mtime != app.Ctime {
-		want++ // a node with two different times is put back by two transactions
+		want++ // restoring a node whose ctime and mtime differ takes two transactions
 	}
 	var found history.Changes
 	eventually(t, "the follower's log has the last write of the undelete too", func() bool {
@@ -104,7 +104,7 @@ func TestUndeleteAtAFollower(t *testing.T) {
 	}
 }
 
-// TestSubtreeIsRestoredOverHTTP sends a backup back for one path, while a client goes on with its session.
+// TestSubtreeIsRestoredOverHTTP restores one subtree from an uploaded backup, while a client keeps its session.
 func TestSubtreeIsRestoredOverHTTP(t *testing.T) {
 	t.Parallel()
 	ctx := serveContext(t)

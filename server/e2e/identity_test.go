@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// identified is an ensemble of three whose members' status boards a test can read.
+// identified is an ensemble of three members that exposes their status boards to the test.
 type identified struct {
 	*troupe
 	boards [3]*cluster.StatusBoard
@@ -91,7 +91,7 @@ func TestEmptiedDirectoryVotesOnlyWhenAdmitted(t *testing.T) {
 	}
 }
 
-// Two emptied servers bootstrap while the third is down. Their ensemble is empty, so they give it up when they meet the older one.
+// Two emptied servers bootstrap while the third is down. Their ensemble is empty, so they abandon it when they discover the older one.
 func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
 	e := newIdentified(t)
 	e.startAll()
@@ -132,7 +132,7 @@ func TestDifferingTreeIsExcluded(t *testing.T) {
 	}
 }
 
-// restoreNode makes a tree with one node the first state of a server.
+// restoreNode initializes a server's disk with a tree that has one node.
 func (e *identified) restoreNode(i int, path string) {
 	e.t.Helper()
 	restored := tree.New()

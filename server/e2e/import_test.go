@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// copyFolder copies the files of a ZooKeeper's folder to a disk in memory.
+// copyDir copies a ZooKeeper data directory to an in-memory disk.
 func copyFolder(t *testing.T, from string, to *disk.MemFS, dir string) {
 	t.Helper()
 	err := filepath.WalkDir(from, func(name string, entry os.DirEntry, err error) error {
@@ -41,7 +41,7 @@ func copyFolder(t *testing.T, from string, to *disk.MemFS, dir string) {
 	}
 }
 
-// stored is the tree that a stopped server has on its disk.
+// stored returns the tree on a stopped server's disk.
 func stored(t *testing.T, fsys *disk.MemFS, dir string) *tree.Tree {
 	t.Helper()
 	s, err := persistence.OpenStore(persistence.StoreOptions{FS: fsys, DataDir: dir, NewDatabaseID: 1})
@@ -58,7 +58,7 @@ func stored(t *testing.T, fsys *disk.MemFS, dir string) *tree.Tree {
 	return r.Tree
 }
 
-// hasAll demands that a tree has what ZooKeeper had, but for the members' own node.
+// hasAll checks that a tree contains all of ZooKeeper's nodes, except the root and the system nodes.
 func hasAll(t *testing.T, got *tree.Tree, want fixturetest.Expected) {
 	t.Helper()
 	nodes := fixturetest.Tree(got).Nodes
@@ -74,7 +74,7 @@ func hasAll(t *testing.T, got *tree.Tree, want fixturetest.Expected) {
 	}
 }
 
-// A client of a ZooKeeper that ran alone comes back to a server on its data: it has its session, and with it its ephemeral nodes.
+// A client of a standalone ZooKeeper reconnects to a server that started on its data. It keeps its session and its ephemeral nodes.
 func TestSessionOutlivesZooKeeper(t *testing.T) {
 	want := fixturetest.Read(t, "3.8.4")
 	fsys := disk.NewMemFS()
@@ -111,8 +111,8 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 	}
 }
 
-// Each member has the folder of one of ZooKeeper's: the second one's history is the longest, the third one lags by an epoch. Who comes
-// after the others have gone on gets what they have, and loses what it had alone.
+// Each member starts on the data directory of one ZooKeeper server. The second has the longest history, and the third is one epoch
+// behind. A member that starts after the others have formed a quorum adopts their history and discards transactions that only it had.
 func TestEnsembleOnZooKeepersData(t *testing.T) {
 	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
@@ -145,7 +145,7 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 	}
 }
 
-// A server is added to an ensemble in use, with a folder in which a ZooKeeper has left data of a later epoch. They don't replace the
+// A server is added to a running ensemble with a directory that holds ZooKeeper data of a later epoch. That data must not replace the
 // ensemble's.
 func TestImportBesideAnEnsembleInUse(t *testing.T) {
 	folder := fixturetest.Folder(t, "ensemble-3.8.4")

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Whatever valid requests clients of all members send at once: no member panics, no link between them ends, nobody looks for
-// another leader, and all have the same tree in the end.
+// Clients of all members send random valid requests concurrently. No member may panic, lose a link or start an election, and all
+// members must end with the same tree.
 func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	const requests, longest = 400, 1_000_000
 	rounds := 8
@@ -27,7 +27,7 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	for i := range e.servers {
 		clients.Go(func() {
 			source := actortest.NewRequests(uint64(i), longest)
-			for range rounds { // a session may be closed for what it asks
+			for range rounds { // a request may cause its session to be closed
 				w := sessionWire(t, e.address(i), 10*time.Second)
 				read := make(chan struct{})
 				go func() {

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestMntrCountsWhatMembersDo: what a leader and its followers do for each write shows in the numbers that dashboards read.
+// TestMntrCountsWhatMembersDo checks that the work of the leader and the followers on each write appears in the mntr metrics.
 func TestMntrCountsWhatMembersDo(t *testing.T) {
 	e := embed(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"4lw.commands.whitelist": "*"}})
 	c := connectTo(t, e.Addresses()...)

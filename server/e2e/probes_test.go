@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestProbes asks the members of an ensemble whether they work, serve, and may be stopped, while there are fewer and fewer of them.
+// TestProbes queries the liveness, readiness and safe-to-stop probes while members are stopped one by one.
 func TestProbes(t *testing.T) {
 	ctx := serveContext(t)
 	e, err := server.Embed(ctx, server.EmbedOptions{

@@ -19,7 +19,7 @@ QuorumLearner {
 };
 `
 
-// A server with the wrong secret is kept out of an ensemble that demands it, and comes in when it has the right one.
+// An ensemble that requires SASL rejects a server with the wrong secret, and admits it once the secret is corrected.
 func TestWrongSecretStaysOut(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -47,8 +47,8 @@ func TestWrongSecretStaysOut(t *testing.T) {
 	e.awaitServing()
 }
 
-// A running ensemble gets to SASL one server after the other, and serves all the time: first all of them check who authenticates, then
-// all do so, then they let in nobody else.
+// A running ensemble enables SASL with three rolling restarts and no outage: first all members accept authentication, then all
+// authenticate, and finally all require it.
 func TestEnsembleGoesOverToSASL(t *testing.T) {
 	t.Parallel()
 	e := newTelling(t, 3)

@@ -11,9 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestReadsSeeEventsFirst: connections that have goroutines of their own answer reads themselves, while the final stage changes
-// the tree on another one. Yet a client that watches a node hears of a change before any reply shows it, and no reply shows less
-// than the one before.
+// TestReadsSeeEventsFirst covers connections with their own goroutines, which serve reads directly while the final stage changes the
+// tree on another goroutine. A client that watches a node must still receive the event before any reply shows the change, and no reply
+// may be older than the previous one.
 func TestReadsSeeEventsFirst(t *testing.T) {
 	was := runtime.GOMAXPROCS(9)
 	server := startServer(t)
@@ -41,7 +41,7 @@ func TestReadsSeeEventsFirst(t *testing.T) {
 	}
 }
 
-// followCounter reads a node again and again until it shows last. It leaves a watch whenever it has none.
+// followCounter reads a node repeatedly until its value is last. It sets a new watch whenever the previous one has fired.
 func (w *wire) followCounter(path string, last int) error {
 	seen, watched := -1, false
 	for xid := int32(1); seen < last; xid++ {
@@ -62,7 +62,7 @@ func (w *wire) followCounter(path string, last int) error {
 	return nil
 }
 
-// value returns the number that the reply with this xid shows, and whether an event came before it.
+// value returns the number in the reply with this xid, and whether a watch event preceded the reply.
 func (w *wire) value(xid int32) (value int, told bool, err error) {
 	for {
 		frame, err := w.frame()

@@ -27,7 +27,7 @@ Ann {
 };
 `
 
-// withLogin gives a server a login configuration.
+// withLogin gives a server a JAAS configuration.
 func withLogin(t *testing.T, text string) override {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "jaas.conf")
@@ -35,7 +35,7 @@ func withLogin(t *testing.T, text string) override {
 	return with("java.security.auth.login.config", path)
 }
 
-// as authenticates a client by SASL.
+// as authenticates a client with SASL.
 func as(user, password string) func(*client.Options) {
 	return func(o *client.Options) { o.SASL = digestmd5.NewClient(digestmd5.Clients, user, password) }
 }
@@ -44,7 +44,7 @@ func saslACL(user string) []messages.ACL {
 	return []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "sasl", ID: user}}}
 }
 
-// refusal is the error with which a client is kept out.
+// refusal tries to connect and returns the error with which the server rejects the client.
 func refusal(t *testing.T, address string, change func(*client.Options)) error {
 	t.Helper()
 	o := client.Options{Servers: []string{address}}
@@ -73,7 +73,7 @@ func TestSASLUsers(t *testing.T) {
 	}{
 		"ann again":      {dialClient(t, address, as("ann", "ann's")), nil},
 		"bob, superUser": {dialClient(t, address, as("bob", "bob's")), nil},
-		"super":          {dialClient(t, address, as("super", "another")), nil}, // who has the ids of all users
+		"super":          {dialClient(t, address, as("super", "another")), nil}, // the superuser has the identities of all users
 		"stranger":       {dialClient(t, address), messages.ErrNoAuth},
 	} {
 		if _, _, err := c.client.Get(ctx, "/ann"); !errors.Is(err, c.err) {
@@ -114,7 +114,7 @@ func TestSASLRequired(t *testing.T) {
 	}
 }
 
-// ACLs of the scheme stay as they are while a server doesn't have it.
+// ACLs with the sasl scheme are preserved while SASL is disabled.
 func TestSASLTurnedOff(t *testing.T) {
 	t.Parallel()
 	fs := disk.NewMemFS()
@@ -162,5 +162,5 @@ func TestSASLMistakesKeepAServerFromStarting(t *testing.T) {
 			t.Errorf("%s: %v", words, err)
 		}
 	}
-	startServer(t, withLogin(t, "Client { };")) // the file may be there for others
+	startServer(t, withLogin(t, "Client { };")) // the file may be meant for other programs
 }

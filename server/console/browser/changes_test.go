@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestChangesAppearAsTheyAreMade: with what has changed in a value, and without the nodes that their owners keep to themselves.
+// TestChangesAppearAsTheyAreMade checks that live changes appear with a diff of the value, and that unreadable nodes are omitted.
 func TestChangesAppearAsTheyAreMade(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	c := s.connect()

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestClientsByAddress: whoever has too many connections is found by grouping, and his clients by a click.
+// TestClientsByAddress checks that grouping by address reveals a host with many connections, and that a click lists its clients.
 func TestClientsByAddress(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	first := s.connect()

@@ -15,7 +15,7 @@ func (b *tab) control(key string) {
 	do(b, "press Ctrl+"+key, chromedp.KeyEvent(key, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 }
 
-// TestTwoEdit: two people edit one node. The second one to save sees what the first has saved, and nothing is lost.
+// TestTwoEdit has two users edit one node. The second user to save sees the first user's change, and neither change is lost.
 func TestTwoEdit(t *testing.T) {
 	s, c := writer(t)
 	s.create(c, "/limits", "a: 1\nb: 2\nc: 3\n")
@@ -46,7 +46,7 @@ func TestTwoEdit(t *testing.T) {
 	s.see("c: 30")
 }
 
-// TestKeyboardEdits: the keyboard alone edits, saves and takes back; what isn't saved is there again after a look at another node.
+// TestKeyboardEdits edits, saves and undoes with the keyboard only. An unsaved draft survives a visit to another node.
 func TestKeyboardEdits(t *testing.T) {
 	s, c := writer(t)
 	s.create(c, "/one", `{"a":1,"b":12345678901234567890}`, "/two", "x")

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestFind: a search below a node shows where a value has the text, and each result leads to its node.
+// TestFind checks that a subtree search shows where a value matches, and that each result links to its node.
 func TestFind(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.create(s.connect(), "/app", "", "/app/a", "<i>nothing</i>", "/app/b", `{"host": "<i>db-7</i>"}`, "/db-7", "db-7")
@@ -27,7 +27,7 @@ func TestFind(t *testing.T) {
 	s.see(`Size from: "big" is no size: allowed are`)
 }
 
-// endless answers a search with one node, and then with nothing until the page gives up.
+// endless mocks a search that returns one node and then stalls until the page aborts it.
 const endless = `(real => {
 	window.fetch = (address, options) => !String(address).includes("/console/api/find") ? real(address, options) :
 		Promise.resolve(new Response(new ReadableStream({start(stream) {
@@ -37,7 +37,7 @@ const endless = `(real => {
 	return true;
 })(fetch)`
 
-// TestStoppedSearch: what has been found until then stays.
+// TestStoppedSearch checks that stopping a search keeps the results found so far.
 func TestStoppedSearch(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.visit("/console/nodes")

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestWritingTakesAClick: the console reads until its user says otherwise, for this tab alone.
+// TestWritingTakesAClick checks that the console is read-only until the user enables writing, which applies to one tab only.
 func TestWritingTakesAClick(t *testing.T) {
 	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.name": "<b>orders</b>", "console.write": "true"}})
 	s.visit("/")
@@ -25,14 +25,14 @@ func TestWritingTakesAClick(t *testing.T) {
 	other.see("Read-only")
 }
 
-// TestWrongPassword: who has logged in with a wrong password is told so, and can log out.
+// TestWrongPassword checks that a user who logs in with a wrong password sees an error and can log out.
 func TestWrongPassword(t *testing.T) {
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := open(t, server.EmbedOptions{Keys: map[string]string{"admin.viewers": "digest:" + digest.ID("vera:secret")}})
-	s.base = strings.Replace(s.base, "http://", "http://vera:secret@", 1) // as the browser's own question for them gives it
+	s.base = strings.Replace(s.base, "http://", "http://vera:secret@", 1) // equivalent to the browser's login dialog
 	s.visit("/")
 	s.click("digest:vera · log in")
 	s.fill("User", "vera")

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestHelpFindsWords: a search shows the place with the words around it, and leads there; pages lead to each other.
+// TestHelpFindsWords checks that a search shows each match in context and links to it, and that links between pages work.
 func TestHelpFindsWords(t *testing.T) {
 	var dot bytes.Buffer
 	if err := png.Encode(&dot, image.NewGray(image.Rect(0, 0, 3, 1))); err != nil {

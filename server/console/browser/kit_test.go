@@ -18,10 +18,10 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// patience is how long a page may take on a busy machine before a test gives up.
+// pageTimeout is how long a page may take on a busy machine before a test fails.
 const patience = 30 * time.Second
 
-// browser is the one that all tests share; nil without one. allocator starts others.
+// browser is shared by all tests; it is nil if no browser is installed. allocator starts additional browsers.
 var browser, allocator context.Context
 
 func TestMain(m *testing.M) {
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 		var stop context.CancelFunc
 		allocator, stop = chromedp.NewExecAllocator(context.Background(), options...)
 		browser, _ = chromedp.NewContext(allocator)
-		if _, err := chromedp.Run(browser, chromedp.Evaluate[int]("1")); err != nil { // it starts with its first tab
+		if _, err := chromedp.Run(browser, chromedp.Evaluate[int]("1")); err != nil { // the browser starts with its first tab
 			fmt.Fprintln(os.Stderr, "Chromium doesn't start:", err)
 			os.Exit(1)
 		}
@@ -45,14 +45,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// site is a server, or an ensemble, and somebody who looks at its console.
+// site is a server or an ensemble, with a browser tab for its console.
 type site struct {
 	*server.Embedded
 	*tab
 	t *testing.T
 }
 
-// open starts servers with these keys of zoo.cfg, and a browser.
+// open starts embedded servers with the given options and opens a browser tab.
 func open(t *testing.T, o server.EmbedOptions) *site {
 	t.Helper()
 	if browser == nil {
@@ -79,7 +79,7 @@ func (s *site) connect() *client.Client {
 	return c
 }
 
-// create makes nodes for everybody: a path and its value, and so on.
+// create creates nodes with an open ACL, from alternating paths and values.
 func (s *site) create(c *client.Client, pathsAndValues ...string) {
 	s.t.Helper()
 	for i := 0; i < len(pathsAndValues); i += 2 {
@@ -90,14 +90,14 @@ func (s *site) create(c *client.Client, pathsAndValues ...string) {
 	}
 }
 
-// tab is one page of the browser. Two tabs share nothing but the server.
+// tab is one browser tab. Two tabs share nothing but the server.
 type tab struct {
 	t    *testing.T
-	ctx  context.Context //nolint:containedctx // the browser's library has the tab in it
+	ctx  context.Context //nolint:containedctx // chromedp stores the tab in the context
 	base string
 }
 
-// newTab is that of somebody else, in a browser of its own: a page waits while another one of its browser is in front.
+// newTab opens a second user's tab in a separate browser, because a browser suspends its background tabs.
 func (s *site) newTab() *tab { return s.tabIn(allocator) }
 
 func (s *site) tabIn(parent context.Context, o ...chromedp.ContextOption) *tab {
@@ -125,7 +125,7 @@ func do[T any](b *tab, what string, a chromedp.Action[T]) T {
 	return v
 }
 
-// visit opens an address of the console, as "/" or "/console/nodes?path=/app".
+// visit opens a console URL, such as "/" or "/console/nodes?path=/app".
 func (b *tab) visit(address string) {
 	b.t.Helper()
 	do(b, "visit "+address, chromedp.Navigate(b.base+address))
@@ -143,37 +143,37 @@ func (b *tab) await(expression string) {
 	do(b, "wait for "+expression, chromedp.Poll[bool](expression, chromedp.WithPollingTimeout(0)))
 }
 
-// eval gives the value of a JavaScript expression.
+// eval returns the value of a JavaScript expression.
 func eval[T any](b *tab, expression string) T {
 	b.t.Helper()
 	return do(b, expression, chromedp.Evaluate[T](expression))
 }
 
-// named finds a button, link or field by what a screen reader calls it.
+// named finds a button, link or field by its accessible name.
 const named = `(name => [...document.querySelectorAll("button, a, input, select, textarea, summary, [role], [tabindex]")].find(e => {
 	const names = [e.ariaLabel, e.innerText, e.labels?.[0]?.innerText, e.title];
 	return e.checkVisibility() && !e.disabled && names.some(text => text?.trim() === name);
 }))(%s)`
 
-// click waits for something of that name and clicks on it. It does both at once, as a page may move the focus at any moment.
+// click waits for the element with that name and clicks it. Both happen in one script, because the page may move the focus at any time.
 func (b *tab) click(name string) {
 	b.t.Helper()
 	b.await(fmt.Sprintf("(e => e && (e.focus(), e.click(), true))("+named+")", strconv.Quote(name)))
 }
 
-// focus waits for something of that name and moves there, as the Tab key does.
+// focus waits for the element with that name and focuses it.
 func (b *tab) focus(name string) {
 	b.t.Helper()
 	b.await(fmt.Sprintf("(e => e && (e.focus(), document.activeElement === e))("+named+")", strconv.Quote(name)))
 }
 
-// keys types text, or keys of package kb, where the focus is.
+// keys types text, or keys from package kb, into the focused element.
 func (b *tab) keys(text string) {
 	b.t.Helper()
 	do(b, "type "+strconv.Quote(text), chromedp.KeyEvent(text))
 }
 
-// fill replaces what a field has.
+// fill replaces the contents of a field.
 func (b *tab) fill(name, text string) {
 	b.t.Helper()
 	b.focus(name)

@@ -16,26 +16,26 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// largeFlag makes TestLargeTree tell how long people at the console wait, and other clients:
+// largeFlag makes TestLargeTree report the latency of the console and of other clients:
 //
 //	go test -tags browser ./server/console/browser -run TestLargeTree -large 1000000 -timeout 30m -v
 var largeFlag = flag.Int("large", 0, "children of one node in TestLargeTree, in thousands; it measures then")
 
 const (
 	fewChildren  = 1000
-	someChildren = 20_000 // pages enough, and loaded within a second
+	someChildren = 20_000 // enough for many pages, and created within a second
 	perMulti     = 1000
 )
 
-// request is one that the page for nodes has made.
+// request is an API request that the nodes page has made.
 type request struct {
 	Path     string
-	QueuedMs float64 // in the browser, for one of its connections
-	Ms       float64 // until the answer began
+	QueuedMs float64 // time spent waiting for one of the browser's connections
+	Ms       float64 // time to the first byte of the response
 	Bytes    int
 }
 
-// requests are those since the page was opened or since the last call.
+// requests returns the requests made since the page was opened or since the last call.
 func (b *tab) requests() []request {
 	return eval[[]request](b, `(list => (performance.clearResourceTimings(), list))(
 		performance.getEntriesByType("resource").filter(one => /api(?!.*\/wait)/.test(one.name)).map(one => (
@@ -43,8 +43,8 @@ func (b *tab) requests() []request {
 				Bytes: one.encodedBodySize})))`)
 }
 
-// TestLargeTree: pages, filter and search of a node with very many children, in a tree with as many others, take few requests and short
-// answers.
+// TestLargeTree checks that paging, filtering and searching need only a few small responses, for a node with very many children in a
+// tree with as many other nodes.
 func TestLargeTree(t *testing.T) {
 	n, rounds := someChildren, 1
 	if *largeFlag > 0 {
@@ -86,7 +86,7 @@ func TestLargeTree(t *testing.T) {
 	}
 }
 
-// browse looks at pages of a node whose children plant has made.
+// browse pages through a node whose children populate has created.
 func (s *site) browse(path string, n int) []request {
 	s.t.Helper()
 	s.visit("/console/nodes?path=" + path)
@@ -99,13 +99,13 @@ func (s *site) browse(path string, n int) []request {
 	s.rows("201–400 of "+counted(n), 200, 399)
 	s.fill("Filter children by the beginning of their names", "child-00007")
 	s.rows("", 700, 799)
-	made := s.requests() // the next page has its own
+	made := s.requests() // navigating resets the list
 	s.visit(fmt.Sprintf("/console/nodes?path=%s/child-%07d", path, n-300))
 	s.await(fmt.Sprintf(`document.querySelector(".rows [aria-current]")?.innerText.startsWith("child-%07d")`, n-300))
 	return append(made, s.requests()...)
 }
 
-// rows waits for a page of the list and the numbers of its first and last child.
+// rows waits for a page of the list that starts and ends with the given child numbers.
 func (s *site) rows(text string, first, last int) {
 	s.t.Helper()
 	s.await(fmt.Sprintf(`(rows => rows.length === %d && rows[1].innerText.startsWith("child-%07d")
@@ -113,7 +113,7 @@ func (s *site) rows(text string, first, last int) {
 		[...document.querySelectorAll(".rows a")])`, last-first+2, first, last, text))
 }
 
-// plant makes /large/many with n children, /large/few, and /large/tree with n nodes in folders.
+// populate creates /large/many with n children, /large/few, and /large/tree with n nodes on two levels.
 func plant(t *testing.T, s *site, n int) {
 	t.Helper()
 	c := s.connect()
@@ -142,7 +142,7 @@ func plant(t *testing.T, s *site, n int) {
 		folder := fmt.Sprintf("/large/tree/%04d", at/perMulti)
 		s.create(c, folder, "")
 		send(folder, func(i int) int { return at + i })
-		send("/large/many", func(i int) int { return (at + i) * 7919 % n }) // in no order, each once
+		send("/large/many", func(i int) int { return (at + i) * 7919 % n }) // a permutation of 0…n-1
 	}
 	for range min(sent, onTheWay) {
 		if err := <-results; err != nil {
@@ -151,7 +151,7 @@ func plant(t *testing.T, s *site, n int) {
 	}
 }
 
-// counted is a number as the pages write it.
+// counted formats n with thousands separators, as the console does.
 func counted(n int) string {
 	text := fmt.Sprint(n)
 	for i := len(text) - 3; i > 0; i -= 3 {

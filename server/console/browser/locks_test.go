@@ -9,7 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestEndOfALocksHolder: the page finds the lock, shows who comes next, and ends the holder's session once writing is on.
+// TestEndOfALocksHolder checks that the page finds a lock, shows the next waiter, and closes the holder's session once writing is
+// enabled.
 func TestEndOfALocksHolder(t *testing.T) {
 	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.write": "true", "console.name": "orders"}})
 	holder, next := s.connect(), s.connect()

@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// writer opens a console whose user has switched writing on.
+// writer opens a console with writing enabled.
 func writer(t *testing.T) (*site, *client.Client) {
 	t.Helper()
 	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.write": "true", "console.name": "test"}})
@@ -30,7 +30,7 @@ func (b *tab) mayWrite() {
 	b.see("Writing is on")
 }
 
-// value is what a node has.
+// value returns a node's data.
 func value(t *testing.T, c *client.Client, path string) string {
 	t.Helper()
 	data, _, err := c.Get(t.Context(), path)
@@ -40,7 +40,8 @@ func value(t *testing.T, c *client.Client, path string) string {
 	return string(data)
 }
 
-// TestValueIsText: whatever a value has, it is text. Nothing of it runs, and what can't be seen or turns the direction of writing is shown.
+// TestValueIsText checks that values are displayed as text and never executed, and that invisible and bidirectional control characters
+// are escaped.
 func TestValueIsText(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	c := s.connect()
@@ -65,7 +66,7 @@ func TestValueIsText(t *testing.T) {
 	}
 }
 
-// TestBytesStay: a binary value that is edited keeps all bytes but those that were changed, and a packed one stays packed.
+// TestBytesStay checks that editing a binary value preserves all other bytes, and that a compressed value stays compressed.
 func TestBytesStay(t *testing.T) {
 	s, c := writer(t)
 	var packed bytes.Buffer
@@ -108,7 +109,7 @@ func TestBytesStay(t *testing.T) {
 	}
 }
 
-// TestHiddenPageLetsGo: a browser has six connections to a server. A page that nobody looks at doesn't keep one to hear of changes.
+// TestHiddenPageLetsGo checks that a hidden page releases its long-poll connection, because a browser allows only six per server.
 func TestHiddenPageLetsGo(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.create(s.connect(), "/app", "1")

@@ -13,10 +13,10 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// row is the link of the list that has the focus.
+// row evaluates to the text of the focused list entry.
 const row = `document.activeElement.matches(".rows a") && document.activeElement.innerText`
 
-// TestChildrenPages: the address has page and filter, so that reload, back and a link that was sent show the same.
+// TestChildrenPages checks that the URL holds the page and the filter, so that reload, back and shared links show the same view.
 func TestChildrenPages(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	c := s.connect()
@@ -68,7 +68,7 @@ func TestNodesByKeyboard(t *testing.T) {
 	s.await(row + `.startsWith("eu/") && document.activeElement.ariaCurrent === "true"`)
 }
 
-// TestNamesAreText: whatever users call their nodes, the page shows it and does nothing of it.
+// TestNamesAreText checks that node names are displayed as text and never interpreted as HTML.
 func TestNamesAreText(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.create(s.connect(), "/<img src=x onerror=title=1>", "", "/exe.\u202egpj", "")
@@ -80,7 +80,7 @@ func TestNamesAreText(t *testing.T) {
 	}
 }
 
-// TestMissingNode: the page offers what is left of the way to a node that has gone.
+// TestMissingNode checks that the page of a missing node links to its nearest existing ancestor.
 func TestMissingNode(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.create(s.connect(), "/app", "", "/app/eu", "")

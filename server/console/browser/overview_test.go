@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/server"
 )
 
-// TestOverviewFollowsTheEnsemble: what is wrong stands there without a click. When the server has gone its last picture stays.
+// TestOverviewFollowsTheEnsemble checks that problems appear without a click, and that the last status stays visible after the server
+// stops.
 func TestOverviewFollowsTheEnsemble(t *testing.T) {
 	s := open(t, server.EmbedOptions{Servers: 3})
 	s.visit("/")

@@ -26,14 +26,14 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// picturesFlag makes the pictures of the manual's page console anew, which takes some minutes:
+// picturesFlag regenerates the manual's screenshots of the console, which takes a few minutes:
 //
 //	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
 var picturesFlag = flag.Bool("pictures", false, "write the manual's pictures of the console")
 
 const manualFolder = "../../../cmd/troupe/manual/"
 
-// TestPictures takes the pictures of an ensemble that looks like one at work.
+// TestPictures takes screenshots of an ensemble with a realistic workload.
 func TestPictures(t *testing.T) {
 	if !*picturesFlag {
 		t.Skip("-pictures makes the manual's pictures")
@@ -109,7 +109,7 @@ const (
 }`
 )
 
-// work reads and writes as a program does, until the test ends.
+// work reads and writes like an application until the test ends.
 func (s *site) work(c *client.Client, worker int) {
 	ctx, stop := context.WithCancel(s.t.Context())
 	var done sync.WaitGroup
@@ -130,7 +130,7 @@ func (s *site) work(c *client.Client, worker int) {
 	})
 }
 
-// picture writes what the page shows to the manual.
+// picture saves a screenshot of the page in the manual's directory.
 func (s *site) picture(name string) {
 	s.t.Helper()
 	height := eval[float64](s.tab, `Math.max(...[...document.querySelectorAll("main .card")].map(e => e.getBoundingClientRect().bottom)) + 20`)
@@ -149,10 +149,10 @@ func (s *site) picture(name string) {
 	}
 }
 
-// mostColors are enough for text and its edges.
+// maxColors is enough for antialiased text.
 const mostColors = 48
 
-// fewColors makes a picture small: it has the colors that most of it has.
+// fewColors reduces an image to its most frequent colors, which makes the file smaller.
 func fewColors(p image.Image) image.Image {
 	counts := map[color.Color]int{}
 	for y := range p.Bounds().Dy() {

@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// reader is another client, which reads a node all the time while somebody looks at the console. It does so only for figures.
+// reader is a client that reads a node continuously while the console is in use, to measure the console's effect on latency.
 type reader struct {
 	t     *testing.T
 	mu    sync.Mutex
-	took  []time.Duration // of the reads since the last phase
-	least chan struct{}   // is closed once there are leastReads; nil then
+	took  []time.Duration // read latencies since the last phase
+	least chan struct{}   // closed and set to nil after minReads reads
 }
 
 const (
@@ -23,7 +23,7 @@ const (
 	leastReads = 3000
 )
 
-// readAlong begins to read if figures are wanted.
+// readAlong starts a reader. It reads only if -large is set.
 func (s *site) readAlong(path string) *reader {
 	least := make(chan struct{})
 	r := &reader{t: s.t, least: least}
@@ -59,7 +59,7 @@ func (r *reader) add(took time.Duration) {
 	}
 }
 
-// phase tells how the reads went since the last one.
+// phase logs the read latencies since the previous phase.
 func (r *reader) phase(what string) {
 	r.t.Helper()
 	r.mu.Lock()

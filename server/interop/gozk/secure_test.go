@@ -12,9 +12,9 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// The tests here belong to the suite secure, whose servers and credentials they use.
+// These tests belong to the interop suite "secure" and use its servers and credentials.
 
-// dialTLS returns a dialer that shows this certificate; "" is none.
+// dialTLS returns a dialer that presents the named certificate, or none for "".
 func dialTLS(t *testing.T, certificate string) zk.Dialer {
 	t.Helper()
 	folder := os.Getenv("INTEROP_CREDENTIALS")
@@ -36,7 +36,7 @@ func dialTLS(t *testing.T, certificate string) zk.Dialer {
 	}
 }
 
-// dialSecure begins to connect to a server of the suite, which a variable names.
+// dialSecure starts connecting to the server whose address is in the given environment variable.
 func dialSecure(t *testing.T, variable string, dialer zk.Dialer) (*zk.Conn, <-chan zk.Event) {
 	t.Helper()
 	conn, events, err := zk.Connect([]string{os.Getenv(variable)}, 30*time.Second, zk.WithLogger(quiet{}), zk.WithDialer(dialer))
@@ -47,7 +47,7 @@ func dialSecure(t *testing.T, variable string, dialer zk.Dialer) (*zk.Conn, <-ch
 	return conn, events
 }
 
-// connectSecure does the same and waits for the session.
+// connectSecure is like dialSecure, but waits for the session.
 func connectSecure(t *testing.T, variable string, dialer zk.Dialer) *zk.Conn {
 	t.Helper()
 	conn, events := dialSecure(t, variable, dialer)
@@ -64,7 +64,7 @@ func connectSecure(t *testing.T, variable string, dialer zk.Dialer) *zk.Conn {
 	}
 }
 
-// owner returns who a client is to the server, as the ACL of a node shows it that is for its creator.
+// owner returns the client's identity on the server, taken from the ACL of a node that it creates with the auth scheme.
 func owner(t *testing.T, conn *zk.Conn) string {
 	t.Helper()
 	path, err := conn.Create("/gozk-", nil, zk.FlagEphemeral|zk.FlagSequence, zk.AuthACL(zk.PermAll))
@@ -87,7 +87,7 @@ func TestSecureTLSRejects(t *testing.T) {
 	t.Parallel()
 	for _, certificate := range []string{"", "stranger"} {
 		_, events := dialSecure(t, "INTEROP_OPEN_TLS", dialTLS(t, certificate))
-		// With TLS 1.3 a client believes itself connected until the server has looked at its certificate.
+		// With TLS 1.3, the client's handshake completes before the server has verified its certificate.
 		for tries := 0; tries < 2; {
 			event := <-events
 			if event.State == zk.StateHasSession {
