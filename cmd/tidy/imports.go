@@ -29,7 +29,7 @@ func checkImportDirection(t *Tree, p *Policy) (found []Finding) {
 				return
 			}
 			found = append(found, Finding{f.Path, line, "import-direction", fmt.Sprintf(
-				"must not import %s, only %s: imports go down. Upward traffic is a message to a PID handed in at spawn.",
+				"must not import %s, only %s: imports point down. To reach a higher layer, send a message to a PID passed in at spawn.",
 				ours, strings.Join(allowed, ", "))})
 		})
 	})
@@ -47,7 +47,8 @@ func checkInward(t *Tree, p *Policy) (found []Finding) {
 			ours, isOurs := strings.CutPrefix(target, t.Module+"/")
 			if isOurs && t.Module != "" && strings.HasPrefix(path.Dir(f.Path), ours+"/") && !slices.Contains(p.Contracts, ours) {
 				found = append(found, Finding{f.Path, line, "import-inward", fmt.Sprintf(
-					"lies below %s and must not import it: %s uses this package. Hand in what is needed, or move it down.", ours, ours)})
+					"is a subpackage of %s and must not import it, because %s imports this package. Pass the dependency in, or move it "+
+						"down.", ours, ours)})
 			}
 		})
 	})
@@ -85,7 +86,7 @@ func checkProtoactor(t *Tree, p *Policy) (found []Finding) {
 		})
 		if !uses && !f.IsTest() && within(f.Path, p.Mailboxes) && !within(f.Path, slices.Concat(p.Plumbing, p.Kits)) {
 			found = append(found, Finding{f.Path, 1, "protoactor",
-				"is named after an actor but holds none; name the file after its core or its job."})
+				"is named like an actor file but contains no actor; name the file after its job."})
 		}
 	})
 	return found
@@ -94,15 +95,15 @@ func checkProtoactor(t *Tree, p *Policy) (found []Finding) {
 func (p *Policy) protoactorFault(f *File, target string) string {
 	switch {
 	case target != protoactorPath:
-		return "uses " + target + "; of the library only the package actor is ours to use (persistence, links and election are our own)."
+		return "uses " + target + "; only the library's package actor may be used (Troupe has its own persistence, links and election)."
 	case within(f.Path, []string{"messages", "persistence", "bench"}):
-		return "knows actors; messages and persistence are plain values and files. Move the actor to actors/ or cluster/."
+		return "imports the actor library, but messages and persistence hold only values and files. Move the actor to actors/ or cluster/."
 	case f.IsTest() || !within(f.Path, []string{"actors", "cluster"}):
 		return ""
 	case within(f.Path, slices.Concat(p.Mailboxes, p.Plumbing, p.Kits)):
 		return ""
 	}
-	return "is a core and must not import the actor library; put the mailbox into actor.go, or actor_<what>.go, and return an Outbox."
+	return "holds pure logic and must not import the actor library; put the actor into actor.go or actor_<name>.go, and return an Outbox."
 }
 
 // checkCorePurity keeps I/O, logging, locks and real randomness out of the cores.
@@ -114,7 +115,7 @@ func checkCorePurity(t *Tree, p *Policy) (found []Finding) {
 		eachImport(f, func(target string, line int) {
 			if slices.Contains(p.Impure, target) {
 				found = append(found, Finding{f.Path, line, "core-purity", fmt.Sprintf(
-					"is a core and must not import %q: decide here, act in the file of the actor or behind an injected interface.", target)})
+					"holds pure logic and must not import %q: do the I/O in the actor's file or behind an injected interface.", target)})
 			}
 		})
 	})

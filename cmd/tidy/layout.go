@@ -17,10 +17,10 @@ func checkTopLevel(t *Tree, p *Policy) (found []Finding) {
 		switch {
 		case deep && !slices.Contains(p.TopFolders, top) && !seen[top]:
 			seen[top] = true
-			found = append(found, Finding{f.Path, 1, "top-level", "lies in the top folder " + top + ", which the layout does not have; " +
-				"notes live in DESIGN.md, deployment files in cmd/troupe/deploy, the client in server/client."})
+			found = append(found, Finding{f.Path, 1, "top-level", "is in the top-level directory " + top + ", which is not part of the layout; " +
+				"notes belong in DESIGN.md, deployment files in cmd/troupe/deploy, and the client in server/client."})
 		case !deep && !slices.Contains(p.TopFiles, top):
-			found = append(found, Finding{f.Path, 1, "top-level", "is no file of the top; move it beside the code it belongs to."})
+			found = append(found, Finding{f.Path, 1, "top-level", "is not an allowed top-level file; move it next to the code that it belongs to."})
 		}
 	}
 	return found
@@ -31,7 +31,7 @@ func checkDesign(t *Tree, p *Policy) (found []Finding) {
 	for _, folder := range p.Designed {
 		if t.dirs[folder] && !t.Has(folder+"/DESIGN.md") {
 			found = append(found, Finding{folder + "/DESIGN.md", 1, "design",
-				"is missing: write purpose, path of a request, subtle points, and the reasons that hold, with their cost."})
+				"is missing: describe the purpose, the path of a request, the subtle points, and the design decisions with their cost."})
 		}
 	}
 	return found
@@ -52,7 +52,7 @@ func checkFileNames(t *Tree, _ *Policy) (found []Finding) {
 			}
 			if known != part {
 				found = append(found, Finding{f.Path, 1, "file-names", fmt.Sprintf(
-					"differs from %s… in %s by an underscore only: name both after what they hold.", known, dir)})
+					"differs from %s… in %s only by an underscore: name both files after their contents.", known, dir)})
 				return
 			}
 		}
@@ -73,7 +73,7 @@ func checkPackageDoc(t *Tree, _ *Policy) (found []Finding) {
 		doc := t.byPath[name]
 		switch {
 		case doc == nil:
-			found = append(found, Finding{name, 1, "package-doc", "is missing: say what enters, what leaves and what always holds."})
+			found = append(found, Finding{name, 1, "package-doc", "is missing: describe the package's purpose and invariants."})
 		case doc.Syntax != nil && (doc.Syntax.Doc == nil || strings.TrimSpace(doc.Syntax.Doc.Text()) == ""):
 			found = append(found, Finding{name, 1, "package-doc", "has no package comment right above its package line."})
 		}
@@ -101,7 +101,7 @@ func checkExportedDoc(t *Tree, _ *Policy) (found []Finding) {
 			}
 			if id.IsExported() {
 				found = append(found, Finding{f.Path, f.Line(id.Pos()), "exported-doc",
-					id.Name + " is exported without a comment: say its meaning, units and errors, or unexport it."})
+					id.Name + " is exported but has no comment: document its meaning, units and errors, or unexport it."})
 			}
 		}
 		for _, decl := range f.Syntax.Decls {

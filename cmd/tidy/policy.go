@@ -135,7 +135,7 @@ func defaultBans() []Ban {
 			Name: "clock", Package: "time",
 			Names: []string{"Now", "Since", "Until", "After", "AfterFunc", "Sleep", "Tick", "NewTicker", "NewTimer"},
 			Where: deterministic, Except: slices.Concat(edges, testKits),
-			Instead: "Time arrives as a message: take now or a tick from the injected clock (actors/engine).",
+			Instead: "Time arrives as a message: get the time or a tick from the injected clock (actors/engine).",
 		},
 		{
 			Name: "clock", Package: "context", Names: []string{"WithTimeout", "WithDeadline", "WithTimeoutCause", "WithDeadlineCause"},
@@ -153,16 +153,17 @@ func defaultBans() []Ban {
 		{
 			Name: "future", Names: []string{"RequestFuture"},
 			Where: append([]string{"bench", "cmd"}, deterministic...), Except: testKits,
-			Instead: "Send, remember by key, take the answer as a message; futures belong to the HTTP edge in server and to tests.",
+			Instead: "Send the request, record it by key, and handle the reply as a message; futures are only for HTTP handlers in server and for " +
+				"tests.",
 		},
 		{
 			Name: "stash", Names: []string{"Stash", "UnstashAll"}, Where: []string{"actors", "cluster", "server", "cmd"},
-			Instead: "The library's stash is a stack and is replayed only on restart: keep a FIFO of your own in the core.",
+			Instead: "The library's stash is a stack and is replayed only on restart: keep your own FIFO queue.",
 		},
 		{
 			Name: "bounded-mailbox", Package: protoactorPath, Names: []string{"Bounded", "BoundedDropping"},
 			Where:   []string{"actors", "cluster", "server", "cmd"},
-			Instead: "A full bounded mailbox blocks its sender and hangs a ring: bound the work at the door, by credit.",
+			Instead: "A full bounded mailbox blocks its sender, which deadlocks a cycle of actors: limit the work at the entry point, with credits.",
 		},
 		{
 			Name: "mutex", Package: "sync", Names: []string{"Mutex", "RWMutex", "Cond"},

@@ -45,7 +45,7 @@ func commands(f *File) (list []command) {
 func checkReadme(t *Tree, _ *Policy) (found []Finding) {
 	readme := t.byPath["README.md"]
 	if readme == nil {
-		return []Finding{{"README.md", 1, "readme", "is missing: one sentence, the first commands, one real session."}}
+		return []Finding{{"README.md", 1, "readme", "is missing: it needs a summary, the first commands and an example."}}
 	}
 	list := commands(readme)
 	var own []command
@@ -61,7 +61,7 @@ func checkReadme(t *Tree, _ *Policy) (found []Finding) {
 				fmt.Sprintf("command %d must be %q, in a block marked sh.", i+1, want)})
 		case own[i].text != want:
 			found = append(found, Finding{"README.md", own[i].line, "readme",
-				fmt.Sprintf("command %d is %q and must be %q: a stranger types it first and CI runs it.", i+1, own[i].text, want)})
+				fmt.Sprintf("command %d is %q and must be %q: a new user types it first, and CI runs it.", i+1, own[i].text, want)})
 		}
 	}
 	for _, c := range list {

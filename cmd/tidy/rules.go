@@ -70,7 +70,8 @@ func Check(t *Tree, p *Policy) []Finding {
 		case strings.TrimSpace(e.Reason) == "":
 			left = append(left, Finding{e.Path, 1, "exception", "the exception from " + e.Rule + " gives no reason; write one in policy.go"})
 		case !used[i]:
-			left = append(left, Finding{e.Path, 1, "exception", "nothing here breaks " + e.Rule + " any more; remove the entry from policy.go"})
+			left = append(left, Finding{e.Path, 1, "exception", "no finding of the rule " + e.Rule + " is left here; remove the exception from " +
+				"policy.go"})
 		}
 	}
 	sort.SliceStable(left, func(i, j int) bool {

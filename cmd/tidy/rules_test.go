@@ -117,7 +117,7 @@ func TestExceptionMustBeNeededAndGiveAReason(t *testing.T) {
 			texts = append(texts, f.Text)
 		}
 	}
-	if len(texts) != 2 || !strings.Contains(texts[0], "no reason") || !strings.Contains(texts[1], "nothing here breaks mutex") {
+	if len(texts) != 2 || !strings.Contains(texts[0], "no reason") || !strings.Contains(texts[1], "no finding of the rule mutex") {
 		t.Errorf("findings about exceptions: %q", texts)
 	}
 }

@@ -12,7 +12,7 @@ func checkFileSize(t *Tree, p *Policy) (found []Finding) {
 	t.Go(func(f *File) {
 		if n := len(f.Lines); n > p.FileLines {
 			found = append(found, Finding{f.Path, p.FileLines + 1, "file-size",
-				fmt.Sprintf("has %d lines, the limit is %d: split it by idea, one a file.", n, p.FileLines)})
+				fmt.Sprintf("has %d lines, the limit is %d: split it by responsibility.", n, p.FileLines)})
 		}
 	})
 	return found
@@ -60,12 +60,12 @@ func checkFunctionSize(t *Tree, p *Policy) (found []Finding) {
 }
 
 func (p *Policy) functionFault(f *File, fn *ast.FuncDecl, key string, lines int) string {
-	limit, advice := p.FunctionLines, "take a step out and name it."
+	limit, advice := p.FunctionLines, "extract a step into a named function."
 	switch {
 	case f.IsTest():
 		limit = p.TestLines
 	case fn.Recv != nil && fn.Name.Name == "Receive":
-		limit, advice = p.ReceiveLines, "one line a case, the work in the core; phases are behaviours."
+		limit, advice = p.ReceiveLines, "use one line per case, move the work into the logic, and model phases as behaviors."
 	}
 	known := p.LongFunctions[key]
 	switch {

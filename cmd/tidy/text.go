@@ -47,7 +47,7 @@ func checkLeftover(t *Tree, _ *Policy) []Finding {
 
 // checkMachinePath finds paths that exist on one machine only.
 func checkMachinePath(t *Tree, _ *Policy) []Finding {
-	return grep(t, "machine-path", machinePath, "use a path relative to the repository, or a temporary folder made at run time.")
+	return grep(t, "machine-path", machinePath, "use a path relative to the repository, or a temporary directory created at run time.")
 }
 
 // grep searches every text file, testdata too.

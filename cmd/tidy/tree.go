@@ -173,7 +173,7 @@ func readIgnore(name string) (func(rel string, isDir bool) bool, error) {
 			continue
 		}
 		if strings.HasPrefix(line, "!") || strings.Contains(strings.TrimPrefix(line, "**/"), "**") {
-			return nil, fmt.Errorf("%s: pattern %q is not understood; use a name, a glob, a path, or **/ before one", name, line)
+			return nil, fmt.Errorf("%s: unsupported pattern %q; use a name, a glob or a path, optionally prefixed with **/", name, line)
 		}
 		patterns = append(patterns, line)
 	}

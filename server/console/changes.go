@@ -52,7 +52,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 			defer func() { <-s.streams }()
 			c, seen, err = s.watchBelow(ctx, path, access.CallerOf(r.Context()))
 		default:
-			err = &problem{http.StatusServiceUnavailable, errors.New("too many pages follow changes here: ask another member")}
+			err = &problem{http.StatusServiceUnavailable, errors.New("too many change streams are open on this server: use another member")}
 		}
 	}
 	if err != nil {

@@ -55,7 +55,7 @@ func (s *Service) children(r *Request) (any, error) {
 	o := client.PageOptions{Prefix: q.Get("prefix"), After: q.Get("after"), Before: q.Get("before"), Limit: client.DefaultPage, Now: true}
 	if text := q.Get("limit"); text != "" {
 		if o.Limit, err = strconv.Atoi(text); err != nil || o.Limit < 1 || o.Limit > client.MostPage {
-			return nil, misuse("limit is %q: allowed are 1 to %d children", text, client.MostPage)
+			return nil, misuse("invalid limit %q: must be between 1 and %d", text, client.MostPage)
 		}
 	}
 	c, err := r.Client()

@@ -75,7 +75,7 @@ type search struct {
 }
 
 // errResultLimit stops the walk at the result limit.
-var errMostFound = errors.New("enough found")
+var errMostFound = errors.New("result limit reached")
 
 func (f *search) run(ctx context.Context) error {
 	root, err := pathOf(f.r.Request)
@@ -92,7 +92,7 @@ func (f *search) run(ctx context.Context) error {
 	}
 	if text := q.Get("limit"); text != "" {
 		if f.most, err = strconv.Atoi(text); err != nil || f.most < 1 || f.most > mostFound {
-			return misuse("limit is %q: allowed are 1 to %d nodes", text, mostFound)
+			return misuse("invalid limit %q: must be between 1 and %d", text, mostFound)
 		}
 	}
 	c, err := f.r.Client()

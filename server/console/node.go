@@ -128,7 +128,7 @@ func (s *Service) mostValue(path string) int64 {
 	return max(s.env.Config.Limits.FrameMax-int64(len(path))-others, 0)
 }
 
-var errEnough = errors.New("one node is enough")
+var errEnough = errors.New("stop after the first node")
 
 // addOwner adds the node's kind, TTL and sequence counter, which a Stat does not contain.
 func (n *Node) addOwner(ctx context.Context, c *client.Client) error {

@@ -51,7 +51,8 @@ func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
 		return nil, nil, nil, err
 	}
 	if q.Version == nil || *q.Version < 0 {
-		return nil, nil, nil, misuse("aversion: it has to be that of the ACL that was read, so that nobody's change is lost")
+		return nil, nil, nil, misuse("aversion is required: send the version of the ACL that was read, so that concurrent changes are not " +
+			"overwritten")
 	}
 	c, err := r.Client()
 	return q, acl, c, err
@@ -114,7 +115,7 @@ func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
 	stat, err := c.Exists(ctx, q.Path)
 	if err == nil && stat.Aversion != *q.Version {
 		err = &problem{http.StatusConflict,
-			fmt.Errorf("somebody has changed the ACL of %s meanwhile: look at it again (%w)", q.Path, messages.ErrBadVersion)}
+			fmt.Errorf("another client has changed the ACL of %s: reload it and try again (%w)", q.Path, messages.ErrBadVersion)}
 	}
 	return err
 }
@@ -122,7 +123,7 @@ func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
 // aclOf converts and validates the entries of an ACL.
 func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 	if len(grants) == 0 {
-		return nil, misuse("acl: it has no entry, and nobody could do anything with the node")
+		return nil, misuse("the ACL is empty, which would make the node inaccessible")
 	}
 	var acl []messages.ACL
 	for _, g := range grants {
@@ -131,7 +132,7 @@ func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 			return nil, err
 		}
 		if g.Scheme == "" || p == 0 {
-			return nil, misuse("acl: the entry of %s %s has no scheme or no permission", g.Scheme, g.ID)
+			return nil, misuse("the ACL entry for %s %s needs a scheme and at least one permission", g.Scheme, g.ID)
 		}
 		id := messages.Identity{Scheme: g.Scheme, ID: g.ID}
 		if _, hash, _ := strings.Cut(g.ID, ":"); g.Scheme == messages.SchemeDigest && (hash == "" || hash == maskedHash) {
@@ -150,18 +151,18 @@ const maskedHash = "x"
 // hashed returns the digest identity for a user and a password.
 func (s *Service) hashed(user, password string) (messages.Identity, error) {
 	if password == "" {
-		return messages.Identity{}, misuse("acl: the digest user %q needs a password: nobody could be that user without one", user)
+		return messages.Identity{}, misuse("the ACL entry for the digest user %q needs a password", user)
 	}
 	ids, err := s.env.Auth.Authenticate(auth.Peer{}, nil, messages.SchemeDigest, []byte(user+":"+password))
 	if err != nil {
-		return messages.Identity{}, misuse("acl: this server doesn't take users of the scheme digest: %w", err)
+		return messages.Identity{}, misuse("this server does not accept the digest scheme: %w", err)
 	}
 	for _, id := range ids {
 		if id.Scheme == messages.SchemeDigest {
 			return id, nil
 		}
 	}
-	return messages.Identity{}, misuse("acl: %q can't stand in an ACL", user)
+	return messages.Identity{}, misuse("the user %q cannot be used in an ACL", user)
 }
 
 // permsOf parses permission letters.
@@ -172,7 +173,7 @@ func permsOf(letters string) (p messages.Perm, err error) {
 			bit <<= 1
 		}
 		if bit > messages.PermAll {
-			return 0, misuse("acl: %q is no permission: there are c, d, r, w and a", l)
+			return 0, misuse("invalid ACL permission %q: use c, d, r, w or a", l)
 		}
 		p |= bit
 	}

@@ -28,7 +28,7 @@ func (s *Service) setNode(r *Request) (any, error) {
 		return nil, err
 	}
 	if q.Version == nil || *q.Version < 0 {
-		return nil, misuse("version: it has to be the one that was read, so that nobody's change is lost")
+		return nil, misuse("version is required: send the version that was read, so that concurrent changes are not overwritten")
 	}
 	if err := s.fits(q.Path, q.Data); err != nil {
 		return nil, err
@@ -48,14 +48,14 @@ func (s *Service) setNode(r *Request) (any, error) {
 func (s *Service) fits(path string, data []byte) error {
 	if most := s.mostValue(path); int64(len(data)) > most {
 		return &problem{http.StatusRequestEntityTooLarge,
-			fmt.Errorf("the value has %d bytes, and %s may have %d: see jute.maxbuffer", len(data), path, most)}
+			fmt.Errorf("the value is %d bytes, but the limit for %s is %d: see jute.maxbuffer", len(data), path, most)}
 	}
 	return nil
 }
 
 func validPath(path string) error {
 	if !messages.ValidPath(path) {
-		return misuse("path: %q is not a path: it begins with /, doesn't end with one, and has no empty part, . or ..", path)
+		return misuse("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (r *Request) denied(err error, what, path string) error {
 	if !errors.Is(err, messages.ErrNoAuth) {
 		return err
 	}
-	return &problem{http.StatusForbidden, fmt.Errorf("you may not %s %s: its ACL doesn't give that right to %s (%w)",
+	return &problem{http.StatusForbidden, fmt.Errorf("you may not %s %s: its ACL does not grant that permission to %s (%w)",
 		what, path, strings.Join(r.users(), ", "), err)}
 }
 
@@ -108,14 +108,14 @@ func (s *Service) createNode(r *Request) (any, error) {
 		o.Mode = client.Container
 	case q.Kind == "ttl":
 		if q.TTL < 1 || q.TTL > messages.MaxTTL {
-			return nil, misuse("ttl: %d is no number of milliseconds from 1 to %d", q.TTL, messages.MaxTTL)
+			return nil, misuse("invalid ttl %d: must be between 1 and %d milliseconds", q.TTL, messages.MaxTTL)
 		}
 		o.Mode, o.TTL = client.PersistentTTL, time.Duration(q.TTL)*time.Millisecond
 		if q.Sequential {
 			o.Mode = client.PersistentSequentialTTL
 		}
 	default:
-		return nil, misuse("kind: there is no %q here; allowed are persistent and ttl, also sequential, and container", q.Kind)
+		return nil, misuse("invalid kind %q: use persistent or ttl (optionally sequential), or container", q.Kind)
 	}
 	if q.ACL != nil {
 		acl, err := s.aclOf(q.ACL)
@@ -131,9 +131,9 @@ func (s *Service) createNode(r *Request) (any, error) {
 	created, err := c.CreateWith(r.Context(), q.Path, q.Data, o)
 	switch {
 	case errors.Is(err, messages.ErrNoNode):
-		return nil, &problem{http.StatusNotFound, fmt.Errorf("%s doesn't exist: create it first (%w)", messages.ParentPath(q.Path), err)}
+		return nil, &problem{http.StatusNotFound, fmt.Errorf("%s does not exist: create it first (%w)", messages.ParentPath(q.Path), err)}
 	case errors.Is(err, messages.ErrUnimplemented) && q.Kind == "ttl":
-		return nil, &problem{http.StatusBadRequest, fmt.Errorf("nodes with a TTL are off: extendedTypesEnabled=true allows them (%w)", err)}
+		return nil, &problem{http.StatusBadRequest, fmt.Errorf("TTL nodes are disabled: set extendedTypesEnabled=true (%w)", err)}
 	case err != nil:
 		return nil, r.denied(err, "create nodes below", messages.ParentPath(q.Path))
 	}

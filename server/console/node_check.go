@@ -54,9 +54,9 @@ func (r *Request) read(into any, values int64) error {
 	var large *http.MaxBytesError
 	switch {
 	case errors.As(err, &large):
-		return &problem{http.StatusRequestEntityTooLarge, errors.New("this is more than a node can hold: see jute.maxbuffer")}
+		return &problem{http.StatusRequestEntityTooLarge, errors.New("the value is larger than a node can hold: see jute.maxbuffer")}
 	case err != nil:
-		return misuse("the request isn't what it should be: %w", err)
+		return misuse("invalid request body: %w", err)
 	}
 	return nil
 }

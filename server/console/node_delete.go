@@ -45,7 +45,7 @@ func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 		return nil, err
 	}
 	if q.Path == messages.RootPath {
-		return nil, misuse("the root can't be deleted")
+		return nil, misuse("the root node cannot be deleted")
 	}
 	c, err := r.Client()
 	if err != nil {
@@ -54,7 +54,7 @@ func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 	if !q.Below {
 		err = c.Delete(r.Context(), q.Path, -1)
 		if errors.Is(err, messages.ErrNotEmpty) {
-			err = &problem{http.StatusConflict, fmt.Errorf("%s has got children meanwhile: look at them first (%w)", q.Path, err)}
+			err = &problem{http.StatusConflict, fmt.Errorf("%s now has children: review them before deleting it (%w)", q.Path, err)}
 		}
 		if err != nil {
 			return nil, r.denied(err, "delete", q.Path)

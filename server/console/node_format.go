@@ -145,7 +145,7 @@ func checkXML(text string) (line int, err error) {
 		}
 	}
 	if elements == 0 {
-		return 1, errors.New("there is no element")
+		return 1, errors.New("the document has no element")
 	}
 	return 0, nil
 }

@@ -102,7 +102,7 @@ func TestNodeRequests(t *testing.T) {
 	p.wants("node?path=/a", "", 200, `"data":"b25l"`, `"kind":"persistent"`, `"version":0`)
 	p.wants("node?path=/none", "", 404, "NoNode")
 	for _, path := range []string{"a", "/a/", "/a//b", "/../etc", "/%00"} {
-		p.wants("node?path="+path, "", 400, "is not a path")
+		p.wants("node?path="+path, "", 400, "invalid path")
 	}
 	p.wants("node/set", `{"path":"/a","data":"dHdv","version":0}`, 200, `"version":1`)
 	p.wants("node/set", `{"path":"/a","data":"b3RoZXI=","version":0}`, 409, "BadVersion")
@@ -146,7 +146,7 @@ func TestNodeRights(t *testing.T) {
 	ann.wants("node/acl/preview", `{"path":"/own","aversion":0,"below":true,"acl":[{"scheme":"auth","perms":"cdrwa"}]}`, 200,
 		`"locks_out":false`, `"nodes":2`)
 	ann.wants("node/acl", `{"path":"/own","aversion":3,`+others+`}`, 409, "BadVersion")
-	ann.wants("node/acl", `{"path":"/own","aversion":0,"acl":[]}`, 400, "no entry")
+	ann.wants("node/acl", `{"path":"/own","aversion":0,"acl":[]}`, 400, "ACL is empty")
 	ann.wants("node/acl", `{"path":"/own","aversion":0,"acl":[{"scheme":"world","id":"anyone","perms":"rz"}]}`, 400, "permission")
 	ann.wants("node/acl", `{"path":"/own","aversion":0,"acl":[{"scheme":"digest","id":"bob","perms":"r"}]}`, 400, "password")
 	ann.wants("node/acl", `{"path":"/own","aversion":0,"below":true,"acl":[{"scheme":"auth","perms":"cdrwa"}]}`, 200, `"nodes":2`, `"left":0`)

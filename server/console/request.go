@@ -67,9 +67,9 @@ func (s *Service) change(f func(*Request) (any, error)) http.HandlerFunc {
 func (r *Request) mayChange() error {
 	switch {
 	case !r.s.env.Config.Console.Write:
-		return &problem{http.StatusForbidden, errors.New("the console only reads here: console.write=true lets it change nodes")}
+		return &problem{http.StatusForbidden, errors.New("the console is read-only: set console.write=true to allow changes")}
 	case r.Header.Get(writeHeader) == "":
-		return &problem{http.StatusForbidden, errors.New("writing is off: switch it on at the top of the page")}
+		return &problem{http.StatusForbidden, errors.New("writing is disabled: enable it at the top of the page")}
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func failureOf(r *http.Request, err error) *Failure {
 	case !errors.Is(err, client.ErrConnectionLoss) && !errors.Is(err, client.ErrNoServer) && !errors.Is(err, clients.ErrNotServing):
 		return f
 	case r.Method == http.MethodPost && errors.Is(err, client.ErrConnectionLoss):
-		f.Error = "This server has ceased to serve clients meanwhile. Look whether the change has been made."
+		f.Error = "This server stopped serving clients during the request. Check whether the change was applied."
 		return f
 	default:
 		f.Error = errNotServing.Error()
@@ -149,7 +149,7 @@ func pathOf(r *http.Request) (string, error) {
 		return messages.RootPath, nil
 	}
 	if !messages.ValidPath(path) {
-		return "", misuse("%q is not a path: it begins with /, doesn't end with one, and has no empty part, . or ..", path)
+		return "", misuse("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
 	}
 	return path, nil
 }

@@ -22,7 +22,7 @@ const (
 )
 
 // errNotServing reports that the server cannot handle client requests.
-var errNotServing = errors.New("this server serves no clients at the moment: look at the overview, or ask another member")
+var errNotServing = errors.New("this server is not serving clients: check the overview, or use another member")
 
 // connect opens a session for caller. An admin port without access control must not bypass the authentication that the client port
 // requires.
@@ -30,8 +30,8 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 	required := s.env.Config.Access.RequiredSchemes()
 	proved := func(id messages.Identity) bool { return slices.Contains(required, id.Scheme) }
 	if required != nil && !s.env.Config.AdminAccess.Required && !slices.ContainsFunc(caller.IDs, proved) {
-		return nil, &problem{http.StatusForbidden, fmt.Errorf("this ensemble shows nodes only to users of the scheme %s: log in at the top "+
-			"of the page. Where admin.auth=true, the roles of the HTTP port are enough", strings.Join(required, " or "))}
+		return nil, &problem{http.StatusForbidden, fmt.Errorf("this ensemble shows nodes only to users authenticated with the scheme %s: log "+
+			"in at the top of the page. With admin.auth=true, a role on the admin port is sufficient", strings.Join(required, " or "))}
 	}
 	c, err := s.env.ConnectWatcher(ctx, caller.Address, slices.Clone(caller.IDs), onEvent)
 	if err != nil {
@@ -95,7 +95,7 @@ func (s *sessions) find(key string) (*session, error) {
 		u.idle.Reset(sessionIdle)
 		return u, nil
 	case len(s.all) >= mostSessions:
-		return nil, &problem{503, fmt.Errorf("%d users have sessions with the console, more are not served", mostSessions)}
+		return nil, &problem{503, fmt.Errorf("the console has reached its limit of %d concurrent users", mostSessions)}
 	case s.all == nil:
 		s.all = map[string]*session{}
 	}
