@@ -49,7 +49,7 @@ func readAliases(repository fs.FS) (aliases, error) {
 }
 
 // addAliases records a file's declarations of the form "type Old = package.New".
-func addAliases(all map[string]string, folder string, file *ast.File) {
+func addAliases(all map[string]string, dir string, file *ast.File) {
 	imports := map[string]string{}
 	for _, i := range file.Imports {
 		target, err := strconv.Unquote(i.Path.Value)
@@ -69,7 +69,7 @@ func addAliases(all map[string]string, folder string, file *ast.File) {
 		}
 		if to, ok := spec.Type.(*ast.SelectorExpr); ok {
 			if from, ok := to.X.(*ast.Ident); ok && strings.HasPrefix(imports[from.Name], module+"/") {
-				all[module+"/"+folder+"."+spec.Name.Name] = imports[from.Name] + "." + to.Sel.Name
+				all[module+"/"+dir+"."+spec.Name.Name] = imports[from.Name] + "." + to.Sel.Name
 			}
 		}
 		return true

@@ -25,28 +25,28 @@ func (a aliases) breaks(line string) bool {
 	if m == nil || !isReleased(m[1], m[2]) {
 		return false
 	}
-	folder, name, what := m[1], m[2], m[3]
-	if folder == "server" && name == "Version" && strings.HasPrefix(what, "value changed") {
+	dir, name, what := m[1], m[2], m[3]
+	if dir == "server" && name == "Version" && strings.HasPrefix(what, "value changed") {
 		return false // the version changes with every release
 	}
 	before, after, ok := strings.Cut(strings.TrimPrefix(what, "changed from "), " to ")
-	return !ok || !strings.HasPrefix(what, "changed from ") || a.plain(folder, before) != a.plain(folder, after)
+	return !ok || !strings.HasPrefix(what, "changed from ") || a.plain(dir, before) != a.plain(dir, after)
 }
 
-func isReleased(folder, name string) bool {
-	names, ok := released[folder]
+func isReleased(dir, name string) bool {
+	names, ok := released[dir]
 	return ok && (names == nil || slices.Contains(names, name))
 }
 
 // plain normalizes a type as seen by an external program that imports dir. A released type gets its released name. Any other type loses
 // its package qualifier, because such a program cannot name that package.
-func (a aliases) plain(folder, typ string) string {
+func (a aliases) plain(dir, typ string) string {
 	return named.ReplaceAllStringFunc(typ, func(full string) string {
 		if old, ok := a[full]; ok {
 			full = old
 		}
 		m := named.FindStringSubmatch(full)
-		if m[1] == folder || !isReleased(m[1], m[2]) {
+		if m[1] == dir || !isReleased(m[1], m[2]) {
 			return m[2]
 		}
 		return full

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	changesMost  = 64                     // concurrent streams; each needs a session
-	changesPause = 200 * time.Millisecond // minimum time between two lines
+	maxStreams      = 64                     // concurrent streams; each needs a session
+	changesInterval = 200 * time.Millisecond // minimum time between two lines
 	// changesRest is the ratio of a stream's idle time to its working time. It limits the cost of reading a long log.
-	changesRest  = 20
-	changesIdle  = 10 * time.Second // after this idle time, an empty line is sent as a heartbeat
-	changesWrite = 20 * time.Second // a reader that stalls for this long is disconnected
+	changesRest         = 20
+	changesIdle         = 10 * time.Second // after this idle time, an empty line is sent as a heartbeat
+	changesWriteTimeout = 20 * time.Second // a reader that stalls for this long is disconnected
 )
 
 // ChangesLine is one line of the change stream. An empty line is a heartbeat.
@@ -42,7 +42,7 @@ func (s *Service) changesRoutes() []Route {
 func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 	path, err := pathOf(r)
 	var c *client.Client
-	var seen *news
+	var seen *eventBuffer
 	ctx, done := context.WithCancel(r.Context())
 	defer done()
 	defer context.AfterFunc(s.life, done)()
@@ -74,10 +74,10 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 }
 
 // watchBelow opens a session with a recursive watch on path. It receives events only for nodes that the user may read.
-func (s *Service) watchBelow(ctx context.Context, path string, caller access.Caller) (*client.Client, *news, error) {
-	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
+func (s *Service) watchBelow(ctx context.Context, path string, caller access.Caller) (*client.Client, *eventBuffer, error) {
+	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
-	seen := newNews()
+	seen := newEventBuffer()
 	c, err := s.connect(ctx, caller, seen.event)
 	if err != nil {
 		return nil, nil, err
@@ -90,12 +90,12 @@ func (s *Service) watchBelow(ctx context.Context, path string, caller access.Cal
 }
 
 // streamChanges writes a line whenever there are new events. Events that the reader is too slow for are dropped.
-func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen *news, c *client.Client) {
+func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen *eventBuffer, c *client.Client) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
-	known := people{}
+	known := authorCache{}
 	line := &ChangesLine{}
 	for c.Err() == nil {
-		_ = control.SetWriteDeadline(time.Now().Add(changesWrite)) // if deadlines are unsupported, a disconnect is still detected
+		_ = control.SetWriteDeadline(time.Now().Add(changesWriteTimeout)) // if deadlines are unsupported, a disconnect is still detected
 		if out.Encode(line) != nil || control.Flush() != nil {
 			return
 		}
@@ -108,9 +108,9 @@ func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen
 			return
 		}
 		began := time.Now()
-		line = s.tell(ctx, seen.take(), known)
+		line = s.describe(ctx, seen.take(), known)
 		select {
-		case <-time.After(max(changesPause, changesRest*time.Since(began))):
+		case <-time.After(max(changesInterval, changesRest*time.Since(began))):
 		case <-ctx.Done():
 			return
 		}
@@ -118,7 +118,7 @@ func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen
 }
 
 // describe looks up the details of a burst's events in the log.
-func (s *Service) tell(ctx context.Context, b burst, known people) *ChangesLine {
+func (s *Service) describe(ctx context.Context, b burst, known authorCache) *ChangesLine {
 	line := &ChangesLine{LeftOut: b.left, Gap: b.gap}
 	if len(b.events) == 0 {
 		return line
@@ -142,6 +142,6 @@ func (s *Service) tell(ctx context.Context, b burst, known people) *ChangesLine 
 			line.Changes[i] = c
 		}
 	})
-	known.name(ctx, s, line.Changes)
+	known.annotate(ctx, s, line.Changes)
 	return line
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // maxBurst is the maximum number of events that a reader receives in one line. Only the latest events are kept.
-const newsMost = 200
+const maxBurst = 200
 
 // eventChanges maps watch event types to kinds of change.
 var eventChanges = map[messages.EventType]string{
@@ -24,17 +24,17 @@ type burst struct {
 }
 
 // eventBuffer collects events for one reader. Its size is bounded, regardless of the event rate and the reader's speed.
-type news struct {
+type eventBuffer struct {
 	ready chan struct{} // signaled when take has something to return
 
 	mu  sync.Mutex
 	now burst
 }
 
-func newNews() *news { return &news{ready: make(chan struct{}, 1)} }
+func newEventBuffer() *eventBuffer { return &eventBuffer{ready: make(chan struct{}, 1)} }
 
 // event is the callback for client.Options.OnEvent.
-func (n *news) event(e client.Event) {
+func (n *eventBuffer) event(e client.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
@@ -43,9 +43,9 @@ func (n *news) event(e client.Event) {
 	case eventChanges[e.Type] == "":
 		return
 	default:
-		if len(n.now.events) == 2*newsMost {
-			n.now.events = n.now.events[:copy(n.now.events, n.now.events[newsMost:])]
-			n.now.left += newsMost
+		if len(n.now.events) == 2*maxBurst {
+			n.now.events = n.now.events[:copy(n.now.events, n.now.events[maxBurst:])]
+			n.now.left += maxBurst
 		}
 		n.now.events = append(n.now.events, e)
 	}
@@ -55,12 +55,12 @@ func (n *news) event(e client.Event) {
 	}
 }
 
-func (n *news) take() burst {
+func (n *eventBuffer) take() burst {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	b := n.now
 	n.now = burst{}
-	if more := len(b.events) - newsMost; more > 0 {
+	if more := len(b.events) - maxBurst; more > 0 {
 		b.events, b.left = b.events[more:], b.left+more
 	}
 	return b

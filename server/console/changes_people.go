@@ -11,38 +11,38 @@ import (
 )
 
 const (
-	peopleMost     = 1000                   // sessions that one stream caches
-	peopleAtOnce   = 8                      // sessions looked up per line; further changes have no author
-	peoplePatience = 300 * time.Millisecond // limits the lookups, so that a stalled member does not delay a line
+	maxAuthors       = 1000                   // sessions that one stream caches
+	maxAuthorLookups = 8                      // sessions looked up per line; further changes have no author
+	authorTimeout    = 300 * time.Millisecond // limits the lookups, so that a stalled member does not delay a line
 )
 
 // author identifies the client of a session. It is empty if the client is unknown, for example after the session has ended.
-type person struct{ user, address string }
+type author struct{ user, address string }
 
 // authorCache caches the authors of the changes that a stream has reported.
-type people map[messages.SessionID]person
+type authorCache map[messages.SessionID]author
 
 // annotate adds the user and the client address to each change in list.
-func (p people) name(ctx context.Context, s *Service, list []history.Change) {
-	if len(p) > peopleMost {
+func (p authorCache) annotate(ctx context.Context, s *Service, list []history.Change) {
+	if len(p) > maxAuthors {
 		clear(p)
 	}
 	var asked []messages.SessionID
 	for i := range list {
 		id := list[i].Session
-		if _, known := p[id]; !known && id != 0 && len(asked) < peopleAtOnce {
+		if _, known := p[id]; !known && id != 0 && len(asked) < maxAuthorLookups {
 			asked = append(asked, id)
-			p[id] = person{}
+			p[id] = author{}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, peoplePatience)
+	ctx, cancel := context.WithTimeout(ctx, authorTimeout)
 	defer cancel()
-	found := make([]person, len(asked))
+	found := make([]author, len(asked))
 	var all sync.WaitGroup
 	for i, id := range asked {
 		all.Go(func() {
 			if c, _ := s.env.Clients.Holder(ctx, id); c != nil { // sessions on a stalled member remain unknown
-				found[i] = person{user: strings.Join(c.Users, ", "), address: c.Address}
+				found[i] = author{user: strings.Join(c.Users, ", "), address: c.Address}
 			}
 		})
 	}

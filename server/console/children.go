@@ -55,7 +55,7 @@ func (s *Service) children(r *Request) (any, error) {
 	o := client.PageOptions{Prefix: q.Get("prefix"), After: q.Get("after"), Before: q.Get("before"), Limit: client.DefaultPage, Now: true}
 	if text := q.Get("limit"); text != "" {
 		if o.Limit, err = strconv.Atoi(text); err != nil || o.Limit < 1 || o.Limit > client.MostPage {
-			return nil, misuse("invalid limit %q: must be between 1 and %d", text, client.MostPage)
+			return nil, badRequest("invalid limit %q: must be between 1 and %d", text, client.MostPage)
 		}
 	}
 	c, err := r.Client()
@@ -63,7 +63,7 @@ func (s *Service) children(r *Request) (any, error) {
 		return nil, err
 	}
 	page, err := c.ChildrenPage(r.Context(), path, o)
-	if at := q.Get("at"); err == nil && o.After == "" && o.Before == "" && strings.HasPrefix(at, o.Prefix) && isBehind(at, page) {
+	if at := q.Get("at"); err == nil && o.After == "" && o.Before == "" && strings.HasPrefix(at, o.Prefix) && isAfter(at, page) {
 		page, err = pageAround(r.Context(), c, path, at, &o)
 	}
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *Service) children(r *Request) (any, error) {
 	return answer, nil
 }
 
-func isBehind(name string, page *client.Page) bool {
+func isAfter(name string, page *client.Page) bool {
 	n := len(page.Children)
 	return page.More && page.Sorted == 1 && n > 0 && page.Children[n-1].Name < name
 }

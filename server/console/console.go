@@ -23,7 +23,7 @@ type Service struct {
 
 // Start creates a server's console service. The caller must Close it.
 func Start(env *command.Environment, collector *status.Collector) *Service {
-	s := &Service{env: env, status: collector, streams: make(chan struct{}, changesMost)}
+	s := &Service{env: env, status: collector, streams: make(chan struct{}, maxStreams)}
 	s.sessions.connect = s.connect
 	s.life, s.end = context.WithCancel(context.Background())
 	return s

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	mostFound    = 2000                   // maximum number of results of one search
-	findEvery    = 100 * time.Millisecond // results are batched for this long
-	findPatience = 10 * time.Second       // timeout for sending a batch to the page
+	maxResults       = 2000                   // maximum number of results of one search
+	findEvery        = 100 * time.Millisecond // results are batched for this long
+	findWriteTimeout = 10 * time.Second       // timeout for sending a batch to the page
 )
 
 // findRoutes returns the route for searching a subtree.
@@ -52,8 +52,8 @@ type Searched struct {
 
 // find streams JSON lines (application/x-ndjson) until it has searched the whole subtree or the page disconnects.
 func (s *Service) find(w http.ResponseWriter, r *http.Request) {
-	f := &search{r: &Request{r, access.CallerOf(r.Context()), s}, w: w, control: http.NewResponseController(w), most: mostFound}
-	if err := f.run(r.Context()); err != nil && !f.begun {
+	f := &search{r: &Request{r, access.CallerOf(r.Context()), s}, w: w, control: http.NewResponseController(w), limit: maxResults}
+	if err := f.run(r.Context()); err != nil && !f.started {
 		s.answer(func(*Request) (any, error) { return nil, err })(w, r)
 	}
 }
@@ -63,19 +63,19 @@ type search struct {
 	r       *Request
 	w       http.ResponseWriter
 	control *http.ResponseController
-	most    int
+	limit   int
 	what    client.Find
 
-	begun bool // the response header has been sent
-	lines bytes.Buffer
-	sent  time.Time
-	kept  time.Time // when the user's session was last used; an idle session is closed
-	found int
-	state Searched
+	started bool // the response header has been sent
+	lines   bytes.Buffer
+	sent    time.Time
+	kept    time.Time // when the user's session was last used; an idle session is closed
+	found   int
+	state   Searched
 }
 
 // errResultLimit stops the walk at the result limit.
-var errMostFound = errors.New("result limit reached")
+var errResultLimit = errors.New("result limit reached")
 
 func (f *search) run(ctx context.Context) error {
 	root, err := pathOf(f.r.Request)
@@ -91,8 +91,8 @@ func (f *search) run(ctx context.Context) error {
 		return &problem{http.StatusBadRequest, err}
 	}
 	if text := q.Get("limit"); text != "" {
-		if f.most, err = strconv.Atoi(text); err != nil || f.most < 1 || f.most > mostFound {
-			return misuse("invalid limit %q: must be between 1 and %d", text, mostFound)
+		if f.limit, err = strconv.Atoi(text); err != nil || f.limit < 1 || f.limit > maxResults {
+			return badRequest("invalid limit %q: must be between 1 and %d", text, maxResults)
 		}
 	}
 	c, err := f.r.Client()
@@ -113,9 +113,9 @@ func (f *search) run(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return nil //nolint:nilerr // the page has disconnected
-	case errors.Is(err, errMostFound):
+	case errors.Is(err, errResultLimit):
 		f.state.More = true
-	case err != nil && !f.begun:
+	case err != nil && !f.started:
 		return err
 	case err != nil:
 		f.state.Fail = failureOf(f.r.Request, err)
@@ -126,8 +126,8 @@ func (f *search) run(ctx context.Context) error {
 
 // add records a matching node.
 func (f *search) add(n *client.Walked) error {
-	if f.found++; f.found > f.most {
-		return errMostFound
+	if f.found++; f.found > f.limit {
+		return errResultLimit
 	}
 	child := childOf(&client.Child{Name: messages.BaseName(n.Path), Stat: n.Stat, Owner: n.Owner})
 	found := Found{Path: n.Path, Child: child, Hit: hitIn(n.Data, f.what.Value)}
@@ -150,8 +150,8 @@ func (f *search) send(now bool) error {
 			return err
 		}
 	}
-	if !f.begun {
-		f.begun = true
+	if !f.started {
+		f.started = true
 		h := f.w.Header()
 		h.Set("Content-Type", "application/x-ndjson")
 		h.Set("X-Content-Type-Options", "nosniff")
@@ -160,7 +160,7 @@ func (f *search) send(now bool) error {
 	if err := json.NewEncoder(&f.lines).Encode(f.state); err != nil {
 		return err
 	}
-	if err := f.control.SetWriteDeadline(at.Add(findPatience)); err != nil {
+	if err := f.control.SetWriteDeadline(at.Add(findWriteTimeout)); err != nil {
 		return err
 	}
 	if _, err := f.lines.WriteTo(f.w); err != nil {

@@ -20,7 +20,7 @@ type Me struct {
 }
 
 func (s *Service) me(r *Request) (any, error) {
-	me := looks(s.env.Config.Console)
+	me := configured(s.env.Config.Console)
 	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), []string{}
 	if me.Ensemble == "" {
 		me.Ensemble = s.env.ClientAddress()
@@ -35,4 +35,4 @@ func (s *Service) me(r *Request) (any, error) {
 }
 
 // configured returns the fields of Me that come from the configuration.
-func looks(c config.Console) Me { return Me{Ensemble: c.Name, Color: c.Color, Write: c.Write} }
+func configured(c config.Console) Me { return Me{Ensemble: c.Name, Color: c.Color, Write: c.Write} }

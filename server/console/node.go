@@ -22,7 +22,7 @@ func (s *Service) nodeRoutes() []Route {
 		{Pattern: "POST /console/api/node/create", Need: access.Viewer, Handler: s.change(s.createNode)},
 		{Pattern: "GET /console/api/node/below", Need: access.Viewer, Handler: s.work(s.below)},
 		{Pattern: "POST /console/api/node/delete", Need: access.Viewer, Handler: s.work(s.changing(s.deleteNode))},
-		{Pattern: "POST /console/api/node/acl/preview", Need: access.Viewer, Handler: s.work(s.foresee)},
+		{Pattern: "POST /console/api/node/acl/preview", Need: access.Viewer, Handler: s.work(s.previewACL)},
 		{Pattern: "POST /console/api/node/acl", Need: access.Viewer, Handler: s.work(s.changing(s.setACL))},
 		{Pattern: "POST /console/api/check", Need: access.Viewer, Handler: s.answer(s.check)},
 	}
@@ -98,7 +98,7 @@ func (s *Service) node(r *Request) (any, error) {
 		return nil, err
 	}
 	ctx := r.Context()
-	n := &Node{Path: path, Kind: "persistent", Made: -1, Most: s.mostValue(path), ACL: []Grant{}}
+	n := &Node{Path: path, Kind: "persistent", Made: -1, Most: s.maxValueSize(path), ACL: []Grant{}}
 	id, _ := c.Session()
 	n.Self = id.String()
 	data, stat, err := c.Get(ctx, path)
@@ -123,7 +123,7 @@ func (s *Service) node(r *Request) (any, error) {
 }
 
 // maxValueSize returns the largest value, in bytes, for which a setData request on path fits the server's frame limit.
-func (s *Service) mostValue(path string) int64 {
+func (s *Service) maxValueSize(path string) int64 {
 	const others = 64 // the request's fields other than path and value
 	return max(s.env.Config.Limits.FrameMax-int64(len(path))-others, 0)
 }

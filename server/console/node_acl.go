@@ -35,7 +35,7 @@ type Changed struct {
 	Why   []string `json:"why"`  // the first errors, each with its node's path
 }
 
-const mostReasons = 20
+const maxReasons = 20
 
 // rights parses and validates a request to set an ACL.
 func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
@@ -51,7 +51,7 @@ func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
 		return nil, nil, nil, err
 	}
 	if q.Version == nil || *q.Version < 0 {
-		return nil, nil, nil, misuse("aversion is required: send the version of the ACL that was read, so that concurrent changes are not " +
+		return nil, nil, nil, badRequest("aversion is required: send the version of the ACL that was read, so that concurrent changes are not " +
 			"overwritten")
 	}
 	c, err := r.Client()
@@ -60,7 +60,7 @@ func (r *Request) rights() (*Rights, []messages.ACL, *client.Client, error) {
 
 // previewACL reports the effect of an ACL change without making it: POST /console/api/node/acl/preview. The response is a stream of
 // Work lines.
-func (s *Service) foresee(r *Request, progress func(int)) (any, error) {
+func (s *Service) previewACL(r *Request, progress func(int)) (any, error) {
 	q, acl, c, err := r.rights()
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 		}
 		return &Changed{Nodes: 1, Why: []string{}}, nil
 	}
-	if err := unchanged(ctx, c, q); err != nil {
+	if err := checkACLVersion(ctx, c, q); err != nil {
 		return nil, err
 	}
 	all, err := subtree.CompareACL(ctx, subtree.Place{Client: c, Path: q.Path}, acl, nil)
@@ -102,7 +102,7 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 		Version:  -1,
 		Progress: func(done, _ int) { progress(done) },
 		Left: func(path string, err error) {
-			if out.Left++; out.Left <= mostReasons {
+			if out.Left++; out.Left <= maxReasons {
 				out.Why = append(out.Why, r.denied(err, "administer", path).Error())
 			}
 		},
@@ -111,7 +111,7 @@ func (s *Service) setACL(r *Request, progress func(int)) (any, error) {
 }
 
 // checkACLVersion returns an error if the ACL of the subtree's root has changed since the page read it.
-func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
+func checkACLVersion(ctx context.Context, c *client.Client, q *Rights) error {
 	stat, err := c.Exists(ctx, q.Path)
 	if err == nil && stat.Aversion != *q.Version {
 		err = &problem{http.StatusConflict,
@@ -123,7 +123,7 @@ func unchanged(ctx context.Context, c *client.Client, q *Rights) error {
 // aclOf converts and validates the entries of an ACL.
 func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 	if len(grants) == 0 {
-		return nil, misuse("the ACL is empty, which would make the node inaccessible")
+		return nil, badRequest("the ACL is empty, which would make the node inaccessible")
 	}
 	var acl []messages.ACL
 	for _, g := range grants {
@@ -132,7 +132,7 @@ func (s *Service) aclOf(grants []Grant) ([]messages.ACL, error) {
 			return nil, err
 		}
 		if g.Scheme == "" || p == 0 {
-			return nil, misuse("the ACL entry for %s %s needs a scheme and at least one permission", g.Scheme, g.ID)
+			return nil, badRequest("the ACL entry for %s %s needs a scheme and at least one permission", g.Scheme, g.ID)
 		}
 		id := messages.Identity{Scheme: g.Scheme, ID: g.ID}
 		if _, hash, _ := strings.Cut(g.ID, ":"); g.Scheme == messages.SchemeDigest && (hash == "" || hash == maskedHash) {
@@ -151,18 +151,18 @@ const maskedHash = "x"
 // hashed returns the digest identity for a user and a password.
 func (s *Service) hashed(user, password string) (messages.Identity, error) {
 	if password == "" {
-		return messages.Identity{}, misuse("the ACL entry for the digest user %q needs a password", user)
+		return messages.Identity{}, badRequest("the ACL entry for the digest user %q needs a password", user)
 	}
 	ids, err := s.env.Auth.Authenticate(auth.Peer{}, nil, messages.SchemeDigest, []byte(user+":"+password))
 	if err != nil {
-		return messages.Identity{}, misuse("this server does not accept the digest scheme: %w", err)
+		return messages.Identity{}, badRequest("this server does not accept the digest scheme: %w", err)
 	}
 	for _, id := range ids {
 		if id.Scheme == messages.SchemeDigest {
 			return id, nil
 		}
 	}
-	return messages.Identity{}, misuse("the user %q cannot be used in an ACL", user)
+	return messages.Identity{}, badRequest("the user %q cannot be used in an ACL", user)
 }
 
 // permsOf parses permission letters.
@@ -173,7 +173,7 @@ func permsOf(letters string) (p messages.Perm, err error) {
 			bit <<= 1
 		}
 		if bit > messages.PermAll {
-			return 0, misuse("invalid ACL permission %q: use c, d, r, w or a", l)
+			return 0, badRequest("invalid ACL permission %q: use c, d, r, w or a", l)
 		}
 		p |= bit
 	}

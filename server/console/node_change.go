@@ -28,7 +28,7 @@ func (s *Service) setNode(r *Request) (any, error) {
 		return nil, err
 	}
 	if q.Version == nil || *q.Version < 0 {
-		return nil, misuse("version is required: send the version that was read, so that concurrent changes are not overwritten")
+		return nil, badRequest("version is required: send the version that was read, so that concurrent changes are not overwritten")
 	}
 	if err := s.fits(q.Path, q.Data); err != nil {
 		return nil, err
@@ -46,16 +46,16 @@ func (s *Service) setNode(r *Request) (any, error) {
 
 // fits rejects a value so large that the server would close the connection.
 func (s *Service) fits(path string, data []byte) error {
-	if most := s.mostValue(path); int64(len(data)) > most {
+	if limit := s.maxValueSize(path); int64(len(data)) > limit {
 		return &problem{http.StatusRequestEntityTooLarge,
-			fmt.Errorf("the value is %d bytes, but the limit for %s is %d: see jute.maxbuffer", len(data), path, most)}
+			fmt.Errorf("the value is %d bytes, but the limit for %s is %d: see jute.maxbuffer", len(data), path, limit)}
 	}
 	return nil
 }
 
 func validPath(path string) error {
 	if !messages.ValidPath(path) {
-		return misuse("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
+		return badRequest("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
 	}
 	return nil
 }
@@ -108,14 +108,14 @@ func (s *Service) createNode(r *Request) (any, error) {
 		o.Mode = client.Container
 	case q.Kind == "ttl":
 		if q.TTL < 1 || q.TTL > messages.MaxTTL {
-			return nil, misuse("invalid ttl %d: must be between 1 and %d milliseconds", q.TTL, messages.MaxTTL)
+			return nil, badRequest("invalid ttl %d: must be between 1 and %d milliseconds", q.TTL, messages.MaxTTL)
 		}
 		o.Mode, o.TTL = client.PersistentTTL, time.Duration(q.TTL)*time.Millisecond
 		if q.Sequential {
 			o.Mode = client.PersistentSequentialTTL
 		}
 	default:
-		return nil, misuse("invalid kind %q: use persistent or ttl (optionally sequential), or container", q.Kind)
+		return nil, badRequest("invalid kind %q: use persistent or ttl (optionally sequential), or container", q.Kind)
 	}
 	if q.ACL != nil {
 		acl, err := s.aclOf(q.ACL)

@@ -47,8 +47,8 @@ func (r *Request) read(into any, values int64) error {
 		escaped = 2       // the typical expansion of a value by JSON or base64
 		others  = 1 << 20 // bytes for other fields, such as an ACL
 	)
-	most := values*escaped*r.s.env.Config.Limits.FrameMax + others
-	decoder := json.NewDecoder(http.MaxBytesReader(nil, r.Body, most))
+	limit := values*escaped*r.s.env.Config.Limits.FrameMax + others
+	decoder := json.NewDecoder(http.MaxBytesReader(nil, r.Body, limit))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(into)
 	var large *http.MaxBytesError
@@ -56,7 +56,7 @@ func (r *Request) read(into any, values int64) error {
 	case errors.As(err, &large):
 		return &problem{http.StatusRequestEntityTooLarge, errors.New("the value is larger than a node can hold: see jute.maxbuffer")}
 	case err != nil:
-		return misuse("invalid request body: %w", err)
+		return badRequest("invalid request body: %w", err)
 	}
 	return nil
 }

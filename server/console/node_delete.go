@@ -45,7 +45,7 @@ func (s *Service) deleteNode(r *Request, progress func(int)) (any, error) {
 		return nil, err
 	}
 	if q.Path == messages.RootPath {
-		return nil, misuse("the root node cannot be deleted")
+		return nil, badRequest("the root node cannot be deleted")
 	}
 	c, err := r.Client()
 	if err != nil {

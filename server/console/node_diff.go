@@ -30,9 +30,9 @@ const (
 	skipped = "skipped"
 
 	contextLines = 3        // unchanged lines shown around a change
-	mostWords    = 2000     // longer lines are not compared word by word
-	mostShown    = 64 << 10 // maximum bytes of one line in a diff
-	mostSame     = 240      // maximum run of unchanged characters that is shown
+	maxWords     = 2000     // longer lines are not compared word by word
+	maxShown     = 64 << 10 // maximum bytes of one line in a diff
+	maxSame      = 240      // maximum run of unchanged characters that is shown
 )
 
 // difference returns the diff between two texts, with context lines. It returns nil if they are equal.
@@ -90,16 +90,16 @@ func whole(kind, line string) Line {
 // elided omits the middle of a long unchanged text, so that changes in long lines are easy to find.
 func elided(text string) string {
 	runes := []rune(text)
-	if len(runes) <= mostSame {
+	if len(runes) <= maxSame {
 		return text
 	}
-	return string(runes[:mostSame/2]) + " … " + string(runes[len(runes)-mostSame/2:])
+	return string(runes[:maxSame/2]) + " … " + string(runes[len(runes)-maxSame/2:])
 }
 
 func shown(line string) string {
 	line = strings.TrimSuffix(line, "\n")
-	if len(line) > mostShown {
-		line = strings.ToValidUTF8(line[:mostShown], "") + "…"
+	if len(line) > maxShown {
+		line = strings.ToValidUTF8(line[:maxShown], "") + "…"
 	}
 	return line
 }
@@ -137,7 +137,7 @@ func words(before, after string) (parts []Part) {
 	ended := strings.HasSuffix(before, "\n")
 	before, after = strings.TrimSuffix(before, "\n"), strings.TrimSuffix(after, "\n")
 	switch {
-	case len(before) > mostShown, len(after) > mostShown:
+	case len(before) > maxShown, len(after) > maxShown:
 		return nil
 	case before == after && ended:
 		return []Part{{"", elided(before)}, {deleted, lineEnd}}
@@ -145,7 +145,7 @@ func words(before, after string) (parts []Part) {
 		return []Part{{"", elided(before)}, {added, lineEnd}}
 	}
 	a, b := word.FindAllString(before, -1), word.FindAllString(after, -1)
-	if len(a) > mostWords || len(b) > mostWords {
+	if len(a) > maxWords || len(b) > maxWords {
 		return nil
 	}
 	at, common := 0, 0

@@ -11,7 +11,7 @@ import (
 )
 
 // waitTimeout is the maximum duration of a long poll. It must be shorter than sessionIdle.
-const waitPatience = 25 * time.Second
+const waitTimeout = 25 * time.Second
 
 // Waited is the state of a node at the end of a long poll.
 type Waited struct {
@@ -30,7 +30,7 @@ func (s *Service) wait(r *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), waitPatience)
+	ctx, cancel := context.WithTimeout(r.Context(), waitTimeout)
 	defer cancel()
 	known := r.URL.Query().Get("mzxid")
 	for {
@@ -109,7 +109,7 @@ func (w *watches) exists(
 }
 
 // removeTimeout limits the removal of a watch. If the server does not reply, the watch ends with the session.
-const removePatience = 5 * time.Second
+const removeTimeout = 5 * time.Second
 
 func (w *watches) leave(c *client.Client, path string, one *watched) {
 	w.setting.Lock()
@@ -122,7 +122,7 @@ func (w *watches) leave(c *client.Client, path string, one *watched) {
 	}
 	w.mu.Unlock()
 	if last {
-		ctx, cancel := context.WithTimeout(context.Background(), removePatience)
+		ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 		defer cancel()
 		_ = c.RemoveWatches(ctx, path, messages.WatcherData, true) // the watch may have fired already
 	}

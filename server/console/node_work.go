@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	workEvery    = 200 * time.Millisecond // interval between progress reports
-	workPatience = 20 * time.Second       // timeout for sending one line to the page
+	workEvery        = 200 * time.Millisecond // interval between progress reports
+	workWriteTimeout = 20 * time.Second       // timeout for sending one line to the page
 )
 
 // Work is one line of the response to a long-running request. The last line has Done set.
@@ -26,17 +26,17 @@ type Work struct {
 func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		q := &Request{r, access.CallerOf(r.Context()), s}
-		control, told, kept := http.NewResponseController(w), time.Now(), time.Now()
-		begun := false
-		tell := func(line Work) {
-			if !begun {
-				begun = true
+		control, sent, kept := http.NewResponseController(w), time.Now(), time.Now()
+		started := false
+		send := func(line Work) {
+			if !started {
+				started = true
 				h := w.Header()
 				h.Set("Content-Type", "application/x-ndjson")
 				h.Set("X-Content-Type-Options", "nosniff")
 				h.Set("Cache-Control", "no-store")
 			}
-			_ = control.SetWriteDeadline(time.Now().Add(workPatience))
+			_ = control.SetWriteDeadline(time.Now().Add(workWriteTimeout))
 			_ = json.NewEncoder(w).Encode(line) // if the page has disconnected, the canceled context stops f
 			_ = control.Flush()
 		}
@@ -46,18 +46,18 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 				kept = now
 				_, _ = q.Client()
 			}
-			if now.Sub(told) >= workEvery {
-				told = now
-				tell(Work{Seen: seen})
+			if now.Sub(sent) >= workEvery {
+				sent = now
+				send(Work{Seen: seen})
 			}
 		})
 		switch {
-		case err != nil && !begun:
+		case err != nil && !started:
 			s.answer(func(*Request) (any, error) { return nil, err })(w, r)
 		case err != nil:
-			tell(Work{Done: true, Result: result, Fail: failureOf(r, err)})
+			send(Work{Done: true, Result: result, Fail: failureOf(r, err)})
 		default:
-			tell(Work{Done: true, Result: result})
+			send(Work{Done: true, Result: result})
 		}
 	}
 }

@@ -33,7 +33,7 @@ func (p *problem) Error() string { return p.err.Error() }
 func (p *problem) Unwrap() error { return p.err }
 
 // badRequest returns an error with status 400.
-func misuse(format string, args ...any) error {
+func badRequest(format string, args ...any) error {
 	return &problem{http.StatusBadRequest, fmt.Errorf(format, args...)}
 }
 
@@ -149,7 +149,7 @@ func pathOf(r *http.Request) (string, error) {
 		return messages.RootPath, nil
 	}
 	if !messages.ValidPath(path) {
-		return "", misuse("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
+		return "", badRequest("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
 	}
 	return path, nil
 }

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	sessionIdle     = time.Minute      // a user's session is closed after this long without requests
-	sessionPatience = 10 * time.Second // how long to wait for the server to serve again, as after a leader change
-	mostSessions    = 256              // maximum number of concurrent user sessions
+	sessionIdle    = time.Minute      // a user's session is closed after this long without requests
+	sessionTimeout = 10 * time.Second // how long to wait for the server to serve again, as after a leader change
+	maxSessions    = 256              // maximum number of concurrent user sessions
 )
 
 // errNotServing reports that the server cannot handle client requests.
@@ -74,7 +74,7 @@ func (s *sessions) watcher(ctx context.Context, caller access.Caller) (*client.C
 	if u.client != nil && u.client.Err() == nil {
 		return u.client, &u.watches, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, sessionPatience)
+	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	c, err := s.connect(ctx, caller, u.watches.event)
 	if err != nil {
@@ -94,8 +94,8 @@ func (s *sessions) find(key string) (*session, error) {
 	case u != nil:
 		u.idle.Reset(sessionIdle)
 		return u, nil
-	case len(s.all) >= mostSessions:
-		return nil, &problem{503, fmt.Errorf("the console has reached its limit of %d concurrent users", mostSessions)}
+	case len(s.all) >= maxSessions:
+		return nil, &problem{503, fmt.Errorf("the console has reached its limit of %d concurrent users", maxSessions)}
 	case s.all == nil:
 		s.all = map[string]*session{}
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // copyDir copies a ZooKeeper data directory to an in-memory disk.
-func copyFolder(t *testing.T, from string, to *disk.MemFS, dir string) {
+func copyDir(t *testing.T, from string, to *disk.MemFS, dir string) {
 	t.Helper()
 	err := filepath.WalkDir(from, func(name string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -78,7 +78,7 @@ func hasAll(t *testing.T, got *tree.Tree, want fixturetest.Expected) {
 func TestSessionOutlivesZooKeeper(t *testing.T) {
 	want := fixturetest.Read(t, "3.8.4")
 	fsys := disk.NewMemFS()
-	copyFolder(t, filepath.Join(fixturetest.Folder(t, "3.8.4"), "data"), fsys, "data")
+	copyDir(t, filepath.Join(fixturetest.Folder(t, "3.8.4"), "data"), fsys, "data")
 	s := startServer(t, onDisk(fsys))
 	clients := map[messages.SessionID]*client.Client{}
 	for path, n := range want.Nodes {
@@ -116,10 +116,10 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 func TestEnsembleOnZooKeepersData(t *testing.T) {
 	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
-			folder := fixturetest.Folder(t, "ensemble-3.8.4")
+			dir := fixturetest.Folder(t, "ensemble-3.8.4")
 			e := newTroupe(t, 3, 0, "reconfigEnabled=true")
 			for i, number := range []string{"1", "2", "3"} {
-				copyFolder(t, filepath.Join(folder, number, "data"), e.disks[i], e.configs[i].Data.Dir)
+				copyDir(t, filepath.Join(dir, number, "data"), e.disks[i], e.configs[i].Data.Dir)
 			}
 			second, third := 1, 0
 			if late {
@@ -148,9 +148,9 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 // A server is added to a running ensemble with a directory that holds ZooKeeper data of a later epoch. That data must not replace the
 // ensemble's.
 func TestImportBesideAnEnsembleInUse(t *testing.T) {
-	folder := fixturetest.Folder(t, "ensemble-3.8.4")
+	dir := fixturetest.Folder(t, "ensemble-3.8.4")
 	e := newTroupe(t, 3, 0)
-	copyFolder(t, filepath.Join(folder, "1", "data"), e.disks[1], e.configs[1].Data.Dir)
+	copyDir(t, filepath.Join(dir, "1", "data"), e.disks[1], e.configs[1].Data.Dir)
 	e.start(0)
 	e.start(2)
 	e.awaitServing()

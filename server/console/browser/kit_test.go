@@ -19,7 +19,7 @@ import (
 )
 
 // pageTimeout is how long a page may take on a busy machine before a test fails.
-const patience = 30 * time.Second
+const pageTimeout = 30 * time.Second
 
 // browser is shared by all tests; it is nil if no browser is installed. allocator starts additional browsers.
 var browser, allocator context.Context
@@ -112,7 +112,7 @@ func (s *site) tabIn(parent context.Context, o ...chromedp.ContextOption) *tab {
 
 func do[T any](b *tab, what string, a chromedp.Action[T]) T {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, pageTimeout)
 	defer cancel()
 	v, err := chromedp.Run(ctx, a)
 	if err != nil {

@@ -51,7 +51,7 @@ func TestLargeTree(t *testing.T) {
 		n, rounds = *largeFlag/perMulti*perMulti, 10
 	}
 	s := open(t, server.EmbedOptions{})
-	plant(t, s, n)
+	populate(t, s, n)
 	other := s.readAlong("/large/few")
 	other.phase("nobody looks")
 	for range rounds {
@@ -114,12 +114,12 @@ func (s *site) rows(text string, first, last int) {
 }
 
 // populate creates /large/many with n children, /large/few, and /large/tree with n nodes on two levels.
-func plant(t *testing.T, s *site, n int) {
+func populate(t *testing.T, s *site, n int) {
 	t.Helper()
 	c := s.connect()
 	s.create(c, "/large", "", "/large/many", "", "/large/few", "", "/large/tree", "")
-	const onTheWay = 8
-	results := make(chan error, onTheWay)
+	const inFlight = 8
+	results := make(chan error, inFlight)
 	batch := func(ops []jute.MultiOp) {
 		_, err := c.Multi(t.Context(), ops...)
 		results <- err
@@ -130,7 +130,7 @@ func plant(t *testing.T, s *site, n int) {
 		for i := range ops {
 			ops[i] = client.CreateOp(fmt.Sprintf("%s/child-%07d", parent, name(i)), []byte(`{"state": "new"}`), client.CreateOptions{})
 		}
-		if sent++; sent > onTheWay {
+		if sent++; sent > inFlight {
 			if err := <-results; err != nil {
 				t.Fatal(err)
 			}
@@ -139,12 +139,12 @@ func plant(t *testing.T, s *site, n int) {
 	}
 	send("/large/few", func(i int) int { return i })
 	for at := 0; at < n; at += perMulti {
-		folder := fmt.Sprintf("/large/tree/%04d", at/perMulti)
-		s.create(c, folder, "")
-		send(folder, func(i int) int { return at + i })
+		parentPath := fmt.Sprintf("/large/tree/%04d", at/perMulti)
+		s.create(c, parentPath, "")
+		send(parentPath, func(i int) int { return at + i })
 		send("/large/many", func(i int) int { return (at + i) * 7919 % n }) // a permutation of 0…n-1
 	}
-	for range min(sent, onTheWay) {
+	for range min(sent, inFlight) {
 		if err := <-results; err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ import (
 //	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
 var picturesFlag = flag.Bool("pictures", false, "write the manual's pictures of the console")
 
-const manualFolder = "../../../cmd/troupe/manual/"
+const manualDir = "../../../cmd/troupe/manual/"
 
 // TestPictures takes screenshots of an ensemble with a realistic workload.
 func TestPictures(t *testing.T) {
@@ -144,13 +144,13 @@ func (s *site) picture(name string) {
 		s.t.Fatal(err)
 	}
 	s.t.Logf("%s: %d bytes", name, file.Len())
-	if err := os.WriteFile(manualFolder+"console-"+name+".png", file.Bytes(), 0o644); err != nil {
+	if err := os.WriteFile(manualDir+"console-"+name+".png", file.Bytes(), 0o644); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
 // maxColors is enough for antialiased text.
-const mostColors = 48
+const maxColors = 48
 
 // fewColors reduces an image to its most frequent colors, which makes the file smaller.
 func fewColors(p image.Image) image.Image {
@@ -161,7 +161,7 @@ func fewColors(p image.Image) image.Image {
 		}
 	}
 	colors := slices.SortedFunc(maps.Keys(counts), func(a, b color.Color) int { return cmp.Compare(counts[b], counts[a]) })
-	small := image.NewPaletted(p.Bounds(), colors[:min(len(colors), mostColors)])
+	small := image.NewPaletted(p.Bounds(), colors[:min(len(colors), maxColors)])
 	draw.Draw(small, small.Bounds(), p, image.Point{}, draw.Src)
 	return small
 }

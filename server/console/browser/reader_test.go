@@ -12,21 +12,21 @@ import (
 
 // reader is a client that reads a node continuously while the console is in use, to measure the console's effect on latency.
 type reader struct {
-	t     *testing.T
-	mu    sync.Mutex
-	took  []time.Duration // read latencies since the last phase
-	least chan struct{}   // closed and set to nil after minReads reads
+	t      *testing.T
+	mu     sync.Mutex
+	took   []time.Duration // read latencies since the last phase
+	enough chan struct{}   // closed and set to nil after minReads reads
 }
 
 const (
-	readEvery  = time.Millisecond
-	leastReads = 3000
+	readEvery = time.Millisecond
+	minReads  = 3000
 )
 
 // readAlong starts a reader. It reads only if -large is set.
 func (s *site) readAlong(path string) *reader {
-	least := make(chan struct{})
-	r := &reader{t: s.t, least: least}
+	enough := make(chan struct{})
+	r := &reader{t: s.t, enough: enough}
 	if *largeFlag == 0 {
 		return r
 	}
@@ -46,16 +46,16 @@ func (s *site) readAlong(path string) *reader {
 			<-tick.C
 		}
 	})
-	<-least
+	<-enough
 	return r
 }
 
 func (r *reader) add(took time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.took = append(r.took, took); len(r.took) == leastReads && r.least != nil {
-		close(r.least)
-		r.least = nil
+	if r.took = append(r.took, took); len(r.took) == minReads && r.enough != nil {
+		close(r.enough)
+		r.enough = nil
 	}
 }
 

@@ -17,15 +17,15 @@ import (
 // dialTLS returns a dialer that presents the named certificate, or none for "".
 func dialTLS(t *testing.T, certificate string) zk.Dialer {
 	t.Helper()
-	folder := os.Getenv("INTEROP_CREDENTIALS")
-	authority, err := os.ReadFile(filepath.Join(folder, "authority.pem"))
+	dir := os.Getenv("INTEROP_CREDENTIALS")
+	authority, err := os.ReadFile(filepath.Join(dir, "authority.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
 	config.RootCAs.AppendCertsFromPEM(authority)
 	if certificate != "" {
-		pair, err := tls.LoadX509KeyPair(filepath.Join(folder, certificate+".crt"), filepath.Join(folder, certificate+".key"))
+		pair, err := tls.LoadX509KeyPair(filepath.Join(dir, certificate+".crt"), filepath.Join(dir, certificate+".key"))
 		if err != nil {
 			t.Fatal(err)
 		}
