@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// startBackups lets this server make backups of its ensemble, and save them on time if the configuration says so.
+// startBackups starts the backup service and, if configured, the backup schedule.
 func (s *Server) startBackups() error {
 	s.backups = backup.New(backup.Options{
 		Members: s.members, Root: s.runtime.System.Root, View: s.view.Load, Leader: s.leader, Release: Version,
@@ -40,7 +40,7 @@ func (s *Server) startBackups() error {
 	return nil
 }
 
-// syncWithLeader syncs in a session of its own, which succeeds only if this server's leader has a quorum.
+// syncWithLeader runs a sync in its own session. It succeeds only if this server's leader has a quorum.
 func (s *Server) syncWithLeader(ctx context.Context) error {
 	c, err := s.inside.Connect(ctx, "127.0.0.1", nil)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *Server) newSchedule(dir string, every config.Schedule, keep config.Rete
 	})
 }
 
-// leader is who leads the ensemble, as far as this server knows; 0 on a server that runs alone.
+// leader returns the ensemble's leader as far as this server knows. The id is 0 on a standalone server.
 func (s *Server) leader() (id messages.ServerID, ok bool) {
 	if s.board == nil {
 		return s.members.Self(), true
@@ -68,13 +68,13 @@ func (s *Server) leader() (id messages.ServerID, ok bool) {
 	return st.Leader, st.State != messages.Looking && st.Leader != 0
 }
 
-// leads tells whether this server leads, or runs alone.
+// leads reports whether this server is the leader or standalone.
 func (s *Server) leads() bool {
 	role, ok := s.Serving()
 	return ok && (role == stage.RoleLeader || role == stage.RoleStandalone)
 }
 
-// showBackups lets commands and metrics see the schedule.
+// showBackups exposes the state of the backup schedule to commands and metrics.
 func (s *Server) showBackups(env *command.Environment) {
 	if s.schedule != nil {
 		env.LastBackup, env.BackupFailures = s.schedule.Last, s.schedule.Failures

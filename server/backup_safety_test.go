@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// A leader that has lost its followers gives a backup only on request, and marks it.
+// A leader that has lost its followers provides a backup only with allow_incomplete, and marks it as incomplete.
 func TestBackupWithoutAQuorum(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 2, Keys: map[string]string{"DigestAuthenticationProvider.superDigest": superDigest}})
 	disktest.Must(t, err)
@@ -39,8 +39,9 @@ func TestBackupWithoutAQuorum(t *testing.T) {
 	e.StopServer(leader)
 	stopped, cancel := context.WithCancel(t.Context())
 	cancel()
-	_ = e.StartServer(stopped, leader)                                                                  // it cannot become ready
-	response, err := http.Get("http://" + e.Server(leader).AdminAddress() + "/backup?allow_incomplete") // no credentials: / is open
+	_ = e.StartServer(stopped, leader) // it cannot become ready
+	// no credentials are needed, because / is open to everyone
+	response, err := http.Get("http://" + e.Server(leader).AdminAddress() + "/backup?allow_incomplete")
 	disktest.Must(t, err)
 	defer response.Body.Close()
 	header := response.Header
@@ -59,7 +60,8 @@ func TestBackupWithoutAQuorum(t *testing.T) {
 	}
 }
 
-// Two ensembles have their own schedule and retention in one directory, and a restore starts a timeline with a backup of its own.
+// Two ensembles that share a backup directory keep separate schedules and retention, and a restore starts a new timeline with its own
+// backup.
 func TestSchedulesShareADirectory(t *testing.T) {
 	dir := t.TempDir()
 	start := func() (*Server, *backup.Schedule) {
@@ -90,7 +92,7 @@ func TestSchedulesShareADirectory(t *testing.T) {
 	}
 }
 
-// A panic in the schedule counts as a failure, and the schedule tries again by the injected clock.
+// A panic in the schedule counts as a failure, and the schedule retries on the injected clock.
 func TestScheduleSurvivesAPanic(t *testing.T) {
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	checks, again := 0, make(chan struct{})
@@ -117,7 +119,7 @@ func TestScheduleSurvivesAPanic(t *testing.T) {
 	}
 }
 
-// hastyClock fires every timer after a millisecond.
+// shortTimerClock fires every timer after a millisecond.
 type hastyClock struct{ engine.Clock }
 
 // After implements engine.Clock.

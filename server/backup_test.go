@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// superDigest is that of the password "secret".
+// superDigest is the superuser digest for the password "secret".
 const superDigest = "super:lK75jTNcA+U9vtVEw5vB51mj/w4="
 
 func get(t *testing.T, url string) (status int, header http.Header, text string) {
@@ -34,7 +34,8 @@ func get(t *testing.T, url string) (status int, header http.Header, text string)
 	return answer.StatusCode, answer.Header, string(body)
 }
 
-// TestAnyMemberGivesBackups asks each member, an observer too, behind a write: the backup has it, at the zxid that the write got.
+// TestAnyMemberGivesBackups requests a backup from each member, including an observer, after a write. The backup must contain the write
+// and end at its zxid.
 func TestAnyMemberGivesBackups(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 2, Observers: 1, Keys: map[string]string{
 		"DigestAuthenticationProvider.superDigest": superDigest, "admin.rateLimiterIntervalInMS": "3600000",
@@ -85,7 +86,7 @@ func TestAnyMemberGivesBackups(t *testing.T) {
 	}
 }
 
-// TestMemberIsKilledWhileABackupStreams stops the leader while another member passes its backup on.
+// TestMemberIsKilledWhileABackupStreams stops the leader while another member is relaying its backup.
 func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 3})
 	if err != nil {
@@ -97,7 +98,7 @@ func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	for i := range 8 { // more than may be on the way
+	for i := range 8 { // more data than can be in flight
 		if _, err := c.Create(t.Context(), "/n"+strconv.Itoa(i), make([]byte, 1_000_000), client.Persistent); err != nil {
 			t.Fatal(err)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// TestMembersCallEachOther asks all of an ensemble by the way that operators' commands take.
+// TestMembersCallEachOther calls all members of an ensemble over the channel that admin commands use.
 func TestMembersCallEachOther(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 2, Observers: 1})
 	if err != nil {

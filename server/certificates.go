@@ -7,10 +7,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 )
 
-// endsSoon is how long before the end of a certificate its owner is warned.
+// expiryWarningPeriod is how long before a certificate expires the server starts to warn.
 const endsSoon = 30 * 24 * time.Hour
 
-// warnOfEnds logs what of a component's certificates has ended or soon does; nil has none.
+// warnOfExpiry logs a warning for each of a component's certificate files that has expired or expires soon. source may be nil.
 func (s *Server) warnOfEnds(component string, source *tlsconfig.Source) {
 	if source == nil {
 		return
@@ -23,19 +23,19 @@ func (s *Server) warnOfEnds(component string, source *tlsconfig.Source) {
 	}
 }
 
-// endText says what ends soon, "" if it doesn't.
+// expiryWarning returns the warning for a file, or "" if it does not expire soon.
 func endText(e tlsconfig.Expiry, now time.Time) string {
 	left := e.Ends.Sub(now)
 	switch {
 	case left < 0:
 		return fmt.Sprintf("%v: %s has ended, and no new connection is made: renew the file", e.What, e.File)
-	case e.What != tlsconfig.ErrCRL && left < endsSoon: // lists are made anew every few days
+	case e.What != tlsconfig.ErrCRL && left < endsSoon: // CRLs are reissued every few days
 		return fmt.Sprintf("%v: %s ends in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
 	}
 	return ""
 }
 
-// certificatesRead logs for a component that changed files of its certificates were read again, or can't be.
+// certificatesRead returns a function that logs the result of reloading a component's certificates.
 func (s *Server) certificatesRead(component string) func(error) {
 	return func(err error) {
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// handshakeFailed tells the log and the metrics who was not let in over TLS, and what an administrator can do about it.
+// handshakeFailed counts a failed client TLS handshake and logs the client, the cause and a remedy.
 func (s *Server) handshakeFailed(client string, err error) {
 	if errors.Is(err, engine.ErrHandshakes) {
 		s.runtime.Metrics.HandshakesExceeded.Inc()
@@ -25,10 +25,10 @@ func (s *Server) handshakeFailed(client string, err error) {
 		Msg("a client was not let in over TLS: " + text)
 }
 
-// handshakeWords says why a handshake has failed. reason is the same for the same cause.
+// describeHandshakeError explains why a handshake failed. reason is a stable key for the cause, used to rate-limit the log.
 func handshakeWords(err error) (reason, text string) {
 	var unknown x509.UnknownAuthorityError
-	var remote *net.OpError // an alert of the client
+	var remote *net.OpError // a TLS alert from the client
 	said := err.Error()
 	switch has := func(words string) bool { return strings.Contains(said, words) }; {
 	case errors.Is(err, engine.ErrNoTLS):
@@ -41,7 +41,7 @@ func handshakeWords(err error) (reason, text string) {
 			"or none"
 	case errors.As(err, &unknown):
 		return "unknown authority", "its certificate is of an authority that isn't in ssl.trustStore.location: " + said
-	case errors.As(err, &remote) && remote.Op == "remote error", has("bad record MAC"): // OpenSSL sends its last alert without encryption
+	case errors.As(err, &remote) && remote.Op == "remote error", has("bad record MAC"): // OpenSSL sends its last alert unencrypted
 		return "rejected", "it rejects this server: " + said + "; look whether it trusts the authority of ssl.keyStore.location, and whether " +
 			"the certificate names the host that it connects to"
 	case has("unsupported versions"), has("protocol version"):

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// The log names the key that an administrator can look at, for each way in which a handshake fails.
+// For each kind of handshake failure, the log names the setting to check.
 func TestHandshakeWordsNameARemedy(t *testing.T) {
 	for key, err := range map[string]error{
 		"client.portUnification":                  engine.ErrNoTLS,

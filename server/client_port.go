@@ -9,16 +9,16 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// clientPort is the port for clients. It can be moved to another address while the server runs: who is connected stays connected, and
-// who comes to the old address is turned away.
+// clientPort is a listener for clients that can move to another address while the server runs. Existing connections stay open, and new
+// connections to the old address are refused.
 type clientPort struct {
 	listen func(address string) (engine.Acceptor, error)
-	wrap   func(engine.Transport) engine.Transport // encrypts each connection; nil: plaintext
-	// runtime has the loop that accepts; nil: a goroutine does. It is set before Start.
+	wrap   func(engine.Transport) engine.Transport // adds TLS to each connection; nil for plaintext
+	// runtime provides the event loop that accepts connections. If it is nil, a goroutine accepts them. It must be set before Start.
 	runtime *engine.Runtime
 
 	mu       sync.Mutex
-	address  string // that was asked for; the system may have chosen its port
+	address  string // as requested; the system may have chosen the actual port
 	now      engine.Acceptor
 	closed   bool
 	accepted func(engine.Transport) // nil until Start
@@ -59,7 +59,7 @@ func (p *clientPort) Close() {
 	p.now.Close()
 }
 
-// Move opens another address, and closes the present one then. With an error the present one stays.
+// Move opens a new address and then closes the current one. On error the current address stays open.
 func (p *clientPort) Move(address string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +68,7 @@ func (p *clientPort) Move(address string) error {
 	}
 	next, err := p.listen(address)
 	if errors.Is(err, syscall.EADDRINUSE) && samePort(address, p.address) {
-		// All interfaces and one of them exclude each other.
+		// The wildcard address and a specific address cannot share a port, so close the old one first.
 		p.now.Close()
 		if next, err = p.listen(address); err != nil {
 			back, lost := p.listen(p.address)
@@ -87,7 +87,7 @@ func (p *clientPort) Move(address string) error {
 	return nil
 }
 
-// take makes an acceptor the present one, and starts it if the port has been started.
+// activate makes an acceptor the current one, and starts it if the port has been started.
 func (p *clientPort) take(next engine.Acceptor) {
 	if p.now = next; p.accepted == nil {
 		return

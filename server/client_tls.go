@@ -9,13 +9,13 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// clientPorts are the ports for clients, with TLS and without, as one acceptor: so their connections count together.
+// clientPorts combines the plaintext and TLS client ports into one acceptor, so that connection limits apply to both together.
 type clientPorts struct {
-	plain, secure *clientPort // nil: there is none
+	plain, secure *clientPort // nil if not configured
 	handshakes    *engine.Handshakes
 }
 
-// openClientPorts opens what the configuration names. With an error nothing stays open.
+// openClientPorts opens the configured client ports. On error nothing stays open.
 func (s *Server) openClientPorts() (p *clientPorts, err error) {
 	p = &clientPorts{handshakes: engine.NewHandshakes(s.config.Client.MaxHandshakes)}
 	encrypt := engine.TLSPort{Handshakes: p.handshakes, FirstByte: s.config.Client.FirstByte, Failed: s.handshakeFailed}
@@ -47,10 +47,10 @@ func (s *Server) openClientPorts() (p *clientPorts, err error) {
 	return p, nil
 }
 
-// clientTLS makes the settings for clients' connections.
+// clientTLS returns the TLS configuration for client connections.
 func clientTLS(source *tlsconfig.Source, places *engine.Handshakes) *tls.Config {
 	c := source.Server()
-	c.DynamicRecordSizingDisabled = true // replies are written as soon as they are there, and small ones are small records anyway
+	c.DynamicRecordSizingDisabled = true // replies are written immediately, so small replies are small records anyway
 	choose := c.GetConfigForClient
 	c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		chosen, err := choose(hello)
@@ -59,14 +59,14 @@ func clientTLS(source *tlsconfig.Source, places *engine.Handshakes) *tls.Config 
 		}
 		check := chosen.VerifyConnection
 		chosen.VerifyConnection = func(state tls.ConnectionState) error {
-			return places.Outside(func() error { return check(state) }) // it may ask somebody over the network
+			return places.Outside(func() error { return check(state) }) // the check may make a network request
 		}
 		return chosen, nil
 	}
 	return c
 }
 
-// all are those that are open, the one without TLS first.
+// all returns the open ports, the plaintext port first.
 func (p *clientPorts) all() (ports []*clientPort) {
 	for _, port := range []*clientPort{p.plain, p.secure} {
 		if port != nil {
@@ -83,7 +83,7 @@ func (p *clientPorts) Start(accepted func(engine.Transport), failed func(error))
 	}
 }
 
-// Addr implements engine.Acceptor. It is the port without TLS, if there is one.
+// Addr implements engine.Acceptor. It returns the plaintext port's address if there is one.
 func (p *clientPorts) Addr() string { return p.all()[0].Addr() }
 
 // Close implements engine.Acceptor.
@@ -93,7 +93,7 @@ func (p *clientPorts) Close() {
 	}
 }
 
-// Move lets clients without TLS connect at another address, see clientPort.Move.
+// Move moves the plaintext port to another address. See clientPort.Move.
 func (p *clientPorts) Move(address string) error {
 	if p.plain == nil {
 		return errors.New("there is no port for clients without TLS that could be moved: restart this server to open one")
@@ -101,7 +101,7 @@ func (p *clientPorts) Move(address string) error {
 	return p.plain.Move(address)
 }
 
-// SecureClientAddress is where clients connect over TLS: host:port; "" if there is no port for that alone.
+// SecureClientAddress returns the host:port of the TLS-only client port, or "" if there is none.
 func (s *Server) SecureClientAddress() string {
 	if s.client.secure == nil {
 		return ""

@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// TestTimesBetweenMembers: what the configuration says counts; what it doesn't say is left to the cluster, which is quicker than
-// ZooKeeper's defaults.
+// TestTimesBetweenMembers checks that configured timeouts are applied. Unset ones are left to package cluster, whose defaults are
+// shorter than ZooKeeper's.
 func TestTimesBetweenMembers(t *testing.T) {
 	for _, c := range []struct {
 		keys map[string]string
@@ -37,7 +37,7 @@ func TestTimesBetweenMembers(t *testing.T) {
 	}
 }
 
-// TestKeepAliveBetweenMembers: it is on unless somebody says no.
+// TestKeepAliveBetweenMembers checks that TCP keep-alive is on unless it is explicitly disabled.
 func TestKeepAliveBetweenMembers(t *testing.T) {
 	for value, off := range map[string]bool{"": false, "true": false, "false": true} {
 		keys := map[string]string{}

@@ -17,18 +17,19 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// following is what a server knows of the ZooKeeper ensemble that it is configured to follow.
+// following holds the state for following a ZooKeeper ensemble (followZookeeper).
 type following struct {
-	network link.Network   // reaches that ensemble's servers
-	login   sasl.Mechanism // proves this server to them; nil: nothing does
-	active  bool           // this server hasn't taken over yet
+	network link.Network   // connects to the ZooKeeper servers
+	login   sasl.Mechanism // authenticates this server to them; nil without SASL
+	active  bool           // this server has not taken over yet
 }
 
-// asMember tells whether this server has the role of a member. A server that runs alone has it while it follows ZooKeeper, and from then on
-// until it is restarted: so its clients stay connected when it takes over.
+// asMember reports whether this server runs as an ensemble member. A standalone server does so while it follows ZooKeeper and until its
+// next restart, so that its clients stay connected during the takeover.
 func (s *Server) asMember() bool { return s.config.Ensemble.Distributed() || s.following.active }
 
-// openFollowing prepares how this server talks to ZooKeeper's: as to members of its own ensemble, but for the SASL that these use.
+// openFollowing prepares the connections to the ZooKeeper servers. They use the same settings as connections between members, except
+// that the SASL login is separate.
 func (s *Server) openFollowing(links config.QuorumTLS, source *tlsconfig.Source) (err error) {
 	if links.SASL != nil {
 		s.following.login, links.SASL = links.SASL.Client, nil
@@ -37,7 +38,7 @@ func (s *Server) openFollowing(links config.QuorumTLS, source *tlsconfig.Source)
 	return err
 }
 
-// loadFollowing finds out whether this server is still to follow ZooKeeper.
+// loadFollowing determines whether this server must still follow ZooKeeper.
 func (s *Server) loadFollowing() error {
 	mark, err := s.store.Following()
 	if err != nil {
@@ -63,7 +64,7 @@ func (s *Server) loadFollowing() error {
 	return nil
 }
 
-// followOptions say whom this server follows; nil: it follows nobody.
+// followOptions returns the options for following ZooKeeper, or nil if this server does not follow one.
 func (s *Server) followOptions() *cluster.FollowOptions {
 	if !s.following.active {
 		return nil
@@ -84,10 +85,11 @@ func (s *Server) followOptions() *cluster.FollowOptions {
 	return &cluster.FollowOptions{ZooKeeper: o}
 }
 
-// TakeOver ends the following of a ZooKeeper ensemble on this server. It returns at once; see there for the answer.
+// TakeOver makes this server stop following its ZooKeeper ensemble. It returns immediately; see zookeeper.TakeOver for the result.
 func (s *Server) TakeOver(m zookeeper.TakeOver) { s.runtime.System.Root.Send(s.role, m) }
 
-// runAlone makes a server that runs alone the only member of an ensemble. Nobody else is to come, so its ports for others aren't opened.
+// asSoleMember makes a standalone server the only member of an ensemble. No other member will join, so the quorum and election ports
+// are not opened.
 func (s *Server) runAlone(o *cluster.Options) {
 	const id = 1
 	o.Self.ID, o.Alone, o.Reconfig, o.LeaderRefuses = id, true, false, false

@@ -10,17 +10,18 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// ImportStore says how a server with this configuration opens its data folder, for who imports a ZooKeeper's data before its first start.
+// ImportStore returns the options with which a server with this configuration opens its data directory. It is for tools that import
+// ZooKeeper's data before the server's first start.
 func ImportStore(c *config.Config) persistence.StoreOptions {
 	var id [8]byte
-	_, _ = rand.Read(id[:]) // it never fails
+	_, _ = rand.Read(id[:]) // never fails
 	return persistence.StoreOptions{
 		FS: disk.OSFS{}, DataDir: c.Data.Dir, LogDir: c.Data.LogDir, NewDatabaseID: binary.BigEndian.Uint64(id[:]) | 1,
 		TrustEmpty: c.Data.SnapTrustEmpty, MustExist: true, Compress: c.Data.SnapCompression != "", Import: importOptions(c),
 	}
 }
 
-// importOptions say how a ZooKeeper's data are imported, where a dataDir has them and none of ours.
+// importOptions returns the options for importing ZooKeeper's data from a dataDir that has no Troupe data yet.
 func importOptions(c *config.Config) persistence.ImportOptions {
 	return persistence.ImportOptions{
 		Member: c.Ensemble.Distributed(), Follows: len(c.Follow.Servers) > 0, Emulate353TTL: c.Nodes.Emulate353TTL,

@@ -26,9 +26,9 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// Join finds the ensemble that a configuration with the key join asks for, and returns the options of a member, for New. It waits until
-// there is one, or ctx ends. What it has found is kept in the data folder, so that the next start needs nobody. Other options come back
-// as they are.
+// Join finds the ensemble for a configuration that sets join, and returns the options of a member for New. It blocks until it has an
+// ensemble or ctx is done. The result is stored in the data directory, so later starts do not need the other servers. Options without
+// join are returned unchanged.
 func Join(ctx context.Context, o Options) (Options, error) {
 	o = o.complete()
 	if !o.Config.Pending() {
@@ -41,7 +41,7 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	// A configuration that was loaded from real files after an earlier start is not pending: it has read the file itself.
+	// After an earlier start, a configuration loaded from real files is not pending, because the loader has already read the file.
 	id, err := readID(o)
 	if err != nil {
 		return o, err
@@ -53,7 +53,7 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	return o, err
 }
 
-// findAndRemember finds the ensemble, stores it, and returns the text of the file joined.
+// findAndRemember finds the ensemble, stores it, and returns the contents of the "joined" file.
 func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
 	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
 	j := o.Config.Join
@@ -83,7 +83,8 @@ func readID(o Options) (messages.ServerID, error) {
 	return messages.ServerID(id), err
 }
 
-// rememberEnsemble writes the file joined last: it makes this server a member. An interrupted attempt may have left the other files.
+// rememberEnsemble writes the "joined" file last, because that file makes this server a member. An interrupted attempt may have left
+// the other files.
 func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []byte) error {
 	if err := disk.MkdirDurable(o.FS, o.Config.Data.Dir); err != nil {
 		return err
@@ -93,7 +94,7 @@ func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []by
 			return err
 		}
 	}
-	// Only a founder votes while it is empty, and only once: later an empty directory is one that was lost.
+	// Only a founder may vote with an empty directory, and only once. Later, an empty directory means that the data was lost.
 	permit := filepath.Join(o.Config.Data.Dir, "initialize")
 	err := disk.RemoveIfExists(o.FS, permit)
 	if err == nil && founder {
@@ -105,9 +106,9 @@ func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []by
 	return disk.WriteFileAtomic(o.FS, o.Config.JoinedPath(), joined)
 }
 
-// findEnsemble asks the hosts of the configuration, with no more of a server than it takes to ask and to be asked.
+// findEnsemble queries the configured hosts. It starts only the parts of a server that are needed to make and receive calls.
 func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messages.ServerID, m messages.Membership, err error) {
-	// A port that somebody else has is told before anybody's members change.
+	// Report a port that is in use before any membership changes.
 	ports, err := s.openClientPorts()
 	if err != nil {
 		return 0, m, err
@@ -153,7 +154,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 	return c.Find(ctx)
 }
 
-// process draws the number that tells this process from others.
+// process generates the random number that identifies this process.
 func (s *Server) process() (uint64, error) {
 	var b [8]byte
 	if _, err := io.ReadFull(s.o.Random, b[:]); err != nil {
@@ -162,9 +163,9 @@ func (s *Server) process() (uint64, error) {
 	return binary.BigEndian.Uint64(b[:]) | 1, nil
 }
 
-// ownLine is what this server's line says beside its id and role.
+// ownLine returns this server's membership entry, without its id and role.
 func (s *Server) ownLine(ports *clientPorts) messages.Member {
-	address, _ := s.config.Join.OwnAddress() // checked when the configuration was read
+	address, _ := s.config.Join.OwnAddress() // validated when the configuration was read
 	m := messages.Member{Addresses: []messages.MemberAddress{address}}
 	at := func(configured, actual string) (host string, port int) {
 		_, text, _ := net.SplitHostPort(actual)
@@ -183,7 +184,7 @@ func (s *Server) ownLine(ports *clientPorts) messages.Member {
 	return m
 }
 
-// standing tells whether there are data already.
+// standing reports whether the data directory already holds data.
 func (s *Server) standing() join.Standing {
 	if _, err := s.o.FS.Stat(filepath.Join(s.config.Data.Dir, "troupe", "format")); err == nil {
 		return join.Stored
@@ -191,8 +192,8 @@ func (s *Server) standing() join.Standing {
 	return join.Empty
 }
 
-// seed identifies the data that this server will load into its empty directory; "": none. Founders must agree on it, or two empty ones
-// could outvote the one with data.
+// seed identifies the data that this server will load into its empty directory, or is empty if there is none. Founders must agree on
+// it, or two empty servers could outvote the one with data.
 func (s *Server) seed() (string, error) {
 	if s.o.Restore != "" {
 		t, _, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
@@ -207,8 +208,8 @@ func (s *Server) seed() (string, error) {
 	return "", nil
 }
 
-// podNumber is the number at the end of a pod's name in a stateful set; -1: there is none. Outside of Kubernetes a name counts as such if
-// the hosts to ask have the one of pod 0.
+// podNumber returns the StatefulSet ordinal at the end of the host name, or -1 if there is none. Outside Kubernetes, the name counts as
+// a pod name only if the join hosts include the corresponding pod 0.
 func podNumber(j config.Join) int {
 	name, err := os.Hostname()
 	if err != nil {
@@ -231,10 +232,10 @@ func podNumber(j config.Join) int {
 	return n
 }
 
-// ownNamePause is the time between two attempts to resolve this server's own name.
+// resolveInterval is the time between attempts to resolve this server's own name.
 const ownNamePause = 500 * time.Millisecond
 
-// ownHost is the name by which the others find this server. It waits until the name has an address.
+// ownHost returns the name under which other servers reach this one. It waits until the name resolves.
 func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 	local := func(text string) bool {
 		name, _, err := net.SplitHostPort(text)
@@ -278,7 +279,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 	}
 }
 
-// fullName is a host name with its domain, if its addresses lead back to one: in a pod others don't know the short name.
+// fullName returns the fully qualified host name if a reverse lookup finds one. Other pods cannot resolve a pod's short name.
 func fullName(ctx context.Context, name string, addresses []string) string {
 	for _, address := range addresses {
 		names, _ := net.DefaultResolver.LookupAddr(ctx, address)
@@ -291,7 +292,7 @@ func fullName(ctx context.Context, name string, addresses []string) string {
 	return name
 }
 
-// listenForCalls lets others ask this server at its election port, before it is a member.
+// listenForCalls accepts calls on this server's election port before it is a member.
 func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) error {
 	self := link.Identity{Incarnation: 1}
 	pid, err := s.connectCalls(self, s.ports.network)
@@ -303,7 +304,7 @@ func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) er
 		host = ""
 	}
 	address := net.JoinHostPort(host, strconv.Itoa(at.QuorumPort))
-	quorum, err := s.ports.network.Listen(address) // it is needed only later, but this is the time to say that somebody has it
+	quorum, err := s.ports.network.Listen(address) // not needed yet, but a conflict should be reported now
 	if err != nil {
 		return config.ListenError("join.address", address, err)
 	}
@@ -319,5 +320,5 @@ func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) er
 	return err
 }
 
-// joinLog is the logger of what concerns members that come and go.
+// joinLog returns the logger for members joining and leaving.
 func (s *Server) joinLog() zerolog.Logger { return s.log.With().Str("component", "join").Logger() }

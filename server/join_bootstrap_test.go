@@ -26,7 +26,7 @@ func newFounders(t *testing.T) []*joiner {
 	return list
 }
 
-// waitsFor starts the server, and stops it again once its readiness probe reports a reason.
+// waitsFor starts the server and stops it again once its readiness probe reports the given reason.
 func (j *joiner) waitsFor(reason string, hosts ...string) {
 	j.t.Helper()
 	ports, release, err := freeport.Reserve(1)
@@ -59,7 +59,7 @@ func (j *joiner) waitsFor(reason string, hosts ...string) {
 	}
 }
 
-// An empty server never starts a second ensemble: neither while all others are down, nor while one has no leader.
+// An empty server never starts a second ensemble, whether all other members are down or one is up without a leader.
 func TestFounderLosesItsDisk(t *testing.T) {
 	t.Parallel()
 	list := newFounders(t)
@@ -83,7 +83,7 @@ func TestFounderLosesItsDisk(t *testing.T) {
 	}
 	first.waitsFor("knows no leader", first.place())
 
-	delete(first.keys, "bootstrapExpect") // the first host now listens, and the members tell it where they are
+	delete(first.keys, "bootstrapExpect") // the first host now listens, and learns the members' addresses when they dial it
 	mustStartAll(t, []*joiner{first, list[2]}, first.place())
 	first.mustHave("/kept")
 	first.await("[1 2 3]", "[]")

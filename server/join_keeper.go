@@ -15,10 +15,10 @@ import (
 
 var errNotJoined = errors.New("this server has no ensemble yet: call Join first, and make it from what that returns")
 
-// newCalls makes the calls of a server that has no id yet, and knows no members.
+// newCalls creates the Calls of a server that has no id and knows no members yet.
 func newCalls(self messages.ServerID) *members.Calls { return members.New(members.Options{Self: self}) }
 
-// keepMembers lets this server take part in the coming and going of members.
+// startMembership handles join and leave requests and starts the membership reconciler if it is needed.
 func (s *Server) keepMembers() error {
 	process, err := s.process()
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Server) keepMembers() error {
 		stop = k.Reconciler().Start(s.runtime)
 	}
 	s.keeper = func() {
-		stop() // first, or it might request the membership again that this server gives up
+		stop() // first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
 			s.leaveVote(h)
 		}
@@ -47,8 +47,9 @@ func (s *Server) keepMembers() error {
 	return nil
 }
 
-// ownPlace is how the others find this server: as they have last said it, or else as its configuration does, where its own address may be
-// one that means nothing to them. A server that was removed finds its address among the former places. known is false if it isn't there.
+// ownMember returns this server's membership entry. It prefers the stored membership to the configuration, whose address for this
+// server may be unusable for the others. A removed server takes its address from the former members. known is false if no entry is
+// found.
 func (s *Server) ownPlace() (m messages.Member, known bool) {
 	id := messages.ServerID(s.config.Ensemble.MyID)
 	kept, _, err := s.store.Membership()
@@ -69,10 +70,10 @@ func (s *Server) ownPlace() (m messages.Member, known bool) {
 	return m, known
 }
 
-// leavePatience is how long a server that stops waits until it may go without taking the majority with it.
+// leaveTimeout is how long a stopping server waits until it can stop without breaking the quorum.
 const leavePatience = 5 * time.Second
 
-// leaveVote gives up this server's vote if the others were no majority without it.
+// leaveVote removes this server from the ensemble if the others would have no quorum without it.
 func (s *Server) leaveVote(h *join.Host) {
 	if _, serves := s.Serving(); !serves {
 		return
@@ -85,7 +86,7 @@ func (s *Server) leaveVote(h *join.Host) {
 	}
 }
 
-// formerMembers are those that were members before, as far as this server knows.
+// formerMembers returns the former members that this server knows of.
 func (s *Server) formerMembers() messages.Membership {
 	kept, _, err := s.store.Membership()
 	if err != nil {
@@ -94,7 +95,7 @@ func (s *Server) formerMembers() messages.Membership {
 	return kept.Former
 }
 
-// changeMembers brings a change of members about while this server leads, and returns when it is in effect.
+// changeMembers performs a reconfiguration on the leader and returns when it is in effect.
 func (s *Server) changeMembers(ctx context.Context, c messages.MembershipChange) error {
 	v := s.view.Load()
 	if v == nil || v.Role != stage.RoleLeader {

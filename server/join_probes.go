@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/server/admin"
 )
 
-// answerProbes lets the admin port say that this process lives and serves nobody, while it waits for its ensemble: a container that
-// answers nothing would be killed. The admin server proper takes the port when there is a member.
+// serveJoinProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble. Otherwise a
+// container would be killed by its liveness probe. The real admin server takes over the port once the server is a member.
 func (s *Server) answerProbes(reason func() string) (stop func()) {
 	c := s.config.Admin
 	if !c.Enabled || c.Port == 0 || s.config.AdminTLS.Scheme() != "http" {
@@ -20,14 +20,14 @@ func (s *Server) answerProbes(reason func() string) (stop func()) {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(c.Address, strconv.Itoa(c.Port)))
 	if err != nil {
-		return func() {} // a member does without this port, too, and says so
+		return func() {} // a member also runs without this port, and logs a warning then
 	}
 	lives := map[string]bool{"/livez": true, "/" + strings.Trim(c.CommandURL, "/") + "/ruok": true}
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !lives[r.URL.Path] {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		text := "waits for its ensemble"
+		text := "waits for its ensemble" // troupe status matches the prefix "wait"
 		if why := reason(); why != "" && !lives[r.URL.Path] {
 			text += ": " + why
 		}

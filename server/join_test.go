@@ -21,10 +21,10 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// patience bounds each wait: a test that would stand still ends and says what it has waited for.
+// waitTimeout bounds each wait, so that a stuck test fails and reports what it was waiting for.
 const patience = time.Minute
 
-// joiner is a server that is started by nothing but the address of another one.
+// joiner is a server that is configured only with the address of another server.
 type joiner struct {
 	t        *testing.T
 	client   int
@@ -35,7 +35,7 @@ type joiner struct {
 	server   *Server
 }
 
-// newJoiners makes servers with ports of their own and nothing on disk.
+// newJoiners creates servers with their own ports and empty disks.
 func newJoiners(t *testing.T, n int) []*joiner {
 	t.Helper()
 	ports, release, err := freeport.Reserve(3 * n)
@@ -56,7 +56,7 @@ func (j *joiner) place() string { return "127.0.0.1:" + strconv.Itoa(j.election)
 
 func (j *joiner) address() string { return "127.0.0.1:" + strconv.Itoa(j.client) }
 
-// options are those of the server's process, each time that it is started.
+// options returns the options for each start of the server.
 func (j *joiner) options(hosts ...string) Options {
 	j.t.Helper()
 	keys := map[string]string{
@@ -67,7 +67,7 @@ func (j *joiner) options(hosts ...string) Options {
 	for k, v := range j.keys {
 		keys[k] = v
 	}
-	if len(hosts) == 0 { // the keys name the members
+	if len(hosts) == 0 { // the keys list the members
 		delete(keys, "join")
 		delete(keys, "join.address")
 	}
@@ -83,7 +83,7 @@ type fastClock struct{ engine.Clock }
 
 func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
 
-// launch starts the server, which may not serve yet.
+// launch starts the server without waiting until it serves.
 func (j *joiner) launch(ctx context.Context, hosts ...string) error {
 	o := j.options(hosts...)
 	o.Clock = fastClock{engine.RealClock()}
@@ -127,7 +127,7 @@ func (j *joiner) mustStart(hosts ...string) {
 	mustStartAll(j.t, []*joiner{j}, hosts...)
 }
 
-// mustStartAll starts servers at once. They may wait for each other, so the first one that fails ends the others' start.
+// mustStartAll starts servers concurrently. They may wait for each other, so the first failure cancels the other starts.
 func mustStartAll(t *testing.T, list []*joiner, hosts ...string) {
 	t.Helper()
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -153,7 +153,7 @@ func (j *joiner) stop() {
 	}
 }
 
-// await waits until the members are voters and observers as given, by what a server knows.
+// await waits until this server's membership has the given voters and observers.
 func (j *joiner) await(voters, observers string) {
 	j.t.Helper()
 	var m messages.Membership
@@ -229,7 +229,7 @@ func (j *joiner) retry(what string, try func(context.Context, *client.Client) er
 	}
 }
 
-// writer writes without a pause until stop, and notes what fails.
+// writer writes continuously until stop is called, and records failures.
 type writer struct {
 	client *client.Client
 	end    context.CancelFunc
@@ -274,19 +274,19 @@ func (w *writer) stop(t *testing.T) {
 	}
 }
 
-// TestEnsembleGrowsByJoining lets one server become five while a client writes, two of them at once, and shrink again: a member that stays
-// away is removed, and joins again by itself when it is back.
+// TestEnsembleGrowsByJoining grows one server to five while a client writes, with two servers joining concurrently. Then it shrinks the
+// ensemble: a member that stays down is removed, and rejoins automatically when it returns.
 func TestEnsembleGrowsByJoining(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 5)
 	first := list[0]
 	for _, j := range list {
-		j.keys["members.removeAfter"] = "2" // any of them may lead by then
+		j.keys["members.removeAfter"] = "2" // any of them may be the leader by then
 	}
 	first.mustStart(first.place())
 	w := startWriter(t, first.address())
 	list[1].mustStart(first.place())
-	list[2].mustStart(first.address()) // the port for clients does as well
+	list[2].mustStart(first.address()) // the client port works too
 	first.await("[1 2 3]", "[]")
 	mustStartAll(t, list[3:], first.place())
 	first.await("[1 2 3 4 5]", "[]")
@@ -298,8 +298,8 @@ func TestEnsembleGrowsByJoining(t *testing.T) {
 	w.stop(t)
 }
 
-// TestConfiguredMemberComesBack lets the leader remove a member of an ensemble whose configuration names all of them. The ensemble would
-// become smaller with each one that is away for a while, if it didn't get its vote again.
+// TestConfiguredMemberComesBack has the leader remove a member of a statically configured ensemble. The member must regain its vote, or
+// the ensemble would shrink with every long outage.
 func TestConfiguredMemberComesBack(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)
@@ -325,7 +325,7 @@ func TestConfiguredMemberComesBack(t *testing.T) {
 }
 
 // TestConfiguredMemberLeavesForAWhile stops one of four servers while another is down. It removes itself, and only itself, so that the
-// others keep a quorum. Its configuration, which follows the members, doesn't name it when it starts again.
+// others keep a quorum. Its configuration tracks the membership, so it no longer lists the server when it starts again.
 func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)
@@ -347,7 +347,7 @@ func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 	list[0].await("[1 2 3 4]", "[]")
 }
 
-// TestLostMemberIsReplaced gives the place of a member that is gone to a server with an empty disk: first by its id, then by its address.
+// TestLostMemberIsReplaced replaces a lost member with an empty server, matched first by id and then by address.
 func TestLostMemberIsReplaced(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)
@@ -366,7 +366,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	}
 	third.stop()
 	spare.mustStart(second.place())
-	spare.await("[1 2 3]", "[]") // others may not have heard of the change yet, and know a server 3, too
+	spare.await("[1 2 3]", "[]") // the others may not have seen the change yet, and also list a server 3
 	if m, _ := spare.server.board.Status().Members.Member(3); m.Addresses[0].ElectionPort != spare.election {
 		t.Errorf("server 3 is %v", m)
 	}
@@ -378,7 +378,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	w.stop(t)
 }
 
-// TestInterruptedJoinIsRepeated cuts the power at each change of the disk while a server joins. Its place stays its own.
+// TestInterruptedJoinIsRepeated cuts the power at each disk write while a server joins. The server must keep its membership entry.
 func TestInterruptedJoinIsRepeated(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 2)
@@ -406,8 +406,8 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 	first.await("[1 2]", "[]")
 }
 
-// TestAllBeginOneEnsemble starts all servers at once, with the same words, and stops all but one of them in turn: none is removed.
-// Servers prove to each other who they are, and one that can't is not let in.
+// TestAllBeginOneEnsemble starts all servers concurrently with the same settings, and stops all but one of them in turn. None may be
+// removed. The servers authenticate each other, and one that cannot authenticate is not admitted.
 func TestAllBeginOneEnsemble(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)

@@ -10,12 +10,12 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// saslLike is a scheme that a program brings along.
+// saslLike is a scheme provided by an embedding application.
 type saslLike struct{ auth.IP }
 
 func (saslLike) Scheme() string { return "sasl" }
 
-// TestEnforcedSchemeMustExist: a server that no client can satisfy says so at the start, as ZooKeeper does.
+// TestEnforcedSchemeMustExist checks that a server fails at startup, like ZooKeeper, if no client could use the enforced schemes.
 func TestEnforcedSchemeMustExist(t *testing.T) {
 	c, _, err := config.Load("", nil, map[string]string{"enforce.auth.enabled": "true", "enforce.auth.schemes": "sasl,x509"})
 	if err != nil {
@@ -30,7 +30,7 @@ func TestEnforcedSchemeMustExist(t *testing.T) {
 	}
 }
 
-// Tokens are those of new global sessions, and no session is cheaper than a new local one.
+// Tokens are counted in new global sessions, and no session costs less than a new local one.
 func TestConnectionThrottleWeights(t *testing.T) {
 	set := map[string]string{
 		"connection_throttle_tokens": "10", "connection_throttle_fill_count": "2", "connection_throttle_weight_enabled": "true",
@@ -46,7 +46,7 @@ func TestConnectionThrottleWeights(t *testing.T) {
 	}
 }
 
-// Keep-alive stays on until somebody turns it off: ZooKeeper's default would keep connections of vanished clients.
+// Keep-alive is on unless it is explicitly disabled. ZooKeeper's default would keep the connections of vanished clients open.
 func TestKeepAliveIsOnByDefault(t *testing.T) {
 	for value, off := range map[string]bool{"": false, "true": false, "false": true} {
 		set := map[string]string{"clientPortListenBacklog": "9"}
@@ -63,7 +63,7 @@ func TestKeepAliveIsOnByDefault(t *testing.T) {
 	}
 }
 
-// Any size that ZooKeeper takes gives a log that works.
+// Every size that ZooKeeper accepts results in a working log.
 func TestLogSizes(t *testing.T) {
 	for _, test := range []struct {
 		preAlloc, limit string // KiB
@@ -90,7 +90,7 @@ func TestLogSizes(t *testing.T) {
 	}
 }
 
-// Each of these keys reaches the stage that obeys it.
+// Each of these keys reaches the stage that enforces it.
 func TestLimitsReachTheirStages(t *testing.T) {
 	c, _, err := config.Load("", nil, map[string]string{
 		"request_throttle_max_requests": "7", "request_throttle_stall_time": "20", "request_throttle_drop_stale": "false",

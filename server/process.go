@@ -13,15 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/server/restart"
 )
 
-// startPatience is how long a stop waits for a start that is under way.
+// startAbortTimeout is how long a stop waits for a start that is in progress.
 const startPatience = 2 * time.Second
 
-// Serve runs a server as a process that does nothing else, as Main and troupe serve do: it opens the log of the configuration, which
-// takes the place of o.Log, obeys signals and fits Go's runtime. Once the server has started, started may print on out what people need
-// to know. Serve returns nil after SIGTERM or SIGINT, else the reason why the server didn't start or can't go on. If an operator asks for
-// a restart (POST /restart), the process goes on as the program that lies in its place then, and Serve doesn't return.
+// Serve runs a server as a dedicated process, as Main and troupe serve do. It opens the configured log, which replaces o.Log, handles
+// signals and tunes the Go runtime. Once the server has started, started may print information for the user to out.
 //
-// The process must end then: a server that was stopped while it started, or whose disk has failed, is left as it is.
+// Serve returns nil after SIGTERM or SIGINT, and otherwise the reason why the server failed to start or cannot continue. If an operator
+// requests a restart (POST /restart), the process re-executes the binary at its original path and Serve does not return.
+//
+// The process must exit after Serve returns, because a server that was stopped during startup, or whose disk has failed, is not cleaned
+// up.
 func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
 	r := restart.New()
 	err := serve(r, o, warnings, started)
@@ -31,7 +33,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 	return err
 }
 
-// errRestart is how serving ends if the process is to go on as another program.
+// errRestart means that the process must re-execute its binary.
 var errRestart = errors.New("the server restarts")
 
 func serve(r *restart.Restarter, o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
@@ -41,12 +43,12 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	}
 	stop := processSignals(log)
 	defer func() {
-		if log.close() == nil { // else both may lead to the same reader, who has been waited for
+		if log.close() == nil { // otherwise stdout may share the hung reader, so do not wait again
 			output.Stdout().Flush(logPatience)
 		}
 	}()
 	stdlog.SetFlags(0)
-	stdlog.SetOutput(Component(log.logger, "library")) // what libraries print would wait for a reader that hangs
+	stdlog.SetOutput(Component(log.logger, "library")) // otherwise library output would block on a hung reader
 	for _, w := range warnings {
 		log.logger.Warn().Str(componentField, "configuration").Msg(w.String())
 	}
@@ -63,7 +65,7 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	return s.serveUntil(stop, func() { started(output.Stdout(), s) })
 }
 
-// joinUntil finds the ensemble of a server that is to join one. If stop is closed before, the configuration is as it was.
+// joinUntil finds the ensemble of a server that is configured to join one. If stop is closed first, it returns the options unchanged.
 func joinUntil(stop <-chan struct{}, o Options) (Options, error) {
 	if !o.Config.Pending() {
 		return o, nil
@@ -95,7 +97,7 @@ func (s *Server) serveUntil(stop <-chan struct{}, started func()) error {
 		return s.stopStart(start)
 	}
 	select {
-	case <-stop: // both came at once
+	case <-stop: // both happened at the same time
 		start <- err
 		return s.stopStart(start)
 	default:
@@ -118,11 +120,12 @@ func (s *Server) serveUntil(stop <-chan struct{}, started func()) error {
 			return errRestart
 		}
 	case err := <-s.Failed():
-		return fmt.Errorf("stopped: %w", err) // nothing more is written: only a new start knows what is on disk
+		return fmt.Errorf("stopped: %w", err) // nothing more is written, because only a restart can determine what is on disk
 	}
 }
 
-// stopStart stops a server that starts. A long recovery isn't waited for: it has told nobody anything, and the next one begins anew.
+// stopStart stops a server during startup. It does not wait for a long recovery, which has no external effects yet and simply runs
+// again at the next start.
 func (s *Server) stopStart(start <-chan error) error {
 	select {
 	case err := <-start:

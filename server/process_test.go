@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// startingServer is a server whose start waits in listen.
+// startingServer returns a server whose start blocks in listen.
 func startingServer(t *testing.T, listen func(string) (engine.Acceptor, error)) *Server {
 	t.Helper()
 	c, _, err := config.Load("", nil, map[string]string{"clientPort": "0", "admin.enableServer": "false"})
@@ -23,7 +23,7 @@ func startingServer(t *testing.T, listen func(string) (engine.Acceptor, error)) 
 	return s
 }
 
-// TestStopDuringStart: a stop that comes too early isn't forgotten, and is no failure.
+// TestStopDuringStart checks that a stop during startup takes effect and is not reported as a failure.
 func TestStopDuringStart(t *testing.T) {
 	for _, end := range []error{nil, errors.New("can't listen")} {
 		stop, inside := make(chan struct{}), make(chan struct{})
@@ -45,7 +45,7 @@ func TestStopDuringStart(t *testing.T) {
 	}
 }
 
-// TestStartFails: the reason reaches the caller.
+// TestStartFails checks that the cause of a failed start reaches the caller.
 func TestStartFails(t *testing.T) {
 	want := errors.New("can't listen")
 	s := startingServer(t, func(string) (engine.Acceptor, error) { return nil, want })

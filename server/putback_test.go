@@ -15,17 +15,17 @@ import (
 	"github.com/troupekeeper/troupe/server/putback"
 )
 
-// world is an ensemble with a client, and what the last server has had on disk at some moment.
+// world is an ensemble with a client, and a saved copy of the last server's state on disk.
 type world struct {
 	*Embedded
 	t      *testing.T
-	ctx    context.Context //nolint:containedctx // it is that of the test
+	ctx    context.Context //nolint:containedctx // it is the test's context
 	client *client.Client
 	events chan client.Event
 	backup *tree.Tree
 }
 
-// filled rejects each node without data, and so takes part in each put.
+// filled rejects every node without data, so it has to inspect every restored node.
 var filled = custom.Spec{ID: "filled", Place: custom.BeforeProposal, Policy: custom.Refuse, New: func(*custom.Env) (custom.Stage, error) {
 	return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 		for i := range batch {
@@ -88,7 +88,7 @@ func (w *world) delete(paths ...string) {
 	}
 }
 
-// save makes the present state of the last server the backup.
+// save stores the current state of the last server as the backup.
 func (w *world) save() {
 	w.t.Helper()
 	n := w.Len()
@@ -101,13 +101,13 @@ func (w *world) save() {
 	w.must(errors.Join(r.Log.Close(), store.Close()))
 	w.backup = r.Tree
 	w.must(w.StartServer(w.ctx, n))
-	// A client that hasn't noticed yet that its server was gone loses one request to the old connection.
+	// A client that has not yet noticed its server's restart loses one request on the old connection.
 	if err := w.client.Sync(w.ctx, "/"); !errors.Is(err, client.ErrConnectionLoss) {
 		w.must(err)
 	}
 }
 
-// target is the ensemble through the last server.
+// target returns the ensemble as a restore target, through the last server.
 func (w *world) target() putback.Target {
 	w.t.Helper()
 	s := w.Server(w.Len())
@@ -120,7 +120,7 @@ func (w *world) target() putback.Target {
 	}}
 }
 
-// compare wants each node at and below a path to be as in the backup, but with counters that have not gone back.
+// compare checks that a subtree matches the backup, except that its version counters must not have decreased.
 func (w *world) compare(now *tree.Tree, path string) {
 	w.t.Helper()
 	then, _ := w.backup.LookupString(path)
@@ -144,7 +144,7 @@ func (w *world) compare(now *tree.Tree, path string) {
 	}
 }
 
-// grow makes a subtree in which each counter has moved.
+// grow creates a subtree in which every counter has advanced.
 func (w *world) grow() {
 	w.t.Helper()
 	w.create(client.Persistent, "/app", "/ab", "/app/a", "/app/leaf", "/app/many", "/app/same")

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// startRecovery starts the service behind troupe recover, and its background work.
+// startRecovery starts the service that implements troupe recover, and its background task.
 func (s *Server) startRecovery() *recovery.Service {
 	system := s.runtime.System
 	o := recovery.Options{

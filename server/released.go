@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// Names of the configuration for programs that import them from here.
+// Aliases of configuration types, for programs that import them from this package.
 type (
 	// Config is config.Config.
 	//

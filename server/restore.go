@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// restores lets this server restore backups into its ensemble.
+// restores creates the service that restores backups into this server's ensemble.
 func (s *Server) restores(backups *backup.Service) *restore.Service {
 	role := actors.StandaloneName()
 	if s.board != nil {
@@ -35,7 +35,7 @@ func (s *Server) restores(backups *backup.Service) *restore.Service {
 	})
 }
 
-// beginWithBackup gives a server its first data. One that has data is left alone, and doesn't start.
+// startFromBackup loads a backup as the server's initial data. A server that already has data is left unchanged and fails to start.
 func (s *Server) beginWithBackup() error {
 	if s.o.Restore == "" {
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// post returns the status of the answer, its header and its text.
+// post returns the status, header and body of the response.
 func post(t *testing.T, url string, body []byte) (status int, header http.Header, text string) {
 	t.Helper()
 	r, err := http.NewRequest(http.MethodPost, url, bytes.NewReader(body))
@@ -47,7 +47,7 @@ func connectTo(t *testing.T, servers ...string) *client.Client {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	c, err := client.Connect(ctx, client.Options{Servers: servers})
-	for err != nil && ctx.Err() == nil { // after a restore servers begin again
+	for err != nil && ctx.Err() == nil { // the servers restart their roles after a restore
 		c, err = client.Connect(ctx, client.Options{Servers: servers})
 	}
 	if err != nil {
@@ -57,8 +57,8 @@ func connectTo(t *testing.T, servers ...string) *client.Client {
 	return c
 }
 
-// TestRestoreOfARunningEnsemble goes through it as an operator does: a backup, a mistake, a look at what would change, the restore by way
-// of any member; and as scripts for ZooKeeper do, which ask each server.
+// TestRestoreOfARunningEnsemble follows an operator's steps: a backup, a mistake, a dry run, and a restore through any member. It also
+// sends the restore to every server, as scripts for ZooKeeper do.
 func TestRestoreOfARunningEnsemble(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 3, Keys: map[string]string{"DigestAuthenticationProvider.superDigest": superDigest}})
 	if err != nil {
@@ -100,7 +100,7 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 		t.Errorf("a backup that was cut off: %d %s", status, text)
 	}
 	for n := 1; n <= 3; n++ {
-		connectTo(t, e.Address(n)) // it has found the leader after the restore
+		connectTo(t, e.Address(n)) // wait until it has found the leader after the restore
 		status, header, text := post(t, admin(n, "/commands/restore"), []byte(backup))
 		if status != 200 || !strings.Contains(text, `"last_zxid":"`+header["Last_zxid"][0]+`"`) {
 			t.Fatalf("server %d: %d %s", n, status, text)
@@ -109,14 +109,14 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 			continue
 		}
 		_, err := c.Exists(ctx, "/app")
-		for errors.Is(err, client.ErrConnectionLoss) { // the servers are just beginning again
+		for errors.Is(err, client.ErrConnectionLoss) { // the servers are restarting their roles
 			_, err = c.Exists(ctx, "/app")
 		}
 		if !errors.Is(err, messages.ErrSessionExpired) {
 			t.Errorf("a session outlives the restore: %v", err)
 		}
 		c = connectTo(t, e.Addresses()...)
-		create("/later", client.Persistent) // which the calls of the other servers must not undo
+		create("/later", client.Persistent) // the requests to the other servers must not undo this
 	}
 	for n := 1; n <= 3; n++ {
 		one := connectTo(t, e.Server(n).ClientAddress())
@@ -135,8 +135,8 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 	}
 }
 
-// TestNewEnsembleBeginsWithABackup: its members are given the same file, it goes on above all zxids in it, and a server with data is left
-// alone.
+// TestNewEnsembleBeginsWithABackup starts all members from the same backup. The ensemble must continue above all zxids in the backup,
+// and a server that has data must be left unchanged.
 func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 	folder := t.TempDir()
 	old := tree.New()
@@ -171,7 +171,7 @@ func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 	}
 }
 
-// TestMemberAwayDuringARestore has the old data on its disk when it comes back, and takes the restored ones over.
+// TestMemberAwayDuringARestore checks that a member that returns with the old data on its disk adopts the restored data.
 func TestMemberAwayDuringARestore(t *testing.T) {
 	e, err := Embed(t.Context(), EmbedOptions{Servers: 3, Keys: map[string]string{
 		"DigestAuthenticationProvider.superDigest": superDigest, "tickTime": "300", "syncLimit": "8",
@@ -185,10 +185,10 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 	if _, err := c.Create(t.Context(), "/old", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.Close() // the restore would wait for its timeout
+	_ = c.Close() // otherwise the restore would wait for the session's timeout
 	away := e.Leader()%3 + 1
 	e.StopServer(away)
-	// The member that is away could still be serving sessions, so new ones wait.
+	// The unreachable member could still be serving sessions, so new ones must wait.
 	status, _, text := post(t, "http://"+e.Server(e.Leader()).AdminAddress()+"/restore?progress", []byte(backup))
 	if status != 200 || !strings.Contains(text, restore.PhaseWait) || !strings.Contains(text, `"outcome"`) {
 		t.Fatalf("%d %s", status, text)

@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// wallClock is the machine's clock, whose time of day a test sets ahead.
+// wallClock is the real clock with a wall time that a test can advance.
 type wallClock struct {
 	engine.Clock
 	ahead atomic.Int64 // milliseconds
@@ -28,7 +28,7 @@ func (c *wallClock) WallMs() int64 { return c.Clock.WallMs() + c.ahead.Load() }
 
 func (c *wallClock) pass(d time.Duration) { c.ahead.Add(d.Milliseconds()) }
 
-// scheduled is a server that writes, and whose schedule a test looks at by a clock of its own.
+// scheduled is a server with a writing client and a backup schedule on a test-controlled clock.
 type scheduled struct {
 	*testing.T
 	*backup.Schedule
@@ -75,11 +75,11 @@ func (s *scheduled) files() []archive.File {
 	return files
 }
 
-// TestBackupsAreSavedOnTime looks at the schedule twice an hour: there is one new backup each time, old ones go but for that of
-// a person, and each moment since the oldest can be had from the folder.
+// TestBackupsAreSavedOnTime runs the schedule every half hour. There must be one new backup per hour, old backups must be deleted
+// except for a manual one, and every state since the oldest backup must be recoverable from the directory.
 func TestBackupsAreSavedOnTime(t *testing.T) {
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 3})
-	nodes := map[messages.Zxid]int{} // by the last transaction
+	nodes := map[messages.Zxid]int{} // by last zxid
 	for half := range 12 {
 		saved := s.Failures()
 		newest, _ := s.Last()
@@ -101,7 +101,7 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 	}
 	s.Check(t.Context())
 	s.write()
-	s.Check(t.Context()) // the log file that the backup has ended is copied now
+	s.Check(t.Context()) // copies the log segment that the backup closed
 	files := s.files()
 	if len(files) != 4 {
 		t.Fatalf("%d backups are left, want 3 and the one of a person", len(files))
@@ -126,12 +126,13 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 	}
 }
 
-// TestFailedBackupIsTriedAgain lets the folder's disk fail, then lose a bit: there is no backup under a name, and a later one is good.
+// TestFailedBackupIsTriedAgain injects disk failures into the backup directory. No failed backup may appear under its final name, and a
+// later attempt must succeed.
 func TestFailedBackupIsTriedAgain(t *testing.T) {
 	s := newScheduled(t, config.Schedule{At: 3 * time.Hour}, config.Retention{Age: time.Hour})
 	s.disk.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull})
 	s.Check(t.Context())
-	s.Check(t.Context()) // too soon for another try
+	s.Check(t.Context()) // too soon for a retry
 	if _, ok := s.Last(); ok || s.Failures() != 1 || len(s.files()) != 0 {
 		t.Errorf("on a full disk: %d failures, files %v", s.Failures(), s.files())
 	}
@@ -152,7 +153,7 @@ func TestFailedBackupIsTriedAgain(t *testing.T) {
 	}
 }
 
-// TestDue compares times of day, also on the days on which a clock is changed.
+// TestDue checks schedules by time of day, including days on which daylight saving time changes.
 func TestDue(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// schemes are the authentication schemes beside ip and digest: those of the program that embeds the server, "ensemble" if this one has a
-// name, and "x509" and "sasl" if the configuration asks for them and the program has none of its own.
+// schemes returns the authentication schemes other than ip and digest. These are the embedding application's providers, "ensemble" if
+// the ensemble has a name, and "x509" and "sasl" if they are configured and the application does not provide them.
 func (s *Server) schemes() ([]auth.Provider, error) {
 	list := slices.Clone(s.o.Providers)
 	if s.config.AsksForEnsembles() {
@@ -44,7 +44,7 @@ func (s *Server) schemes() ([]auth.Provider, error) {
 	return list, nil
 }
 
-// loginRead logs for a component that a changed login configuration was read again, or can't be.
+// loginRead returns a function that logs the result of reloading a component's JAAS configuration.
 func (s *Server) loginRead(component string) func(error) {
 	return func(err error) {
 		if err != nil {

@@ -13,12 +13,13 @@ import (
 	"github.com/troupekeeper/troupe/server/output"
 )
 
-// processSignals obeys the signals of a process that does nothing but serve, up to its very end, so that none changes its exit code:
+// processSignals handles the signals of a dedicated server process. It keeps handling them until the process exits, so that a late
+// signal cannot change the exit code:
 //
-//	SIGTERM, SIGINT   stop is closed. A further SIGTERM changes nothing, as service managers and wrappers may both send one; a
-//	                  further SIGINT is a person's, who doesn't want to wait: the process ends at once, with exit code 1
-//	SIGHUP            the log file is opened anew; nothing ends, also when it comes from a terminal that is closed
-//	SIGQUIT           what all goroutines do is printed on standard error
+//   - SIGTERM or SIGINT closes stop. Another SIGTERM is ignored, because a service manager and a wrapper may both send one. Another
+//     SIGINT comes from an impatient user, so the process exits immediately with code 1.
+//   - SIGHUP reopens the log file. It never stops the server, even if it comes from a closed terminal.
+//   - SIGQUIT prints the stacks of all goroutines to standard error.
 func processSignals(log *logOutput) (stop <-chan struct{}) {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
@@ -44,7 +45,7 @@ func processSignals(log *logOutput) (stop <-chan struct{}) {
 	return stopping
 }
 
-// hangUp is what SIGHUP asks of the log.
+// hangUp reopens the log in response to SIGHUP.
 func (l *logOutput) hangUp() {
 	switch err := l.reopen(); {
 	case err != nil:
@@ -61,7 +62,7 @@ func dumpGoroutines(out *output.Writer) {
 	var text bytes.Buffer
 	now := time.Now().UTC().Format(logTimeFormat)
 	fmt.Fprintf(&text, "%s SIGQUIT: %d goroutines of process %d\n\n", now, runtime.NumGoroutine(), os.Getpid())
-	const asPanic = 2 // the format of a panic, with how long each has waited
+	const asPanic = 2 // the format of a panic, including how long each goroutine has been blocked
 	if err := pprof.Lookup("goroutine").WriteTo(&text, asPanic); err != nil {
 		fmt.Fprintln(&text, err)
 	}

@@ -13,12 +13,12 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// forest is a server with a client that looks through its tree.
+// forest is a server with a client that traverses its tree.
 type forest struct {
 	*client.Client
 	t   *testing.T
 	e   *Embedded
-	ctx context.Context //nolint:containedctx // it is that of the test
+	ctx context.Context //nolint:containedctx // it is the test's context
 }
 
 func newForest(t *testing.T) *forest {
@@ -51,7 +51,7 @@ func (f *forest) must(err error) {
 	}
 }
 
-// plant makes nodes.
+// plant creates nodes.
 func (f *forest) plant(paths ...string) {
 	f.t.Helper()
 	for some := range slices.Chunk(paths, 500) {
@@ -106,7 +106,7 @@ func TestDeleteTree(t *testing.T) {
 	}
 }
 
-// TestDeleteTreeKeepsToTheACLs: a node that one may not read can be deleted without children only.
+// TestDeleteTreeKeepsToTheACLs checks that a node without read permission can be deleted only if it has no children.
 func TestDeleteTreeKeepsToTheACLs(t *testing.T) {
 	f := newForest(t)
 	f.plant("/a", "/a/hidden", "/a/kept", "/a/kept/x")
@@ -172,7 +172,7 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestPagesOfManyChildren: the pages are in order also where the server has to put the children in order first.
+// TestPagesOfManyChildren checks that pages are in order even if the server has to sort the children first.
 func TestPagesOfManyChildren(t *testing.T) {
 	f := newForest(t)
 	const many = 3000

@@ -2,7 +2,7 @@ package server
 
 import "testing"
 
-// Memory is given back once after each burst: in the first quiet moment, or when the heap has no use for it any more.
+// Memory is released once after each burst: at the first idle check, or when the heap no longer needs it.
 func TestMemoryGoesBackAfterABurst(t *testing.T) {
 	const mib = 1 << 20
 	w := heapWatch{left: 20 * mib, cycles: 5}
@@ -10,16 +10,16 @@ func TestMemoryGoesBackAfterABurst(t *testing.T) {
 		held, goal, cycles uint64
 		due                bool
 	}{
-		{held: 30 * mib, goal: 60 * mib, cycles: 5},               // quiet, and nothing to give back
-		{held: 300 * mib, goal: 300 * mib, cycles: 9},             // a burst: collections run
-		{held: 300 * mib, goal: 300 * mib, cycles: 9, due: true},  // the quiet after it
+		{held: 30 * mib, goal: 60 * mib, cycles: 5},               // idle, with nothing to release
+		{held: 300 * mib, goal: 300 * mib, cycles: 9},             // a burst, so the garbage collector runs
+		{held: 300 * mib, goal: 300 * mib, cycles: 9, due: true},  // idle after the burst
 		{held: 700 * mib, goal: 600 * mib, cycles: 12},            // more than the heap will use
-		{held: 610 * mib, goal: 600 * mib, cycles: 14},            // it has used that up
-		{held: 700 * mib, goal: 600 * mib, cycles: 16},            // more again
-		{held: 700 * mib, goal: 600 * mib, cycles: 18, due: true}, // for long
-		{held: 700 * mib, goal: 600 * mib, cycles: 20},            // not at each look
+		{held: 610 * mib, goal: 600 * mib, cycles: 14},            // the heap has grown into it
+		{held: 700 * mib, goal: 600 * mib, cycles: 16},            // excess again
+		{held: 700 * mib, goal: 600 * mib, cycles: 18, due: true}, // the excess persists
+		{held: 700 * mib, goal: 600 * mib, cycles: 20},            // not released at every check
 		{held: 1900 * mib, goal: 1900 * mib, cycles: 25},          // a large tree
-		{held: 1940 * mib, goal: 1900 * mib, cycles: 27},          // is never exactly at the goal
+		{held: 1940 * mib, goal: 1900 * mib, cycles: 27},          // a large heap is never exactly at its goal
 		{held: 1940 * mib, goal: 1900 * mib, cycles: 29},
 	} {
 		if due := w.due(heapLook{look.held, look.goal, look.cycles}); due != look.due {

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// agentsVersion is what agents expect of the line, together: Datadog takes the numbers up to the first hyphen, Metricbeat what stands
-// before the comma, and the date behind "built on".
+// agentsVersion combines what monitoring agents expect of the version line. Datadog reads the numbers up to the first hyphen.
+// Metricbeat reads the text before the comma and the date after "built on".
 var agentsVersion = regexp.MustCompile(`^(\d+\.\d+\.\d+)-[^,]*, built on (\d{4}-\d\d-\d\d \d\d:\d\d UTC)$`)
 
-// TestVersionText: whatever a build knows, the line has a version and a date.
+// TestVersionText checks that the line has a version and a date, whatever build information is available.
 func TestVersionText(t *testing.T) {
 	written := time.Date(2026, 5, 6, 7, 8, 9, 0, time.UTC)
 	vcs := func(pairs ...string) *debug.BuildInfo {

@@ -15,7 +15,8 @@ import (
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
-// TestRolesOfRoutes: with a user in the configuration each path at both ports asks for the role that fits what it tells, but for probes.
+// TestRolesOfRoutes checks that once a user is configured, every route on both ports requires the appropriate role, except for the
+// probes.
 func TestRolesOfRoutes(t *testing.T) {
 	env := idleEnvironment(t)
 	digest, err := auth.NewDigest("", "")
@@ -63,11 +64,11 @@ func TestRolesOfRoutes(t *testing.T) {
 		{"GET", a.Address() + "/commands/stat_reset", 401, 403, 200, 200},
 		{"GET", a.Address() + "/commands/stmk?traceMask=1", 401, 403, 200, 200},
 		{"POST", a.Address() + "/commands/move_leader", 401, 403, 200, 200},
-		{"GET", a.Address() + "/commands/snapshot", 401, 403, 403, 503}, // nobody leads
+		{"GET", a.Address() + "/commands/snapshot", 401, 403, 403, 503}, // there is no leader
 		{"GET", a.Address() + "/backup", 401, 403, 403, 503},
 		{"POST", a.Address() + "/commands/restore", 401, 403, 403, 415},
 		{"POST", a.Address() + "/restore", 401, 403, 403, 503},
-		{"POST", a.Address() + "/restore?dry-run=true", 401, 403, 403, 400}, // a slip that must not restore
+		{"POST", a.Address() + "/restore?dry-run=true", 401, 403, 403, 400}, // a misspelled parameter must not start a restore
 		{"GET", a.Address() + "/feed?after=x", 401, 403, 403, 400},
 	} {
 		for user, want := range map[string]int{"": c.nobody, "vera:pw": c.viewer, "otto:pw": c.operator, "super:secret": c.super} {
@@ -91,12 +92,12 @@ func TestRolesOfRoutes(t *testing.T) {
 	}
 }
 
-// elsewhere is a listener that the network reaches.
+// remoteListener is a listener with a non-loopback address.
 type elsewhere struct{ net.Listener }
 
 func (elsewhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 8080} }
 
-// TestOpenPortsAreNamed: the start says what strangers can do, where there can be strangers and they are not asked who they are.
+// TestOpenPortsAreNamed checks the startup warning about ports that unauthenticated clients can reach over the network.
 func TestOpenPortsAreNamed(t *testing.T) {
 	var log bytes.Buffer
 	env := idleEnvironment(t)

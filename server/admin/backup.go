@@ -16,15 +16,15 @@ import (
 	"github.com/troupekeeper/troupe/server/backup"
 )
 
-// backupWrite is how long a reader may take nothing of a backup before it is left.
+// backupWriteTimeout is how long a client may stall while downloading a backup before it is disconnected.
 const backupWrite = time.Minute
 
-// streams are the commands whose answer isn't a JSON document, by their primary names.
+// streams returns the handlers of the commands whose response is not a JSON document, by primary name.
 func (a *Server) streams() map[string]http.HandlerFunc {
 	return map[string]http.HandlerFunc{"snapshot": a.snapshotCommand(), "restore": a.restoreCommand()}
 }
 
-// backupRoute answers with a backup of the ensemble. If that fails, ?allow_incomplete falls back to this server's own data.
+// backupRoute sends a backup of the ensemble. If that fails, ?allow_incomplete falls back to this server's own data.
 func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	allowIncomplete, err := flag(r.URL.Query(), "allow_incomplete")
 	if err != nil {
@@ -40,8 +40,8 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	a.sendBackup(w, stream)
 }
 
-// storedRootACL returns the ACL of / on disk, for a request to save that data from a server that does not serve. Read-only mode would
-// decide by the same ACL.
+// storedRootACL returns the ACL of / on disk, for a request to back up the data of a server that is not serving. Read-only mode would
+// apply the same ACL.
 func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 	if r.URL.Path != "/backup" || a.env.Store == nil || a.env.View() != nil {
 		return nil, false
@@ -60,7 +60,7 @@ func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 	return messages.WorldACL(messages.PermAll), true
 }
 
-// ensembleRoute answers GET /restore?ensemble with the id of the ensemble that a restore would write to; "" if it has none yet.
+// ensembleRoute responds to GET /restore?ensemble with the id of the ensemble that a restore would write to, or "" if it has none yet.
 func (a *Server) ensembleRoute(w http.ResponseWriter) {
 	id := ""
 	if a.env.Store != nil && a.env.Store.EnsembleID() != 0 {
@@ -69,13 +69,13 @@ func (a *Server) ensembleRoute(w http.ResponseWriter) {
 	a.writeJSON(w, http.StatusOK, map[string]string{"ensemble": id})
 }
 
-// takeBackup has a backup made, however long that takes, and notes in the audit log who has asked for it.
+// takeBackup takes a backup without a time limit and records the caller in the audit log.
 func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncomplete bool) (*backup.Stream, error) {
 	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
 	stream, err := (*backup.Stream)(nil), backup.ErrNoLeader
-	if !allowIncomplete || a.env.View() != nil { // the stored ACL of / authorises only the stored data
+	if !allowIncomplete || a.env.View() != nil { // the stored ACL of / authorizes access only to the stored data
 		stream, err = a.env.Backups.Take(r.Context())
 	}
 	switch {
@@ -103,7 +103,7 @@ func backupStatus(err error) int {
 	return http.StatusInternalServerError
 }
 
-// sendBackup sends the file. Who reads it notices by the length when it breaks off.
+// sendBackup sends the backup file. The client detects a truncated transfer from Content-Length.
 func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 	h := w.Header()
 	h.Set("Content-Type", "application/octet-stream")
@@ -136,16 +136,16 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 	}
 }
 
-// backupHeaders are those that ZooKeeper's command snapshot gives.
+// backupHeaders sets the headers that ZooKeeper's snapshot command sends.
 func backupHeaders(h http.Header, stream *backup.Stream) {
-	h["last_zxid"] = []string{stream.Info.Zxid.String()} // as ZooKeeper writes them: scripts search for these very letters
+	h["last_zxid"] = []string{stream.Info.Zxid.String()} // not canonicalized, because scripts match ZooKeeper's exact spelling
 	h["snapshot_size"] = []string{strconv.FormatInt(stream.Bytes, 10)}
 	h.Set("Cache-Control", "no-store")
 	h.Set("X-Content-Type-Options", "nosniff")
 }
 
-// snapshotCommand is ZooKeeper's command snapshot: the same file as that of backupRoute, with that command's switch, limit, and form of
-// errors.
+// snapshotCommand implements ZooKeeper's snapshot command. It sends the same file as backupRoute, but uses that command's enable
+// setting, rate limit and error format.
 func (a *Server) snapshotCommand() http.HandlerFunc {
 	about, _ := command.Find("snapshot")
 	limit := newRateLimit(a.env, a.env.Config.Admin)
@@ -176,7 +176,7 @@ func (a *Server) snapshotCommand() http.HandlerFunc {
 	}
 }
 
-// writeCommand answers as a command does that has nothing to tell but what is wrong.
+// writeCommand writes a command response that contains only the error, if any.
 func (a *Server) writeCommand(w http.ResponseWriter, about command.Info, status int, problem string) {
 	body, err := command.RejectionJSON(about.Names[0], problem)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 )
 
-// backupMetrics are those of the schedule; there are none without one.
+// backupMetrics returns the metrics of scheduled backups, or nil if no schedule is configured.
 func backupMetrics(env *command.Environment) []prometheus.Collector {
 	if env.LastBackup == nil {
 		return nil

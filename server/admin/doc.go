@@ -1,9 +1,8 @@
-// Package admin is how operators reach a running server: commands over HTTP and as four-letter words, health, metrics for
-// Prometheus, and the change feed as a stream.
+// Package admin gives operators access to a running server: commands over HTTP and as four-letter words, health probes, Prometheus
+// metrics and the change feed.
 //
-// What comes in: HTTP requests at the ports that the configuration names, and four-letter words that the server's connections
-// pass on. What goes out: answers. What the commands do stands in the package command; here they only get their way in.
+// It handles HTTP requests on the configured ports, and four-letter words that client connections forward to it. The commands
+// themselves are implemented in package command.
 //
-// What must always hold: these front ends stand outside of the pipeline. A slow answer costs the operator an error and no client
-// anything.
+// These front ends run outside the request pipeline. A slow command returns an error to the operator and does not delay clients.
 package admin

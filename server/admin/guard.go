@@ -12,16 +12,17 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// A port on loopback has no password: whoever has an account on the machine may use it, and nobody else. A browser on the machine is a
-// way in for others, as pages from anywhere run in it. Two rules close that way:
+// A loopback port has no password, so only users with an account on the machine can use it. A local browser could give outsiders
+// access, because it runs pages from anywhere. Two rules prevent that:
 //
-//   - To read an answer, a page has to be of the server's own origin. A page gets there by a name of its own that is resolved to
-//     127.0.0.1 from the second time on ("DNS rebinding"), and only the header Host tells. So a port on loopback answers only to
-//     names that are loopback's, or that the configuration has.
-//   - To change something no answer is needed. So what changes something is refused to pages of other origins, on all addresses.
+//   - To read a response, a page must have the server's origin. It can achieve this with a host name of its own that later resolves to
+//     127.0.0.1 (DNS rebinding), which only the Host header reveals. A loopback port therefore accepts only loopback names and
+//     configured names.
+//   - A request can change something without reading the response. Such requests are therefore refused, on all addresses, if they come
+//     from a page of another origin.
 
-// OnlyKnownNames lets requests pass that ask a port on loopback by a name of loopback or of the configuration. A port on another
-// address is asked by whatever name leads there.
+// OnlyKnownNames restricts a loopback port to requests whose Host is a loopback name or a configured name. A port on any other address
+// accepts every name.
 func OnlyKnownNames(c config.Admin, address string, listener net.Addr, next http.Handler) http.Handler {
 	if tcp, ok := listener.(*net.TCPAddr); !ok || !tcp.IP.IsLoopback() {
 		return next
@@ -42,9 +43,9 @@ func isKnown(name string, known []string) bool {
 	return slices.Contains(known, "*") || slices.ContainsFunc(known, func(k string) bool { return hostName(k) == name })
 }
 
-// onlySafeNames is for what a port tells and does for everybody on a network. A page of a stranger can lead a browser to that port by a
-// name of its own, and counts as the port's own page then. So the name must be an address, the machine's own name, or one that the
-// configuration has. Where people log in that page has no credentials, and every name will do.
+// onlySafeNames protects routes that are open to everyone on a network against DNS rebinding, in which a malicious page directs a
+// browser to the port under the page's own host name and so becomes same-origin. The Host must be an IP address, the machine's name or
+// a configured name. The check is unnecessary if a login is required, because such a page has no credentials.
 func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.HandlerFunc {
 	short, _, _ := strings.Cut(machine, ".")
 	known := append([]string{machine, short}, c.AllowedHosts...)
@@ -61,8 +62,7 @@ func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.H
 	}
 }
 
-// hostName is the host of a header Host, which may have a port, in the form in which names are compared. An HTTP/1.0 client may leave
-// it out.
+// hostName normalizes a Host header for comparison and removes its port. An HTTP/1.0 client may omit the header.
 func hostName(host string) string {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -71,7 +71,7 @@ func hostName(host string) string {
 	return strings.ToLower(strings.TrimSuffix(host, "."))
 }
 
-// sameOrigin answers a request to change something that a page of another origin may have made, and tells whether it did not have to.
+// sameOrigin reports whether a state-changing request may proceed. It rejects the request if it may come from a page of another origin.
 func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 	if !fromElsewhere(r) && !hidesOrigin(r) {
 		return true
@@ -81,7 +81,7 @@ func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// ownPages keeps pages of other origins from what they could not read, but hold open.
+// sameOriginOnly rejects cross-origin requests. Their pages could not read the response, but could hold it open.
 func ownPages(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fromElsewhere(r) {
@@ -92,15 +92,15 @@ func ownPages(next http.Handler) http.Handler {
 	})
 }
 
-// fromElsewhere tells whether the browser says that a page of another origin asks.
+// isCrossOrigin reports whether the browser marks the request as coming from a page of another origin.
 func fromElsewhere(r *http.Request) bool {
 	asked := *r
-	asked.Method = http.MethodPost // the library lets pass what is asked with GET, and some of that changes something here
+	asked.Method = http.MethodPost // the library allows every GET, but some GET routes here change state
 	return new(http.CrossOriginProtection).Check(&asked) != nil
 }
 
-// hidesOrigin tells of a browser that doesn't say which page has made it ask with GET: without TLS, and elsewhere than on loopback, a
-// picture's address gives away nothing but, perhaps, the page in Referer.
+// hidesOrigin reports whether a browser sent the request without identifying this server as the page's origin. Without TLS and outside
+// loopback, a GET such as an image load carries no origin information except, possibly, Referer.
 func hidesOrigin(r *http.Request) bool {
 	h := r.Header
 	if h.Get("Sec-Fetch-Site") != "" || h.Get("Origin") != "" || !strings.HasPrefix(h.Get("User-Agent"), "Mozilla/") {

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestNamesOnLoopback: a page that has led a browser to loopback by a name of its own reads nothing there, whatever it asks for.
+// TestNamesOnLoopback checks that a page that reaches a loopback port through DNS rebinding cannot read any route.
 func TestNamesOnLoopback(t *testing.T) {
 	env := idleEnvironment(t)
 	env.Config.Admin.AllowedHosts = []string{"Admin.Example"}
@@ -68,7 +68,7 @@ func TestNamesOnLoopback(t *testing.T) {
 	}
 }
 
-// TestNamesElsewhere: a port that the network reaches is asked by names that only the network knows.
+// TestNamesElsewhere checks that a non-loopback port accepts any host name.
 func TestNamesElsewhere(t *testing.T) {
 	next := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
 	for _, ip := range []string{"0.0.0.0", "::", "10.0.0.1"} {
@@ -80,7 +80,8 @@ func TestNamesElsewhere(t *testing.T) {
 	}
 }
 
-// TestCrossOrigin: a page in an operator's browser can't let commands act, with POST or GET; the operator can, and so can curl.
+// TestCrossOrigin checks that a foreign page in an operator's browser cannot run state-changing commands with POST or GET, while the
+// operator and curl can.
 func TestCrossOrigin(t *testing.T) {
 	env := idleEnvironment(t)
 	commands := &httpCommands{env: env, authorizer: (&Server{env: env}).newAuthorizer(false), base: "/commands"}
@@ -123,7 +124,7 @@ func TestCrossOrigin(t *testing.T) {
 	}
 }
 
-// TestSafeNames: on a network, too, a page that has led a browser here by a name of its own gets nothing from the console.
+// TestSafeNames checks that the console is protected against DNS rebinding on non-loopback addresses too.
 func TestSafeNames(t *testing.T) {
 	env := idleEnvironment(t)
 	answer := func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }

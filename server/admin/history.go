@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	historyCall     = "audited-sessions" // asks a member who some sessions belonged to
-	historyPatience = time.Hour          // for one answer: a long log is read slowly
-	auditPatience   = 20 * time.Second   // for the members to look into their audit logs
-	historyUsual    = 50                 // changes, unless the caller says how many
+	historyCall     = "audited-sessions" // looks up the owners of sessions on a member
+	historyPatience = time.Hour          // per response, because reading a long log is slow
+	auditPatience   = 20 * time.Second   // for the members to search their audit logs
+	historyUsual    = 50                 // number of changes, unless the caller sets a limit
 )
 
-// historyPlaces are how many histories a server reads at once.
+// historySlots limits the number of concurrent history reads.
 var historyPlaces = make(chan struct{}, 2)
 
-// place waits until a history may be read, and gives the answer time.
+// acquireHistorySlot waits for a free slot and extends the response's write deadline.
 func place(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
 	select {
 	case historyPlaces <- struct{}{}:
@@ -39,7 +39,7 @@ func place(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
 	return func() { <-historyPlaces }, true
 }
 
-// source is where this server's history lies; false if it doesn't serve.
+// source returns the source of this server's history. If the server is not serving, it sends an error and returns false.
 func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 	v := a.env.View()
 	if v == nil {
@@ -49,16 +49,16 @@ func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree}, true
 }
 
-// fail answers with an error as JSON.
+// fail sends an error as JSON.
 func (a *Server) fail(w http.ResponseWriter, status int, err error) {
 	a.writeJSON(w, status, map[string]string{"error": err.Error()})
 }
 
-// historyRoute tells what has happened to a node:
+// historyRoute returns the changes to a node:
 //
-//	GET /history?path=/app                        the newest changes
-//	GET /history?path=/app&all=true&limit=1000    also of what is below
-//	GET /history?path=/app&since=0x100000005      only from a zxid on; since_ms: from a time on, in milliseconds since 1970
+//	GET /history?path=/app                      the newest changes
+//	GET /history?path=/app&all=true&limit=1000  including descendants
+//	GET /history?path=/app&since=0x100000005    from a zxid on; since_ms takes a Unix time in milliseconds
 func (a *Server) historyRoute(w http.ResponseWriter, r *http.Request) {
 	q, err := historyQuery(r)
 	if err != nil {
@@ -116,7 +116,7 @@ func parseZxid(key, text string) (messages.Zxid, error) {
 	return messages.Zxid(n), nil
 }
 
-// historyValueRoute gives the data that a node had right after a transaction, as it was:
+// historyValueRoute returns the raw data that a node had immediately after a transaction:
 //
 //	GET /history/value?path=/app&zxid=0x100000005
 func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
@@ -152,7 +152,7 @@ func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// nameUsers adds who the sessions belonged to.
+// nameUsers adds the user and address of each change's session.
 func (a *Server) nameUsers(ctx context.Context, found *history.Changes) {
 	var sessions []messages.SessionID
 	for i := range found.Changes {
@@ -171,8 +171,8 @@ func (a *Server) nameUsers(ctx context.Context, found *history.Changes) {
 	}
 }
 
-// audited finds out who some sessions belonged to. The audit log of a change is on the server whose client has made it, so all members are
-// asked. If sessions are missing in the answer, notes say what may be the reason.
+// audited looks up the owners of sessions. A change is recorded in the audit log of the server that its client was connected to, so all
+// members are queried. If some sessions are not found, notes lists possible reasons.
 func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (users map[string]stages.AuditedSession, notes []string) {
 	users = map[string]stages.AuditedSession{}
 	if len(sessions) == 0 {
@@ -192,12 +192,12 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 	return users, problems(answers)
 }
 
-// problems says once what several members have said instead of an answer, and which ones unless it was all of them.
+// problems returns each distinct error of the members once, prefixed with their ids unless all members returned it.
 func problems[T any](answers []members.Answer[T]) (notes []string) {
 	saying := map[string][]string{}
 	for _, answer := range answers {
 		if answer.Err != nil {
-			text := strings.TrimPrefix(answer.Err.Error(), fmt.Sprintf("server %d: ", answer.ID)) // as others' errors begin
+			text := strings.TrimPrefix(answer.Err.Error(), fmt.Sprintf("server %d: ", answer.ID)) // the prefix of errors from other members
 			saying[text] = append(saying[text], strconv.Itoa(int(answer.ID)))
 		}
 	}
@@ -210,7 +210,7 @@ func problems[T any](answers []members.Answer[T]) (notes []string) {
 	return notes
 }
 
-// answerHistory lets other members ask for what this server's audit log has.
+// registerHistoryCall lets other members query this server's audit log.
 func (a *Server) answerHistory() {
 	a.env.Members.Handle(historyCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
 		var sessions []messages.SessionID

@@ -26,14 +26,14 @@ import (
 
 func writeAnswer(w io.Writer, answer any) error { return json.NewEncoder(w).Encode(answer) }
 
-// Undeletion is a line of the answer of /undelete. The last one has Finished or an Error.
+// Undeletion is one line of the /undelete response. The last line has Finished or Error set.
 type Undeletion struct {
 	Path      string `json:"path"`
-	As        string `json:"as"`      // where it is put
-	AtZxid    string `json:"at_zxid"` // of the deletion, or the transaction that was asked for
+	As        string `json:"as"`      // the destination path
+	AtZxid    string `json:"at_zxid"` // the zxid of the deletion, or the requested zxid
 	DeletedMs int64  `json:"deleted_ms,omitempty"`
 	Session   string `json:"deleted_by_session,omitempty"`
-	User      string `json:"deleted_by_user,omitempty"` // with a dry run, if the audit log has it
+	User      string `json:"deleted_by_user,omitempty"` // set in a dry run, if the audit log has it
 	putback.Undeleted
 	DryRun   bool   `json:"dry_run"`
 	Finished bool   `json:"finished"`
@@ -41,15 +41,15 @@ type Undeletion struct {
 }
 
 const (
-	servedPatience = 30 * time.Second // for a server to serve again, as after a change of leaders
-	toldEvery      = time.Second      // how far a long operation has come
+	servedPatience = 30 * time.Second // for the server to resume serving, for example after a leader change
+	toldEvery      = time.Second      // between progress reports of a long operation
 )
 
-// undeleteRoute puts a deleted subtree back, and tells how far it is in lines of JSON:
+// undeleteRoute restores a deleted subtree and reports progress as JSON lines:
 //
-//	POST /undelete?path=/app&dry_run=true        only tells what it would do
-//	POST /undelete?path=/app&as=/app-old         puts it elsewhere
-//	POST /undelete?path=/app&at=0x100000005      as it was right after a transaction
+//	POST /undelete?path=/app&dry_run=true    only reports what would be done
+//	POST /undelete?path=/app&as=/app-old     restores it at another path
+//	POST /undelete?path=/app&at=0x100000005  as it was immediately after a transaction
 func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 	q, err := historyQuery(r)
 	v := r.URL.Query()
@@ -119,7 +119,7 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, found *history
 	_ = writeAnswer(w, out)
 }
 
-// target is this ensemble for a caller who may do everything. With readOnly there is no client.
+// target returns this ensemble as a restore target, with superuser access. With readOnly, no client is connected.
 func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool) (t putback.Target, end func(), err error) {
 	t.Read = func(f func(*tree.Tree)) error { return a.readTree(ctx, f) }
 	if readOnly {
@@ -134,7 +134,7 @@ func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool
 	return t, func() { _ = t.Client.Close() }, nil
 }
 
-// readTree waits for a tree that is served.
+// readTree waits until the server is serving and then calls f with the tree.
 func (a *Server) readTree(ctx context.Context, f func(*tree.Tree)) error {
 	for began := time.Now(); ; {
 		if v := a.env.View(); v != nil {
@@ -152,7 +152,7 @@ func (a *Server) readTree(ctx context.Context, f func(*tree.Tree)) error {
 	}
 }
 
-// SubtreeRestore is a line of the answer of /restore/subtree. The last one has Finished or an Error.
+// SubtreeRestore is one line of the /restore/subtree response. The last line has Finished or Error set.
 type SubtreeRestore struct {
 	putback.Difference
 	DryRun   bool   `json:"dry_run"`
@@ -160,10 +160,10 @@ type SubtreeRestore struct {
 	Error    string `json:"error,omitempty"`
 }
 
-// subtreeRoute makes a subtree of the running ensemble what a backup has, and tells how far it is in lines of JSON. Sessions stay.
+// subtreeRoute restores a subtree of the running ensemble from a backup and reports progress as JSON lines. Sessions are kept.
 //
-//	POST /restore/subtree?path=/app&dry_run=true          the backup is the request's body; only tells what would change
-//	POST /restore/subtree?path=/app&at_zxid=0x100000005   as it was then, from this server's files and backup.dir; also at_ms
+//	POST /restore/subtree?path=/app&dry_run=true         the body is the backup; only reports what would change
+//	POST /restore/subtree?path=/app&at_zxid=0x100000005  as of that zxid (or at_ms), from this server's files and backup.dir
 func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	q, err := historyQuery(r)
 	out := SubtreeRestore{}
@@ -212,7 +212,7 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	_ = writeAnswer(w, out)
 }
 
-// backupTree builds the tree that a request names or sends.
+// backupTree builds the tree for the requested point in time, or from the uploaded backup.
 func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree, error) {
 	v, when := r.URL.Query(), archive.When{}
 	var err error
@@ -241,12 +241,12 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 	return state.Tree, nil
 }
 
-// subtreeSpare is how many bytes of the disk a backup that is sent leaves free.
+// subtreeDiskReserve is the number of bytes that an uploaded backup must leave free on disk.
 const subtreeSpare = 256 << 20
 
-var subtreeFiles atomic.Int64 // numbers the files of backups that are sent
+var subtreeFiles atomic.Int64 // numbers the files of uploaded backups
 
-// receivedTree takes a backup to disk, where it can be verified, and builds its tree.
+// receivedTree writes an uploaded backup to disk, where it can be verified, and builds its tree.
 func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, error) {
 	dir := a.env.Store.Dir().SnapshotDir
 	free, err := a.env.FS.Free(dir)

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// Left is the answer of POST /leave: who belongs to the ensemble without the server that has left.
+// Left is the response to POST /leave. It holds the removed server and the remaining members.
 type Left struct {
 	Removed   messages.ServerID   `json:"removed"`
 	Voters    []messages.ServerID `json:"voters"`
@@ -24,7 +24,7 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	case text == "" && r.URL.RawQuery == "" && r.ContentLength == 0:
 	case err == nil && n >= 0 && n <= messages.MaxServerID:
 		id = messages.ServerID(n)
-	case err == nil || text == "": // a misspelt parameter must not remove this server
+	case err == nil || text == "": // a misspelled parameter must not remove this server
 		http.Error(w, "the query parameter member must be the id or the host of a member", http.StatusBadRequest)
 		return
 	default:

@@ -13,8 +13,8 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 )
 
-// zooKeeperCollector gives the numbers of mntr under the names, and in the units, that ZooKeeper's Prometheus provider has, for
-// dashboards and alarms that were made for ZooKeeper. Which there are depends on the server's role, so none is described beforehand.
+// zooKeeperCollector exports the mntr metrics with the names and units of ZooKeeper's Prometheus provider, so that existing dashboards
+// and alerts work. The set of metrics depends on the server's role, so none are described in advance.
 type zooKeeperCollector struct{ env *command.Environment }
 
 // Describe implements prometheus.Collector.
@@ -24,7 +24,7 @@ func (c *zooKeeperCollector) Describe(chan<- *prometheus.Desc) {}
 func (c *zooKeeperCollector) Collect(ch chan<- prometheus.Metric) {
 	list, err := c.env.Measurements()
 	if err != nil {
-		return // nothing is served; troupe_serving says so
+		return // not serving, which troupe_serving reports
 	}
 	for _, m := range list {
 		ch <- zooKeeperMetric(m)
@@ -47,7 +47,7 @@ func zooKeeperMetric(m command.Measurement) prometheus.Metric {
 	return prometheus.MustNewConstMetric(desc, kind, m.Value, values...)
 }
 
-// beginPeriods lets the quantiles of summaries forget what is old, until stop is called.
+// beginPeriods periodically expires old observations from the quantiles of summaries, until stop is called.
 func beginPeriods(m *engine.Metrics) (stop func()) {
 	ticker, done := time.NewTicker(engine.PeriodSeconds*time.Second), make(chan struct{})
 	go func() {
@@ -63,8 +63,8 @@ func beginPeriods(m *engine.Metrics) (stop func()) {
 	return sync.OnceFunc(func() { ticker.Stop(); close(done) })
 }
 
-// jvmCollector gives memory, threads and garbage collection under the names that ZooKeeper's dashboards have for them. What only a Java
-// machine has, such as loaded classes, has no number (metricsProvider.exportJvmInfo).
+// jvmCollector exports memory, thread and garbage collection metrics under the JVM names that ZooKeeper dashboards use
+// (metricsProvider.exportJvmInfo). Java-only metrics, such as loaded classes, are omitted.
 type jvmCollector struct{}
 
 var (
@@ -83,7 +83,7 @@ func (jvmCollector) Describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-// jvmPools are what the Go runtime uses memory for.
+// jvmPools maps the Go runtime's memory classes to pool names.
 var jvmPools = []struct{ name, sample string }{
 	{"Heap", "/memory/classes/heap/objects:bytes"},
 	{"Heap Unused", "/memory/classes/heap/unused:bytes"},
@@ -108,7 +108,7 @@ func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
 	metrics.Read(samples)
 	at := func(i int) float64 {
 		if samples[i].Value.Kind() != metrics.KindUint64 {
-			return 0 // a Go version without it
+			return 0 // this Go version lacks the metric
 		}
 		return float64(samples[i].Value.Uint64())
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// onceIn allows something once in an interval.
+// rateLimiter allows one event per interval.
 type onceIn struct {
 	interval time.Duration
 	now      func() int64 // monotonic microseconds
@@ -17,12 +17,12 @@ type onceIn struct {
 	last     int64
 }
 
-// newRateLimit is that of one of ZooKeeper's commands snapshot and restore.
+// newRateLimit creates the rate limiter for ZooKeeper's snapshot or restore command.
 func newRateLimit(env *command.Environment, c config.Admin) *onceIn {
 	return &onceIn{interval: c.RateInterval, now: env.Runtime.Clock.MonoUs}
 }
 
-// take tells how long to wait; 0: it is allowed, and counts.
+// take returns how long the caller must wait. If it returns 0, the event is allowed and has been counted.
 func (o *onceIn) take() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()

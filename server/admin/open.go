@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// newAuthorizer lets those ask who may by the configuration, and with needCert only over TLS.
+// newAuthorizer creates an Authorizer from the configuration. With needCert, it admits only callers with a client certificate.
 func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
 	c := a.env.Config.AdminAccess
 	return access.New(access.Options{
@@ -20,7 +20,7 @@ func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
 	})
 }
 
-// whatStrangersSee is what the admin port tells and lets do, if it asks nobody for a role.
+// anonymousAccess describes what unauthenticated clients can do on an admin port that requires no role.
 func (a *Server) whatStrangersSee(feed bool) string {
 	what := "read paths, sessions, clients' addresses and settings"
 	switch {
@@ -39,8 +39,7 @@ func (a *Server) whatStrangersSee(feed bool) string {
 	return what + " and reset figures"
 }
 
-// warnOpen says what is open to everybody who reaches a port, or that passwords can be read on their way there. Nobody else reaches
-// loopback.
+// warnOpen logs a warning if a non-loopback port is open to everyone or receives passwords unencrypted.
 func (a *Server) warnOpen(p *httpPort, key, what string) {
 	at, ok := p.listener.Addr().(*net.TCPAddr)
 	switch {

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// onlyParameters rejects a request with a parameter that isn't known: with a slip in dry_run it would change the data, with one in member
-// it would concern another server.
+// onlyParameters rejects requests with an unknown query parameter. Otherwise a misspelled dry_run would change data, and a misspelled
+// member would act on the wrong server.
 func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query, err := url.ParseQuery(r.URL.RawQuery)
@@ -31,7 +31,7 @@ func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler 
 	})
 }
 
-// flag reads a parameter that is true or false. Its name alone means true.
+// flag parses a boolean query parameter. A parameter without a value is true.
 func flag(query url.Values, key string) (bool, error) {
 	text := query.Get(key)
 	if text == "" {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-// probeRoutes are open to everybody, as /healthz is, but for those that change something or name the machines of all members.
+// probeRoutes are open to everyone, like /healthz, except those that change state or list the hosts of all members.
 func (a *Server) probeRoutes() []route {
 	return []route{
 		{pattern: "GET /livez", need: access.Nobody, handler: a.checked("livez", a.prober.Live)},
@@ -26,7 +26,7 @@ func (a *Server) probeRoutes() []route {
 	}
 }
 
-// checked answers a probe: 200 if all checks pass, else 503 with the list of them, which ?verbose asks for in any case.
+// probeHandler responds with 200 if all checks pass, and otherwise with 503 and the list of checks. ?verbose always includes the list.
 func (a *Server) checked(name string, find func() []probes.Check) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		checks := find()
@@ -50,14 +50,14 @@ func writeProbe(w http.ResponseWriter, status int, text string) {
 }
 
 const (
-	// mostStopWait is how long a question may wait for a member to be safe to stop. The answer has to be out before the port gives up on it.
+	// maxStopWait is how long a request may wait for a member to become safe to stop. It must be shorter than the port's write timeout.
 	mostStopWait = 50 * time.Second
-	// stopWaitPause is the time between two looks.
+	// stopPollInterval is the time between two checks.
 	stopWaitPause = 250 * time.Millisecond
 )
 
-// safeToStopRoute answers 200 if a majority stays in step without a member: this server, or ?member=N. With ?wait=SECONDS it answers
-// as soon as that is so, which lets a hook before the stop wait for it.
+// safeToStopRoute responds with 200 if a quorum stays in sync without this server, or without ?member=N. With ?wait=SECONDS it waits up
+// to that long for the condition, which is useful in a pre-stop hook.
 func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 	id, err := a.memberOf(r.URL.Query())
 	var wait time.Duration
@@ -88,7 +88,7 @@ func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// memberOf is the member that a question is about: this server unless it names another one.
+// memberOf returns the member that a request names, or this server if it names none.
 func (a *Server) memberOf(query url.Values) (messages.ServerID, error) {
 	self, text := a.env.Members.Self(), query.Get("member")
 	if text == "" {
@@ -109,7 +109,7 @@ func (a *Server) restartPlanRoute(w http.ResponseWriter, r *http.Request) {
 	a.writeJSON(w, http.StatusOK, a.prober.Plan(r.Context()))
 }
 
-// restartRoute lets a member restart: this server, or ?member=N. ?force=true does it although writes stop meanwhile.
+// restartRoute restarts this server, or ?member=N. With ?force=true it restarts even if that interrupts writes.
 func (a *Server) restartRoute(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	id, err := a.memberOf(query)
@@ -130,7 +130,7 @@ func (a *Server) restartRoute(w http.ResponseWriter, r *http.Request) {
 	a.writeJSON(w, http.StatusAccepted, map[string]messages.ServerID{"restarting": id})
 }
 
-// moveLeaderRoute lets ?to=N lead, or the voter that is furthest.
+// moveLeaderRoute transfers leadership to ?to=N, or by default to the most up-to-date voter.
 func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 	to, err := strconv.ParseUint("0"+r.URL.Query().Get("to"), 10, 8)
 	if err != nil {
@@ -146,7 +146,7 @@ func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 	a.writeJSON(w, http.StatusOK, moved)
 }
 
-// auditRoute writes into the audit log what somebody has done by a path that isn't a command.
+// auditRoute records an operation in the audit log for a route that is not a command.
 func (a *Server) auditRoute(r *http.Request, operation string, err error) {
 	by := access.CallerOf(r.Context())
 	a.env.Audit.Operator(by.IDs, by.Address, operation, err != nil)

@@ -17,11 +17,11 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// restoreRead is how long a sender may send nothing of a backup before it is left.
+// restoreReadTimeout is how long a client may stall while uploading a backup before it is disconnected.
 const restoreRead = time.Minute
 
-// restoreRoute restores the backup in the request's body. ?dry_run tells what that would change. With ?progress the answer is a line of
-// JSON for each report of the leader, as it comes; otherwise one document has all of them.
+// restoreRoute restores the backup in the request body. ?dry_run only reports what would change. With ?progress, each of the leader's
+// reports is streamed as a JSON line. Otherwise they are merged into one document.
 func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	wanted := restore.Request{}
@@ -71,7 +71,7 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// moment reads which state is asked for instead of that in the body: ?at_ms, milliseconds since 1970, or ?at_zxid.
+// parseRestorePoint reads the point in time to restore instead of a backup in the body: ?at_ms (Unix time in milliseconds) or ?at_zxid.
 func moment(query url.Values, q *restore.Request) (err error) {
 	if text := query.Get("at_ms"); text != "" {
 		if q.AtMs, err = strconv.ParseInt(text, 10, 64); err != nil || q.AtMs <= 0 {
@@ -87,7 +87,7 @@ func moment(query url.Values, q *restore.Request) (err error) {
 	return nil
 }
 
-// restore passes the body on, and notes in the audit log who has asked for a restore.
+// restore forwards the request body to the restore service and records the caller in the audit log.
 func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Request, tell func(*restore.Report)) error {
 	control := http.NewResponseController(w)
 	if err := control.SetWriteDeadline(time.Time{}); err != nil {
@@ -97,7 +97,7 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 	body := &patientBody{r.Body, control}
 	last, err := a.env.Restores.Restore(r.Context(), q, body, tell)
 	if err != nil {
-		_, _ = io.Copy(io.Discard, body) // who is still sending would not hear the answer
+		_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
 	}
 	if err == nil && last.Outcome == nil && !q.DryRun {
 		err = errors.New("the leader has not said how the restore ended")
@@ -114,7 +114,7 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 	return err
 }
 
-// patientBody gives its sender time for each part, not for all.
+// idleTimeoutBody applies the read timeout to each read instead of to the whole body.
 type patientBody struct {
 	io.Reader
 	control *http.ResponseController
@@ -126,13 +126,14 @@ func (b *patientBody) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := b.Reader.Read(p)
-	if err != nil { // nothing more is read: waiting for the answer takes as long as it takes
+	if err != nil { // the body is finished, and the restore itself has no time limit
 		_ = b.control.SetReadDeadline(time.Time{})
 	}
 	return n, err
 }
 
-// restoredRoute tells whether the restore of ?zxid is part of the data: for who has lost the connection on which it was asked for.
+// restoredRoute reports whether the restore with ?zxid has been applied. It is for clients that lost their connection during the
+// restore.
 func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Has("ensemble") {
 		a.ensembleRoute(w)
@@ -155,7 +156,8 @@ func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
 	}{restored})
 }
 
-// restoreCommand is ZooKeeper's command restore. Scripts ask one server after the other for it; the restore is carried out once, for all.
+// restoreCommand implements ZooKeeper's restore command. Existing scripts send it to every server in turn, but the restore runs only
+// once, for the whole ensemble.
 func (a *Server) restoreCommand() http.HandlerFunc {
 	about, _ := command.Find("restore")
 	limit := newRateLimit(a.env, a.env.Config.Admin)

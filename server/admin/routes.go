@@ -14,19 +14,19 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// route is a path of the admin port beside the commands. Its pattern is that of http.ServeMux, with a method.
+// route is an endpoint of the admin port other than a command. Its pattern is an http.ServeMux pattern that includes the method.
 type route struct {
 	pattern string
 	need    access.Role
-	always  bool // the role is needed also where the port is open to everybody
-	remote  bool // so it is for who asks from another machine
-	changes bool // pages of other origins may not ask for it
+	always  bool // the role is required even if the port is open to everyone
+	remote  bool // like always, but only for remote callers
+	changes bool // cross-origin requests are rejected
 	handler http.HandlerFunc
-	// parameters are those of its query. With another one a POST is rejected, and so is a GET that lists any.
+	// parameters lists the allowed query parameters. A POST with any other parameter is rejected, and so is a GET if the list is not nil.
 	parameters []string
 }
 
-// routes lists them.
+// routes returns all routes.
 func (a *Server) routes() []route {
 	return slices.Concat([]route{
 		{pattern: "POST /restore", need: access.Admin, always: true, changes: true, handler: a.restoreRoute,
@@ -52,7 +52,7 @@ func (a *Server) routes() []route {
 	}, a.probeRoutes(), a.clientRoutes(), a.consoleRoutes())
 }
 
-// clientRoutes tell the shell and scripts who uses the ensemble.
+// clientRoutes returns the routes that show the ensemble's clients to the shell and to scripts.
 func (a *Server) clientRoutes() []route {
 	c := a.env.Clients
 	view := func(pattern string, answer clients.Answer) route {
@@ -68,12 +68,12 @@ func (a *Server) clientRoutes() []route {
 	}
 }
 
-// consoleRoutes are those of the pages for people.
+// consoleRoutes returns the routes of the web console.
 func (a *Server) consoleRoutes() (list []route) {
 	if a.console == nil {
 		return nil
 	}
-	machine, _ := os.Hostname() // without one, addresses are left
+	machine, _ := os.Hostname() // IP addresses still work without a host name
 	for _, r := range a.console.Routes() {
 		if !r.Open && !a.env.Config.AdminAccess.Required {
 			r.Handler = onlySafeNames(a.env.Config.Admin, machine, r.Handler)
@@ -85,7 +85,7 @@ func (a *Server) consoleRoutes() (list []route) {
 	return list
 }
 
-// auditAs notes in the audit log how an operation of an operator went.
+// auditAs returns a function that records the outcome of an operation in the audit log.
 func (a *Server) auditAs(operation string) func(r *http.Request, failed bool) {
 	return func(r *http.Request, failed bool) {
 		caller := access.CallerOf(r.Context())
@@ -99,7 +99,7 @@ func (a *Server) addRoutes(mux *http.ServeMux) {
 	}
 }
 
-// guarded is the handler of a route for those who may ask.
+// guarded wraps a route's handler with its access checks.
 func (a *Server) guarded(r *route) http.Handler {
 	h := http.Handler(r.handler)
 	if r.parameters != nil || strings.HasPrefix(r.pattern, http.MethodPost) {
@@ -117,7 +117,7 @@ func (a *Server) guarded(r *route) http.Handler {
 	return a.authorizer.Wrap(r.need, h)
 }
 
-// writeJSON answers with a document.
+// writeJSON sends a JSON response.
 func (a *Server) writeJSON(w http.ResponseWriter, status int, answer any) {
 	body, err := json.Marshal(answer)
 	if err != nil {
@@ -132,18 +132,18 @@ func (a *Server) writeJSON(w http.ResponseWriter, status int, answer any) {
 	_, _ = w.Write(append(body, '\n'))
 }
 
-// Members is the answer of /members: whose port this is, and who else belongs to the ensemble.
+// Members is the response to /members. It identifies this server and lists the members of its ensemble.
 type Members struct {
-	Self    messages.ServerID `json:"self"` // 0: a server that runs alone
+	Self    messages.ServerID `json:"self"` // 0 if standalone
 	Clients []string          `json:"clients"`
 	Members []Member          `json:"members"`
 }
 
-// Member is one line of it.
+// Member is one entry of Members.
 type Member struct {
 	ID     messages.ServerID `json:"id"`
 	Role   string            `json:"role"`   // participant or observer
-	Client string            `json:"client"` // host:port as its line says it; "" if it doesn't
+	Client string            `json:"client"` // host:port from its server line; empty if the line has none
 }
 
 func (a *Server) membersRoute(w http.ResponseWriter, _ *http.Request) {

@@ -14,14 +14,15 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
-// rule says who may ask for a path: the lowest role where somebody is named in the configuration, and where nobody is, whom the port asks
-// for one. It is closed to pages of other origins unless it is a page itself, or only tells what a browser keeps from them.
+// rule describes who may use a route: the minimum role if users are configured, and otherwise which callers still need that role. A
+// route is closed to cross-origin requests unless it is a page itself or only returns data that browsers hide from other origins.
 type rule struct {
 	role access.Role
-	asks string // nobody, remote: those on other machines, or all: also those on this one, unless everybody has all permissions on /
+	// callers that need the role on an open port: nobody, remote, or all (local ones too, unless everyone has all permissions on /)
+	asks string
 }
 
-// rules has each route, so that nobody adds one without a thought about whom it serves.
+// rules lists every route, so that adding one forces a decision about who may use it.
 func rules() map[string]rule {
 	all := map[string]rule{}
 	add := func(d rule, method string, paths ...string) {
@@ -34,10 +35,10 @@ func rules() map[string]rule {
 	add(viewer, "GET", "/{$}", "/console/{page}", "/console/web/{file...}", "/console/api/me", "/console/api/overview",
 		"/console/api/manual", "/console/manual/{picture}", "/console/api/settings",
 		"/restore", "/members", "/status", "/recovery", "/takeover", "/restart")
-	// These tell which paths and sessions there are, as the commands wchp and dump do.
+	// These reveal paths and sessions, like the wchp and dump commands.
 	add(viewer, "GET", "/sessions", "/sessions/{id}", "/sessions/{id}/legacy", "/locks", "/watchers", "/console/api/clients",
 		"/console/api/watchers", "/console/api/locks", "/console/api/session", "/console/api/session/legacy")
-	// These ask with a session of the user's own, and ACLs decide.
+	// These use the user's own session, so ACLs apply.
 	add(viewer, "GET", "/console/api/children", "/console/api/nearest", "/console/api/find", "/console/api/changes", "/console/api/node",
 		"/console/api/node/wait", "/console/api/node/below")
 	add(viewer, "POST", "/console/api/node/set", "/console/api/node/create", "/console/api/node/delete", "/console/api/node/acl/preview",
@@ -52,7 +53,7 @@ func rules() map[string]rule {
 	return all
 }
 
-// TestRoles asks for each route as each kind of caller.
+// TestRoles requests every route as every kind of caller.
 func TestRoles(t *testing.T) {
 	env := idleEnvironment(t)
 	digest, err := auth.NewDigest("", "")
@@ -99,7 +100,7 @@ func TestRoles(t *testing.T) {
 			o.Roles = access.Roles{Viewers: one("vera"), Operators: one("otto"), Admins: one("ada")}
 		}
 		for _, r := range a.routes() {
-			a.authorizer = access.New(o) // it counts wrong attempts
+			a.authorizer = access.New(o) // resets the count of failed logins
 			seen[r.pattern] = true
 			d, ok := all[r.pattern]
 			if !ok {

@@ -26,13 +26,13 @@ import (
 )
 
 const (
-	adminHeaderPatience = 10 * time.Second // to send the head of a request
-	adminWritePatience  = time.Minute      // to take an answer
-	adminStopPatience   = time.Second      // for answers under way when the server stops
+	adminHeaderPatience = 10 * time.Second // to receive the request headers
+	adminWritePatience  = time.Minute      // to write a response
+	adminStopPatience   = time.Second      // for in-flight responses at shutdown
 	adminHeaderBytes    = 16 << 10
 )
 
-// Server has the HTTP ports that operators use.
+// Server runs the HTTP ports that operators use.
 type Server struct {
 	env        *command.Environment
 	log        zerolog.Logger
@@ -40,25 +40,27 @@ type Server struct {
 	prober     *probes.Prober
 	ports      []*httpPort
 	main       *httpPort // nil when admin.enableServer is false
-	stopFeed   func()    // ends the streams of the change feed; nil: there are none
-	stopTimer  func()    // of the summaries' periods
+	stopFeed   func()    // closes the change feed streams; nil if there is no feed
+	stopTimer  func()    // stops the timer of beginPeriods
 	status     *status.Collector
-	takeover   *takeover.Service // nil: the server runs alone
-	console    *console.Service  // nil: it is switched off
+	takeover   *takeover.Service // nil if standalone
+	console    *console.Service  // nil if the console is disabled
 }
 
 // httpPort is one port with its HTTP server.
 type httpPort struct {
 	http     *http.Server
 	listener net.Listener
-	secure   *portTLS // nil: without TLS
+	secure   *portTLS // nil without TLS
 	done     chan struct{}
 }
 
-// Start opens the ports that the configuration asks for: the admin port with commands, health, metrics and the change
-// feed, which may be nil, and the port of the metrics provider. One that can't be used is a warning on a member of an ensemble, as with
-// ZooKeeper: several on one machine, with files that don't name the port, want the same. On a server that runs alone, and was told the
-// port, it is an error that names the key and the port; nothing is left open then.
+// Start opens the configured ports: the admin port (commands, probes, metrics and the change feed, which may be nil) and the ports of
+// the metrics provider.
+//
+// On an ensemble member, a port that cannot be opened only causes a warning, as in ZooKeeper, because several members on one machine
+// compete for the default port. On a standalone server whose port was set explicitly, Start returns an error that names the key and the
+// port, and leaves nothing open.
 func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env)}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
@@ -114,7 +116,7 @@ func (a *Server) openMain(feed *stages.Feed) error {
 	return nil
 }
 
-// openMetrics opens the ports of the metrics provider: one without TLS, one with it, or one for both.
+// openMetrics opens the ports of the metrics provider: a plaintext port, a TLS port, or one port for both.
 func (a *Server) openMetrics() error {
 	c := a.env.Config
 	mux := http.NewServeMux()
@@ -131,7 +133,7 @@ func (a *Server) openMetrics() error {
 	return a.openMetricsPort("metricsProvider.httpsPort", c.AdminTLS.MetricsPort, mux, secure, err)
 }
 
-// openMetricsPort opens one of them, unless there is an error already.
+// openMetricsPort opens one metrics port. If err is not nil, it is handled like a failure to open the port.
 func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *portTLS, err error) error {
 	var p *httpPort
 	if c := a.env.Config; err == nil {
@@ -149,7 +151,7 @@ func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *p
 	return nil
 }
 
-// doesWithout tells whether the server serves its clients although the port of a key can't be used.
+// portOptional reports whether the server keeps running if the port with the given key cannot be opened.
 func (a *Server) doesWithout(key string) bool {
 	return a.env.Config.Ensemble.Distributed() || !a.env.Config.IsSet(key)
 }
@@ -175,7 +177,7 @@ func (a *Server) handler(registry *prometheus.Registry, feed *stages.Feed) http.
 	return onlyReads(mux)
 }
 
-// registry has all that this server measures.
+// registry returns a registry with all of this server's metrics.
 func (a *Server) registry() *prometheus.Registry {
 	r := newMetricsRegistry(a.env)
 	if a.env.Config.Metrics.JVM {
@@ -184,9 +186,9 @@ func (a *Server) registry() *prometheus.Registry {
 	return r
 }
 
-// listen opens a port and serves on it until close.
+// listen opens a port and serves on it until Close is called.
 func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Duration, secure *portTLS) (*httpPort, error) {
-	if host == "0.0.0.0" { // in zoo.cfg it means every interface, IPv6 too
+	if host == "0.0.0.0" { // in zoo.cfg this means all interfaces, including IPv6
 		host = ""
 	}
 	address := net.JoinHostPort(host, strconv.Itoa(port))
@@ -218,10 +220,10 @@ func (a *Server) rejected(err error) {
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.ErrorLevel, "accept").Err(err).Msg("can't accept connections at the moment")
 }
 
-// httpErrors takes what package http has to say. Clients can provoke most of it.
+// httpErrors logs the errors of net/http with a rate limit, because clients can trigger most of them.
 type httpErrors struct{ a *Server }
 
-// Write implements io.Writer; each call has one line.
+// Write implements io.Writer. Each call carries one line.
 func (w httpErrors) Write(line []byte) (int, error) {
 	text := strings.TrimSpace(string(line))
 	engine.Limited(w.a.env.Runtime).On(&w.a.log, zerolog.WarnLevel, text).Msg(text)
@@ -231,7 +233,7 @@ func (w httpErrors) Write(line []byte) (int, error) {
 // VotersRemoved records that this leader has reduced the number of voters from before without an operator's request.
 func (a *Server) VotersRemoved(before int) { a.status.VotersRemoved(before) }
 
-// Address is where the admin server listens, "" when it is off.
+// Address returns the admin server's listen address, or "" if it is disabled.
 func (a *Server) Address() string {
 	if a.main == nil {
 		return ""
@@ -239,7 +241,7 @@ func (a *Server) Address() string {
 	return a.main.listener.Addr().String()
 }
 
-// Close lets answers under way finish for a moment, then closes the ports.
+// Close gives in-flight responses a short time to finish and then closes the ports.
 func (a *Server) Close() {
 	a.stopTimer()
 	if a.stopFeed != nil {
@@ -258,8 +260,8 @@ func (a *Server) Close() {
 	a.takeover.Close()
 }
 
-// onlyReads forbids TRACE, as ZooKeeper does: it would give cookies and credentials of a request back to a script.
-// Other methods are up to the handlers.
+// forbidTrace rejects TRACE, as ZooKeeper does, because it would echo a request's cookies and credentials to a script. The handlers
+// check all other methods.
 func onlyReads(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodTrace {

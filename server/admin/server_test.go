@@ -27,10 +27,10 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// superHash is that of super:secret.
+// superHash is the digest of super:secret.
 const superHash = "lK75jTNcA+U9vtVEw5vB51mj/w4="
 
-// idleEnvironment is that of a server that serves nobody yet. Its admin port is any free one.
+// idleEnvironment returns the environment of a server that is not serving yet. It uses any free admin port.
 func idleEnvironment(t *testing.T) *command.Environment {
 	t.Helper()
 	loops, stop := engine.NewLoops(1)
@@ -61,7 +61,7 @@ func idleEnvironment(t *testing.T) *command.Environment {
 	}
 }
 
-// TestHealthBeforeServing: the ports are open before the state is recovered, and say that it isn't.
+// TestHealthBeforeServing checks that the ports open before recovery completes and report that the server is not serving.
 func TestHealthBeforeServing(t *testing.T) {
 	a, err := Start(idleEnvironment(t), nil)
 	if err != nil {
@@ -92,8 +92,8 @@ func TestHealthBeforeServing(t *testing.T) {
 	}
 }
 
-// TestMemberDoesWithoutPorts: several members on one machine want the same HTTP ports if nobody has named them. The first has them, the
-// others say so and serve.
+// TestMemberDoesWithoutPorts checks that a member whose HTTP ports are taken logs a warning and keeps running. Several members on one
+// machine compete for the default ports.
 func TestMemberDoesWithoutPorts(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -127,7 +127,7 @@ func TestMemberDoesWithoutPorts(t *testing.T) {
 	}
 }
 
-// TestEnsembleMetrics: a member has the numbers of its board, a server alone has none of them.
+// TestEnsembleMetrics checks that a member exports the values of its status board and that a standalone server exports none of them.
 func TestEnsembleMetrics(t *testing.T) {
 	env := idleEnvironment(t)
 	if v := values(t, env, "troupe_ensemble_"); len(v) > 0 {
@@ -166,7 +166,7 @@ func TestEnsembleMetrics(t *testing.T) {
 	}
 }
 
-// TestFollowingMetrics: while a server follows a ZooKeeper it tells how far behind it is, and no longer when it has taken over.
+// TestFollowingMetrics checks that a server reports its lag while it follows a ZooKeeper ensemble, and stops after the takeover.
 func TestFollowingMetrics(t *testing.T) {
 	env := idleEnvironment(t)
 	env.Board = &cluster.StatusBoard{}
@@ -181,7 +181,7 @@ func TestFollowingMetrics(t *testing.T) {
 	}
 }
 
-// values are the numbers whose names begin so, by the rest of the name.
+// values returns the metrics with the given prefix, keyed by the rest of their names.
 func values(t *testing.T, env *command.Environment, prefix string) map[string]float64 {
 	t.Helper()
 	families, err := newMetricsRegistry(env).Gather()

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// statusRoute answers with a status.Report on the whole ensemble, or with the status.Facts of one server: ?member=self is the one that is
-// asked, ?member=3 another.
+// statusRoute responds with a status.Report on the whole ensemble, or with the status.Facts of one server: ?member=self for this
+// server, ?member=3 for another.
 func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	switch member := r.URL.Query().Get("member"); member {
 	case "":
@@ -32,23 +32,23 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// bundlePatience is how long the answer of bundleRoute may take to be made and read.
+// bundleTimeout limits the time to create and download a support bundle.
 const bundlePatience = 5 * time.Minute
 
-// bundleRoute answers with a gzipped tar archive for a ticket. It has the servers' logs, and costs them some seconds.
+// bundleRoute sends a support bundle as a gzipped tar archive. It contains the servers' logs and takes them a few seconds to produce.
 func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
 	answer := http.NewResponseController(w)
-	_ = answer.SetWriteDeadline(time.Now().Add(bundlePatience)) // where there is none, nothing ends the answer
+	_ = answer.SetWriteDeadline(time.Now().Add(bundlePatience)) // fails only if deadlines are unsupported, and then none applies
 	w.Header().Set("Content-Type", "application/gzip")
 	w.Header().Set("Content-Disposition", `attachment; filename="troupe-status.tar.gz"`)
 	w.Header().Set("Cache-Control", "no-store")
 	if err := a.status.Bundle(r.Context(), w, func() { _ = answer.Flush() }); err != nil {
 		a.log.Warn().Err(err).Msg("a bundle for a ticket was not finished")
-		panic(http.ErrAbortHandler) // so that its reader sees that it isn't whole
+		panic(http.ErrAbortHandler) // lets the client see that the bundle is truncated
 	}
 }
 
-// metricsText is what /metrics gives.
+// metricsText returns the output of /metrics.
 func (a *Server) metricsText() []byte {
 	r, err := http.NewRequest(http.MethodGet, "/metrics", nil)
 	if err != nil {
@@ -59,7 +59,7 @@ func (a *Server) metricsText() []byte {
 	return w.Bytes()
 }
 
-// memoryWriter keeps an answer.
+// memoryWriter is an http.ResponseWriter that buffers the response.
 type memoryWriter struct {
 	bytes.Buffer
 	header http.Header

@@ -7,11 +7,12 @@ import (
 	"sync"
 )
 
-// adminWaiting is how many connections of a port may wait without a request under way. Idle ones of scrapers and browsers count.
+// maxIdleConns is the maximum number of connections per port without a request in progress. Idle connections of scrapers and browsers
+// count too.
 const adminWaiting = 256
 
-// waiting are the connections of a port that have no request under way, from the one that waits longest. Beyond most that one gives way:
-// who asks at once is let in however many others only hold connections.
+// idleConns tracks a port's connections that have no request in progress, longest idle first. Above the limit the longest-idle
+// connection is closed, so idle connections cannot lock out new requests.
 type waiting struct {
 	most int
 
@@ -22,19 +23,20 @@ type waiting struct {
 
 func newWaiting(most int) *waiting { return &waiting{most: most, place: map[net.Conn]*list.Element{}} }
 
-// changed hears from the HTTP server. It calls a connection active from the first byte on, which here still waits.
+// changed is the http.Server's ConnState hook. It ignores StateActive, which starts at the first byte, because such a connection still
+// counts as idle here.
 func (w *waiting) changed(c net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew, http.StateIdle:
 		if longest := w.add(c); longest != nil {
-			go func() { _ = longest.Close() }() // over TLS it may wait for the other side, and this is the goroutine that accepts
+			go func() { _ = longest.Close() }() // closing a TLS connection may block, and this is the accepting goroutine
 		}
 	case http.StateClosed, http.StateHijacked:
 		w.remove(c)
 	}
 }
 
-// add returns the connection that has to give way, nil if none has.
+// add tracks c and returns the connection to evict, or nil.
 func (w *waiting) add(c net.Conn) net.Conn {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -58,7 +60,7 @@ func (w *waiting) remove(c net.Conn) {
 	}
 }
 
-// asked notes that a request has come as a whole.
+// markActive returns a handler that stops tracking a connection once its request has arrived.
 func (w *waiting) asked(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {

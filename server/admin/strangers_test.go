@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestSilentConnectionsGiveWay: who holds connections without asking locks nobody out, and loses the oldest of them.
+// TestIdleConnectionsAreEvicted checks that idle connections cannot lock out other clients and that the oldest ones are closed.
 func TestSilentConnectionsGiveWay(t *testing.T) {
 	const most = 3
 	w := newWaiting(most)
@@ -38,7 +38,7 @@ func TestSilentConnectionsGiveWay(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		if _, err := io.WriteString(c, "G"); err != nil { // no request yet
+		if _, err := io.WriteString(c, "G"); err != nil { // an incomplete request
 			t.Fatal(err)
 		}
 		silent = append(silent, c)

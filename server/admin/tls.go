@@ -15,14 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// portTLS is how a port speaks TLS. What a client sends first tells whether it does.
+// portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.
 type portTLS struct {
 	settings func() *tls.Config
-	force    bool // requests without TLS are refused
-	needCert bool // nobody is let in without a certificate
+	force    bool // plaintext requests are rejected
+	needCert bool // a client certificate is required
 }
 
-// scheme is what the port's address begins with.
+// scheme returns the URL scheme of the port.
 func (t *portTLS) scheme() string {
 	if t != nil && t.force {
 		return "https"
@@ -30,11 +30,11 @@ func (t *portTLS) scheme() string {
 	return "http"
 }
 
-// tlsListener lets each connection find out by itself whether it speaks TLS, so that none waits for another.
+// tlsListener defers TLS detection to each connection's first read, so that a slow client cannot block Accept.
 type tlsListener struct {
 	net.Listener
 	settings func() *tls.Config
-	plain    func() // hears of each connection without TLS
+	plain    func() // called for each plaintext connection
 	failed   func(client net.Addr, err error)
 }
 
@@ -47,15 +47,15 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 	return &eitherConn{Conn: c, l: l}, nil
 }
 
-// eitherConn is a connection over TLS or one without, as its first byte says. The HTTP server reads before it writes, and its time for the
-// head of a request is also that for the handshake.
+// sniffConn is a TLS or plaintext connection, depending on its first byte. The HTTP server reads before it writes, so its header
+// timeout also limits the handshake.
 type eitherConn struct {
-	net.Conn // the socket: deadlines, addresses and Close
+	net.Conn // the socket, for deadlines, addresses and Close
 	l        *tlsListener
-	chosen   atomic.Pointer[net.Conn] // nil until the first byte is there
+	chosen   atomic.Pointer[net.Conn] // nil until the first byte arrives
 }
 
-// firstOfTLS is the first byte of a handshake.
+// tlsHandshakeByte is the first byte of a TLS handshake.
 const firstOfTLS = 22
 
 // Read implements net.Conn.
@@ -72,7 +72,7 @@ func (c *eitherConn) Read(b []byte) (int, error) {
 		secure := tls.Server(chosen, c.l.settings())
 		if err := secure.Handshake(); err != nil {
 			c.l.failed(c.RemoteAddr(), err)
-			return 0, io.EOF // which the HTTP server has nothing to say to
+			return 0, io.EOF // the HTTP server closes the connection silently on EOF
 		}
 		chosen = secure
 	} else {
@@ -87,10 +87,10 @@ func (c *eitherConn) Write(b []byte) (int, error) {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Write(b)
 	}
-	return 0, net.ErrClosed // who has said nothing is told nothing
+	return 0, net.ErrClosed // the protocol is unknown until the client has sent a byte
 }
 
-// Close implements net.Conn. Over TLS it says goodbye first, by which the other side knows that nothing was cut off.
+// Close implements net.Conn. Over TLS it first sends close_notify, which tells the peer that the response was not truncated.
 func (c *eitherConn) Close() error {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Close()
@@ -98,7 +98,7 @@ func (c *eitherConn) Close() error {
 	return c.Conn.Close()
 }
 
-// begunConn is a connection whose first bytes were read already.
+// prefixedConn replays bytes that were already read from a connection.
 type begunConn struct {
 	net.Conn
 	first []byte
@@ -116,13 +116,13 @@ func (c *begunConn) Read(b []byte) (int, error) {
 
 type connKey struct{}
 
-// rememberConn lets requests find their connection.
+// rememberConn stores the connection in the context of its requests.
 func rememberConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// secured gives requests over TLS the state of it, as the HTTP server does for connections that it knows for such, and refuses those that
-// should have come over TLS.
+// secured sets r.TLS for requests over TLS, which the HTTP server does only for a plain *tls.Conn. It rejects plaintext requests if the
+// port requires TLS.
 func (t *portTLS) secured(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(*eitherConn); ok {
@@ -142,17 +142,17 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 	})
 }
 
-// handshakeFailed logs who was not let in, and why.
+// handshakeFailed logs the client and the cause of a failed TLS handshake.
 func (a *Server) handshakeFailed(client net.Addr, err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
-		return // a probe for an open port
+		return // a check for an open port
 	}
 	address, _, _ := net.SplitHostPort(client.String())
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "admin TLS").Str("client", address).
 		Msg("a TLS handshake at an HTTP port failed: " + strings.TrimPrefix(err.Error(), "tls: "))
 }
 
-// adminTLS is how the admin port speaks TLS; nil: not at all.
+// adminTLS returns the TLS settings of the admin port, or nil if it does not use TLS.
 func (a *Server) adminTLS() (*portTLS, error) {
 	t := a.env.Config.AdminTLS
 	if !t.Used() {
@@ -166,7 +166,7 @@ func (a *Server) adminTLS() (*portTLS, error) {
 	return &portTLS{settings: source.Server, force: t.Force, needCert: t.NeedClient}, nil
 }
 
-// metricsTLS is how the TLS port of the metrics provider does.
+// metricsTLS returns the TLS settings of the metrics provider's HTTPS port.
 func (a *Server) metricsTLS() (*portTLS, error) {
 	c := a.env.Config
 	source, err := c.MetricsTLSSource(a.reloaded("metricsProvider.httpsPort"))
@@ -178,7 +178,7 @@ func (a *Server) metricsTLS() (*portTLS, error) {
 	return &portTLS{settings: source.Server, force: force, needCert: force && c.AdminTLS.MetricsNeedClient}, nil
 }
 
-// reloaded logs that the files for a port have changed.
+// reloaded returns a function that logs the result of reloading a port's certificates.
 func (a *Server) reloaded(key string) func(error) {
 	return func(err error) {
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// startTLS starts the HTTP ports with keys of zoo.cfg beside certificates for all of them.
+// startTLS starts the HTTP ports with certificates for all of them, plus the given zoo.cfg keys.
 func startTLS(t *testing.T, authority *certtest.Authority, keys map[string]string) *Server {
 	t.Helper()
 	store := authority.Store(certtest.Named("server", "127.0.0.1"))
@@ -39,7 +39,7 @@ func startTLS(t *testing.T, authority *certtest.Authority, keys map[string]strin
 	return a
 }
 
-// fetch is the status of an answer with its text, and 0 with the error of a handshake that fails.
+// fetch returns the status and body of a response, or 0 and the error if the handshake fails.
 func fetch(t *testing.T, authority *certtest.Authority, url string, certificates ...tls.Certificate) (int, string) {
 	t.Helper()
 	transport := &http.Transport{
@@ -57,13 +57,13 @@ func fetch(t *testing.T, authority *certtest.Authority, url string, certificates
 	return answer.StatusCode, string(text)
 }
 
-// TestAdminTLS: what the admin port speaks, and to whom, follows ZooKeeper's three switches.
+// TestAdminTLS checks that ZooKeeper's three TLS settings control which protocols and clients the admin port accepts.
 func TestAdminTLS(t *testing.T) {
 	authority := certtest.New(t, "authority")
 	known, stranger := authority.TLS(certtest.Named("ops")), certtest.New(t, "authority").TLS(certtest.Named("ops"))
 	for _, c := range []struct {
 		keys                             map[string]string
-		plain, secure, withCert, foreign int // of /commands/conf; 0: no handshake
+		plain, secure, withCert, foreign int // status of /commands/conf; 0 if the handshake fails
 	}{
 		{map[string]string{}, 200, 0, 0, 0},
 		{map[string]string{"admin.portUnification": "true"}, 200, 200, 200, 200},
@@ -93,7 +93,7 @@ func TestAdminTLS(t *testing.T) {
 	}
 }
 
-// TestMetricsTLS: the metrics provider has a port for TLS beside or instead of the other one, or both in one.
+// TestMetricsTLS checks that the metrics provider can use a TLS port alone, next to a plaintext port, or one port for both.
 func TestMetricsTLS(t *testing.T) {
 	authority := certtest.New(t, "authority")
 	known := authority.TLS(certtest.Named("prometheus"))
@@ -132,7 +132,7 @@ func TestMetricsTLS(t *testing.T) {
 	}
 }
 
-// TestRenewedCertificate: a renewed file counts for the next connection.
+// TestRenewedCertificate checks that the next connection uses a renewed certificate.
 func TestRenewedCertificate(t *testing.T) {
 	authority := certtest.New(t, "authority")
 	store := authority.Store(certtest.Named("old", "127.0.0.1"))
@@ -160,7 +160,7 @@ func TestRenewedCertificate(t *testing.T) {
 	}
 }
 
-// TestWrongStore: the error names the key, the file and never the password.
+// TestWrongStore checks that the error names the key and the file, but never the password.
 func TestWrongStore(t *testing.T) {
 	env := idleEnvironment(t)
 	conf, _, err := config.Load("", nil, map[string]string{

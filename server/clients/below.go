@@ -7,14 +7,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Below counts the watches on a node and on all below it. Recursive ones that are set further up aren't among them.
+// Below counts the watches on a node and its descendants. Recursive watches on its ancestors are not included.
 type Below struct {
 	Watches  int       `json:"watches"`
-	Sessions int       `json:"sessions"` // that have set them
+	Sessions int       `json:"sessions"` // sessions that own these watches
 	Missing  []Missing `json:"missing"`
 }
 
-// Below asks all members who would hear of it if a subtree went.
+// Below queries all members for the watches that deleting a subtree would fire.
 func (s *Service) Below(ctx context.Context, path string) *Below {
 	answers, missing := askAll[*Below](ctx, s, callBelow, path)
 	sum := &Below{Missing: missing}

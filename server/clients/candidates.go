@@ -8,20 +8,20 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// mostEphemerals is how many ephemerals are looked at to find lines. There is no walk through the tree.
+// maxEphemerals is the maximum number of ephemerals scanned to find lock queues. The tree itself is not walked.
 const mostEphemerals = 200_000
 
 // candidate is a node whose children are sequential ephemerals.
 type candidate struct {
 	path   string
 	length int
-	places []Place // its first ones by their numbers
+	places []Place // the first entries, by sequence number
 }
 
-// keptPlaces is how many places of each candidate are kept: enough to tell who holds a lock.
+// keptPlaces is the number of entries kept per candidate. It is enough to determine who holds a lock.
 const keptPlaces = 8
 
-// candidates finds the lines that sessions stand in, the longest first. all tells that every ephemeral was looked at.
+// candidates returns the possible lock queues, longest first. all reports whether every ephemeral was scanned.
 func candidates(shared *tree.Shared) (list []*candidate, all bool) {
 	byPath := map[string]*candidate{}
 	looked := 0
@@ -57,8 +57,8 @@ func (c *candidate) add(p Place) {
 	}
 }
 
-// eachEphemeral calls yield with all ephemerals until it returns false, and returns whether it went through all of them. It holds the tree
-// for a slice at a time; what comes or goes meanwhile may be left out.
+// eachEphemeral calls yield for each ephemeral until yield returns false, and reports whether it visited all of them. It locks the tree
+// for one batch at a time, so ephemerals that are created or deleted meanwhile may be missed.
 func eachEphemeral(shared *tree.Shared, yield func(messages.SessionID, string) bool) bool {
 	var owners []messages.SessionID
 	shared.Read(func(t *tree.Tree) { owners = t.EphemeralOwners() })

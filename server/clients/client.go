@@ -9,10 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ID names a session. In JSON it is a text, as 0x10000a3f2c40001, since JavaScript rounds large numbers.
+// ID identifies a session. In JSON it is a string such as 0x10000a3f2c40001, because JavaScript rounds large numbers.
 type ID messages.SessionID
 
-// String prints the id as ZooKeeper's tools do.
+// String formats the id as ZooKeeper's tools do.
 func (id ID) String() string { return messages.SessionID(id).String() }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -31,62 +31,63 @@ func (id *ID) UnmarshalText(text []byte) error {
 // The states of a client.
 const (
 	Connected = "connected"
-	// Gone is the state of a session that no member has a connection for. It lives until its time is over, and holds what it has.
+	// Gone is the state of a session that is not connected to any member. It keeps its ephemerals until it expires.
 	Gone = "gone"
-	// Unknown is that of a session whose connection a member may have that hasn't answered.
+	// Unknown is the state of a session that may be connected to a member that did not respond.
 	Unknown = "unknown"
 )
 
-// Client is a session, a connection, or, as nearly always, both.
+// Client describes a session, a connection or, usually, both.
 type Client struct {
-	Session ID     `json:"session"` // 0x0: the connection has opened none yet
+	Session ID     `json:"session"` // 0x0 if the connection has no session yet
 	State   string `json:"state"`
 
-	// Of the connection.
-	Member      messages.ServerID `json:"member"` // that serves it; 0: a server that runs alone
+	// Fields of the connection.
+	Member      messages.ServerID `json:"member"` // the member that serves it; 0 if standalone
 	Address     string            `json:"address"`
-	Users       []string          `json:"users"` // that it has proved to be, as "digest:ann"
+	Users       []string          `json:"users"` // authenticated identities, such as "digest:ann"
 	ConnectedMs int64             `json:"connected_ms"`
-	Requests    int64             `json:"requests"` // as the following figures, since it connected
+	Requests    int64             `json:"requests"` // this and the following statistics cover the connection's lifetime
 	BytesIn     int64             `json:"bytes_in"`
 	BytesOut    int64             `json:"bytes_out"`
 	AverageUs   int64             `json:"latency_us"`
 	SlowestUs   int64             `json:"slowest_us"`
-	Waiting     int64             `json:"waiting"` // requests without an answer
-	Watches     int               `json:"watches"` // paths
-	LastOp      string            `json:"last_op"` // "" before the first
+	Waiting     int64             `json:"waiting"` // outstanding requests
+	Watches     int               `json:"watches"` // number of watched paths
+	LastOp      string            `json:"last_op"` // empty before the first request
 	LastMs      int64             `json:"last_ms"`
 	Now         Rates             `json:"now"`
 
-	// Of the session.
+	// Fields of the session.
 	TimeoutMs  int64  `json:"timeout_ms"`
-	LeftMs     *int64 `json:"left_ms"` // until it expires if its client stays silent; null: the leader hasn't told
+	LeftMs     *int64 `json:"left_ms"` // time until expiry if the client stays silent; null if the leader did not report it
 	Ephemerals int    `json:"ephemerals"`
 }
 
-// Rates are what a connection does a second, at present: since somebody looked last, or since it connected if nobody has.
+// Rates holds a connection's current per-second rates. They are measured since the previous query, or since it connected if there was
+// none.
 type Rates struct {
-	OverMs    int64   `json:"over_ms"` // the time that they are measured over
+	OverMs    int64   `json:"over_ms"` // length of the measurement window
 	Requests  float64 `json:"requests"`
 	BytesIn   float64 `json:"bytes_in"`
 	BytesOut  float64 `json:"bytes_out"`
-	AverageUs int64   `json:"latency_us"` // of the requests that were answered meanwhile, 0: none was
+	AverageUs int64   `json:"latency_us"` // average over the replies in the window; 0 if there were none
 }
 
-// Watcher is a client that sees what happens to a node.
+// Watcher is a client with a watch that covers a node.
 type Watcher struct {
 	Client
-	Path  string   `json:"path"`  // that the watch is on: the node's, or that of one above it
-	Kinds []string `json:"kinds"` // data and children fire once, persistent and recursive stay
+	Path  string   `json:"path"`  // the watched path: the node itself or an ancestor
+	Kinds []string `json:"kinds"` // data and children watches fire once; persistent and recursive ones remain
 }
 
-// Missing is a member that hasn't told what it knows.
+// Missing is a member that did not report its clients.
 type Missing struct {
 	Member  messages.ServerID `json:"member"`
 	Problem string            `json:"problem"`
 }
 
-// IncompleteError comes with a result that may lack something: these members haven't told what they know.
+// IncompleteError accompanies a result that may be incomplete. It lists the members that did not report their clients.
 type IncompleteError []Missing
 
 // Error implements error.
@@ -98,7 +99,7 @@ func (e IncompleteError) Error() string {
 	return strings.Join(all, "; ")
 }
 
-// missingOf gives the members that an error names; other is the error if it is about something else.
+// missingOf returns the members that an IncompleteError lists. Any other error is returned as other.
 func missingOf(err error) (missing []Missing, other error) {
 	var e IncompleteError
 	if errors.As(err, &e) {
@@ -107,5 +108,5 @@ func missingOf(err error) (missing []Missing, other error) {
 	return []Missing{}, err
 }
 
-// ErrNoSession tells that there is no session of that id: it has ended, or never was.
+// ErrNoSession means that no session has the given id. It has ended or never existed.
 var ErrNoSession = errors.New("there is no such session: it has ended, or its id is wrong")

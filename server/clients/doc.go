@@ -1,10 +1,10 @@
-// Package clients tells who uses the ensemble: sessions, the connections that serve them, what they watch and hold, and who waits for whose
-// locks. It can end a session. Any member answers for all of them.
+// Package clients reports on the ensemble's clients: their sessions, connections, watches, ephemerals and lock queues. It can also end
+// a session. Any member can report on the whole ensemble.
 //
-// What enters: what each member knows of its own connections (package members brings it), the tree of the member that is asked, and the
-// times at which sessions expire, which only the leader knows. What must always hold:
+// Results combine each member's own connections (collected through package members), the tree of the queried member, and session expiry
+// times, which only the leader knows. Two invariants hold:
 //
-//   - A member that doesn't answer is named. Nothing that it may know is left out in silence.
-//   - The cost of an answer is bounded, whatever clients do: a member sends the first rows of a list, numbers for the rest, and looks at
-//     its tree in short slices, so that clients' requests don't wait for it.
+//   - A member that does not respond is listed in the result, so data is never omitted silently.
+//   - The cost of a query is bounded regardless of what clients do. A member sends only the first rows of a list and counts for the
+//     rest, and reads its tree in short batches so that client requests are not delayed.
 package clients

@@ -11,38 +11,38 @@ import (
 )
 
 const (
-	// endPatience is how long the leader may take to end a session, with all of its ephemerals.
+	// endTimeout is how long the leader may take to close a session and delete all its ephemerals.
 	endPatience = 20 * time.Second
-	// lookEvery is the time between two looks at whether that is done, againEvery that after which the leader is told once more: it may have
-	// changed.
+	// pollInterval is how often End checks whether the session is closed. resendInterval is how often it repeats the request, because the
+	// leader may have changed.
 	lookEvery, againEvery = 5 * time.Millisecond, time.Second
 )
 
-// Ended tells what has gone with a session.
+// Ended reports a session that was ended and the number of ephemerals deleted with it.
 type Ended struct {
 	Session    ID  `json:"session"`
 	Ephemerals int `json:"ephemerals"`
 }
 
-// Legacy is what a session would leave behind.
+// Legacy describes the effects of ending a session.
 type Legacy struct {
 	Ephemerals int       `json:"ephemerals"`
-	Paths      []string  `json:"paths"` // the first of them
+	Paths      []string  `json:"paths"` // the paths of the first ephemerals
 	Passes     []Pass    `json:"passes"`
 	Missing    []Missing `json:"missing"`
 }
 
-// Pass is a lock, or the like, that somebody else gets then.
+// Pass is a lock, or a similar recipe, that would pass to other sessions.
 type Pass struct {
 	Path   string  `json:"path"`
 	Recipe string  `json:"recipe"`
-	To     []Place `json:"to"` // empty: nobody waits
+	To     []Place `json:"to"` // empty if no session is waiting
 }
 
-// mostPasses is how many lines are looked at to find out who comes next.
+// maxPasses is the maximum number of lock queues examined for successors.
 const mostPasses = 200
 
-// Legacy tells which ephemerals go with a session, and who gets its locks.
+// Legacy returns the ephemerals that would be deleted with a session, and the sessions that would acquire its locks.
 func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Legacy, error) {
 	v := s.o.View()
 	if v == nil {
@@ -88,8 +88,8 @@ func holds(places []Place, session ID) bool {
 	return false
 }
 
-// End ends a session as if its time were over, wherever its client is connected. It returns when nothing of it is left in the tree of this
-// server.
+// End closes a session as if it had expired, regardless of which member its client is connected to. It returns once the session and its
+// ephemerals are gone from this server's tree.
 func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, error) {
 	v := s.o.View()
 	if v == nil || v.Writes == nil {
@@ -120,8 +120,8 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 	}
 }
 
-// order sends what the leader's session tracker sends when a client was silent for too long. From any member it goes the way of clients'
-// writes, so leaders of all releases know it. A leader drops it if the session has ended.
+// requestClose sends the request that the leader's session tracker sends when a session expires. It takes the normal write path from
+// any member, so leaders of all releases understand it. The leader drops it if the session has already ended.
 func (s *Service) order(session messages.SessionID) {
 	if v := s.o.View(); v != nil && v.Writes != nil {
 		end := messages.Request{Session: session, Op: messages.OpCloseSession}
@@ -137,7 +137,7 @@ func look(shared *tree.Shared, session messages.SessionID) (open bool, ephemeral
 	return open, ephemerals
 }
 
-// notOpen says why there is no session to end.
+// notOpen returns the reason why the session cannot be ended.
 func (s *Service) notOpen(ctx context.Context, session messages.SessionID) error {
 	if _, err := s.Holder(ctx, session); err == nil {
 		return errors.New("only the server that the client is connected to knows this session (localSessionsEnabled). It owns no nodes")

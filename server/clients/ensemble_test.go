@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
-// ensemble is some members and what they are asked.
+// ensemble is an embedded ensemble with query helpers.
 type ensemble struct {
 	*server.Embedded
 	t *testing.T
@@ -41,7 +41,7 @@ func (e ensemble) connect(n int, timeout time.Duration) *client.Client {
 	return c
 }
 
-// get asks a member's console.
+// get queries a member's console API.
 func get[T any](e ensemble, n int, path string) T {
 	e.t.Helper()
 	answer, found := ask[T](e, n, path)
@@ -51,7 +51,7 @@ func get[T any](e ensemble, n int, path string) T {
 	return answer
 }
 
-// ask tells whether the member knows what it is asked for: it may not have heard of it yet.
+// ask queries a member's console API. found is false for a 404, which can mean that the member has not caught up yet.
 func ask[T any](e ensemble, n int, path string) (answer T, found bool) {
 	e.t.Helper()
 	r, err := http.Get("http://" + e.Server(n).AdminAddress() + "/console/api/" + path)
@@ -68,7 +68,7 @@ func ask[T any](e ensemble, n int, path string) (answer T, found bool) {
 	return answer, true
 }
 
-// await asks until an answer is as it should be.
+// await polls until a response satisfies good.
 func await[T any](e ensemble, n int, path string, good func(T) bool) T {
 	e.t.Helper()
 	ctx, cancel := context.WithTimeout(e.t.Context(), 20*time.Second)
@@ -84,8 +84,8 @@ func await[T any](e ensemble, n int, path string, good func(T) bool) T {
 	}
 }
 
-// TestEachMemberKnowsAllClients: whoever is asked tells of clients elsewhere, of sessions whose clients are gone, and of members that are
-// away.
+// TestEachMemberKnowsAllClients checks that every member reports the clients of other members, disconnected sessions and unreachable
+// members.
 func TestEachMemberKnowsAllClients(t *testing.T) {
 	e := start(t, server.EmbedOptions{Servers: 3})
 	ctx := t.Context()
@@ -149,7 +149,7 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 	}
 }
 
-// TestEndLetsTheNextOneIn: a member that doesn't lead ends the session of a client elsewhere, which holds a lock.
+// TestEndLetsTheNextOneIn has a follower end the session of a lock holder that is connected to another member.
 func TestEndLetsTheNextOneIn(t *testing.T) {
 	e := start(t, server.EmbedOptions{Servers: 3})
 	ctx := t.Context()
@@ -199,7 +199,8 @@ func TestEndLetsTheNextOneIn(t *testing.T) {
 	}
 }
 
-// TestWhoMayEndSessions: viewers see the clients, operators end sessions, and the console does so only where it may write.
+// TestWhoMayEndSessions checks that viewers can list clients, that operators can end sessions, and that the console can do so only with
+// console.write.
 func TestWhoMayEndSessions(t *testing.T) {
 	digest, err := auth.NewDigest("", "")
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
-// Answer is a function of a Service that answers a request with these parameters by a document.
+// Answer is a Service method that returns the response document for a request's parameters.
 type Answer func(ctx context.Context, parameters url.Values) (any, error)
 
-// StatusOf is the HTTP status for an error of an Answer.
+// StatusOf returns the HTTP status for an error from an Answer.
 func StatusOf(err error) int {
 	switch {
 	case errors.Is(err, messages.ErrBadArguments):
@@ -27,8 +27,8 @@ func StatusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// Handler answers requests at the HTTP port by an Answer, whose parameter id may stand in the path. write answers with a document; done
-// hears how it went, nil: nobody does.
+// Handler adapts an Answer to HTTP. The id parameter may be part of the URL path. write sends the response document. done, if not nil,
+// is called with the outcome.
 func Handler(
 	answer Answer, write func(w http.ResponseWriter, status int, document any), done func(r *http.Request, parameters url.Values, err error),
 ) http.HandlerFunc {
@@ -49,14 +49,14 @@ func Handler(
 	}
 }
 
-// Watching is the answer to who watches a path.
+// Watching lists the clients that watch a path.
 type Watching struct {
 	Watchers []Watcher `json:"watchers"`
-	Total    int       `json:"total"` // with those that aren't in the list
+	Total    int       `json:"total"` // includes watchers that are omitted from the list
 	Missing  []Missing `json:"missing"`
 }
 
-// AnswerList answers a request for clients, whose parameters are those of a Query.
+// AnswerList lists clients. The parameters are the fields of Query.
 func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
 	q := Query{
 		By: v.Get("by"), Filter: v.Get("filter"), Address: v.Get("address"), User: v.Get("user"), State: v.Get("state"), Group: v.Get("group"),
@@ -68,7 +68,7 @@ func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
 	return s.List(ctx, q)
 }
 
-// AnswerWatchers answers who watches the parameter path; with below=true, how many watch it or something below it.
+// AnswerWatchers lists the watchers of the path parameter. With below=true, it counts the watches on the path and its descendants.
 func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error) {
 	path := v.Get("path")
 	if !messages.ValidPath(path) {
@@ -82,8 +82,8 @@ func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error)
 	return Watching{Watchers: list, Total: total, Missing: missing}, err
 }
 
-// AnswerSession answers who has the session of the parameter id, and what it has. The parameters paths and watches are how many ephemerals
-// and watches to skip.
+// AnswerSession describes the session in the id parameter: its client, ephemerals and watches. The paths and watches parameters are the
+// numbers of ephemerals and watches to skip.
 func (s *Service) AnswerSession(ctx context.Context, v url.Values) (any, error) {
 	id, err := sessionOf(v)
 	if err != nil {
@@ -100,8 +100,8 @@ func (s *Service) AnswerSession(ctx context.Context, v url.Values) (any, error) 
 	return s.Session(ctx, id, paths, watches)
 }
 
-// AnswerLocks answers who is in line for the node of the parameter path; without it, which lines there are. The parameter filter is a part
-// of their paths.
+// AnswerLocks returns the lock queue of the path parameter. Without a path, it lists all queues whose paths contain the filter
+// parameter.
 func (s *Service) AnswerLocks(ctx context.Context, v url.Values) (any, error) {
 	path := v.Get("path")
 	if path == "" {
@@ -113,7 +113,7 @@ func (s *Service) AnswerLocks(ctx context.Context, v url.Values) (any, error) {
 	return s.Line(ctx, path, access.CallerOf(ctx).IDs)
 }
 
-// AnswerLegacy answers what goes with the session of the parameter id when it ends.
+// AnswerLegacy describes the effects of ending the session in the id parameter.
 func (s *Service) AnswerLegacy(ctx context.Context, v url.Values) (any, error) {
 	id, err := sessionOf(v)
 	if err != nil {
@@ -122,7 +122,7 @@ func (s *Service) AnswerLegacy(ctx context.Context, v url.Values) (any, error) {
 	return s.Legacy(ctx, id)
 }
 
-// AnswerEnd ends the session of the parameter id.
+// AnswerEnd ends the session in the id parameter.
 func (s *Service) AnswerEnd(ctx context.Context, v url.Values) (any, error) {
 	id, err := sessionOf(v)
 	if err != nil {
@@ -131,7 +131,7 @@ func (s *Service) AnswerEnd(ctx context.Context, v url.Values) (any, error) {
 	return s.End(ctx, id)
 }
 
-// AuditEnd is the operation that the audit log has for a request to AnswerEnd.
+// AuditEnd returns the operation to record in the audit log for an AnswerEnd request.
 func AuditEnd(v url.Values) string {
 	id, err := sessionOf(v)
 	if err != nil {
@@ -148,7 +148,7 @@ func sessionOf(v url.Values) (messages.SessionID, error) {
 	return messages.SessionID(id), nil
 }
 
-// number is a parameter that counts something; 0 without it.
+// number parses a non-negative integer parameter. It returns 0 if the parameter is absent.
 func number(v url.Values, name string) (int, error) {
 	text := v.Get(name)
 	if text == "" {

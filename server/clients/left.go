@@ -8,10 +8,10 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// notTracked is the time left of a session that a server doesn't track.
+// notTracked is the remaining time reported for a session that the server does not track.
 const notTracked = -1
 
-// tellLeft adds when the sessions expire, as far as the leader tells.
+// addTimeLeft sets the time until expiry of each session that the leader reports on.
 func (s *Service) tellLeft(ctx context.Context, list []Client) {
 	var ids []ID
 	for i := range list {
@@ -27,7 +27,7 @@ func (s *Service) tellLeft(ctx context.Context, list []Client) {
 	defer cancel()
 	left, err := members.Ask[[]int64](ctx, s.o.Members, leader, callLeft, ids)
 	if err != nil || len(left) != len(ids) {
-		return // the member is in the list of those that haven't answered
+		return // the leader is already listed as missing
 	}
 	for i, n := 0, 0; i < len(list); i++ {
 		if list[i].Session == 0 {
@@ -40,7 +40,7 @@ func (s *Service) tellLeft(ctx context.Context, list []Client) {
 	}
 }
 
-// ownLeft tells in how many milliseconds each session expires, notTracked for those that this server doesn't track.
+// ownLeft returns the milliseconds until each session expires, or notTracked for sessions that this server does not track.
 func (s *Service) ownLeft(ctx context.Context, ids []ID) ([]int64, error) {
 	v := s.o.View()
 	if v == nil {

@@ -12,18 +12,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// List has the clients of all members, or groups of them.
+// List holds the clients of all members, individually or grouped.
 type List struct {
-	Clients     []Client  `json:"clients"`     // the first ones that match, by the column
-	Groups      []Group   `json:"groups"`      // instead, if the query asks for them
-	Matching    int       `json:"matching"`    // clients, also those that aren't in the list
-	Connections int       `json:"connections"` // all there are
+	Clients     []Client  `json:"clients"`     // the first matches, sorted by the requested column
+	Groups      []Group   `json:"groups"`      // replaces Clients if the query asks for groups
+	Matching    int       `json:"matching"`    // all matching clients, including those omitted from the list
+	Connections int       `json:"connections"` // total, regardless of filters
 	Sessions    int       `json:"sessions"`
-	Gone        int       `json:"gone"` // sessions of State Gone or Unknown
+	Gone        int       `json:"gone"` // sessions in the state Gone or Unknown
 	Missing     []Missing `json:"missing"`
 }
 
-// memberList is what one member knows of its own connections.
+// memberList is one member's report on its own connections.
 type memberList struct {
 	Clients     []Client `json:"clients"`
 	Groups      []Group  `json:"groups"`
@@ -32,7 +32,7 @@ type memberList struct {
 	Sessions    []byte   `json:"sessions"` // the ids of all sessions that it serves, eight bytes each
 }
 
-// List asks all members.
+// List queries all members for their clients.
 func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 	return l, nil
 }
 
-// unserved adds the sessions that no member has a connection for.
+// unserved adds the sessions that are not connected to any member.
 func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool) {
 	v := s.o.View()
 	if v == nil {
@@ -92,7 +92,7 @@ func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool
 	l.Clients = append(l.Clients, gone...)
 }
 
-// slice is how many sessions or nodes are looked up while the tree is locked: writes wait for it.
+// batchSize is the number of sessions or nodes that are looked up per read lock on the tree. Writes wait while the lock is held.
 const slice = 1000
 
 func countEphemerals(shared *tree.Shared, list []Client) {
@@ -105,7 +105,7 @@ func countEphemerals(shared *tree.Shared, list []Client) {
 	}
 }
 
-// ownList answers for this server's own connections.
+// ownList runs a query on this server's own connections.
 func (s *Service) ownList(ctx context.Context, q Query) (*memberList, error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (s *Service) ownList(ctx context.Context, q Query) (*memberList, error) {
 	return m, nil
 }
 
-// own lists all clients that this server has a connection to.
+// own lists all clients that are connected to this server.
 func (s *Service) own(ctx context.Context) []Client {
 	conns := s.o.Runtime.Conns.All()
 	now, wall := s.o.Runtime.Clock.MonoUs(), s.o.Runtime.Clock.WallMs()

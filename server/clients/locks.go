@@ -11,36 +11,36 @@ import (
 )
 
 const (
-	// mostLines is how many lines a list has.
+	// maxLines is the maximum number of queues in a list.
 	mostLines = 200
-	// mostPlaces is how many places of a line are shown.
+	// maxPlaces is the maximum number of entries shown for one queue.
 	mostPlaces = 200
-	// mostChildren is how many children of one node are looked at. Nobody waits in a longer line for a lock, but queues of work can be long.
+	// maxChildren is the maximum number of children scanned per node. Lock queues are never this long, but work queues can be.
 	mostChildren = 20_000
 )
 
-// Line is a node for which clients are in line, or a queue of work.
+// Line is a queue: a node whose sequential children represent clients waiting for a lock, or items of work.
 type Line struct {
 	Path   string `json:"path"`
-	Recipe string `json:"recipe"` // one of the constants Recipe…
+	Recipe string `json:"recipe"` // one of the Recipe constants
 	Length int    `json:"length"`
-	// Places are the first ones: in a list of lines those who hold something, or the very first.
+	// Places holds the first entries. In a list of queues it holds only the current holders, or else the first entries.
 	Places []Place `json:"places"`
-	// OldestMs is when the oldest one was created, milliseconds since 1970; 0: there is none.
+	// OldestMs is the creation time of the oldest entry in Unix milliseconds, or 0 if there is none.
 	OldestMs int64     `json:"oldest_ms"`
-	Whole    bool      `json:"whole"` // false: there are so many children that Places and OldestMs are those of a part
+	Whole    bool      `json:"whole"` // false if Places and OldestMs cover only some of the children
 	Missing  []Missing `json:"missing"`
 }
 
-// Lines are those of the whole ensemble, the longest first.
+// Lines lists the queues of the whole ensemble, longest first.
 type Lines struct {
 	Lines   []Line    `json:"lines"`
-	Total   int       `json:"total"` // with those that aren't in the list
-	Whole   bool      `json:"whole"` // false: there are so many ephemerals that only a part was looked at
+	Total   int       `json:"total"` // includes queues that are omitted from the list
+	Whole   bool      `json:"whole"` // false if there are too many ephemerals to scan them all
 	Missing []Missing `json:"missing"`
 }
 
-// Lines finds the nodes for which clients are in line, by the ephemerals that there are. filter is a part of the path.
+// Lines finds lock queues by scanning the ephemerals. It returns only those whose path contains filter.
 func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
 	v := s.o.View()
 	if v == nil {
@@ -78,7 +78,7 @@ func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
 	return l, nil
 }
 
-// nameClients adds whose session each place is.
+// nameClients sets the Client of each entry.
 func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 	var ids []ID
 	for _, p := range places {
@@ -103,8 +103,8 @@ func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 	return l.Missing
 }
 
-// Line tells who is in line for a node, in their order. who are the identities of whoever asks: those who may not read the node see only
-// the ephemerals, which the port tells everybody of.
+// Line returns the queue of a node, in order. who holds the caller's identities. A caller without read permission on the node sees only
+// the ephemeral children, which the admin port reveals to everyone anyway.
 func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) (*Line, error) {
 	l, err := s.lineOf(at, who)
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) 
 	return l, nil
 }
 
-// lineOf is Line without the clients, and with all places.
+// lineOf is like Line, but returns all entries and does not look up their clients.
 func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
 	v := s.o.View()
 	if v == nil {
@@ -156,7 +156,8 @@ func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
 	return l, nil
 }
 
-// placesOf lists the sequential children of a node, or the ephemerals among them; whole tells that it has looked at all children.
+// placesOf lists the sequential children of a node, including persistent ones only if persistent is set. whole reports whether all
+// children were scanned.
 func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 	places = []Place{}
 	looked := 0
@@ -177,7 +178,8 @@ func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 	return places, looked <= mostChildren
 }
 
-// acquirer is the session that is about to take a lease. Curator's semaphore has its leases in a node beside the lock of who may take one.
+// acquirer returns the session that is in the process of acquiring a lease. Curator's semaphore keeps its leases in one node, and
+// serializes acquisition with a lock in a sibling node.
 func acquirer(t *tree.Tree, at string) ID {
 	if path.Base(at) != "leases" {
 		return 0

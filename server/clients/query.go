@@ -11,49 +11,50 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Limits on the rows of an answer. There are numbers for the rest.
+// Limits on the number of rows in a response. Omitted rows are still counted.
 const (
 	usualRows = 200
 	mostRows  = 1000
-	// mostGroups is how many groups a member sends. The sums of larger ensembles may lack something in groups that are small everywhere.
+	// maxGroups is the maximum number of groups that a member sends. Beyond that, the totals of groups that are small on every member may
+	// be too low.
 	mostGroups = 5000
 )
 
-// Query says which clients somebody wants to see, and in which order.
+// Query selects, groups and sorts clients.
 type Query struct {
-	By       string `json:"by,omitempty"`       // one of Columns; "" is requests. Numbers begin with the largest
-	Filter   string `json:"filter,omitempty"`   // a part of the session's id, the address or a user
-	Address  string `json:"address,omitempty"`  // the whole address, without a port
-	User     string `json:"user,omitempty"`     // as "digest:ann"; "none" is who has proved nothing
-	State    string `json:"state,omitempty"`    // as Client.State
-	Sessions []ID   `json:"sessions,omitempty"` // only these
-	Group    string `json:"group,omitempty"`    // ByAddress or ByUser: groups instead of clients
-	Limit    int    `json:"limit,omitempty"`    // rows; 0 is 200, 1000 at most
+	By       string `json:"by,omitempty"`       // one of Columns, sorted in descending order; the default is requests
+	Filter   string `json:"filter,omitempty"`   // a substring of the session id, the address or a user
+	Address  string `json:"address,omitempty"`  // the exact address, without a port
+	User     string `json:"user,omitempty"`     // such as "digest:ann"; "none" selects unauthenticated clients
+	State    string `json:"state,omitempty"`    // see Client.State
+	Sessions []ID   `json:"sessions,omitempty"` // only these sessions
+	Group    string `json:"group,omitempty"`    // ByAddress or ByUser to return groups instead of clients
+	Limit    int    `json:"limit,omitempty"`    // number of rows; the default is 200 and the maximum 1000
 }
 
-// What clients can be grouped by.
+// The values of Query.Group.
 const (
 	ByAddress = "address"
 	ByUser    = "user"
 )
 
-// nobody is the user of clients that have proved nothing but their address.
+// anonymous is the user name of clients that are identified only by their address.
 const nobody = "none"
 
-// Group has clients of one address or user. Its figures are sums.
+// Group holds the totals for the clients of one address or user.
 type Group struct {
 	Name       string  `json:"name"`
 	Clients    int     `json:"clients"`
-	Requests   float64 `json:"requests"` // a second, as the following two
+	Requests   float64 `json:"requests"` // per second, like BytesIn and BytesOut
 	BytesIn    float64 `json:"bytes_in"`
 	BytesOut   float64 `json:"bytes_out"`
-	AverageUs  int64   `json:"latency_us"` // the largest mean of a client
+	AverageUs  int64   `json:"latency_us"` // the highest average of any client
 	Waiting    int64   `json:"waiting"`
 	Watches    int     `json:"watches"`
 	Ephemerals int     `json:"ephemerals"`
 }
 
-// column is one that clients and groups are sorted by.
+// column provides the sort keys of clients and groups.
 type column struct {
 	client func(*Client) float64
 	group  func(*Group) float64
@@ -75,10 +76,10 @@ func (c *Client) bytes() float64 { return c.Now.BytesIn + c.Now.BytesOut }
 
 func byClients(g *Group) float64 { return float64(g.Clients) }
 
-// Columns are those that a Query can sort by.
+// Columns returns the columns that a Query can sort by.
 func Columns() []string { return slices.Sorted(maps.Keys(columns)) }
 
-// check makes a query whole, or says what is wrong with it.
+// check validates a query and fills in the defaults.
 func (q *Query) check() error {
 	if q.By == "" {
 		q.By = "requests"
@@ -102,13 +103,13 @@ func (q *Query) check() error {
 	return nil
 }
 
-// misuseError is that of a question that nobody can answer.
+// misuseError reports an invalid query.
 type misuseError string
 
 // Error implements error.
 func (e misuseError) Error() string { return string(e) }
 
-// Unwrap gives the code that clients know.
+// Unwrap returns the corresponding ZooKeeper error code.
 func (misuseError) Unwrap() error { return messages.ErrBadArguments }
 
 func misuse(format string, args ...any) error { return misuseError(fmt.Sprintf(format, args...)) }
@@ -133,7 +134,7 @@ func (q *Query) matches(c *Client) bool {
 		slices.ContainsFunc(c.Users, func(user string) bool { return strings.Contains(user, q.Filter) })
 }
 
-// first sorts clients and keeps the first ones.
+// first sorts clients and returns at most q.Limit of them.
 func (q *Query) first(list []Client) []Client {
 	key := columns[q.By].client
 	slices.SortFunc(list, func(a, b Client) int {
@@ -142,7 +143,7 @@ func (q *Query) first(list []Client) []Client {
 	return list[:min(len(list), q.Limit)]
 }
 
-// groups sums clients up.
+// groups aggregates clients by address or user.
 func (q *Query) groups(list []Client) []Group {
 	by := map[string]*Group{}
 	for i := range list {

@@ -7,35 +7,35 @@ import (
 )
 
 const (
-	// shortestUs is the least time that rates are measured over, in microseconds; a shorter one says little.
+	// minWindowUs is the shortest window for measuring rates, in microseconds. A shorter one would be too noisy.
 	shortestUs = 900_000
-	// staleUs is the age at which a sample says nothing about the present.
+	// staleUs is the age at which a sample is too old to compute current rates.
 	staleUs = 30_000_000
 )
 
-// counts are a connection's counters at one time.
+// counts holds a connection's counters at one time.
 type counts struct{ requests, in, out, replies, latency int64 }
 
-// sample has those of all connections.
+// sample holds the counters of all connections.
 type sample struct {
 	at    int64 // monotonic microseconds
 	conns map[messages.ConnID]counts
 }
 
-// sampler keeps what the counters stood at when somebody looked, so that the next look can tell rates. It costs nothing while nobody does.
+// sampler keeps the counters from earlier queries, so that the next query can compute rates. It costs nothing between queries.
 type sampler struct {
 	mu    sync.Mutex
 	older *sample
 	newer *sample
 }
 
-// next takes the present sample and returns one to compare it with, nil if there is none of the right age.
+// next records the current sample and returns an earlier one to compare it with, or nil if none has a suitable age.
 func (s *sampler) next(now *sample) *sample {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	base := s.newer
 	if base != nil && now.at-base.at < shortestUs {
-		base = s.older // somebody else has just looked
+		base = s.older // the previous query is too recent
 	} else {
 		s.older, s.newer = s.newer, now
 	}
@@ -45,7 +45,7 @@ func (s *sampler) next(now *sample) *sample {
 	return base
 }
 
-// rates are those between two states of the counters. Counters can fall: an operator may reset them.
+// rates computes the rates between two readings. Counters can decrease, because an operator may reset them.
 func rates(from, to counts, us int64) Rates {
 	seconds := float64(max(us, 1)) / 1e6
 	r := Rates{

@@ -8,33 +8,34 @@ import (
 	"strings"
 )
 
-// What the children of a node are in line for, as far as their names tell.
+// The recipes that a node's children implement, as inferred from their names.
 const (
 	RecipeLock      = "lock"
 	RecipeReadWrite = "read/write lock"
 	RecipeElection  = "election"
 	RecipeSemaphore = "semaphore"
-	RecipeQueue     = "queue"    // of work: its elements belong to nobody
-	RecipeSequence  = "sequence" // of ephemerals whose names have no meaning here; by custom the first one leads
+	RecipeQueue     = "queue"    // a work queue, whose entries are persistent
+	RecipeSequence  = "sequence" // ephemerals with unrecognized names; by convention the first one is the leader
 )
 
-// Place is one node in a line.
+// Place is one entry of a queue.
 type Place struct {
 	Name      string `json:"name"`
-	Sequence  int64  `json:"sequence"` // the number behind the name, which makes the order
-	Session   ID     `json:"session"`  // that owns the node; 0x0: it stays until somebody deletes it
+	Sequence  int64  `json:"sequence"` // the numeric suffix of the name, which determines the order
+	Session   ID     `json:"session"`  // the owner; 0x0 for a persistent node
 	CreatedMs int64  `json:"created_ms"`
-	Shares    bool   `json:"shares"`    // it wants the lock for reading, with others
-	Holds     bool   `json:"holds"`     // it has what the others wait for
-	WaitsFor  string `json:"waits_for"` // the name of the nearest node that must go first, "" for who holds
-	// Client is whose session it is; null for a persistent node, and if its session has just ended.
+	Shares    bool   `json:"shares"`    // it requests a shared (read) lock
+	Holds     bool   `json:"holds"`     // it holds the lock
+	WaitsFor  string `json:"waits_for"` // the name of the nearest entry that blocks it; empty for a holder
+	// Client is the owner of the session. It is null for a persistent node or a session that has just ended.
 	Client *Client `json:"client"`
 }
 
-// sequenceDigits is the length of the number that servers put behind a name.
+// sequenceDigits is the length of the sequence number that servers append to a name.
 const sequenceDigits = 10
 
-// splitSequence takes a name apart. Two clients' names can begin with anything: the order is that of the numbers alone.
+// splitSequence splits a name into its stem and sequence number. Clients choose arbitrary stems, so only the number determines the
+// order.
 func splitSequence(name string) (stem string, sequence int64, ok bool) {
 	at := len(name) - sequenceDigits
 	if at < 0 {
@@ -49,7 +50,8 @@ func splitSequence(name string) (stem string, sequence int64, ok bool) {
 	return name[:at], sequence, true
 }
 
-// marks are what the recipes of clients put before the number. A semaphore's leases are all held; who waits is in another line.
+// marks are the strings that client recipes put before the sequence number. All leases of a semaphore are held; waiting clients are in
+// a separate queue.
 var marks = []struct {
 	recipe string
 	shares bool
@@ -76,7 +78,7 @@ func ending(mark string) func(string) bool {
 	return func(stem string) bool { return strings.HasSuffix(stem, mark) }
 }
 
-// markOf tells what a node with that stem wants; recipe "" if the stem says nothing.
+// markOf returns the recipe that a stem indicates and whether the entry is shared. recipe is empty if the stem is not recognized.
 func markOf(stem string) (recipe string, shares bool) {
 	for _, m := range marks {
 		if m.is(stem) {
@@ -86,8 +88,8 @@ func markOf(stem string) (recipe string, shares bool) {
 	return "", false
 }
 
-// line sorts places, and finds out what they are in line for and who has it. acquiring is the session that is about to take a lease of a
-// semaphore: its newest one isn't held yet.
+// line sorts places, infers their recipe and marks the holders. acquiring is the session that is in the process of acquiring a
+// semaphore lease; its newest lease is not held yet.
 func line(places []Place, acquiring ID) (recipe string) {
 	slices.SortFunc(places, func(a, b Place) int { return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Name, b.Name)) })
 	found := map[string]bool{}
@@ -102,7 +104,7 @@ func line(places []Place, acquiring ID) (recipe string) {
 	if recipe == RecipeQueue {
 		return recipe
 	}
-	before, exclusive := "", "" // the nearest places before, of any kind and of those that don't share
+	before, exclusive := "", "" // the nearest preceding entry, and the nearest preceding exclusive one
 	for i := range places {
 		p := &places[i]
 		p.WaitsFor = before
@@ -113,7 +115,7 @@ func line(places []Place, acquiring ID) (recipe string) {
 		}
 		before = p.Name
 		if recipe == RecipeSemaphore && i > 0 && i == len(places)-1 && p.Session == acquiring && acquiring != 0 {
-			p.WaitsFor = places[0].Name // any lease will do
+			p.WaitsFor = places[0].Name // it waits for any lease to be released
 		}
 		p.Holds = p.WaitsFor == ""
 	}
@@ -132,7 +134,7 @@ func recipeOf(found map[string]bool, owned bool) string {
 	return RecipeQueue
 }
 
-// heirs are the places that hold something once a session has ended, and don't before.
+// successors returns the entries that become holders when a session ends.
 func heirs(places []Place, session, acquiring ID) (list []Place) {
 	held := map[string]bool{}
 	left := []Place{}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestLine: the order is that of the numbers behind the names, whatever the names are, and each recipe has its own rule of who holds.
-// A place is written as name:session; those that hold something are expected first, then who waits for whom.
+// TestLine checks that entries are ordered by sequence number regardless of their names, and that each recipe has its own rule for
+// holders. An entry is written as name:session. The expectations list the holders, and then which entry waits for which.
 func TestLine(t *testing.T) {
 	const a, b, c, d = "_c_f0000000-aaaa", "_c_90000000-bbbb", "_c_10000000-cccc", "_c_00000000-dddd"
 	for _, test := range []struct{ name, places, recipe, holds, waits string }{
@@ -64,7 +64,7 @@ func parse(text string) (places []Place) {
 	return places
 }
 
-// TestHeirs: a session that ends passes on what it alone held.
+// TestSuccessors checks that a session that ends passes on the locks that only it held.
 func TestHeirs(t *testing.T) {
 	for _, test := range []struct{ places, heirs string }{
 		{"lock-0000000001:1 lock-0000000002:2 lock-0000000003:3", "lock-0000000002"},
@@ -87,7 +87,7 @@ func TestHeirs(t *testing.T) {
 	}
 }
 
-// TestNoSequence: other children of a lock's node aren't in line.
+// TestNoSequence checks that children without a sequence number are not part of a queue.
 func TestNoSequence(t *testing.T) {
 	for _, name := range []string{"", "config", "123456789", "lock-000000000x", "0000000001-lock"} {
 		if _, _, ok := splitSequence(name); ok {

@@ -27,28 +27,28 @@ const (
 )
 
 const (
-	// askPatience is how long the members may take. Whoever asks has somebody waiting.
+	// callTimeout is how long the members may take to respond. It is short because a user is waiting.
 	askPatience = 2 * time.Second
-	// stagePatience is a part of that, for a stage of the member's own pipeline.
+	// stageTimeout is the part of callTimeout that a stage of the member's own pipeline may take.
 	stagePatience = time.Second
 )
 
-// Options are what a Service knows its own server by.
+// Options gives a Service access to its server.
 type Options struct {
 	Members *members.Calls
 	Runtime *engine.Runtime
-	View    func() *actors.View           // nil while nothing is served
-	Status  func() (cluster.Status, bool) // false: the server runs alone
+	View    func() *actors.View           // returns nil while the server is not serving
+	Status  func() (cluster.Status, bool) // returns false on a standalone server
 	Auth    *auth.Registry
 }
 
-// Service answers for one member, and asks the others. Any goroutine may use it.
+// Service reports on the clients of one member and queries the other members. It is safe for concurrent use.
 type Service struct {
 	o       Options
 	sampler sampler
 }
 
-// Start makes the service, which answers the other members from now on.
+// Start creates a Service and registers its handlers for calls from other members.
 func Start(o Options) *Service {
 	s := &Service{o: o}
 	handle(o.Members, callList, s.ownList)
@@ -59,7 +59,7 @@ func Start(o Options) *Service {
 	return s
 }
 
-// handle lets a function answer the calls of a name, with JSON in both directions.
+// handle registers f for the named call, with JSON arguments and results.
 func handle[Q, A any](calls *members.Calls, name string, f func(context.Context, Q) (A, error)) {
 	calls.Handle(name, func(ctx context.Context, r *members.Request, answer io.Writer) error {
 		var q Q
@@ -74,7 +74,7 @@ func handle[Q, A any](calls *members.Calls, name string, f func(context.Context,
 	})
 }
 
-// askAll asks all members, and tells which of them haven't answered.
+// askAll calls all members. It returns their responses and the members that did not respond.
 func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers []members.Answer[A], missing []Missing) {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()
@@ -89,10 +89,10 @@ func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers
 	return answers, missing
 }
 
-// ErrNotServing tells that this member has no tree and no clients of its own at the moment.
+// ErrNotServing means that this member currently has no tree and no clients.
 var ErrNotServing = fmt.Errorf("it serves no clients at the moment")
 
-// ask puts a question to a stage of this server's pipeline.
+// ask sends a request to a stage of this server's pipeline and waits for the reply.
 func ask[A any](ctx context.Context, s *Service, to *actor.PID, question any) (answer A, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stagePatience)
 	defer cancel()
@@ -108,7 +108,7 @@ func ask[A any](ctx context.Context, s *Service, to *actor.PID, question any) (a
 	return answer, nil
 }
 
-// leader is who expires sessions; false: nobody does at the moment.
+// leader returns the server that expires sessions, or false if there is currently none.
 func (s *Service) leader() (messages.ServerID, bool) {
 	now, ok := s.o.Status()
 	if !ok {

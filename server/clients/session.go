@@ -9,25 +9,25 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// mostPaths is how many paths a page of ephemerals or watches has.
+// maxPaths is the page size for ephemerals and watches.
 const mostPaths = 1000
 
-// Session is what a client has. Ephemerals and Watches are pages of them; the numbers of all are in Client.
+// Session describes a client with one page each of its ephemerals and watches. Client holds the totals.
 type Session struct {
 	Client
-	Paths   []string      `json:"paths"`   // of ephemerals, the oldest first
-	Watched []WatchedPath `json:"watched"` // the newest first
+	Paths   []string      `json:"paths"`   // ephemerals, oldest first
+	Watched []WatchedPath `json:"watched"` // newest first
 	Missing []Missing     `json:"missing"`
 }
 
-// WatchedPath is one that a client watches.
+// WatchedPath is a path that a client watches.
 type WatchedPath struct {
 	Path  string   `json:"path"`
 	Kinds []string `json:"kinds"` // see Watcher
 }
 
-// Holder finds the client of a session. The error is ErrNoSession if there is none, and an IncompleteError comes with a client if a member
-// that hasn't answered may serve it.
+// Holder returns the client of a session, or ErrNoSession if there is none. If the session may be connected to a member that did not
+// respond, it returns the client together with an IncompleteError.
 func (s *Service) Holder(ctx context.Context, session messages.SessionID) (*Client, error) {
 	l, err := s.List(ctx, Query{Sessions: []ID{ID(session)}})
 	switch {
@@ -45,7 +45,7 @@ func (s *Service) Holder(ctx context.Context, session messages.SessionID) (*Clie
 	return c, nil
 }
 
-// Session shows a client with the first of its ephemerals and watches behind those that are skipped.
+// Session returns a client with one page of its ephemerals and watches, starting at the given offsets.
 func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths, skipWatches int) (*Session, error) {
 	c, err := s.Holder(ctx, id)
 	missing, err := missingOf(err)
@@ -74,7 +74,7 @@ type watchedQuestion struct {
 	Skip    int `json:"skip"`
 }
 
-// ownWatched tells what a session watches by a connection of this server.
+// ownWatched returns the paths that a session watches through a connection to this server.
 func (s *Service) ownWatched(ctx context.Context, q watchedQuestion) ([]WatchedPath, error) {
 	list := []WatchedPath{}
 	v := s.o.View()
@@ -96,17 +96,17 @@ func (s *Service) ownWatched(ctx context.Context, q watchedQuestion) ([]WatchedP
 	return list, nil
 }
 
-// mostWatchers is how many watchers of a path each member sends.
+// maxWatchers is the maximum number of watchers of a path that each member sends.
 const mostWatchers = 1000
 
-// memberWatchers are those of one member.
+// memberWatchers holds the watchers on one member.
 type memberWatchers struct {
 	Watchers []Watcher `json:"watchers"`
 	Total    int       `json:"total"`
 }
 
-// Watchers lists who sees what happens to a path, a thousand of each member at most. An IncompleteError comes with a list that lacks those
-// of some members.
+// Watchers lists the clients whose watches cover a path, at most 1000 per member. If some members did not respond, it returns the
+// partial list together with an IncompleteError.
 func (s *Service) Watchers(ctx context.Context, path string) ([]Watcher, error) {
 	list, _, err := s.watchers(ctx, path)
 	return list, err
@@ -143,7 +143,7 @@ func (s *Service) ownWatchers(ctx context.Context, path string) (*memberWatchers
 	for _, w := range a.Watches {
 		c, ok := conns[w.Conn]
 		if !ok {
-			m.Total-- // it has just gone
+			m.Total-- // the connection has just closed
 			continue
 		}
 		c.Member = s.o.Members.Self()

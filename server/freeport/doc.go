@@ -1,4 +1,3 @@
-// Package freeport finds ports for servers that run side by side on loopback, in one process or in several. Reserve is asked for a
-// number of ports and returns them with what gives them back; until then nobody else gets them from here, also while no server
-// listens there.
+// Package freeport allocates loopback ports for servers that run concurrently, in one process or in several. Reserve returns ports and
+// a function that releases them. Until then no other caller gets the same ports, even while no server is listening on them.
 package freeport

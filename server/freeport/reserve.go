@@ -7,14 +7,14 @@ import (
 	"net"
 )
 
-// span are ports to give away, so many from low. Each has a mate that lies count above it: whoever listens there has reserved
-// the port, also while its server is down.
+// span is a range of count ports starting at low. Port p is reserved by listening on port p+count, so the reservation holds even while
+// the server on p is down.
 type span struct{ low, count int }
 
-// All lie below the ports that most systems give to outgoing connections, so that none of these takes one.
+// These ports are below the ephemeral port range of most systems, so outgoing connections cannot take them.
 var common = span{10_000, 11_000}
 
-// Test is what ForTest uses of a *testing.T.
+// Test is the subset of *testing.T that ForTest uses.
 type Test interface {
 	Helper()
 	Fatal(args ...any)
@@ -32,7 +32,7 @@ func ForTest(t Test, n int) []int {
 	return ports
 }
 
-// Reserve returns n ports of loopback on which nobody listens, and that it gives to nobody else before release.
+// Reserve returns n unused loopback ports. No other caller gets them until release is called.
 func Reserve(n int) (ports []int, release func(), err error) { return common.reserve(n) }
 
 func (s span) reserve(n int) (ports []int, release func(), err error) {

@@ -2,9 +2,9 @@ package freeport
 
 import "testing"
 
-// What is reserved can be listened on, is given to nobody else though nobody listens there, and is free again after its release.
+// A reserved port can be listened on, is not handed out again even while unused, and is available again after its release.
 func TestReserve(t *testing.T) {
-	few := span{32_100, 10} // out of the range that other tests use meanwhile
+	few := span{32_100, 10} // outside the range that concurrent tests use
 	ports, release, err := few.reserve(few.count)
 	if err != nil {
 		t.Fatal(err)

@@ -16,60 +16,60 @@ import (
 // the queries of other servers with Asked.
 type Bootstrap struct {
 	Process  uint64
-	Hosts    []string        // the key join
-	Line     messages.Member // how the others find this server; ID 0: any
+	Hosts    []string        // the value of the join setting
+	Line     messages.Member // this server's membership entry; ID 0 means any id
 	Standing Standing
-	Seed     string // identifies the data that an empty server will load at its start, such as a backup; "": none
+	Seed     string // identifies the data that an empty server will load at startup, such as a backup; empty if none
 	Observer bool
-	Expect   int // bootstrapExpect; 0: the first host founds the ensemble alone
-	Pod      int // its number in a stateful set; -1: it is in none
+	Expect   int // bootstrapExpect; if 0, the first host founds the ensemble alone
+	Pod      int // its StatefulSet ordinal, or -1
 
 	rounds    int
 	started   int64            // time of the first round
-	passes    bool             // it is not the first host
-	listening bool             // it is the first host, and has seen that its name leads to it,
-	since     int64            // first at this time
-	missing   map[string]int64 // since when names have had no address
-	peers     map[string]int64 // election addresses of other servers, and when they were last met
+	passes    bool             // this server is not the first host
+	listening bool             // this server is the first host and has confirmed that the name resolves to it
+	since     int64            // when listening became true
+	missing   map[string]int64 // when each name first failed to resolve
+	peers     map[string]int64 // election addresses of other servers, and when they were last seen
 	hearsay   []string         // addresses that other servers published in the last round
 	listed    []string         // election addresses of the members of an existing ensemble
-	contacted bool             // a member has dialled this server, or responded to it
+	contacted bool             // a member has dialed this server or responded to it
 	promise   proposal
-	proposals int // how many this server has made
+	proposals int // number of proposals that this server has made
 }
 
 // Sighting is the result of one query.
 type Sighting struct {
-	Host       string   // the entry of Bootstrap.Hosts; "" for one of Bootstrap.Addresses
+	Host       string   // the entry of Bootstrap.Hosts; empty for one of Bootstrap.Addresses
 	Address    string   // the election address that was queried
-	Presence   Presence // Process 0: no response
-	Problem    string   // why there was none
-	Unresolved bool     // the name has no address
-	Final      bool     // the server there will never admit a member, see Problem
+	Presence   Presence // Process is 0 if there was no response
+	Problem    string   // why there was no response
+	Unresolved bool     // the name does not resolve
+	Final      bool     // that server will never admit a member; see Problem
 }
 
-// Decision is what to do after a round. Exactly one of Enter, ID, Waits and Fails is set.
+// Decision is the action to take after a round. Exactly one of Enter, ID, Waits and Fails is set.
 type Decision struct {
-	Enter   string              // send Bootstrap.Request to the member at this address, and go on with the rounds unless it is granted
-	ID      messages.ServerID   // this server is a founder with this id, and votes although it is empty
+	Enter   string              // send Bootstrap.Request to the member at this address; continue the rounds unless it is granted
+	ID      messages.ServerID   // this server is a founder with this id, and votes even though it has no data
 	Members messages.Membership // the founders
-	Waits   string              // what it waits for
-	Fails   string              // why it can never join
+	Waits   string              // what this server is waiting for
+	Fails   string              // why this server can never join
 }
 
 const (
-	// aloneListenMs is how long a server listens for members that know it before it starts an ensemble alone.
+	// aloneListenMs is how long a server waits for members that know it to dial in before it bootstraps an ensemble alone.
 	aloneListenMs = 10_000
-	// expectListenMs is the same with bootstrapExpect. Members dial at least every 600 ms.
+	// expectListenMs is the same wait when bootstrapExpect is set. Members dial at least every 600 ms.
 	expectListenMs = 1000
-	// peerExpiryMs is how long a server that is not in Hosts is queried after it was last met.
+	// peerExpiryMs is how long a server that is not in Hosts is still queried after it was last seen.
 	peerExpiryMs = 10_000
-	// missingPatience is how long a name may have no address before no pod is there, in milliseconds: headless services publish names late.
-	// Elsewhere a name that isn't known may be that of a member with data, and it is this server's resolver that fails.
+	// unresolvedTimeoutMs is how long a name must fail to resolve before its pod counts as absent; headless services publish names late.
+	// Outside a StatefulSet the wait never ends, because the name may belong to a member with data and the local resolver may be at fault.
 	missingPatience = 5000
 )
 
-// Presence returns what this server publishes.
+// Presence returns the state that this server publishes.
 func (b *Bootstrap) Presence() Presence {
 	return Presence{
 		Process: b.Process, ID: b.Line.ID, Begins: b.Expect > 0 || !b.passes && b.Pod <= 0, Revision: revision,
@@ -88,7 +88,7 @@ func (b *Bootstrap) Request() Request {
 	return Request{Process: b.Process, ID: line.ID, Line: line.String(), Standing: b.Standing, Voter: !b.Observer}
 }
 
-// Asked records the server that sent a query, and returns the response. That is how servers that all name one host find each other.
+// Asked records the server that sent a query, and returns the response. This lets servers that all name the same host find each other.
 func (b *Bootstrap) Asked(by Presence, now int64) Presence {
 	if line, ok := lineOf(by); ok {
 		b.met(electionAddress(line), now)
@@ -96,7 +96,7 @@ func (b *Bootstrap) Asked(by Presence, now int64) Presence {
 	return b.Presence()
 }
 
-// Contacted records that a member has dialled this server's election port. m is that member's membership, or empty if it is unknown.
+// Contacted records that a member has dialed this server's election port. m is that member's membership, or empty if it is unknown.
 func (b *Bootstrap) Contacted(m messages.Membership) {
 	b.contacted = true
 	for _, o := range m.Members {
@@ -120,7 +120,7 @@ func (b *Bootstrap) met(address string, now int64) {
 	b.peers[address] = now
 }
 
-// lineOf returns the line that a waiting server publishes.
+// lineOf returns the membership entry that a waiting server publishes.
 func lineOf(p Presence) (m messages.Member, ok bool) {
 	if p.Waiting == nil {
 		return m, false
@@ -129,7 +129,7 @@ func lineOf(p Presence) (m messages.Member, ok bool) {
 	return m, err == nil
 }
 
-// Step decides after one round.
+// Step returns the decision after one round of queries.
 func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	if b.rounds++; b.rounds == 1 {
 		b.started = now
@@ -177,13 +177,13 @@ func (b *Bootstrap) learn(round []Sighting, now int64) {
 			b.hearsay = append(b.hearsay, p.Waiting.Peers...)
 		}
 		if p.Members != "" {
-			m, _ := messages.ParseMembership(p.Members) // without it the member itself still counts
+			m, _ := messages.ParseMembership(p.Members) // the member itself counts even if its membership cannot be parsed
 			b.Contacted(m)
 			b.met(s.Address, now)
 		}
 	}
 	maps.DeleteFunc(b.peers, func(_ string, at int64) bool { return now-at >= peerExpiryMs })
-	// The ensemble has ceased to exist only if an empty server responds in the place of every member.
+	// The ensemble has ceased to exist only if an empty server responds at the address of every member.
 	occupied := func(address string) bool {
 		w := at(round, address).Waiting
 		return address != electionAddress(b.Line) && (w == nil || w.Standing != Empty)
@@ -195,7 +195,7 @@ func (b *Bootstrap) learn(round []Sighting, now int64) {
 
 func isMember(s Sighting) bool { return s.Presence.Members != "" }
 
-// at returns the response from an address; Process 0: there was none.
+// at returns the response from an address. Its Process is 0 if there was none.
 func at(round []Sighting, address string) Presence {
 	for _, s := range round {
 		if s.Address == address && s.Presence.Process != 0 {
@@ -246,7 +246,7 @@ func otherFamilyResponds(round []Sighting, silent Sighting) (responds bool) {
 	return responds
 }
 
-// awaitNames makes of names without an address something that isn't known, as long as they may get one.
+// awaitNames reclassifies unresolved names as unclear for as long as they may still get an address.
 func (b *Bootstrap) awaitNames(list []finding, now int64) {
 	if b.missing == nil {
 		b.missing = map[string]int64{}
@@ -266,8 +266,8 @@ func (b *Bootstrap) awaitNames(list []finding, now int64) {
 	}
 }
 
-// isFirst reports whether this server is pod 0, or outside of stateful sets the only server at the first host. Either way one of the
-// names must lead to it.
+// isFirst reports whether this server is pod 0 or, outside a StatefulSet, the only server at the first host. In both cases one of the
+// names must resolve to it.
 func (b *Bootstrap) isFirst(list []finding) bool {
 	own := false
 	for _, f := range list {
@@ -284,7 +284,8 @@ func (b *Bootstrap) isFirst(list []finding) bool {
 	return own
 }
 
-// chooseMember picks the member to ask for admission. Members with a leader come first, and take turns: one of them may be cut off.
+// chooseMember picks the member to ask for admission. It prefers members that have a leader, and rotates among them because one may be
+// partitioned.
 func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 	var all, led []string
 	var known Sighting
@@ -311,7 +312,7 @@ func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 	return Decision{Enter: all[b.rounds%len(all)]}, true
 }
 
-// obstacle returns a reason not to found an ensemble in any form, although no member responds.
+// obstacle returns a reason not to found an ensemble at all, even though no member responds.
 func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok bool) {
 	if v := judge(list, false); v.fails != "" {
 		return Decision{Fails: v.fails}, true

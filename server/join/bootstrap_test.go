@@ -12,10 +12,10 @@ import (
 // node is a server in a model of the bootstrap. Only its queries and decisions are real.
 type node struct {
 	name    string
-	b       *Bootstrap // nil: it is down, or a member
+	b       *Bootstrap // nil if the server is down or already a member
 	member  Presence
 	last    Decision
-	queries []Sighting // of the round in progress, not yet sent
+	queries []Sighting // unsent queries of the current round
 	round   []Sighting
 }
 
@@ -127,7 +127,7 @@ func (w *model) wantFounders(n int) {
 func TestBootstrapWaitsAndSaysWhy(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(w *model, first, last *node)
-		waits  string // the first server
+		waits  string // what the first server waits for
 	}{
 		"two of three":        {func(_ *model, _, last *node) { last.b = nil }, "2 of 3 servers have met"},
 		"an observer":         {func(_ *model, _, last *node) { last.b.Observer = true }, "2 of 3 servers have met"},
@@ -165,7 +165,7 @@ func TestBootstrapFoundsWithAllExpectedServers(t *testing.T) {
 	}
 }
 
-// Servers that share a host never found two ensembles, whatever the order of their queries, the partitions and the restarts.
+// Servers that name the same host never found two ensembles, regardless of query order, partitions and restarts.
 func TestBootstrapHappensOnce(t *testing.T) {
 	for seed := range uint64(150) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -225,7 +225,7 @@ func TestInterruptedBootstrap(t *testing.T) {
 	if w.run(); w.nodes[1].last.Enter == "" || w.nodes[2].last.Enter == "" {
 		t.Errorf("empty servers vote in an ensemble that has had a leader: %+v, %+v", w.nodes[1].last, w.nodes[2].last)
 	}
-	// When the last disk is lost too, all are empty.
+	// When the last disk is lost too, all servers are empty.
 	w.start(w.nodes[0], 3, "zk1")
 	w.run()
 	w.wantFounders(3)

@@ -22,21 +22,22 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Candidate is a server that looks for its ensemble.
+// Candidate is a server that is looking for its ensemble.
 type Candidate struct {
 	Process  uint64
 	Calls    *members.Calls
 	Hosts    []string        // host or host:port
-	Line     messages.Member // how the others find this server; ID 0: any
+	Line     messages.Member // this server's membership entry; ID 0 means any id
 	Standing Standing
-	Pod      int // its number in a stateful set, which decides whether it may begin an ensemble; -1: it is in none
+	Pod      int // its StatefulSet ordinal, which decides whether it may bootstrap an ensemble; -1 if none
 	Log      zerolog.Logger
 
-	Observer bool   // it is never to vote
+	Observer bool   // it never becomes a voter
 	Seed     string // see Bootstrap.Seed
-	// BootstrapExpect is the number of founding voters; 0: not set. If it is 0 and a member admits this server, Find sets it to that member's.
+	// BootstrapExpect is the number of founding voters, or 0 if not set. If it is 0 and a member admits this server, Find sets it to that
+	// member's value.
 	BootstrapExpect int
-	Clock           engine.Clock // nil: the machine's
+	Clock           engine.Clock // nil means the real clock
 
 	mu         sync.Mutex
 	bootstrap  Bootstrap
@@ -46,9 +47,9 @@ type Candidate struct {
 }
 
 const (
-	// roundPause is the time between two rounds of questions.
+	// roundInterval is the time between two rounds of queries.
 	roundPause = 200 * time.Millisecond
-	// askPatience is how long one server may take to answer.
+	// queryTimeout is how long one server may take to respond.
 	askPatience = time.Second
 
 	usualElectionPort = "3888"
@@ -83,14 +84,14 @@ func (c *Candidate) decide(f func(b *Bootstrap, now int64)) {
 	f(&c.bootstrap, engine.MonoMs(c.Clock))
 }
 
-// Waits returns what Find is waiting for; "" before its first round. Any goroutine may call it.
+// Waits returns what Find is waiting for, or "" before its first round. It is safe for concurrent use.
 func (c *Candidate) Waits() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.waits
 }
 
-// Find returns the ensemble that has admitted this server, or a new one of which it is a founder. Only a new one has the version 0.
+// Find returns the ensemble that has admitted this server, or a new one of which it is a founder. Only a new membership has version 0.
 func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.Membership, err error) {
 	warned := false
 	for {
@@ -132,7 +133,7 @@ func (c *Candidate) pause(ctx context.Context) {
 	}
 }
 
-// enter asks a member for a place.
+// enter asks a member to admit this server.
 func (c *Candidate) enter(ctx context.Context, address string) (id messages.ServerID, m messages.Membership, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -152,7 +153,7 @@ func (c *Candidate) enter(ctx context.Context, address string) (id messages.Serv
 	return a.ID, m, err
 }
 
-// look runs one round: it queries all hosts at all of their addresses, and the servers that this one has learned of.
+// runRound queries every address of every host, and the other servers that this one has learned of.
 func (c *Candidate) look(ctx context.Context) []Sighting {
 	var addresses []string
 	c.decide(func(b *Bootstrap, _ int64) { addresses = b.Addresses() })
@@ -187,7 +188,7 @@ func (c *Candidate) query(ctx context.Context, address string) Sighting {
 	return Sighting{Address: address, Presence: p}
 }
 
-// lookAt asks at one host.
+// queryHost queries all addresses of one host.
 func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
 	ctx, cancel := context.WithTimeout(ctx, 3*askPatience)
 	defer cancel()
@@ -214,7 +215,7 @@ func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
 	return list
 }
 
-// lookPort asks at one port, of which it isn't known whether it is for elections or for clients. Without one the usual ones are tried.
+// queryPort queries a port that may be an election port or a client port. Without a port, it tries the default ports.
 func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) Sighting {
 	address, clients := net.JoinHostPort(host, port), net.JoinHostPort(host, port)
 	if port == "" {
@@ -239,13 +240,13 @@ func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) 
 	return c.lookAsClient(ctx, clients, s)
 }
 
-// lastPart is what an error says behind all that tells the way there.
+// lastPart returns the root cause of an error: the text after the last colon.
 func lastPart(err error) string {
 	text := err.Error()
 	return text[strings.LastIndexByte(text, ':')+1:]
 }
 
-// lookAsClient reads the members where clients read them. silent is the result at the election port.
+// queryAsClient reads the membership through a client port. silent is the result from the election port.
 func (c *Candidate) lookAsClient(ctx context.Context, address string, silent Sighting) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()

@@ -9,18 +9,19 @@ import (
 	"github.com/troupekeeper/troupe/messages/pack"
 )
 
-// Members dial the election port of every absent member about ten times a second. A server that lost its disk learns from this that its
-// ensemble exists. The handshake does not name the caller's election port, but the first notification has the whole membership. So the
-// candidate accepts a link now and then under the id that was dialled, reads that notification and closes the link. It never votes.
+// Members dial the election port of every absent member about ten times per second. A server that lost its disk learns from this that
+// its ensemble exists. The handshake does not include the caller's election port, but the first notification contains the whole
+// membership. So the candidate occasionally accepts a link under the id that was dialed, reads that notification and closes the link.
+// It never votes.
 
 const (
-	// overhearIntervalMs is the time between two accepted links, each of which the member logs.
+	// overhearIntervalMs is the minimum time between two accepted links, because the member logs each one.
 	overhearIntervalMs = 2000
-	// maxOverheard limits a frame on such a link: a notification has at most two memberships.
+	// maxOverheard limits the frame size on such a link. A notification contains at most two memberships.
 	maxOverheard = 4 * messages.MaxMembershipBytes
 )
 
-// Watch returns an acceptor for the election port that reports members which dial it to the candidate. Call it after Listen.
+// Watch wraps the election port's acceptor so that the candidate learns of members that dial it. Call it after Listen.
 func (c *Candidate) Watch(a engine.Acceptor) engine.Acceptor { return watchedAcceptor{a, c} }
 
 type watchedAcceptor struct {
@@ -33,13 +34,13 @@ func (a watchedAcceptor) Start(accepted func(engine.Transport), failed func(erro
 	a.Acceptor.Start(func(t engine.Transport) { accepted(&watchedTransport{Transport: t, c: a.c}) }, failed)
 }
 
-// watchedTransport handles a link for elections itself, and passes any other connection through.
+// watchedTransport handles election links itself and passes all other connections through.
 type watchedTransport struct {
 	engine.Transport
 	c *Candidate
 
 	in      []byte
-	greeted bool // a member has said Hello
+	greeted bool // a member has sent Hello
 	passes  bool
 	done    bool
 }
@@ -81,7 +82,7 @@ func (t *watchedTransport) read() {
 		case !t.greeted:
 			t.greet(hello)
 		case n != nil:
-			m, _ := messages.ParseMembership(n.Members) // the contact itself is recorded already
+			m, _ := messages.ParseMembership(n.Members) // the contact itself has already been recorded
 			t.c.decide(func(b *Bootstrap, _ int64) { b.Contacted(m) })
 			fallthrough
 		case err != nil:

@@ -9,15 +9,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// With bootstrapExpect=N an ensemble is founded by a two-phase commit, with all N servers as its first voters:
+// With bootstrapExpect=N an ensemble is founded by a two-phase commit, with all N servers (the founders) as its first voters:
 //
-//  1. The first of the N founders, in an order that all compute alike, is the coordinator. It publishes a proposal with the membership.
-//  2. Every server that it has met promises to it, founder or not, so two groups that share a server never both succeed. A server holds
-//     its promise until the coordinator responds without that proposal; silence releases nothing.
-//  3. With all promises the coordinator stores the membership and starts. The others do so when they see it as a member.
+//  1. All servers sort the founders the same way, and the first is the coordinator. It publishes a proposal with the membership.
+//  2. Every server that the coordinator has seen, founder or not, promises to support the proposal, so two groups that share a server
+// never both succeed. A server keeps its promise until the coordinator responds without that proposal. A timeout never releases it.
+//  3. Once it has all promises, the coordinator stores the membership and starts. The others do the same when they see it as a member.
 //
-// Promises are in memory and end with the process. A founder that restarts in between resumes only while every founder responds and
-// none has ever had a leader. Otherwise it may have acknowledged writes that it has lost, and must be admitted by a leader.
+// Promises are kept in memory only. A founder that restarts during these steps resumes only if every founder responds and none has ever
+// had a leader. Otherwise it may have lost writes that it acknowledged, so a leader must admit it.
 
 // founder is a waiting server that may be one of the first voters.
 type founder struct {
@@ -87,7 +87,7 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 		return Decision{Waits: b.progress(list) + "; the first of them bootstraps the ensemble"}
 	}
 	if list = list[:b.Expect]; b.Standing == Stored {
-		list = list[:1] // a standalone server's history continues, and the others copy it before they vote
+		list = list[:1] // the standalone server's history continues, and the others copy it before they vote
 	}
 	var lines []messages.Member
 	for _, f := range list {
@@ -107,7 +107,7 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 	return d
 }
 
-// unfit returns why the servers that have met cannot found an ensemble; "": they can.
+// unfit returns the reason why the servers found so far cannot found an ensemble, or "" if they can.
 func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 	own := Sighting{Address: electionAddress(b.Line), Presence: b.Presence()}
 	for _, s := range append([]Sighting{own}, round...) {
@@ -143,9 +143,9 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 	return ""
 }
 
-// membershipOf makes voters of the lines, and gives those without an id the lowest free ones.
+// membershipOf builds a membership in which all entries are voters. Entries without an id get the lowest free ones.
 func membershipOf(lines []messages.Member) (m messages.Membership) {
-	for _, line := range lines { // those with an id come first
+	for _, line := range lines { // entries with an id come first
 		if line.Role = messages.Participant; line.ID == 0 {
 			line.ID = freeID(Situation{Members: m})
 		}
@@ -198,7 +198,7 @@ func (b *Bootstrap) allPristine(round []Sighting, m messages.Membership) bool {
 	return m.Version == 0 && len(m.Voters()) == b.Expect
 }
 
-// releasePromise ends a promise whose coordinator responds without the proposal.
+// releasePromise releases a promise once its coordinator responds without the proposal.
 func (b *Bootstrap) releasePromise(round []Sighting) {
 	if b.promise.Process == 0 || b.promise.Process == b.Process {
 		return
@@ -210,7 +210,7 @@ func (b *Bootstrap) releasePromise(round []Sighting) {
 	}
 }
 
-// withdraw ends this server's own proposal, if it has one.
+// withdraw withdraws this server's own proposal, if it has one.
 func (b *Bootstrap) withdraw() {
 	if b.promise.Process == b.Process {
 		b.promise = proposal{}

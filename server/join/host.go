@@ -19,36 +19,37 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Host is a member's part in the coming and going of others. The leader decides; other members pass on what they are asked.
+// Host handles join and leave requests on a member. The leader decides, and other members forward requests to it.
 type Host struct {
-	Process uint64 // of this process
+	Process uint64 // identifies this process
 	Calls   *members.Calls
 	Status  func() cluster.Status
-	// Change brings a change of members about, and returns when it is in effect.
+	// Change performs a reconfiguration and returns when it is in effect.
 	Change func(context.Context, messages.MembershipChange) error
-	Former func() messages.Membership // who was a member before
-	Open   bool                       // members may change (reconfigEnabled)
+	Former func() messages.Membership // returns the former members
+	Open   bool                       // reconfiguration is allowed (reconfigEnabled)
 	Audit  func(operation string, failed bool)
 	Log    zerolog.Logger
-	// BootstrapExpect is the configured number of founding voters; 0: not set. Automatic removal never leaves fewer, or fewer than three.
+	// BootstrapExpect is the configured number of founding voters, or 0 if not set. Automatic removal never leaves fewer voters than that,
+	// or fewer than three.
 	BootstrapExpect int
 	// Shrunk is called after a change that removed a voter without an operator's request, with the former number of voters. It may be nil.
 	Shrunk func(before int)
 
-	turn    chan struct{}                // one change at a time; who has it may use what follows
-	leaving map[messages.ServerID]uint64 // processes that may stop, and will be gone in a moment
-	// lost are the members that this server has removed for their absence, with the version of the members that were left.
+	turn    chan struct{}                // serializes changes and guards the following fields
+	leaving map[messages.ServerID]uint64 // processes that were allowed to stop and will exit shortly
+	// lost maps members that this server removed for being unreachable to the version of the resulting membership.
 	lost map[messages.ServerID]messages.Zxid
 }
 
 const (
-	// lookPatience is how long a member may take to say that it is there.
+	// presenceTimeout is how long a member may take to respond to a presence query.
 	lookPatience = 2 * time.Second
-	// changePatience is how long a change of members may take.
+	// changeTimeout is how long a reconfiguration may take.
 	changePatience = 10 * time.Second
 )
 
-// Listen lets this server answer those that want to join or to leave.
+// Listen registers the handlers for servers that want to join or leave.
 func (h *Host) Listen() {
 	h.turn, h.leaving, h.lost = make(chan struct{}, 1), map[messages.ServerID]uint64{}, map[messages.ServerID]messages.Zxid{}
 	h.Calls.Handle(callLook, func(_ context.Context, _ *members.Request, w io.Writer) error {
@@ -72,7 +73,7 @@ func (h *Host) Listen() {
 	})
 }
 
-// PresenceOf returns what a member publishes. open reports whether reconfiguration is enabled.
+// PresenceOf returns the state that a member publishes. open specifies whether reconfiguration is enabled.
 func PresenceOf(process uint64, s cluster.Status, open bool) Presence {
 	p := Presence{
 		Process: process, ID: s.ID, Members: s.Members.String(),
@@ -84,7 +85,7 @@ func PresenceOf(process uint64, s cluster.Status, open bool) Presence {
 	return p
 }
 
-// AnswerOf returns the answer to a request that ended with these results. It keeps whether an error of Plan or PlanLeave is final.
+// AnswerOf converts the results of a request to an Answer. It preserves whether an error from Plan or PlanLeave is final.
 func AnswerOf(id messages.ServerID, m messages.Membership, err error) Answer {
 	if err == nil {
 		return Answer{ID: id, Members: m.String()}
@@ -93,12 +94,12 @@ func AnswerOf(id messages.ServerID, m messages.Membership, err error) Answer {
 	return Answer{ID: id, Problem: err.Error(), Final: errors.As(err, &p) && p.final}
 }
 
-// leads tells whether this server is an established leader.
+// leads reports whether this server is an established leader.
 func leads(s cluster.Status) bool {
 	return s.State == messages.Leading && s.Phase == zab.PhaseBroadcast
 }
 
-// InStep tells whether a server is up to date by what the leader knows.
+// InStep reports whether a server is in sync according to the leader's status.
 func InStep(s cluster.Status, id messages.ServerID) bool {
 	if id == s.ID {
 		return true
@@ -111,12 +112,12 @@ func InStep(s cluster.Status, id messages.ServerID) bool {
 	return false
 }
 
-// connected tells whether a server has a link to the leader, in step or not.
+// connected reports whether a server is connected to the leader, whether or not it is in sync.
 func connected(s cluster.Status, id messages.ServerID) bool {
 	return id == s.ID || slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.ID == id })
 }
 
-// acknowledges tells whether a server is up to date and says so of each proposal, as one does that is to vote.
+// acknowledges reports whether a server is in sync and acknowledges proposals, as a future voter must.
 func acknowledges(s cluster.Status, id messages.ServerID) bool {
 	for _, l := range s.Learners {
 		if l.ID == id {
@@ -126,7 +127,7 @@ func acknowledges(s cluster.Status, id messages.ServerID) bool {
 	return id == s.ID
 }
 
-// toLeader passes a question on. passed: it has come from another member already.
+// toLeader forwards a request to the leader. forwarded is set if another member has already forwarded it.
 func (h *Host) toLeader(ctx context.Context, name string, question any, passed bool,
 ) (id messages.ServerID, m messages.Membership, err error) {
 	s := h.Status()
@@ -146,7 +147,7 @@ func (h *Host) toLeader(ctx context.Context, name string, question any, passed b
 	return a.ID, m, err
 }
 
-// enter gives a server the place that it asks for.
+// enter admits a server, or changes its role, as requested.
 func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m messages.Membership, err error) {
 	if !h.Open {
 		return 0, m, h.closed()
@@ -179,13 +180,13 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	return id, m, err
 }
 
-// closed is why nobody joins or leaves.
+// closed returns the error for requests while reconfiguration is disabled.
 func (h *Host) closed() error {
 	return never("server %d has reconfigEnabled=false, so the members stay as they are: set it to true on all and restart them one by one",
 		h.Status().ID)
 }
 
-// wait waits for this server's turn to change the members.
+// wait acquires the lock that serializes membership changes.
 func (h *Host) wait(ctx context.Context) (release func(), err error) {
 	select {
 	case h.turn <- struct{}{}:
@@ -195,7 +196,7 @@ func (h *Host) wait(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// change brings a change about and says so in the log and the audit log.
+// change performs a reconfiguration and records it in the log and the audit log.
 func (h *Host) change(ctx context.Context, c messages.MembershipChange, why string) error {
 	ctx, cancel := context.WithTimeout(ctx, changePatience)
 	defer cancel()
@@ -211,7 +212,7 @@ func (h *Host) change(ctx context.Context, c messages.MembershipChange, why stri
 	return nil
 }
 
-// changeUnplanned is change for a reconfiguration that no operator has requested.
+// changeUnplanned is like change, for a reconfiguration that no operator has requested.
 func (h *Host) changeUnplanned(ctx context.Context, c messages.MembershipChange, why string) error {
 	before := len(h.Status().Members.Voters())
 	err := h.change(ctx, c, why)
@@ -221,7 +222,7 @@ func (h *Host) changeUnplanned(ctx context.Context, c messages.MembershipChange,
 	return err
 }
 
-// taken finds out which of the places that a request asks for have somebody else.
+// taken reports, for each member that a request would replace, whether a different process is running as that member.
 func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messages.ServerID]bool {
 	taken := map[messages.ServerID]bool{}
 	for _, m := range Affected(r, s.Members) {
@@ -238,7 +239,8 @@ func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messa
 	return taken
 }
 
-// stays tells whether a member that didn't answer goes on following: then only its election port can't be reached.
+// staysConnected reports whether a member that did not respond stays connected to the leader. If so, only its election port is
+// unreachable.
 func (h *Host) stays(ctx context.Context, id messages.ServerID) bool {
 	ctx, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
@@ -258,7 +260,7 @@ func electionAddress(m messages.Member) string {
 	return net.JoinHostPort(m.Addresses[0].Host, strconv.Itoa(m.Addresses[0].ElectionPort))
 }
 
-// Look asks whoever is at an election port what it is.
+// Look queries the Presence of the server at an election address.
 func Look(ctx context.Context, calls *members.Calls, address string) (p Presence, err error) {
 	return ask[Presence](ctx, calls, address, callLook, nil)
 }

@@ -33,7 +33,7 @@ func isOneOf(ids ...messages.ServerID) func(messages.ServerID) bool {
 	return func(id messages.ServerID) bool { return slices.Contains(ids, id) }
 }
 
-// The ensemble has three voters and the observer 4. Server 5 was a member once.
+// The ensemble has three voters and the observer 4. Server 5 is a former member.
 func TestPlan(t *testing.T) {
 	const v, o = "participant", "observer"
 	m := membership(t, line(1, v), line(2, v), line(3, v), line(4, o))
@@ -100,7 +100,7 @@ func TestPlan(t *testing.T) {
 	}
 }
 
-// Who is removed when members are away, and when server 1 is to stop.
+// TestWhoIsRemoved checks which member is removed when members are unreachable, and when server 1 is about to stop.
 func TestWhoIsRemoved(t *testing.T) {
 	for _, c := range []struct {
 		voters, observers int
@@ -108,8 +108,8 @@ func TestWhoIsRemoved(t *testing.T) {
 		lost, leaves      messages.ServerID
 	}{
 		{voters: 3, inStep: []messages.ServerID{1, 2, 3}},
-		{voters: 3, inStep: []messages.ServerID{1, 2}, leaves: 3}, // two need each other with it or without
-		{voters: 3, inStep: []messages.ServerID{1}},               // no majority is in step, and nobody else is there
+		{voters: 3, inStep: []messages.ServerID{1, 2}, leaves: 3}, // both remaining voters are needed either way
+		{voters: 3, inStep: []messages.ServerID{1}},               // no quorum is in sync, and no other member is available
 		{voters: 2, inStep: []messages.ServerID{1, 2}, leaves: 1},
 		{voters: 1, inStep: []messages.ServerID{1}},
 		{voters: 4, inStep: []messages.ServerID{1, 2, 3}, lost: 4, leaves: 4},
@@ -144,7 +144,7 @@ func TestWhoIsRemoved(t *testing.T) {
 	}
 }
 
-// Whether an ensemble is begun: only by the first, and only if nobody can have one.
+// Only the first host bootstraps an ensemble, and only if no other host can already have one.
 func TestJudge(t *testing.T) {
 	own := finding{where: "a", kind: self}
 	other := func(k findingKind) finding { return finding{where: "b", kind: k, address: "b:3888", text: "why"} }
@@ -174,7 +174,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// A server asks again for a place that it has lost, and says so if it was there when it lost it.
+// A server that was removed requests admission again, and reports whether it was serving when it was removed.
 func TestPlaceIsSoughtAgain(t *testing.T) {
 	status := func(members messages.Membership, serves bool) cluster.Status {
 		s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 2, State: messages.Following, Members: members}, Phase: zab.PhaseBroadcast}
@@ -215,15 +215,15 @@ func TestPlaceIsSoughtAgain(t *testing.T) {
 	}
 }
 
-// A leader removes who has been away for the whole time, as far as it could see that.
+// A leader removes a member only if it has observed the member to be unreachable for the whole period.
 func TestWhoIsAway(t *testing.T) {
 	const v = "participant"
 	m := membership(t, line(1, v), line(2, v), line(3, v), line(4, v))
 	step := int64(reconcileInterval / time.Millisecond)
 	for name, c := range map[string]struct {
-		there   func(now int64) (connected, synced bool) // server 4
-		pause   int64                                    // in which the leader can't look, from 3000 on
-		removed int64                                    // when server 4 is removed; 0: never
+		there   func(now int64) (connected, synced bool) // the state of server 4
+		pause   int64                                    // how long the leader is suspended, starting at 3000
+		removed int64                                    // when server 4 is removed; 0 for never
 	}{
 		"away":                     {there: func(int64) (bool, bool) { return false, false }, removed: 10_000},
 		"there for a moment":       {there: func(now int64) (bool, bool) { return now == 5000, now == 5000 }, removed: 15_000 + step},
@@ -262,7 +262,8 @@ func TestWhoIsAway(t *testing.T) {
 	}
 }
 
-// A name without an address may be that of a member with data. Only pods get their names late, and don't wait for those that never come.
+// An unresolved name may belong to a member with data. Only pods stop waiting for such names, after a timeout that allows for late DNS
+// records.
 func TestNamesWithoutAddress(t *testing.T) {
 	for pod, begins := range map[int]bool{-1: false, 0: true} {
 		c := &Bootstrap{Pod: pod, Hosts: []string{"a", "b"}}
@@ -276,7 +277,7 @@ func TestNamesWithoutAddress(t *testing.T) {
 	}
 }
 
-// Whoever is back in the moment of its removal gets its place again, and whom somebody else has removed gets none.
+// A member that returns just as it is automatically removed is readmitted. A member that was removed in any other way is not.
 func TestWhoIsBackAtItsRemoval(t *testing.T) {
 	const v = "participant"
 	all := membership(t, line(1, v), line(2, v), line(3, v), line(4, v))
@@ -311,7 +312,7 @@ func TestWhoIsBackAtItsRemoval(t *testing.T) {
 	if _, _, err := h.enter(t.Context(), back); err != nil {
 		t.Errorf("a server that was back when it was removed: %v", err)
 	}
-	k.step(t.Context(), 1250) // it begins its new role, and has no link yet
+	k.step(t.Context(), 1250) // it is starting its new role and has no link yet
 	if _, member := s.Members.Member(4); !member {
 		t.Error("a server that has only just come back is removed")
 	}

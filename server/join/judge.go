@@ -5,37 +5,37 @@ import (
 	"strings"
 )
 
-// finding is what a server that looks for its ensemble has found at one address, or of one name.
+// finding is what a candidate has found at one address or name.
 type finding struct {
 	where   string
 	kind    findingKind
-	text    string // of unclear and hopeless: what is wrong
-	address string // of member: where it answers calls
+	text    string // the problem, for unclear and incompatible
+	address string // the election address, for member
 }
 
 type findingKind uint8
 
-// The kinds.
+// The kinds of findings.
 const (
-	unclear  findingKind = iota // nothing is known of who is there
-	nobody                      // the name has had no address for long enough
-	hopeless                    // a server that takes nobody in
+	unclear  findingKind = iota // the state of the server is unknown
+	nobody                      // the name has been unresolved for long enough
+	hopeless                    // a server that cannot admit members
 	self                        // this server
-	waiting                     // another server that looks for its ensemble
-	beginner                    // one that would begin it
-	member                      // of an ensemble
+	waiting                     // another server that is looking for its ensemble
+	beginner                    // a waiting server that would bootstrap an ensemble
+	member                      // a member of an ensemble
 )
 
-// verdict is what follows from the findings.
+// verdict is the conclusion from the findings.
 type verdict struct {
-	member string // ask this one; "": nobody
-	begin  bool   // begin an ensemble
-	waits  string // for what
-	fails  string // nobody will ever take this server in
+	member string // the member to ask for admission, if any
+	begin  bool   // bootstrap an ensemble
+	waits  string // the reason to wait
+	fails  string // the reason why this server can never be admitted
 }
 
-// judge decides what a server does next. first tells whether it is the one that may begin an ensemble. It does so only if all others wait,
-// too: a member that can't be reached may belong to an ensemble with data.
+// judge decides what a server does next. first specifies whether it is the server that may bootstrap an ensemble. It does so only if
+// all others are waiting too, because an unreachable server may belong to an ensemble with data.
 func judge(list []finding, first bool) verdict {
 	var open, begins, hopes []string
 	found := false

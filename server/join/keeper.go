@@ -12,10 +12,10 @@ import (
 // Keeper connects a Reconciler to the calls between members.
 type Keeper struct {
 	*Host
-	Seeks       bool            // this server gets itself a place
-	Observer    bool            // and doesn't want to vote
-	Line        messages.Member // how the others find it
-	RemoveAfter time.Duration   // 0: never
+	Seeks       bool            // this server requests admission whenever it is not a member
+	Observer    bool            // it does not want to become a voter
+	Line        messages.Member // its membership entry
+	RemoveAfter time.Duration   // 0 disables automatic removal
 }
 
 // Reconciler returns a new reconciler whose requests go through the Host.
@@ -34,7 +34,7 @@ func (k *Keeper) Reconciler() *Reconciler {
 	}
 }
 
-// Run reconciles on the caller's goroutine and the machine's clock until ctx ends. A server uses Reconciler.Start instead.
+// Run reconciles on the caller's goroutine and the real clock until ctx is done. A server uses Reconciler.Start instead.
 func (k *Keeper) Run(ctx context.Context) {
 	tick := time.NewTicker(reconcileInterval)
 	defer tick.Stop()
@@ -49,7 +49,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// Calm logs what somebody waits for: at once when it is something else, and again each half minute.
+// Calm is a rate-limited logger for wait reasons. It logs a new text immediately and repeats an unchanged one every 30 seconds.
 type Calm struct {
 	text string
 	at   int64
@@ -57,7 +57,7 @@ type Calm struct {
 
 const calmPause = 30_000
 
-// Say logs a text, if it is time. now is in milliseconds.
+// Say logs text unless it was logged recently. now is in milliseconds.
 func (c *Calm) Say(log *zerolog.Logger, now int64, text string) {
 	if text == c.text && now-c.at < calmPause {
 		return

@@ -9,20 +9,20 @@ const (
 	callLeave = "join.leave"
 )
 
-// Presence is what a server says of itself to whoever asks at its election port.
+// Presence is a server's response to a query on its election port.
 type Presence struct {
-	Process uint64            `json:"process"` // tells one process from another
-	ID      messages.ServerID `json:"id"`      // 0: it has none yet
-	Begins  bool              `json:"begins"`  // it waits for an ensemble, and would begin one
-	Members string            `json:"members"` // in effect; "" while it waits
+	Process uint64            `json:"process"` // random identifier of the process
+	ID      messages.ServerID `json:"id"`      // 0 if it has no id yet
+	Begins  bool              `json:"begins"`  // it has no ensemble and would bootstrap one
+	Members string            `json:"members"` // the current membership; empty while it has no ensemble
 
-	Revision int                 `json:"revision,omitempty"` // of these calls; 0: a release without the fields below
+	Revision int                 `json:"revision,omitempty"` // version of these calls; 0 for releases without the fields below
 	Ensemble messages.EnsembleID `json:"ensemble,omitempty"`
-	Leader   messages.ServerID   `json:"leader,omitempty"`   // 0: it has none
+	Leader   messages.ServerID   `json:"leader,omitempty"`   // 0 if it has no leader
 	Excluded bool                `json:"excluded,omitempty"` // its vote does not count
 	Pristine bool                `json:"pristine,omitempty"` // it is a founder that has never had a leader
 	Seeded   bool                `json:"seeded,omitempty"`   // a pristine founder holds restored data
-	Waiting  *waitingState       `json:"waiting,omitempty"`  // nil: it is a member
+	Waiting  *waitingState       `json:"waiting,omitempty"`  // nil if it is a member
 }
 
 // revision is this release's Presence.Revision.
@@ -34,57 +34,58 @@ type waitingState struct {
 	Expect   int      `json:"expect"`
 	Standing Standing `json:"standing"`
 	Seed     string   `json:"seed,omitempty"`
-	Founder  bool     `json:"founder"`         // it may be one of the founding voters
+	Founder  bool     `json:"founder"`         // it is eligible to be a founding voter
 	Known    bool     `json:"known"`           // it has evidence of an existing ensemble
-	Peers    []string `json:"peers,omitempty"` // election addresses of the servers that it has met recently
+	Peers    []string `json:"peers,omitempty"` // election addresses of the servers that it has seen recently
 	Promise  proposal `json:"promise,omitzero"`
 }
 
-// proposal is one attempt to found an ensemble. The zero value is none.
+// proposal is one attempt to found an ensemble. The zero value means no proposal.
 type proposal struct {
-	Process uint64 `json:"process"` // of the coordinator
+	Process uint64 `json:"process"` // the coordinator's process
 	Serial  int    `json:"serial"`
 	Address string `json:"address"` // the coordinator's election address
 	Members string `json:"members"`
 }
 
-// Standing says what a server has that asks for a place.
+// Standing describes the data of a server that requests admission.
 type Standing string
 
-// The standings.
+// The values of Standing.
 const (
 	Empty     Standing = "empty"     // no data
-	Stored    Standing = "stored"    // data of which nobody knows where they are from
-	Following Standing = "following" // it follows the leader
+	Stored    Standing = "stored"    // data of unknown origin
+	Following Standing = "following" // it is following the leader
 )
 
-// Request asks for a place among the members, or for another role.
+// Request asks for admission to the ensemble, or for a different role.
 type Request struct {
 	Process  uint64            `json:"process"`
-	ID       messages.ServerID `json:"id"`   // 0: any that is free
-	Line     string            `json:"line"` // as in server.N=, with the role that it wants now
+	ID       messages.ServerID `json:"id"`   // 0 means any free id
+	Line     string            `json:"line"` // as in server.N=, with the requested role
 	Standing Standing          `json:"standing"`
-	Passed   bool              `json:"passed"`  // by a member to the leader
-	Removed  bool              `json:"removed"` // it was a member while it served, …
-	Last     messages.Zxid     `json:"last"`    // … the last time among the members of this version
+	Passed   bool              `json:"passed"`  // forwarded by a member to the leader
+	Removed  bool              `json:"removed"` // it was removed while it was serving
+	Last     messages.Zxid     `json:"last"`    // the version of the last membership that included it
 	Voter    bool              `json:"voter"`   // it intends to vote, so it inherits the vote of a member that it replaces
 }
 
-// Answer says what became of a request.
+// Answer is the outcome of a request.
 type Answer struct {
 	ID      messages.ServerID `json:"id"`
-	Members string            `json:"members"` // in effect, with the place that was asked for; "": there is a Problem
+	Members string            `json:"members"` // the membership after the request was granted; empty if there is a Problem
 	Problem string            `json:"problem"`
-	Final   bool              `json:"final"` // asking again changes nothing
+	Final   bool              `json:"final"` // retrying will not help
 
-	BootstrapExpect int `json:"bootstrap_expect,omitempty"` // the leader's, for a server that joins without one
+	BootstrapExpect int `json:"bootstrap_expect,omitempty"` // the leader's value, for a server that joins without one
 }
 
-// Departure requests the removal of one member: by an operator, or by a stopping server whose absence would cost the quorum.
+// Departure requests the removal of one member. It is sent for an operator, or by a stopping server whose absence would break the
+// quorum.
 type Departure struct {
 	Process uint64            `json:"process"`
 	ID      messages.ServerID `json:"id"`
-	Always  bool              `json:"always"` // an operator has named it
+	Always  bool              `json:"always"` // an operator requested the removal
 	Passed  bool              `json:"passed"`
-	Address string            `json:"address,omitempty"` // the election address that the member must have; "": any
+	Address string            `json:"address,omitempty"` // the election address that the member must have; empty for any
 }

@@ -8,20 +8,21 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// mostID is the highest id that is given away: the one above can't be used with TTL nodes.
+// maxID is the highest id that is assigned automatically. The next one cannot be used with TTL nodes.
 const mostID = messages.MaxServerID - 1
 
-// Situation is what the leader knows when it decides about a request.
+// Situation is the leader's input for deciding on a request.
 type Situation struct {
 	Members messages.Membership
-	Former  messages.Membership          // who was a member before: those ids are given away last
-	Taken   map[messages.ServerID]bool   // of Affected: another process than the one that asks answers there
-	InStep  func(messages.ServerID) bool // whether a server follows, acknowledges and is up to date
-	// AutoRemoved is the version of the membership in which this leader removed the requesting server for its absence; 0: it did not.
+	Former  messages.Membership          // former members, whose ids are assigned last
+	Taken   map[messages.ServerID]bool   // the Affected members at which a process other than the requester responds
+	InStep  func(messages.ServerID) bool // reports whether a server is in sync and acknowledges proposals
+	// AutoRemoved is the version of the membership in which this leader removed the requesting server for being unreachable, or 0 if it
+	// did not.
 	AutoRemoved messages.Zxid
 }
 
-// problem is why a request is rejected. A final one is so for ever.
+// problem is the reason why a request is rejected. If it is final, retrying will not help.
 type problem struct {
 	text  string
 	final bool
@@ -32,8 +33,8 @@ func (p problem) Error() string { return p.text }
 func never(format string, args ...any) error  { return problem{fmt.Sprintf(format, args...), true} }
 func notYet(format string, args ...any) error { return problem{fmt.Sprintf(format, args...), false} }
 
-// Affected are the members whose place a request asks for: those with its id or its address. It is not known yet whether they are the
-// server that asks.
+// Affected returns the members that a request would replace: those with its id or its address. They may turn out to be the requesting
+// server itself.
 func Affected(r Request, m messages.Membership) (list []messages.Member) {
 	own, err := messages.ParseMember(r.ID, r.Line)
 	if err != nil {
@@ -56,7 +57,7 @@ func sameAddress(a, b messages.Member) bool {
 	return slices.ContainsFunc(a.Addresses, same)
 }
 
-// Plan decides which change of members a request needs; nil: none. id is the server's in either case.
+// Plan returns the membership change that a request needs, or nil if it needs none. In both cases id is the server's id.
 func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.ServerID, err error) {
 	own, err := messages.ParseMember(r.ID, r.Line)
 	if err != nil {
@@ -92,17 +93,17 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	case r.Standing == Following && member && !stays:
 		return nil, own.ID, notYet("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
 	case r.Standing == Empty && r.Voter && replaced.ID != 0 && replaced.Role == messages.Participant:
-		// The number of voters stays the same even if this server never starts; it abstains until it is in sync. The change is proposed
-		// although it may change no line: its commit proves that this leader has a quorum without the lost disk.
+		// The number of voters stays the same even if this server never starts; it abstains until it is in sync. The change is proposed even
+		// if the membership stays identical, because its commit proves that this leader has a quorum without the lost disk.
 		own.Role = messages.Participant
 		c.Joining = fmt.Sprintf("server.%d=%s", own.ID, own)
 		return c, own.ID, nil
 	case own.Role == messages.Participant && !stays:
-		own.Role = messages.Observer // the vote comes later
+		own.Role = messages.Observer // promoted later
 	case own.Role == messages.Participant && present.Role == messages.Observer && !s.InStep(own.ID):
 		return nil, own.ID, notYet("server %d is not in step yet", own.ID)
 	case stays && (r.Standing == Stored || r.Standing == Following && own.Role == messages.Observer):
-		own.Role = present.Role // it may not have heard of its vote
+		own.Role = present.Role // it may not know yet that it was promoted
 	}
 	if member && own.Equal(present) && c.Leaving == "" {
 		return nil, own.ID, nil
@@ -111,7 +112,7 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	return c, own.ID, nil
 }
 
-// replacedMember returns the one member whose id or address a request claims; its ID is 0 if there is none.
+// replacedMember returns the one member whose id or address a request claims. The ID is 0 if there is none.
 func replacedMember(r Request, own messages.Member, s Situation) (none messages.Member, err error) {
 	list := Affected(r, s.Members)
 	for _, o := range list {
@@ -132,7 +133,7 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 		"correct --myid, or remove the other with troupe leave", list[0].ID, list[1].ID)
 }
 
-// freeID is the lowest id that nobody has, and if possible nobody had: who was removed may come back.
+// freeID returns the lowest unused id. It prefers ids that were never used, because a removed member may return.
 func freeID(s Situation) messages.ServerID {
 	for _, lists := range [][]messages.Membership{{s.Members, s.Former}, {s.Members}} {
 		for id := messages.ServerID(1); id <= mostID; id++ {
@@ -145,11 +146,12 @@ func freeID(s Situation) messages.ServerID {
 	return 0
 }
 
-// Lost is a member to remove, because it has been away for too long; 0: nobody. away is how long each one has been, in any unit, and limit
-// the longest time that is borne. Nobody is removed unless a majority of the present voters is in step.
+// Lost returns a member to remove because it has been unreachable for too long, or 0 if there is none. away holds how long each member
+// has been unreachable, and limit is the threshold in the same unit. No member is removed unless a majority of the current voters is in
+// sync.
 //
-// A voter is removed only if a smaller majority is enough afterwards. Without one of three the other two need each other as before, and
-// when it is back while another one is away the ensemble needs its vote.
+// A voter is removed only if that leads to a smaller quorum. For example, removing one of three voters gains nothing, because the other
+// two are still both needed. It also loses a vote that the ensemble would need if that voter returned while another was down.
 func Lost(m messages.Membership, inStep func(messages.ServerID) bool, away map[messages.ServerID]int64, limit int64) messages.ServerID {
 	voters := m.Voters()
 	n := 0
@@ -175,10 +177,10 @@ func Lost(m messages.Membership, inStep func(messages.ServerID) bool, away map[m
 	return 0
 }
 
-// minVoters is the number of voters below which no member is removed automatically.
+// minVoters returns the number of voters below which no member is removed automatically.
 func minVoters(bootstrapExpect int) int { return max(bootstrapExpect, 3) }
 
-// lostAboveFloor is Lost, but keeps the voters if minVoters would stop the removals before the quorum has become smaller.
+// lostAboveFloor is like Lost, but removes no voter if minVoters would stop the removals before the quorum becomes smaller.
 func lostAboveFloor(m messages.Membership, inSync func(messages.ServerID) bool, away map[messages.ServerID]int64, limit int64,
 	bootstrapExpect int,
 ) messages.ServerID {
@@ -189,9 +191,9 @@ func lostAboveFloor(m messages.Membership, inSync func(messages.ServerID) bool, 
 	return gone
 }
 
-// PlanLeave returns the change that a departure needs; nil: none. It removes no member but d.ID, and that only if a quorum of the
-// remaining voters is healthy. A server that merely stops stays a member unless the others would lose their quorum, and unless enough
-// voters remain. A member that is neither healthy nor absent is catching up, so the error is then not final.
+// PlanLeave returns the change that a departure needs, or nil if it needs none. It removes only d.ID, and only if a quorum of the
+// remaining voters is healthy. A server that is merely stopping is removed only if the others would otherwise lose their quorum and
+// enough voters remain. A member that is neither healthy nor absent is catching up, so an error caused by it is not final.
 func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages.ServerID) bool, bootstrapExpect int,
 ) (*messages.MembershipChange, error) {
 	who, member := m.Member(d.ID)
@@ -221,9 +223,10 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	}
 }
 
-// Leave returns the member that a leader without Presence.Revision removes first when a server departs: an absent voter if the others
-// would have no quorum, else the server itself; 0 if they keep their quorum, or if no other voter is in sync. It fails while a voter is
-// catching up. Members use it to predict such a leader, and forward no departure that would remove another member. See PlanLeave.
+// Leave predicts which member a leader without Presence.Revision removes first when a server departs. If the others would have no
+// quorum, that is an absent voter or else the departing server. It returns 0 if they keep their quorum or if no other voter is in sync,
+// and fails while a voter is catching up. Members use it to avoid forwarding a departure that would remove another member. See
+// PlanLeave.
 func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, who messages.ServerID) (messages.ServerID, error) {
 	voters := m.Voters()
 	others := 0

@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 )
 
-// Reconciler requests this server's membership and vote when it lacks them, and on the leader removes members that stay unreachable.
+// Reconciler requests admission and promotion to voter whenever this server lacks them. On the leader it also removes members that stay
+// unreachable.
 //
 // It makes one request at a time. Enter and Remove call done once, either before they return (the actor has its own loop, so they may
 // block) or later on any goroutine. A request without a result is abandoned after 20 seconds.
@@ -22,9 +23,9 @@ type Reconciler struct {
 	Process         uint64
 	Status          func() cluster.Status
 	Seeks           bool            // this server requests its own membership
-	Observer        bool            // it does not want to vote
-	Line            messages.Member // how the others find it
-	RemoveAfter     time.Duration   // 0: never
+	Observer        bool            // it does not want to become a voter
+	Line            messages.Member // its membership entry
+	RemoveAfter     time.Duration   // 0 disables automatic removal
 	BootstrapExpect int
 	Log             zerolog.Logger
 
@@ -34,21 +35,22 @@ type Reconciler struct {
 	Remove func(ctx context.Context, id messages.ServerID, c messages.MembershipChange, done func(error))
 
 	place   place
-	away    map[messages.ServerID]int64 // since when members have been unreachable, in milliseconds
-	checked int64                       // when away was updated
+	away    map[messages.ServerID]int64 // when each member became unreachable, in milliseconds
+	checked int64                       // when away was last updated
 	said    Calm
 
-	pending  chan func(now int64) // delivers the handler of the result of the request in flight; nil: there is none
-	deadline int64                // of that request
+	pending  chan func(now int64) // delivers the result handler of the request in flight; nil if there is none
+	deadline int64                // for that request
 }
 
 const (
 	reconcileInterval = 250 * time.Millisecond
-	// requestTimeout covers the wait for another change and the request's own.
+	// requestTimeout covers waiting for another change and then performing the requested one.
 	requestTimeout = 2 * changePatience
 )
 
-// Start runs the reconciler as a supervised actor of the kind "reconciler" on the runtime's clock. A panic aborts one round.
+// Start runs the reconciler as a supervised actor of the kind "reconciler" on the runtime's clock. A panic aborts only the current
+// round.
 func (r *Reconciler) Start(rt *engine.Runtime) (stop func()) {
 	return periodic.Start(rt, periodic.Options{
 		Name: "reconciler", Interval: reconcileInterval,
@@ -68,7 +70,7 @@ func (r *Reconciler) step(ctx context.Context, now int64) {
 	}
 }
 
-// request starts a request, which passes the handler of its result to finish.
+// request starts a request. When the result arrives, start passes a handler for it to finish.
 func (r *Reconciler) request(now int64, start func(finish func(handler func(now int64)))) {
 	result := make(chan func(int64), 1)
 	start(func(handler func(int64)) { result <- handler })
@@ -89,8 +91,8 @@ func (r *Reconciler) collect(now int64) {
 	}
 }
 
-// lost measures how long each member has been unreachable, and returns the one to remove; 0: none. The measurement restarts with each
-// leader, and after the leader was suspended. A member that is synchronising is reachable, however long that takes.
+// lost measures how long each member has been unreachable, and returns the one to remove, or 0. The measurement restarts with each
+// leader, and after the leader was suspended. A member that is syncing counts as reachable, however long that takes.
 func (r *Reconciler) lost(s cluster.Status, now int64) messages.ServerID {
 	before := r.away
 	if now-r.checked >= suspended {
@@ -130,7 +132,7 @@ func (r *Reconciler) remove(ctx context.Context, id messages.ServerID, version m
 	})
 }
 
-// seek requests the membership or the vote that this server lacks.
+// seek requests admission or promotion if this server needs it.
 func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	if m, member := s.Members.Member(s.ID); member {
 		r.Line = m
@@ -167,30 +169,31 @@ func (r *Reconciler) entered(a Answer, role messages.MemberRole, now int64) {
 	}
 }
 
-// place is what a server remembers of its own place, to tell what was done to it while it was away from what an operator has done.
+// membershipState tracks a server's own membership, to distinguish an automatic removal during its absence from an operator's decision.
 type place struct {
-	seen   int64         // when it was last looked at, in milliseconds
-	served bool          // it was a member that served, at that time
-	voted  bool          // with a vote
-	last   messages.Zxid // version of the last members with this server among them
-	taken  bool          // it was removed while it served; the leader knows whether for an absence that is over
-	out    bool          // its place was taken away on purpose
+	seen   int64         // time of the last check, in milliseconds
+	served bool          // it was a serving member at the last check
+	voted  bool          // it was also a voter
+	last   messages.Zxid // version of the last membership that included this server
+	taken  bool          // it was removed while serving; only the leader knows whether that was for an earlier absence
+	out    bool          // it was removed or demoted deliberately
 
-	staleUntil int64 // until then the status may describe the time before a pause of this process
+	staleUntil int64 // until then, the status may predate a pause of this process
 }
 
-// suspended is the time between two looks after which a server can't know what has been done meanwhile.
+// suspendedMs is the gap between two checks after which a server assumes that it was suspended and may have missed changes.
 const suspended = 5000
 
-// notePause detects a pause during which this server may have been removed automatically. The first round after it still sees the old
-// role, which must not make the removal look like an operator's: the leader that knew better may have restarted since.
+// notePause detects a pause during which this server may have been removed automatically. The first round after the pause still sees
+// the old role. That must not make the removal look like an operator's, because the leader that knew it was automatic may have
+// restarted since.
 func (p *place) notePause(removeAfter time.Duration, now int64) {
 	if pause := now - p.seen; p.served && (pause >= suspended || removeAfter > 0 && pause >= removeAfter.Milliseconds()) {
 		p.staleUntil = now + suspended
 	}
 }
 
-// wants decides which role a server asks for now; ok is false if it asks for nothing.
+// wants returns the role that the server should request now. ok is false if no request is needed.
 func (p *place) wants(s cluster.Status, observer bool, now int64) (role messages.MemberRole, ok bool) {
 	m, member := s.Members.Member(s.ID)
 	votes := member && m.Role == messages.Participant

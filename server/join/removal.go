@@ -14,11 +14,11 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// leavePause is the time between two attempts to leave.
+// leaveRetryInterval is the time between two attempts to leave.
 const leavePause = 50 * time.Millisecond
 
-// survey queries all members, because one that stopped a moment ago may still seem to follow. Unreachable members are missing from the
-// result.
+// survey queries all members, because one that has just stopped may still appear to be following. Unreachable members are missing from
+// the result.
 func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
 	ctx, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
@@ -31,7 +31,7 @@ func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
 	return all
 }
 
-// leave handles a departure, and returns the membership after it.
+// leave handles a departure and returns the resulting membership.
 func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
 	if !h.Open {
 		return 0, m, h.closed()
@@ -51,7 +51,7 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 		return answers && (p.Process == 0 || p.Process != h.leaving[id])
 	}
 	healthy := func(id messages.ServerID) bool { return there(id) && !all[id].Excluded && acknowledges(s, id) }
-	absent := func(id messages.ServerID) bool { return !there(id) && !InStep(s, id) } // a slow one still follows
+	absent := func(id messages.ServerID) bool { return !there(id) && !InStep(s, id) } // a slow member is still following
 	c, err := PlanLeave(d, s.Members, healthy, absent, h.BootstrapExpect)
 	if !d.Always {
 		h.leaving[d.ID] = d.Process
@@ -67,8 +67,8 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 	return d.ID, h.Status().Members, err
 }
 
-// forwardLeave passes a departure to the leader. A leader of the previous release removes further members to keep a quorum, and knows no
-// minimum of voters, so it receives only those departures that it handles as this release would.
+// forwardLeave forwards a departure to the leader. A leader of the previous release removes additional members to keep a quorum and
+// enforces no minimum number of voters, so it receives only departures that it would handle like this release.
 func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
 	passed := d.Passed
 	d.Passed = true
@@ -95,7 +95,8 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 	return h.toLeader(ctx, callLeave, d, false)
 }
 
-// removeLost commits the removal of an unreachable member. It does not wait for another change: the member may be back by then.
+// removeLost commits the removal of an unreachable member. It does not wait for another change to finish, because the member may be
+// back by then.
 func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.MembershipChange) error {
 	select {
 	case h.turn <- struct{}{}:
@@ -111,7 +112,8 @@ func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.
 	return nil
 }
 
-// Leave removes this server before it stops, if PlanLeave says so. It retries until ctx ends, because the leader may be stopping too.
+// Leave removes this server before it stops, if PlanLeave requires that. It retries until ctx is done, because the leader may be
+// stopping too.
 func (h *Host) Leave(ctx context.Context) error {
 	return insist(ctx, func() error {
 		_, _, err := h.leave(ctx, Departure{Process: h.Process, ID: h.Status().ID})
@@ -119,13 +121,13 @@ func (h *Host) Leave(ctx context.Context) error {
 	})
 }
 
-// Remove removes one member, reachable or not, from the ensemble of a server, and returns the committed membership without it. It fails
+// Remove removes one member, reachable or not, from this server's ensemble, and returns the committed membership without it. It fails
 // if no healthy quorum would remain.
 func Remove(ctx context.Context, calls *members.Calls, id messages.ServerID) (left messages.Membership, err error) {
 	return remove(ctx, calls, Departure{ID: id, Always: true})
 }
 
-// RemoveHost is Remove for the one member of m that is at a host, written as host or host:port.
+// RemoveHost is like Remove, but identifies the member of m by host or host:port.
 func RemoveHost(ctx context.Context, calls *members.Calls, m messages.Membership, host string,
 ) (id messages.ServerID, left messages.Membership, err error) {
 	who, err := memberAt(m, host)
@@ -158,7 +160,7 @@ func remove(ctx context.Context, calls *members.Calls, d Departure) (left messag
 	return left, err
 }
 
-// memberAt finds a member by its host name, or by the first label of that, and optionally by any of its ports.
+// memberAt finds a member by its host name or the first label of that name, optionally followed by any of its ports.
 func memberAt(m messages.Membership, text string) (messages.Member, error) {
 	host, port, err := net.SplitHostPort(text)
 	if err != nil {
@@ -184,7 +186,8 @@ func memberAt(m messages.Membership, text string) (messages.Member, error) {
 	return found[0], nil
 }
 
-// insist retries until try succeeds, its error is final, or ctx ends. It then returns the last reason that the leader gave, if any.
+// retry calls try until it succeeds, its error is final, or ctx is done. In the last case it returns the leader's most recent reason,
+// if any.
 func insist(ctx context.Context, try func() error) error {
 	var reason error
 	for {

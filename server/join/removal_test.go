@@ -121,7 +121,7 @@ func TestMemberAt(t *testing.T) {
 	}
 }
 
-// The reconciler follows the injected clock, makes one request at a time, and survives a panic and a request without a result.
+// The reconciler uses the injected clock, makes one request at a time, and survives both a panic and a request without a result.
 func TestReconcilerIsASupervisedActor(t *testing.T) {
 	clock, steps := actortest.NewClock(), actortest.NewSeeded(1)
 	rt := engine.NewRuntime(engine.World{Clock: clock, Dispatchers: steps})

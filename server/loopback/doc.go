@@ -1,5 +1,5 @@
-// Package loopback connects parts of a server to it as clients of their own, without a socket: requests for an operator take the way of
-// all others, in their order, with the operator's name in the audit log.
+// Package loopback lets parts of a server connect to it as clients, without a socket. Requests made on behalf of an operator then pass
+// through the normal pipeline, in order with all other requests, and appear in the audit log under the operator's name.
 //
-// Such a client is who the server says it is. Nothing outside of the process can connect here.
+// The server assigns the identities of such a client, without authentication. Nothing outside the process can connect.
 package loopback

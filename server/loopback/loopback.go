@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Listener is an engine.Acceptor for connections from this process. The zero value can be used.
+// Listener is an engine.Acceptor for in-process connections. The zero value is ready to use.
 type Listener struct {
 	mu       sync.Mutex
 	accepted func(engine.Transport)
@@ -20,29 +20,29 @@ type Listener struct {
 
 var errNotServing = errors.New("this server serves no clients at the moment")
 
-// Start implements engine.Acceptor, as the next two do.
+// Start implements engine.Acceptor.
 func (l *Listener) Start(accepted func(engine.Transport), _ func(error)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.accepted = accepted
 }
 
-// Addr names no port.
+// Addr implements engine.Acceptor. It returns a description, because there is no port.
 func (l *Listener) Addr() string { return "this process" }
 
-// Close rejects whoever comes from now on.
+// Close implements engine.Acceptor. Later connections are rejected.
 func (l *Listener) Close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true
 }
 
-// Connect opens a session for somebody with these identities, whose address is an IP.
+// Connect opens a session with the given identities. address is the client's IP address.
 func (l *Listener) Connect(ctx context.Context, address string, ids []messages.Identity) (*client.Client, error) {
 	return l.ConnectWatcher(ctx, address, ids, nil)
 }
 
-// ConnectWatcher is Connect for who sets watches: onEvent hears of them, see client.Options.
+// ConnectWatcher is like Connect, and calls onEvent for watch events. See client.Options.
 func (l *Listener) ConnectWatcher(
 	ctx context.Context, address string, ids []messages.Identity, onEvent func(client.Event),
 ) (*client.Client, error) {

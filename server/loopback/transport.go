@@ -27,13 +27,13 @@ func newTransport(conn net.Conn, remote string, ids []messages.Identity) *transp
 	return t
 }
 
-// Identities are who the client is. The connection's actor takes them as proved.
+// Identities returns the client's identities. The connection actor treats them as authenticated.
 func (t *transport) Identities() []messages.Identity { return t.ids }
 
-// Remote implements engine.Transport, as all below do.
+// Remote implements engine.Transport, like the methods below.
 func (t *transport) Remote() string { return t.remote }
 
-// chunkBytes is how much is read at once.
+// chunkBytes is the size of one read.
 const chunkBytes = 64 << 10
 
 func (t *transport) Start(received func(chunk []byte, err error)) {
@@ -60,7 +60,7 @@ func (t *transport) Start(received func(chunk []byte, err error)) {
 	}()
 }
 
-// TryWrite leaves all to WriteRest, because a pipe takes nothing before the other side reads.
+// TryWrite leaves everything to WriteRest, because a write to a pipe blocks until the other side reads.
 func (t *transport) TryWrite([]byte) (int, error) { return 0, nil }
 
 func (t *transport) WriteRest(b []byte, done func(err error)) {

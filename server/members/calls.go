@@ -21,20 +21,21 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ErrEarlierRelease tells that a member runs a release that knows no calls, or not this one.
+// ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.
 var ErrEarlierRelease = errors.New("it runs an earlier release, which can't answer this")
 
-// ErrNotJoined reports that a server cannot answer a call because it is still waiting to join or bootstrap an ensemble.
+// ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble. Other members
+// match its text, which must not change.
 var ErrNotJoined = errors.New("it has not joined an ensemble yet")
 
-// Request is one call, as its handler sees it.
+// Request is an incoming call.
 type Request struct {
 	From      messages.ServerID
-	Arguments []byte    // JSON, or nothing
-	Body      io.Reader // what the caller sends; it ends with an error if the caller gives up
+	Arguments []byte    // JSON, or empty
+	Body      io.Reader // the caller's data; reading fails if the caller cancels
 }
 
-// Read puts the arguments into a value.
+// Read decodes the arguments into a value.
 func (r *Request) Read(arguments any) error {
 	if err := json.Unmarshal(r.Arguments, arguments); err != nil {
 		return fmt.Errorf("arguments of a call from server %d: %w", r.From, err)
@@ -42,45 +43,45 @@ func (r *Request) Read(arguments any) error {
 	return nil
 }
 
-// Handler answers calls: it writes the answer, which the caller gets as it is written. An error reaches the caller as text, behind what
-// was written. The context ends when the caller gives up, and with the server.
+// Handler handles a call. The response is streamed to the caller as it is written. An error reaches the caller as text, after the data
+// already written. The context is canceled when the caller cancels or the server stops.
 type Handler func(ctx context.Context, r *Request, answer io.Writer) error
 
-// Options say who this server is and where the others are.
+// Options identifies this server and the other members.
 type Options struct {
-	Self messages.ServerID // 0: it runs alone
-	// Members are those in effect; nil if it runs alone.
+	Self messages.ServerID // 0 if standalone
+	// Members returns the current membership. It is nil on a standalone server.
 	Members func() messages.Membership
 }
 
-// Calls are those of one server, in both directions. Any goroutine may use it.
+// Calls makes and handles the calls of one server. It is safe for concurrent use.
 type Calls struct {
 	o        Options
 	root     *actor.RootContext
 	actor    atomic.Pointer[actor.PID]
-	ctx      context.Context //nolint:containedctx // it is the life of the server, for the handlers
+	ctx      context.Context //nolint:containedctx // it bounds the handlers by the server's lifetime
 	stop     context.CancelFunc
 	mu       sync.RWMutex
 	handlers map[string]Handler
 }
 
-// New makes the calls of a server. Until Connect there are only those to itself.
+// New creates the Calls of a server. Until Connect is called, the server can only call itself.
 func New(o Options) *Calls {
 	c := &Calls{o: o, handlers: map[string]Handler{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
 }
 
-// Connect tells of the actor that carries calls to other members and brings theirs, which is that of package call with Accept.
+// Connect sets the actor that exchanges calls with other members. It is the actor of package call, configured with Accept.
 func (c *Calls) Connect(root *actor.RootContext, pid *actor.PID) {
 	c.root = root
 	c.actor.Store(pid)
 }
 
-// Close ends all calls that this server answers.
+// Close cancels all calls that this server is handling.
 func (c *Calls) Close() { c.stop() }
 
-// Handle lets a handler answer the calls of a name.
+// Handle registers the handler for the named call.
 func (c *Calls) Handle(name string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,12 +91,12 @@ func (c *Calls) Handle(name string, h Handler) {
 	c.handlers[name] = h
 }
 
-// handle runs the handler of a call. If it panics the caller hears that, and the server goes on.
+// handle runs the handler of a call. A panic is returned to the caller as an error and does not stop the server.
 func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.Writer) (err error) {
 	c.mu.RLock()
 	h := c.handlers[name]
 	c.mu.RUnlock()
-	if h == nil && c.o.Self == 0 && c.actor.Load() != nil { // a standalone server takes no calls from others
+	if h == nil && c.o.Self == 0 && c.actor.Load() != nil { // a standalone server receives no calls from others
 		return ErrNotJoined
 	}
 	if h == nil {
@@ -109,13 +110,15 @@ func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.W
 	return h(ctx, r, answer)
 }
 
-// noHandler begins what a member answers that knows calls, but not this one.
+// noHandler is the prefix of the error from a member that supports calls, but not this one. Other members match it, so it must not
+// change.
 const noHandler = "no handler for calls of the name "
 
-// Self is this server's id, 0 if it runs alone.
+// Self returns this server's id, or 0 if it is standalone.
 func (c *Calls) Self() messages.ServerID { return c.o.Self }
 
-// IDs are the members in effect, rising, and this server, which may not be one of them. A server that runs alone is 0.
+// IDs returns the ids of the current members and of this server, which may not be a member, in ascending order. A standalone server has
+// the id 0.
 func (c *Calls) IDs() (ids []messages.ServerID) {
 	for _, m := range c.members().Members {
 		ids = append(ids, m.ID)
@@ -134,9 +137,9 @@ func (c *Calls) members() messages.Membership {
 	return c.o.Members()
 }
 
-// Call asks a member, which may be this server. arguments become JSON, nil: none. body is read to its end and sent; nil: there is none.
-// The answer must be closed. Reading it fails if the member could not answer, or not wholly; errors name the member. When ctx ends the
-// call does.
+// Call calls a member, which may be this server. arguments are encoded as JSON, and body is read to its end and sent; both may be nil.
+// The caller must close the response. Reading it fails if the member's response is missing or incomplete, with an error that names the
+// member. The call is canceled when ctx is done.
 func (c *Calls) Call(ctx context.Context, to messages.ServerID, name string, arguments any, body io.Reader) (io.ReadCloser, error) {
 	m, known := c.members().Member(to)
 	if to != c.o.Self && !known {
@@ -145,7 +148,7 @@ func (c *Calls) Call(ctx context.Context, to messages.ServerID, name string, arg
 	return c.call(ctx, to, addressOf(m), name, arguments, body)
 }
 
-// CallAt asks whoever listens for elections at an address, host:port.
+// CallAt calls the server at an election address (host:port).
 func (c *Calls) CallAt(ctx context.Context, address, name string, arguments any, body io.Reader) (io.ReadCloser, error) {
 	return c.call(ctx, 0, address, name, arguments, body)
 }
@@ -179,7 +182,7 @@ func (c *Calls) call(
 	return s, nil
 }
 
-// addressOf is where a member listens for elections, and for calls.
+// addressOf returns a member's election addresses, which also accept calls.
 func addressOf(m messages.Member) string {
 	var all []string
 	for _, a := range m.Addresses {
@@ -207,7 +210,7 @@ func (c *Calls) callSelf(ctx context.Context, m *messages.Call, body io.Reader) 
 	return &ownAnswer{r, cancel}
 }
 
-// ownAnswer ends its handler when it is closed.
+// localResponse cancels its handler when it is closed.
 type ownAnswer struct {
 	*io.PipeReader
 	cancel context.CancelFunc
@@ -218,14 +221,14 @@ func (a *ownAnswer) Close() error {
 	return a.PipeReader.Close()
 }
 
-// Accept answers a call of another member. It is for the actor of package call.
+// Accept handles a call from another member. The actor of package call calls it.
 func (c *Calls) Accept(from messages.ServerID, m *messages.Call) call.Party {
 	s := newStream(c.ctx, fmt.Sprintf("server %d", from))
 	go func() { s.finish(c.handle(s.ctx, m.Name, &Request{From: from, Arguments: m.Arguments, Body: s}, s)) }()
 	return s
 }
 
-// Ask calls a member for one JSON document.
+// Ask calls a member and decodes the response as one JSON document.
 func Ask[T any](ctx context.Context, c *Calls, to messages.ServerID, name string, arguments any) (answer T, err error) {
 	r, err := c.Call(ctx, to, name, arguments, nil)
 	if err != nil {
@@ -234,7 +237,7 @@ func Ask[T any](ctx context.Context, c *Calls, to messages.ServerID, name string
 	return readJSON[T](r)
 }
 
-// AskAt is Ask for the server that listens for elections at an address, host:port.
+// AskAt is like Ask for the server at an election address (host:port).
 func AskAt[T any](ctx context.Context, c *Calls, address, name string, arguments any) (answer T, err error) {
 	r, err := c.CallAt(ctx, address, name, arguments, nil)
 	if err != nil {
@@ -252,17 +255,18 @@ func readJSON[T any](r io.ReadCloser) (answer T, err error) {
 	return answer, err
 }
 
-// mostJSON is the longest document that Ask takes, in bytes.
+// maxJSON is the size limit of a response that Ask decodes, in bytes.
 const mostJSON = 64 << 20
 
-// Answer is what one member has said, or why it hasn't.
+// Answer is one member's response or error.
 type Answer[T any] struct {
 	ID    messages.ServerID
 	Value T
 	Err   error
 }
 
-// AskAll asks all members at once, by IDs. Each one is in the result, also who doesn't answer before ctx ends.
+// AskAll calls all servers in IDs concurrently. The result has an entry for each, including those that did not respond before ctx was
+// done.
 func AskAll[T any](ctx context.Context, c *Calls, name string, arguments any) []Answer[T] {
 	ids := c.IDs()
 	answers := make([]Answer[T], len(ids))

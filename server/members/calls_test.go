@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// two are two members that can call each other.
+// two returns two members that can call each other.
 func two(t *testing.T) (list [2]*members.Calls) {
 	t.Helper()
 	network := link.NewTCP(link.DefaultTCPOptions())
@@ -79,7 +79,7 @@ func TestMembersAnswer(t *testing.T) {
 	}
 }
 
-// TestMuchGoesBothWays sends more than may be on the way at once, to another member and to itself.
+// TestLargeBodyAndResponse sends more data than the flow control window, to another member and to the server itself.
 func TestMuchGoesBothWays(t *testing.T) {
 	calls := two(t)
 	echo := func(_ context.Context, r *members.Request, answer io.Writer) error {
@@ -124,7 +124,7 @@ func TestFailuresReachTheCaller(t *testing.T) {
 	}
 }
 
-// TestHandlerPanics lets a handler panic, for another member and for its own server: both hear of it, and the process goes on.
+// TestHandlerPanics checks that a handler's panic reaches both remote and local callers as an error, and that the process survives.
 func TestHandlerPanics(t *testing.T) {
 	calls := two(t)
 	calls[0].Handle("bug", func(context.Context, *members.Request, io.Writer) error {
@@ -139,7 +139,7 @@ func TestHandlerPanics(t *testing.T) {
 	}
 }
 
-// TestWhoGivesUpEndsTheHandler ends a call from the caller's side while the handler works.
+// TestCancelStopsTheHandler cancels a call while its handler is running.
 func TestWhoGivesUpEndsTheHandler(t *testing.T) {
 	calls := two(t)
 	began, ended := make(chan struct{}), make(chan struct{})

@@ -1,6 +1,6 @@
-// Package members lets any part of a server ask the other members of its ensemble, over links that are made for it, so that whichever
-// member an operator reaches answers for all of them. A server that runs alone has one member: itself.
+// Package members lets any part of a server call the other members of its ensemble over dedicated links. This allows whichever member
+// an operator reaches to respond for the whole ensemble. A standalone server has one member, itself.
 //
-// A Handler answers calls of one name. Each call has arguments and may have a body; the answer is a stream of bytes, often one JSON
-// document. The caller's member has found out whether its user may ask: the others take its word, as they do for clients' requests.
+// A Handler handles the calls of one name. A call has arguments and may have a body. The response is a byte stream, often one JSON
+// document. The calling member authorizes its user, and the other members trust it, as they do for forwarded client requests.
 package members

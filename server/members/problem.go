@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// Problem says why a member didn't answer within the time that it had. The sentence that it stands in names the member.
+// Problem describes why a member did not respond within the timeout. The result omits the member's id, which the caller adds.
 func Problem(err error, patience time.Duration) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Sprintf("nothing came within %g s", patience.Seconds())
 	}
 	text := err.Error()
-	if _, dialled, ok := strings.Cut(text, "dial tcp"); ok { // the library says it twice
+	if _, dialled, ok := strings.Cut(text, "dial tcp"); ok { // package net repeats the operation
 		return strings.Replace(strings.TrimLeft(dialled, ": "), ": connect: ", ": ", 1)
 	}
 	if rest, ok := strings.CutPrefix(text, "server "); ok {

@@ -14,26 +14,25 @@ import (
 )
 
 const (
-	partBytes  = 256 << 10 // of one part at most
-	partsAhead = 8         // on the way before the other side has taken one
+	partBytes  = 256 << 10 // maximum size of one part
+	partsAhead = 8         // parts that may be in flight before the receiver has consumed one
 )
 
-// stream is one end of a call for goroutines: what the other side says is read from it, and what is written to it the other side
-// reads.
+// stream is one end of a call. It reads the data that the peer sends and writes data to the peer.
 type stream struct {
-	ctx    context.Context //nolint:containedctx // it is the life of the call
+	ctx    context.Context //nolint:containedctx // it is the lifetime of the call
 	cancel context.CancelCauseFunc
-	who    string // the other side
-	called bool   // by this side, which ends the call when it has read the answer
+	who    string // describes the peer in errors
+	called bool   // this side made the call, and ends it after reading the response
 
-	begun   chan struct{} // closed when voice may be used
+	begun   chan struct{} // closed once voice is set
 	voice   call.Voice
 	in      chan *messages.CallPart
 	credits chan struct{}
 	once    sync.Once
 
-	part *messages.CallPart // that is being read
-	err  error              // all later reads give it
+	part *messages.CallPart // the part being read
+	err  error              // returned by all later reads
 }
 
 func newStream(ctx context.Context, who string) *stream {
@@ -48,7 +47,7 @@ func newStream(ctx context.Context, who string) *stream {
 	return s
 }
 
-// Begun implements call.Party, as the next three do.
+// Begun implements call.Party, like Part, Credit and Ended.
 func (s *stream) Begun(v call.Voice) {
 	s.voice = v
 	close(s.begun)
@@ -57,7 +56,7 @@ func (s *stream) Begun(v call.Voice) {
 	}
 }
 
-// Part takes a part. More than were allowed end the call.
+// Part receives a part. If the peer exceeds its credit, the call is canceled.
 func (s *stream) Part(p *messages.CallPart) {
 	select {
 	case s.in <- p:
@@ -66,7 +65,7 @@ func (s *stream) Part(p *messages.CallPart) {
 	}
 }
 
-// Credit lets this side send more.
+// Credit allows this side to send more parts.
 func (s *stream) Credit(parts uint32) {
 	for range min(parts, partsAhead) {
 		select {
@@ -77,11 +76,11 @@ func (s *stream) Credit(parts uint32) {
 	}
 }
 
-// earlierReleases are parts of what releases without calls say of the link for one: to a member, to whoever is there, and from a server
-// that has no id yet.
+// earlierReleases are substrings of the errors with which releases without calls refuse a call link. They cover a link to a member, a
+// link to an unknown server, and a link from a server that has no id yet.
 var earlierReleases = []string{"unknown purpose", "looks for server 0,", "a server without an id"}
 
-// Ended ends reading and writing, once what has come is read.
+// Ended ends writing, and ends reading once the parts already received have been read.
 func (s *stream) Ended(reason string) {
 	if slices.ContainsFunc(earlierReleases, func(text string) bool { return strings.Contains(reason, text) }) {
 		s.cancel(fmt.Errorf("%s: %w", s.who, ErrEarlierRelease))
@@ -90,12 +89,12 @@ func (s *stream) Ended(reason string) {
 	s.cancel(fmt.Errorf("%s: %s", s.who, reason))
 }
 
-// hangUp tells the other side that nobody listens any more.
+// hangUp notifies the peer that this side has ended the call.
 func (s *stream) hangUp() {
 	select {
 	case <-s.begun:
 		s.once.Do(func() { s.voice.End("the call is over") })
-	default: // Begun does it
+	default: // Begun will call hangUp again
 	}
 }
 
@@ -112,7 +111,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// next goes on to the next part, when all of the present one is read.
+// next advances to the next part after the current one has been read.
 func (s *stream) next() {
 	if s.part != nil && s.part.Last {
 		s.err = io.EOF
@@ -135,7 +134,7 @@ func (s *stream) next() {
 		case s.part = <-s.in:
 		case <-s.ctx.Done():
 			select {
-			case s.part = <-s.in: // it came before the end
+			case s.part = <-s.in: // it arrived before the call ended
 			default:
 				s.err = context.Cause(s.ctx)
 				return
@@ -147,7 +146,7 @@ func (s *stream) next() {
 	}
 }
 
-// Write implements io.Writer. It waits until the other side has read most of what was written before.
+// Write implements io.Writer. It blocks until the peer has read most of the earlier data.
 func (s *stream) Write(b []byte) (n int, err error) {
 	for len(b) > 0 {
 		piece := b[:min(len(b), partBytes)]
@@ -175,16 +174,16 @@ func (s *stream) say(p *messages.CallPart) error {
 	return nil
 }
 
-// finish ends what this side says.
+// finish sends the last part, with err if it is not nil.
 func (s *stream) finish(err error) {
 	last := &messages.CallPart{Last: true}
 	if err != nil {
 		last.Failure = err.Error()
 	}
-	_ = s.say(last) // who doesn't listen has gone
+	_ = s.say(last) // fails only if the peer is gone
 }
 
-// send is a caller's body.
+// send sends a caller's body.
 func (s *stream) send(body io.Reader) {
 	var err error
 	if body != nil {
@@ -195,7 +194,7 @@ func (s *stream) send(body io.Reader) {
 
 var errClosed = errors.New("the answer was closed")
 
-// Close ends the call. What the other side has not said yet is lost.
+// Close ends the call. Data that the peer has not sent yet is lost.
 func (s *stream) Close() error {
 	s.cancel(errClosed)
 	return nil

@@ -1,6 +1,6 @@
-// Package output writes lines for readers that may hang, go away or have no space left, as those of a server's log may. Lines come in from
-// any goroutine; the same lines go out, in the same order.
+// Package output writes lines, such as a server's log, to a destination that may hang, disappear or run out of space. Any goroutine may
+// write, and the lines keep their order.
 //
-// What always holds: who writes a line never waits for its reader. Where lines had to be dropped, the output says so at that place, as
-// soon as it can be written again.
+// A write never waits for the destination. If lines have to be dropped, a notice takes their place as soon as the destination accepts
+// writes again.
 package output

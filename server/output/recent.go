@@ -5,16 +5,16 @@ import (
 	"sync"
 )
 
-// recentMost is how many bytes of the latest lines a Recent keeps: some thousand lines.
+// maxRecent is the number of bytes that a Recent keeps, enough for a few thousand lines.
 const recentMost = 512 << 10
 
-// Recent keeps the latest of the lines that are written to it, for people who look for what went wrong.
+// Recent keeps the most recent lines written to it, for troubleshooting.
 type Recent struct {
 	mu   sync.Mutex
-	text []byte // up to twice of what it gives, so that old lines are seldom moved out
+	text []byte // up to twice maxRecent, so that old lines are rarely copied
 }
 
-// Write takes whole lines and never fails. It implements io.Writer.
+// Write implements io.Writer. It expects complete lines and never fails.
 func (r *Recent) Write(lines []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -25,14 +25,14 @@ func (r *Recent) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// Lines is a copy of the latest lines.
+// Lines returns a copy of the most recent lines.
 func (r *Recent) Lines() []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return bytes.Clone(latest(r.text))
 }
 
-// latest is the end of a text from the beginning of a line on.
+// latest returns at most the last maxRecent bytes of text, starting at a line boundary.
 func latest(text []byte) []byte {
 	if len(text) <= recentMost {
 		return text

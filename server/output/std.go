@@ -8,14 +8,15 @@ import (
 	"syscall"
 )
 
-// Stderr is this process's standard error. All of a server's parts that write there share it, so that their lines keep their order. From
-// its first use on, SIGPIPE no longer ends the process when who reads standard output or standard error has gone.
+// Stderr returns the Writer for standard error. All parts of a server share it, so that their lines keep their order. After the first
+// call, SIGPIPE no longer kills the process when the reader of standard output or standard error exits.
 var Stderr = sync.OnceValue(func() *Writer {
 	signal.Ignore(syscall.SIGPIPE)
 	return NewWriter(keptOpen{os.Stderr})
 })
 
-// Stdout is this process's standard output: the same writer as Stderr where both lead to the same place. SIGPIPE is ignored as well.
+// Stdout returns the Writer for standard output. It is the same Writer as Stderr if both refer to the same file. It also ignores
+// SIGPIPE.
 var Stdout = sync.OnceValue(func() *Writer {
 	stderr := Stderr()
 	out, errOut := stat(os.Stdout), stat(os.Stderr)
@@ -33,7 +34,7 @@ func stat(f *os.File) os.FileInfo {
 	return info
 }
 
-// keptOpen is an output that isn't this package's to close.
+// keptOpen wraps an output that this package must not close.
 type keptOpen struct{ io.Writer }
 
 func (keptOpen) Close() error { return nil }

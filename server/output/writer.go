@@ -11,39 +11,40 @@ import (
 )
 
 const (
-	// waitingMost is how many bytes may wait for the reader before lines are dropped: seconds of a busy log.
+	// maxPending is the number of bytes that may be buffered before lines are dropped. It holds several seconds of a busy log.
 	waitingMost = 1 << 20
-	// writeMost is how many bytes of whole lines go into one write. What several processes write to one pipe isn't mixed up to this size.
+	// maxWrite is the maximum number of bytes of complete lines per write. Up to this size, writes from several processes to one pipe are
+	// not interleaved.
 	writeMost = 4096
-	// retryPause is the time between two tries where another program has made a shared output non-blocking.
+	// retryInterval is the time between attempts if another process has made a shared output non-blocking.
 	retryPause = 10 * time.Millisecond
 )
 
-// ErrSlow is why lines are lost when their reader doesn't keep up.
+// ErrSlow is the cause reported when lines are dropped because the reader is too slow.
 var ErrSlow = errors.New("the reader of this output didn't keep up")
 
-// Writer passes lines on to an output without making who writes them wait.
+// Writer forwards lines to an output without blocking the caller.
 type Writer struct {
 	mu      sync.Mutex
 	waiting []byte
-	dropped int // lines that came when too much was waiting; nothing waits behind them
+	dropped int // lines dropped because the buffer was full; they follow all pending lines
 	next    io.WriteCloser
 	report  func(lines int, cause error) []byte
-	busy    bool            // the goroutine has something in its hands
-	flushed []chan struct{} // closed when nothing waits
+	busy    bool            // the goroutine is writing
+	flushed []chan struct{} // closed when nothing is pending
 	closed  bool
-	wake    chan struct{} // closed at the end
-	ended   chan struct{} // closed when the output is
+	wake    chan struct{} // closed by Close
+	ended   chan struct{} // closed once the output is closed
 
-	// What follows belongs to the goroutine.
+	// Only the goroutine uses the following fields.
 	out   io.WriteCloser
-	lost  int // lines that the output doesn't know of yet
+	lost  int // lost lines that have not been reported yet
 	cause error
-	torn  bool // the output ends within a line
+	torn  bool // the output ends with a partial line
 	spare []byte
 }
 
-// NewWriter starts a writer to out. Close ends it and closes out.
+// NewWriter starts a Writer for out. Close stops it and closes out.
 func NewWriter(out io.WriteCloser) *Writer {
 	w := &Writer{out: out, report: plainReport, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 	go w.run()
@@ -54,20 +55,20 @@ func plainReport(lines int, cause error) []byte {
 	return fmt.Appendf(nil, "%d lines are missing here: %v\n", lines, cause)
 }
 
-// Report sets how the output is told that lines are missing at a place: report makes a whole line of it.
+// Report sets the function that formats the notice about dropped lines. It must return a complete line.
 func (w *Writer) Report(report func(lines int, cause error) []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.report = report
 }
 
-// Write takes whole lines; it never fails and never waits. It implements io.Writer.
+// Write implements io.Writer. It expects complete lines, and never fails or blocks.
 func (w *Writer) Write(lines []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
 	case w.closed:
-	case w.dropped > 0 || len(w.waiting) >= waitingMost: // once lines are missing at the end, nothing may follow them
+	case w.dropped > 0 || len(w.waiting) >= waitingMost: // after a drop, keep dropping until the gap is reported, to preserve the order
 		w.dropped += countLines(lines)
 	default:
 		w.waiting = append(w.waiting, lines...)
@@ -76,7 +77,7 @@ func (w *Writer) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// Replace has all further lines written to next, and closes the output before it.
+// Replace sends all further lines to next and closes the previous output.
 func (w *Writer) Replace(next io.WriteCloser) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,7 +99,7 @@ func (w *Writer) wakeUp() {
 	}
 }
 
-// Flush waits until all lines so far are written or lost, at most for patience. It tells whether they are.
+// Flush waits up to timeout until all earlier lines are written or lost, and reports whether they are.
 func (w *Writer) Flush(patience time.Duration) bool {
 	w.mu.Lock()
 	if !w.busy && !w.hasWork() {
@@ -111,8 +112,8 @@ func (w *Writer) Flush(patience time.Duration) bool {
 	return await(done, patience)
 }
 
-// Close takes no further lines, writes those that wait and closes the output, all of it within patience. It tells whether that is done;
-// an output that hangs is left to the end of the process.
+// Close stops accepting lines, writes the pending ones and closes the output. It reports whether that finished within timeout. A hung
+// output is abandoned until the process exits.
 func (w *Writer) Close(patience time.Duration) bool {
 	w.mu.Lock()
 	if !w.closed {
@@ -143,10 +144,10 @@ func (w *Writer) run() {
 		for w.step() {
 		}
 	}
-	_ = w.out.Close() // what the lines' own writes didn't report is of no use to anybody now
+	_ = w.out.Close() // there is nowhere left to report an error
 }
 
-// step writes what waits. It tells whether there was anything.
+// step writes the pending lines and reports whether there was any work.
 func (w *Writer) step() bool {
 	w.mu.Lock()
 	if w.busy = w.hasWork(); !w.busy {
@@ -181,7 +182,7 @@ func (w *Writer) step() bool {
 	return true
 }
 
-// put writes a few whole lines, behind a word on those that are missing before them.
+// put writes complete lines, preceded by a notice if earlier lines were lost.
 func (w *Writer) put(lines []byte, report func(int, error) []byte) {
 	if !w.tell(report) {
 		w.lose(countLines(lines), w.cause)
@@ -197,7 +198,7 @@ func (w *Writer) lose(lines int, cause error) {
 	w.cause = cause
 }
 
-// tell reports lost lines. It returns false if that can't be written either.
+// reportLost writes the notice about lost lines. It returns false if that fails too.
 func (w *Writer) tell(report func(int, error) []byte) bool {
 	if w.lost == 0 {
 		return true
@@ -210,7 +211,7 @@ func (w *Writer) tell(report func(int, error) []byte) bool {
 	return true
 }
 
-// write writes p, on a new line if a full disk has cut the last one.
+// write writes p. It starts a new line first if a full disk truncated the previous one.
 func (w *Writer) write(p []byte) (n int, err error) {
 	if w.torn {
 		if _, err := w.writeAll([]byte("\n")); err != nil {
@@ -236,7 +237,7 @@ func (w *Writer) writeAll(p []byte) (written int, err error) {
 	}
 }
 
-// wholeLines is the length of as many whole lines at the beginning as fit into most bytes, and of one at least.
+// wholeLines returns the length of the leading complete lines that fit into limit bytes, but at least one line.
 func wholeLines(lines []byte, most int) int {
 	if len(lines) <= most {
 		return len(lines)
@@ -250,7 +251,7 @@ func wholeLines(lines []byte, most int) int {
 	return len(lines)
 }
 
-// countLines counts a last line without an end as well.
+// countLines counts lines, including an unterminated last line.
 func countLines(text []byte) int {
 	n := bytes.Count(text, []byte("\n"))
 	if len(text) > 0 && text[len(text)-1] != '\n' {

@@ -10,18 +10,18 @@ import (
 	"time"
 )
 
-// patience is far more than anything here takes.
+// testTimeout is far longer than any operation here takes.
 const patience = time.Minute
 
 // reader is an output that can hang and fail.
 type reader struct {
 	mu     sync.Mutex
 	text   strings.Builder
-	space  int   // bytes that it takes before it fails; negative: any number
-	err    error // what it fails with
+	space  int   // bytes accepted before it fails; negative means unlimited
+	err    error // the error that it fails with
 	closed bool
 	hang   chan struct{} // when set, a write waits until it is closed
-	asked  chan struct{} // when set, told of each write that begins
+	asked  chan struct{} // when set, signaled at the start of each write
 }
 
 func newReader() *reader { return &reader{space: -1} }
@@ -82,13 +82,14 @@ func flush(t *testing.T, w *Writer) {
 	}
 }
 
-// TestHangingReader: nobody waits for a reader that hangs; when it is back, it gets the oldest lines and the number of the others.
+// TestHangingReader checks that writes do not block on a hung reader. When it resumes, it gets the oldest lines and the number of
+// dropped ones.
 func TestHangingReader(t *testing.T) {
 	r := newReader()
 	r.hang, r.asked = make(chan struct{}), make(chan struct{}, waitingMost)
 	w := NewWriter(r)
 	say(t, w, "first")
-	<-r.asked // the writer is stuck with that line
+	<-r.asked // the writer is now stuck on that line
 	if w.Flush(0) {
 		t.Error("a line that nobody has read is said to be written")
 	}
@@ -107,7 +108,7 @@ func TestHangingReader(t *testing.T) {
 	}
 }
 
-// TestFullDisk: a line that was cut stays alone on its line, and what follows says how many are missing.
+// TestFullDisk checks that a truncated line is terminated, and followed by the number of lost lines.
 func TestFullDisk(t *testing.T) {
 	r := newReader()
 	r.err = syscall.ENOSPC
@@ -127,7 +128,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestNonBlockingOutput: another program that shares a terminal may have switched it to non-blocking, which is no loss.
+// TestNonBlockingOutput checks that no lines are lost if another process has made a shared terminal non-blocking.
 func TestNonBlockingOutput(t *testing.T) {
 	r := newReader()
 	r.err = syscall.EAGAIN
@@ -139,7 +140,7 @@ func TestNonBlockingOutput(t *testing.T) {
 	<-r.asked
 	r.makeSpace(-1)
 	go func() {
-		for range r.asked { // as many tries as it takes
+		for range r.asked { // drain any number of retries
 		}
 	}()
 	flush(t, w)
@@ -148,7 +149,7 @@ func TestNonBlockingOutput(t *testing.T) {
 	}
 }
 
-// TestReplaceAndClose: lines go to one file or the other, none is lost, and both are closed.
+// TestReplaceAndClose checks that each line goes to one of the two files, and that both files are closed.
 func TestReplaceAndClose(t *testing.T) {
 	before, behind := newReader(), newReader()
 	w := NewWriter(before)
@@ -156,7 +157,7 @@ func TestReplaceAndClose(t *testing.T) {
 	flush(t, w)
 	w.Replace(behind)
 	say(t, w, "b")
-	for range 2 { // the second time there is nothing to do
+	for range 2 { // the second call is a no-op
 		if !w.Close(patience) {
 			t.Error("closing took too long")
 		}
@@ -171,7 +172,7 @@ func TestReplaceAndClose(t *testing.T) {
 	}
 }
 
-// TestCloseDoesNotHang: the end of a process isn't held up by a reader.
+// TestCloseDoesNotHang checks that a hung reader cannot keep the process from exiting.
 func TestCloseDoesNotHang(t *testing.T) {
 	r := newReader()
 	r.hang = make(chan struct{})
@@ -183,7 +184,7 @@ func TestCloseDoesNotHang(t *testing.T) {
 	}
 }
 
-// TestOrder: many writers, each of whose lines keep their order.
+// TestOrder checks that the lines of each concurrent writer keep their order.
 func TestOrder(t *testing.T) {
 	r := newReader()
 	w := NewWriter(r)
@@ -213,7 +214,7 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestReportedCause: the report is the log's own line, with the reason.
+// TestReportedCause checks that a custom notice is used and receives the cause.
 func TestReportedCause(t *testing.T) {
 	r := newReader()
 	r.err = syscall.EPIPE

@@ -1,4 +1,5 @@
-// Package query reads what people type to find nodes. The console's fields and the shell's options take the same words.
+// Package query parses the search criteria that users enter to find nodes. The console's form fields and the shell's options use the
+// same syntax.
 //
-// In come texts, out goes a client.Find, or an error that names the field and says what is allowed there.
+// The result is a client.Find, or an error that names the invalid field and the allowed values.
 package query

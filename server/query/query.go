@@ -12,27 +12,27 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Words are what was typed. An empty one asks for nothing.
+// Words holds the criteria as the user entered them. Empty fields are ignored.
 type Words struct {
-	Name  string // a part of the node's name, or a pattern of path.Match for all of it
-	Value string // a part of the value
-	Owner string // session of an ephemeral, as 0x1000a2b3c4d0001
-	Least string // size of the value, see Size
+	Name  string // a substring of the node's name, or a path.Match pattern for the whole name
+	Value string // a substring of the value
+	Owner string // the session of an ephemeral, such as 0x1000a2b3c4d0001
+	Least string // Least and Most bound the size of the value; see Size
 	Most  string
-	Newer string // the value was written within this age, see Age
-	Older string // it is older than this
+	Newer string // the value was written within this age; see Age
+	Older string // the value is older than this age
 }
 
-// Error tells which of the words can't be understood.
+// Error reports an invalid field of Words.
 type Error struct {
-	Field string // of Words, in lower case
-	Err   error  // what it has, and what is allowed
+	Field string // the field name, in lower case
+	Err   error  // describes the invalid value and what is allowed
 }
 
 func (e *Error) Error() string { return e.Field + ": " + e.Err.Error() }
 func (e *Error) Unwrap() error { return e.Err }
 
-// Find is what the words ask for. Ages count from now. An error is an *Error.
+// Find converts the criteria to a client.Find. Ages are relative to now. Any error is an *Error.
 func (w Words) Find(now time.Time) (client.Find, error) {
 	f := client.Find{Name: w.Name, Value: []byte(w.Value)}
 	if _, err := path.Match(w.Name, ""); err != nil {
@@ -66,7 +66,7 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 	return f, nil
 }
 
-// Session reads a session's id, hexadecimal with or without 0x.
+// Session parses a hexadecimal session id, with or without 0x.
 func Session(text string) (messages.SessionID, error) {
 	id, err := strconv.ParseUint(strings.TrimPrefix(strings.ToLower(text), "0x"), 16, 64)
 	if err != nil || id == 0 {
@@ -75,9 +75,9 @@ func Session(text string) (messages.SessionID, error) {
 	return messages.SessionID(id), nil
 }
 
-const mostSize = 2e9 // more than a value can have
+const mostSize = 2e9 // larger than any value can be
 
-// Size reads a number of bytes, as 200, 200k or 1.5 MB.
+// Size parses a number of bytes, such as 200, 200k or 1.5 MB.
 func Size(text string) (int, error) {
 	number := strings.TrimRight(text, "bBkKmMgG ")
 	letters := strings.ToLower(strings.TrimSpace(text[len(number):]))
@@ -89,7 +89,7 @@ func Size(text string) (int, error) {
 	return int(n), nil
 }
 
-// Age reads a length of time, as 90s, 15m, 6h or 30d.
+// Age parses a duration, such as 90s, 15m, 6h or 30d.
 func Age(text string) (time.Duration, error) {
 	const day = 24 * time.Hour
 	var d time.Duration
@@ -105,7 +105,7 @@ func Age(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// before is that long before now, in milliseconds since 1970.
+// before returns the time that is age before now, in Unix milliseconds.
 func before(now time.Time, age string) (int64, error) {
 	d, err := Age(age)
 	return now.Add(-d).UnixMilli(), err

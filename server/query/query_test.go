@@ -16,7 +16,7 @@ func TestFind(t *testing.T) {
 	}
 	for _, c := range []struct {
 		words Words
-		want  string // the field, and a part of the error
+		want  string // the field and a substring of the error
 	}{
 		{Words{Name: "a[b"}, "name: open bracket"},
 		{Words{Owner: "ann"}, "owner: hexadecimal"},

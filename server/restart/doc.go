@@ -1,4 +1,3 @@
-// Package restart replaces a process by the program file that lies in its place by now. The new program has the same process id,
-// arguments, environment and working folder, so that whoever looks after the process sees no end. What the old program holds must be
-// closed by then.
+// Package restart re-executes the current process from the binary that is now at its original path. The process keeps its id,
+// arguments, environment and working directory, so a supervisor does not see it exit. The caller must close its resources first.
 package restart

@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// Restarter restarts one process. Any goroutine may use it.
+// Restarter restarts the current process. It is safe for concurrent use.
 type Restarter struct {
 	program string
 	asked   chan struct{}
 }
 
-// restartPause lets the answer reach who has asked for the restart.
+// restartDelay gives the response time to reach the client that requested the restart.
 const restartPause = 100 * time.Millisecond
 
-// New notes where the program is, as this process was started: a link on the way may lead to another version by the time of a
-// restart.
+// New records the binary's path as it was invoked, without resolving symbolic links, because a link may point to another version by the
+// time of the restart.
 func New() *Restarter {
 	r := &Restarter{asked: make(chan struct{}, 1)}
 	own, err := os.Executable()
@@ -33,7 +33,7 @@ func New() *Restarter {
 	if err == nil {
 		typed, err = filepath.Abs(typed)
 	}
-	if err == nil && sameFile(typed, own) { // else the name says nothing of where the program is
+	if err == nil && sameFile(typed, own) { // otherwise os.Args[0] does not identify the binary
 		r.program = typed
 	}
 	return r
@@ -45,7 +45,7 @@ func sameFile(a, b string) bool {
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// Wanted delivers the wish for a restart. A nil Restarter never has one.
+// Wanted returns a channel that receives restart requests. On a nil Restarter it never receives anything.
 func (r *Restarter) Wanted() <-chan struct{} {
 	if r == nil {
 		return nil
@@ -53,7 +53,7 @@ func (r *Restarter) Wanted() <-chan struct{} {
 	return r.asked
 }
 
-// Ask begins a restart, unless there is no program to go on with.
+// Ask requests a restart. It fails if there is no binary to execute.
 func (r *Restarter) Ask() error {
 	const anyExecutes = 0o111
 	info, err := os.Stat(r.program)
@@ -68,17 +68,17 @@ func (r *Restarter) Ask() error {
 	time.AfterFunc(restartPause, func() {
 		select {
 		case r.asked <- struct{}{}:
-		default: // it is under way
+		default: // a restart is already pending
 		}
 	})
 	return nil
 }
 
-// Program is the file that the process goes on with.
+// Program returns the path of the binary that a restart executes.
 func (r *Restarter) Program() string { return r.program }
 
-// Replace doesn't return, unless the process can't go on. If the new file is no program for this machine, the old one goes on, which Linux
-// keeps as long as it runs; say is told why.
+// Replace re-executes the process and returns only on failure. If the new file cannot be executed on Linux, Replace calls report with
+// the error and re-executes the old binary, which the kernel keeps while it is running.
 func (r *Restarter) Replace(say func(error)) error {
 	err := syscall.Exec(r.program, os.Args, os.Environ())
 	err = fmt.Errorf("restart as %s: %w", r.program, err)

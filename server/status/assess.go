@@ -11,35 +11,35 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Question is who was asked when, and whom it has asked in turn.
+// Question describes a status query: the queried server, the time, and the members that the server queried in turn.
 type Question struct {
 	Asked   messages.ServerID
 	Now     time.Time
-	Members messages.Membership // as the asked server knows it; none: it runs alone
+	Members messages.Membership // as known to the queried server; empty if it is standalone
 }
 
-// Answer is what a member has said.
+// Answer is one member's response.
 type Answer struct {
 	ID      messages.ServerID
-	Facts   *Facts // nil: nothing
-	Problem string // why not
-	Earlier bool   // because it runs a release that doesn't know the question
+	Facts   *Facts // nil if it did not respond
+	Problem string // why it did not respond
+	Earlier bool   // it runs a release that does not support the call
 	// RecentContact is true if the queried server was connected to this member within the last minute.
 	RecentContact bool
 }
 
-// assessment is a Report in the making.
+// assessment holds the state for building a Report.
 type assessment struct {
 	*Report
 	q       Question
-	members messages.Membership // the leader's, else that of who was asked
+	members messages.Membership // the leader's membership, or else the queried server's
 	rule    quorum.Rule
 	answers map[messages.ServerID]Answer
-	leader  *Facts // nil: nobody answers as leader
-	summary string // of an ensemble that is well; "": the usual one
+	leader  *Facts // nil if no server responds as leader
+	summary string // replaces the default summary of a healthy ensemble
 }
 
-// Assess makes a report of all answers.
+// Assess builds a report from the members' responses.
 func Assess(q Question, answers []Answer) *Report {
 	a := &assessment{
 		Report: &Report{Time: q.Now, Asked: q.Asked, Findings: []Finding{}, Members: []Member{}},
@@ -72,7 +72,7 @@ func (a *assessment) find(code string, s Severity, member messages.ServerID, nex
 	a.Findings = append(a.Findings, Finding{Code: code, Severity: s, Member: member, Text: fmt.Sprintf(text, args...), Next: next})
 }
 
-// ids are those of everybody who is a member or was asked, rising.
+// ids returns the ids of all members and all queried servers, in ascending order.
 func (a *assessment) ids() (ids []messages.ServerID) {
 	for id := range a.answers {
 		ids = append(ids, id)
@@ -84,7 +84,7 @@ func (a *assessment) ids() (ids []messages.ServerID) {
 	return slices.Compact(ids)
 }
 
-// alone is about a server without others.
+// standalone assesses a standalone server.
 func (a *assessment) alone() {
 	m := Member{ID: a.q.Asked, State: Unknown}
 	if answer := a.answers[a.q.Asked]; answer.Facts != nil {
@@ -110,7 +110,7 @@ func because(problem string) string {
 	return ": " + problem
 }
 
-// ensemble is about members, and whether they make a quorum.
+// ensemble assesses the members and their quorum.
 func (a *assessment) ensemble() {
 	a.findLeader()
 	if a.leader != nil {
@@ -118,7 +118,7 @@ func (a *assessment) ensemble() {
 			a.members = m
 		}
 	}
-	a.rule, _ = quorum.RuleOf(a.members) // a membership in effect has one
+	a.rule, _ = quorum.RuleOf(a.members) // an active membership always has a valid rule
 	if a.rule == nil {
 		a.rule = quorum.NewMajority(a.members.Voters())
 	}
@@ -134,11 +134,11 @@ func (a *assessment) ensemble() {
 	a.releases()
 }
 
-// established tells whether a server takes part in the broadcast.
+// established reports whether a server is in Zab's broadcast phase.
 func (f *Facts) established() bool { return f.Phase == zab.PhaseBroadcast.String() }
 
-// findLeader takes the word of who leads. Of two, that of the later epoch has been elected later. Without any, the followers know whom
-// they follow: it may run an earlier release.
+// findLeader determines the leader. If two servers claim to lead, the one with the later epoch was elected later. If none does, the
+// leader may run an earlier release, so it is taken from the followers' responses.
 func (a *assessment) findLeader() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
@@ -171,8 +171,9 @@ func (a *assessment) findLeader() {
 	}
 }
 
-// inStep tells whether a voter takes part in the decisions of the present leader. Who doesn't answer won't for long, even if the leader
-// hasn't noticed yet. Of a member of an earlier release the leader tells; if that is one too, the member counts as in step.
+// inSync reports whether a voter is in sync with the current leader. A member that does not respond is not, even if the leader has not
+// noticed yet. For a member of an earlier release, the leader's view is used. If the leader also runs an earlier release, the member
+// counts as in sync.
 func (a *assessment) inStep(id messages.ServerID) bool {
 	answer := a.answers[id]
 	switch {
@@ -187,7 +188,7 @@ func (a *assessment) inStep(id messages.ServerID) bool {
 	return answer.Earlier
 }
 
-// learner is what the leader says of a member.
+// learner returns the leader's view of a member.
 func (a *assessment) learner(id messages.ServerID) (Learner, bool) {
 	if a.leader == nil {
 		return Learner{}, false
@@ -199,7 +200,7 @@ func (a *assessment) learner(id messages.ServerID) (Learner, bool) {
 	return a.leader.Learners[i], true
 }
 
-// quorum finds out whether clients can write, and what may still be lost.
+// quorum determines whether clients can write and whether the ensemble can survive another failure.
 func (a *assessment) quorum() {
 	voters := a.rule.Voters()
 	a.Voters = len(voters)
@@ -237,12 +238,12 @@ func (a *assessment) quorum() {
 	}
 }
 
-// available reports whether a member answers and may vote.
+// available reports whether a member responds and may vote.
 func (a *assessment) available(id messages.ServerID) bool {
 	return (a.answers[id].Facts != nil || a.answers[id].Earlier) && !a.outsider(id)
 }
 
-// fullFollowers corrects the figures of the quorum for followers whose disk is full. They serve reads, but acknowledge no writes.
+// fullFollowers corrects the quorum counts for followers whose disk is full. They serve reads but acknowledge no writes.
 func (a *assessment) fullFollowers() {
 	acknowledges := func(id messages.ServerID) bool {
 		f := a.answers[id].Facts
@@ -257,14 +258,14 @@ func (a *assessment) fullFollowers() {
 	}
 }
 
-// spares tells whether a set of voters stays a quorum without any one of them.
+// spares reports whether a set of voters is still a quorum after losing any one of them.
 func (a *assessment) spares(has func(messages.ServerID) bool) bool {
 	return a.rule.Quorum(has) && !slices.ContainsFunc(a.rule.Voters(), func(lost messages.ServerID) bool {
 		return has(lost) && !a.rule.Quorum(func(id messages.ServerID) bool { return id != lost && has(id) })
 	})
 }
 
-// missing says which voters don't answer.
+// missing describes the voters that are unavailable.
 func (a *assessment) missing() string {
 	var ids []string
 	problem := "don't answer"
@@ -279,7 +280,7 @@ func (a *assessment) missing() string {
 	return fmt.Sprintf("%d of %d voters %s (%s)", len(ids), len(a.rule.Voters()), problem, strings.Join(ids, ", "))
 }
 
-// lookAtMissing shows the first voter that isn't in step.
+// inspectMissing returns the command that shows the first voter that is not in sync.
 func (a *assessment) lookAtMissing() string {
 	for _, id := range a.rule.Voters() {
 		if !a.inStep(id) && a.answers[id].Facts == nil {
@@ -296,7 +297,7 @@ func (a *assessment) lookAtMissing() string {
 
 func lookAt(id messages.ServerID) string { return fmt.Sprintf("troupe status %d", id) }
 
-// lookingFor says how long all have been looking for a leader.
+// lookingFor describes how long the election has lasted.
 func (a *assessment) lookingFor() string {
 	longest := int64(-1)
 	for _, answer := range a.answers {
@@ -310,7 +311,7 @@ func (a *assessment) lookingFor() string {
 	return " for " + spanOfSeconds(longest)
 }
 
-// conclude sorts the findings and sums them up.
+// conclude sorts the findings and sets the verdict and the summary.
 func (a *assessment) conclude() {
 	slices.SortStableFunc(a.Findings, compareFindings)
 	a.Verdict = OK

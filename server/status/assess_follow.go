@@ -9,11 +9,11 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 )
 
-// follows tells whether servers follow a ZooKeeper ensemble. Their own has no leader then, and needs none.
+// follows reports whether the servers follow a ZooKeeper ensemble. In that case their own ensemble has no leader and needs none.
 func (a *assessment) follows() (some bool) {
 	for _, answer := range a.answers {
 		if f := answer.Facts; f != nil {
-			if f.State == Leader && f.established() { // they have taken over, and who still follows is late
+			if f.State == Leader && f.established() { // the takeover has happened, and any server that still follows ZooKeeper is late
 				return false
 			}
 			some = some || f.Following != nil
@@ -22,7 +22,7 @@ func (a *assessment) follows() (some bool) {
 	return some
 }
 
-// following is about servers whose clients' writes a ZooKeeper decides.
+// following assesses servers that follow ZooKeeper and forward their clients' writes to it.
 func (a *assessment) following() {
 	reach, leader := 0, ""
 	for _, id := range a.ids() {
@@ -37,7 +37,7 @@ func (a *assessment) following() {
 		a.Members = append(a.Members, m)
 	}
 	a.Writable = reach > 0
-	if a.rule, _ = quorum.RuleOf(a.members); a.rule == nil || len(a.rule.Voters()) == 0 { // it runs alone
+	if a.rule, _ = quorum.RuleOf(a.members); a.rule == nil || len(a.rule.Voters()) == 0 { // standalone
 		a.rule = quorum.NewMajority(a.ids())
 	}
 	a.Voters = len(a.rule.Voters())
@@ -66,7 +66,7 @@ func (a *assessment) following() {
 	}
 }
 
-// copied tells whether any server has ever had ZooKeeper's data, and why none has.
+// copied reports whether any server has ever had ZooKeeper's data and, if none has, the reason.
 func (a *assessment) copied() (has bool, reason string) {
 	for _, m := range a.Members {
 		if m.Facts != nil && m.Facts.Following != nil {
@@ -77,7 +77,7 @@ func (a *assessment) copied() (has bool, reason string) {
 	return has, reason
 }
 
-// followed finds what keeps a server from taking over, and tells whether nothing does.
+// followed adds a finding if a server is not ready to take over, and reports whether it is ready.
 func (a *assessment) followed(m *Member, others bool) bool {
 	if m.Facts == nil {
 		a.aboutMember(m)
@@ -104,7 +104,7 @@ func (a *assessment) followed(m *Member, others bool) bool {
 	return false
 }
 
-// stopped reports a member that serves no clients, because its tree is not ZooKeeper's.
+// stopped reports a member that serves no clients because its tree differs from ZooKeeper's.
 func (a *assessment) stopped(m *Member) {
 	a.find(MemberOut, Degraded, m.ID, "troupe help moving", "%s does not follow ZooKeeper and serves nobody: %s", m.name(),
 		m.Facts.Following.Reason)

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// following makes an ensemble whose three servers follow a ZooKeeper and have everything.
+// following returns an ensemble whose three servers follow ZooKeeper and are in sync.
 func following(t *testing.T) *world {
 	w := newWorld(t, three)
 	for id := range w.answers {
@@ -81,7 +81,7 @@ func TestAssessFollowing(t *testing.T) {
 	}
 }
 
-// TestAssessFollowingAlone: a server that runs alone has no members.
+// TestAssessFollowingAlone checks a standalone server, which has no membership.
 func TestAssessFollowingAlone(t *testing.T) {
 	alone := following(t).facts(1)
 	alone.ID = 0
@@ -91,7 +91,7 @@ func TestAssessFollowingAlone(t *testing.T) {
 	}
 }
 
-// TestFollowTrail: a server is behind since it last had everything, also across a change of leaders.
+// TestFollowTrail checks that lag is measured from when the server was last in sync, even across a leader change.
 func TestFollowTrail(t *testing.T) {
 	const second = 1_000_000
 	var trail followTrail

@@ -9,10 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// splitHelp leads to the procedure for an ensemble that is split.
+// splitHelp points to the procedure for a split ensemble.
 const splitHelp = "troupe help operating"
 
-// identify finds the ensemble's id: the one that most answers have, and in a tie that of the queried server.
+// identify sets the ensemble id to the one that most responses have. In a tie, the queried server's id wins.
 func (a *assessment) identify() {
 	count := map[string]int{}
 	for _, id := range a.ids() {
@@ -33,7 +33,7 @@ func (a *assessment) foreign(f *Facts) bool {
 	return f.EnsembleID != "" && f.EnsembleID != a.EnsembleID
 }
 
-// outsider reports whether a server answers but cannot vote, because of its identity or its data.
+// outsider reports whether a server responds but cannot vote because of its identity or its data.
 func (a *assessment) outsider(id messages.ServerID) bool {
 	f := a.answers[id].Facts
 	return f != nil && (f.Excluded != nil || a.foreign(f))
@@ -53,7 +53,8 @@ func (a *assessment) exclusion(m *Member) {
 	}
 }
 
-// strangers reports servers that members have refused or found leading. Most of them are not members, so nothing else would show them.
+// otherServers reports servers that members have refused or found to be leaders. Most of them are not members, so they would not appear
+// otherwise.
 func (a *assessment) strangers() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
@@ -88,7 +89,7 @@ func (a *assessment) shrunken() {
 	}
 }
 
-// awaitsBootstrap returns how many servers have met, and whether all of them are empty and wait for more.
+// awaitsBootstrap returns how many servers have found each other, and whether all of them are empty and waiting for more.
 func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 	for _, id := range a.rule.Voters() {
 		answer := a.answers[id]

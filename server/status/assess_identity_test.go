@@ -20,7 +20,7 @@ func identifiedWorld(t *testing.T) *world {
 	return w
 }
 
-// looks makes a member search for a leader.
+// looks puts a member into leader election.
 func (w *world) looks(id messages.ServerID, seconds int64) *Facts {
 	f := w.facts(id)
 	f.State, f.Phase, f.Leader, f.StateSeconds, f.Serving = Looking, "election", 0, seconds, false
@@ -131,7 +131,7 @@ func TestWhenRecoveryIsSuggested(t *testing.T) {
 func TestReconcile(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(other *Report)
-		text   string // "": the verdict stays ok
+		text   string // empty if the verdict stays ok
 	}{
 		"they agree":            {func(*Report) {}, ""},
 		"a release without ids": {func(o *Report) { o.EnsembleID = "" }, ""},

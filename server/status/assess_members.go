@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// member tells who a member is, and how far it has come.
+// member returns a member's identity, state and lag.
 func (a *assessment) member(id messages.ServerID) Member {
 	answer := a.answers[id]
 	m := Member{ID: id, State: Unknown, Answered: answer.Facts != nil, Earlier: answer.Earlier, Problem: answer.Problem, Facts: answer.Facts}
@@ -54,14 +54,14 @@ func (a *assessment) member(id messages.ServerID) Member {
 	return m
 }
 
-// unspecified tells of an address that stands for all of a machine.
+// unspecified reports whether an address is a wildcard address.
 func unspecified(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	ip := net.ParseIP(host)
 	return err == nil && (host == "" || ip != nil && ip.IsUnspecified())
 }
 
-// name is a member as sentences name it.
+// name returns how findings refer to a member.
 func (m *Member) name() string {
 	switch {
 	case m.ID == 0:
@@ -72,7 +72,7 @@ func (m *Member) name() string {
 	return fmt.Sprintf("server %d (%s)", m.ID, m.ClientAddress)
 }
 
-// aboutMember finds what is wrong with one member.
+// checkMember adds the findings for one member.
 func (a *assessment) aboutMember(m *Member) {
 	switch {
 	case m.Earlier:
@@ -96,7 +96,7 @@ func (a *assessment) aboutMember(m *Member) {
 	}
 }
 
-// place compares where a member that answers stands with where it should.
+// checkState compares the state of a responding member with the expected one.
 func (a *assessment) place(m *Member) {
 	f := m.Facts
 	if a.outsider(m.ID) {
@@ -115,21 +115,21 @@ func (a *assessment) place(m *Member) {
 	case f.Following != nil:
 		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, and the others have a leader of their own: they "+
 			"have taken over without it, or their configuration lacks followZookeeper", m.name())
-	case f.State != Leader: // of two leaders all is said
+	case f.State != Leader: // findLeader has already reported a second leader
 		a.find(MemberOut, Degraded, m.ID, lookAt(m.ID), "%s doesn't follow the leader: it has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}
 	if m.Role == "" {
 		a.find(NoMember, Degraded, m.ID, "troupe cli config", "%s isn't a member of the ensemble that it follows", m.name())
 	}
-	// A server that looks hears of a change when it has found the leader.
+	// A server in leader election learns of a reconfiguration once it finds the leader.
 	if a.leader != nil && f.established() && f.Membership != a.leader.Membership {
 		a.find(Memberships, Degraded, m.ID, "troupe cli config", "%s knows other members than the leader: %s rather than %s", m.name(),
 			versionOf(f.Membership), versionOf(a.leader.Membership))
 	}
 }
 
-// versionOf shows what tells two memberships apart: the version, or else the members.
+// versionOf describes a membership by its version and member ids.
 func versionOf(membership string) string {
 	m, err := messages.ParseMembership(membership)
 	if err != nil {
@@ -142,7 +142,7 @@ func versionOf(membership string) string {
 	return fmt.Sprintf("version %x (%s)", uint64(m.Version), strings.Join(ids, ", "))
 }
 
-// releases notes an upgrade that isn't finished.
+// releases reports an unfinished upgrade.
 func (a *assessment) releases() {
 	by := map[string][]string{}
 	for _, m := range a.Members {

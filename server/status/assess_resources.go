@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// sum adds up the figures of all members.
+// sum aggregates the metrics of all members.
 func (a *assessment) sum() {
 	worst := func(to **float64, value *float64) {
 		if value != nil && (*to == nil || *value > **to) {
@@ -39,7 +39,7 @@ func (a *assessment) sum() {
 	}
 }
 
-// resources finds what a server runs out of.
+// resources adds findings for resources that a server is running out of.
 func (a *assessment) resources(m *Member) {
 	f, name := m.Facts, m.name()
 	a.disks(f, name)
@@ -102,7 +102,7 @@ func (a *assessment) certificate(id messages.ServerID, name string, c Certificat
 	switch {
 	case left <= 0:
 		a.find(Expires, Degraded, id, next, "%s has ended, and %s can't make new connections with %s: renew the file", c.File, name, c.UsedFor)
-	case c.Kind == Revocations: // they are made anew every few days
+	case c.Kind == Revocations: // CRLs are reissued every few days
 	case left <= endsSoon:
 		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, ends in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	case left <= endsLater:
@@ -110,7 +110,7 @@ func (a *assessment) certificate(id messages.ServerID, name string, c Certificat
 	}
 }
 
-// backups finds out whether the latest backup of all members is good enough.
+// backups checks that the newest backup across all members is recent enough.
 func (a *assessment) backups() {
 	const next = "troupe backup save troupe.backup"
 	if !a.Backup.Configured {

@@ -15,13 +15,13 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 const three = "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant;2181\n" +
 	"server.3=zk3:2888:3888:participant;2181\n"
 
-// world is an ensemble that is well, until a test changes what its members say.
+// world is an ensemble that is healthy until a test changes its members' responses.
 type world struct {
 	members string
 	answers map[messages.ServerID]*Answer
 }
 
-// newWorld makes an ensemble of these members; server 1 leads.
+// newWorld creates an ensemble of these members, with server 1 as the leader.
 func newWorld(t *testing.T, lines string) *world {
 	t.Helper()
 	w := &world{lines + "version=0", map[messages.ServerID]*Answer{}}
@@ -50,13 +50,13 @@ func newWorld(t *testing.T, lines string) *world {
 
 func (w *world) facts(id messages.ServerID) *Facts { return w.answers[id].Facts }
 
-// learner is what the leader says of a follower.
+// learner returns the leader's view of a follower.
 func (w *world) learner(id messages.ServerID) *Learner {
 	list := w.answers[1].Facts.Learners
 	return &list[slices.IndexFunc(list, func(l Learner) bool { return l.ID == id })]
 }
 
-// gone makes members silent, which the leader has noticed.
+// gone makes members unreachable, also in the leader's view.
 func (w *world) gone(ids ...messages.ServerID) {
 	for _, id := range ids {
 		w.answers[id] = &Answer{ID: id, Problem: "connection refused"}
@@ -86,7 +86,7 @@ func (w *world) assess(t *testing.T) *Report {
 	return Assess(Question{Asked: 2, Now: noon, Members: m}, answers)
 }
 
-// codes shows the findings: their severity, code and member.
+// codes formats the severity, code and member of each finding.
 func codes(r *Report) string {
 	var all []string
 	for _, f := range r.Findings {
@@ -95,7 +95,7 @@ func codes(r *Report) string {
 	return strings.Join(all, ", ")
 }
 
-// ends is a certificate that ends in a while.
+// expiresIn returns a certificate that expires after the given time.
 func ends(in time.Duration, kind string) []Certificate {
 	return []Certificate{{UsedFor: "clients", Kind: kind, File: "/key.pem", Ends: noon.Add(in)}}
 }
@@ -116,7 +116,7 @@ func TestFindings(t *testing.T) {
 		change        func(w *world)
 		verdict       Severity
 		findings      string
-		text          string // in one of them
+		text          string // expected in one of the findings
 	}{
 		{"all is well", three, func(*world) {}, OK, "", ""},
 		{"two voters", two, func(*world) {}, OK, "note no_spare 0", "three or five"},
@@ -221,7 +221,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// TestOneMoreLossByGroups loses servers of an ensemble with groups: of three groups two decide, each by its own majority.
+// TestOneMoreLossByGroups loses servers of an ensemble with quorum groups. A quorum needs a majority in two of the three groups.
 func TestOneMoreLossByGroups(t *testing.T) {
 	lines := ""
 	for id := 1; id <= 9; id++ {
@@ -238,10 +238,10 @@ func TestOneMoreLossByGroups(t *testing.T) {
 		writable bool
 	}{
 		{nil, OK, false, true},
-		{[]messages.ServerID{7, 8, 9}, Degraded, false, true}, // a group is gone, and each other one has a vote to spare
+		{[]messages.ServerID{7, 8, 9}, Degraded, false, true}, // one group is down, and each of the others can lose one voter
 		{[]messages.ServerID{3, 7, 8, 9}, Degraded, true, true},
 		{[]messages.ServerID{3, 6, 9}, Degraded, false, true},
-		{[]messages.ServerID{2, 3, 5, 6}, Down, true, false}, // five of nine are there, and only one group
+		{[]messages.ServerID{2, 3, 5, 6}, Down, true, false}, // five of nine are up, but only one group has a majority
 	} {
 		w := newWorld(t, lines)
 		w.gone(c.gone...)

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// callBundle is the name of the call for a member's part of a bundle, which is a tar stream.
+	// callBundle is the name of the call that returns a member's part of a support bundle as a tar stream.
 	callBundle = "status-bundle"
-	// bundlePatience is how long a member may take for it.
+	// bundleTimeout is how long the members may take for their parts.
 	bundlePatience = 30 * time.Second
-	// bundleMost is how many bytes a member's part may have. Most of it is what goroutines do.
+	// maxBundlePart is the size limit of a member's part, in bytes. Goroutine stacks make up most of it.
 	bundleMost = 64 << 20
-	// bundleFolder is where the files of a bundle lie, so that they don't spill into the folder where it is unpacked.
+	// bundleDir is the top-level directory of a bundle, so that unpacking does not scatter files.
 	bundleFolder = "troupe-status/"
-	// Contents is the file of a bundle that says what is in it. It is the last one: a bundle without it isn't whole.
+	// Contents is the file that lists a bundle's contents. It is written last, so a bundle without it is incomplete.
 	Contents = bundleFolder + "CONTENTS.txt"
 )
 
-// Bundle writes a gzipped tar archive for a ticket: the report, and the files of each member that answers. flush, which may be nil, is
-// called when a reader could go on.
+// Bundle writes a support bundle: a gzipped tar archive with the report and the files of each member that responds. flush, which may be
+// nil, is called whenever more data is ready for the reader.
 func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) error {
 	zip := gzip.NewWriter(to)
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
@@ -41,7 +41,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 		b.now.Format(time.RFC3339), (&Member{ID: c.env.Members.Self()}).name(), c.env.Build.Text)
 	parts := make(chan part)
 	ids := c.env.Members.IDs()
-	for _, id := range ids { // they work while the report is made
+	for _, id := range ids { // the members work while the report is built
 		go func() {
 			text, err := c.part(ctx, id)
 			select {
@@ -73,7 +73,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 	return errors.Join(b.err, b.tar.Close(), zip.Close())
 }
 
-// part is what a member has sent.
+// part is one member's part of a bundle.
 type part struct {
 	id   messages.ServerID
 	text []byte
@@ -91,15 +91,15 @@ func (c *Collector) part(ctx context.Context, id messages.ServerID) ([]byte, err
 	return io.ReadAll(io.LimitReader(r, bundleMost))
 }
 
-// bundle is an archive in the making.
+// bundle is an archive that is being written.
 type bundle struct {
 	tar      *tar.Writer
 	now      time.Time
 	contents bytes.Buffer
-	err      error // the first one
+	err      error // errors so far
 }
 
-// add puts a file into the archive, and a line into its contents.
+// add writes a file to the archive and lists it in the contents.
 func (b *bundle) add(name, about string, text []byte) {
 	if about != "" {
 		fmt.Fprintf(&b.contents, "%-28s %s\n", name, about)
@@ -119,10 +119,10 @@ func writeFile(t *tar.Writer, name, about string, at time.Time, text []byte) err
 	return err
 }
 
-// aboutRecord has what a file is about, on its way from a member to the contents.
+// aboutRecord is the PAX record that carries a file's description from a member to the contents list.
 const aboutRecord = "TROUPE.about"
 
-// member adds what a member has sent, also if that isn't all.
+// member adds a member's part, even if it is incomplete.
 func (b *bundle) member(p part) {
 	folder := fmt.Sprintf("server-%d/", p.id)
 	if p.id == 0 {
@@ -153,7 +153,7 @@ func (b *bundle) member(p part) {
 	b.add(folder+"MISSING.txt", "something is missing: "+why, []byte(why+"\n"))
 }
 
-// document is an indented JSON document.
+// document encodes v as indented JSON.
 func document(v any) []byte {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {

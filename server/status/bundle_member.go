@@ -15,10 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// profileTime is how long the processors are watched for a bundle.
+// profileTime is the duration of the CPU profile in a bundle.
 const profileTime = 2 * time.Second
 
-// writePart writes this server's files of a bundle as a tar stream. What can't be had says why in its place.
+// writePart writes this server's files of a bundle as a tar stream. A profile that cannot be taken is replaced by the reason.
 func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 	t, now := tar.NewWriter(to), time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()
 	var failed error
@@ -49,7 +49,7 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 		return pprof.Lookup("heap").WriteTo(w, 0)
 	}))
 	add("cpu.pprof", "what keeps the processors busy: go tool pprof cpu.pprof", profile(func(w io.Writer) error {
-		if err := pprof.StartCPUProfile(w); err != nil { // somebody else is making one
+		if err := pprof.StartCPUProfile(w); err != nil { // another profile is in progress
 			return err
 		}
 		defer pprof.StopCPUProfile()
@@ -80,7 +80,7 @@ func version(f *Facts) []byte {
 	fmt.Fprintf(&b, "version     %s\ngo          %s %s/%s\nprocessors  %d, GOMAXPROCS %d\nhost        %s\npid         %d\n",
 		f.Version, runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), f.Host, os.Getpid())
 	for _, file := range []string{"/proc/sys/kernel/osrelease", "/proc/loadavg", "/proc/meminfo"} {
-		if text, err := os.ReadFile(file); err == nil { // other systems have none
+		if text, err := os.ReadFile(file); err == nil { // these files exist only on Linux
 			fmt.Fprintf(&b, "\n%s:\n%s", file, text)
 		}
 	}
@@ -95,7 +95,7 @@ func (c *Collector) settings() []byte {
 	return b.Bytes()
 }
 
-// withoutSecrets hides what looks like a password in the lines of a log. The server logs none, but stages that users write may.
+// withoutSecrets masks anything that looks like a password in a log. The server logs no passwords, but custom stages might.
 func withoutSecrets(log []byte) []byte {
 	var b bytes.Buffer
 	for line := range strings.Lines(string(log)) {

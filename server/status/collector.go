@@ -22,45 +22,45 @@ import (
 )
 
 const (
-	// lookEvery is the time between two looks at what changes quickly. Rates and latencies are those since loadEvery to twice of it ago.
+	// sampleInterval is the time between samples of fast-changing values. Rates and latencies cover the last one to two loadIntervals.
 	lookEvery, loadEvery = time.Second, 10 * time.Second
-	// askPatience is how long the members may take for their facts. Whoever asks for the status has somebody waiting.
+	// callTimeout is how long the members may take to return their Facts. It is short because a user is waiting.
 	askPatience = 2 * time.Second
-	// pipelinePatience is a part of that, for the member's own pipeline.
+	// pipelineTimeout is the part of callTimeout that the member's own pipeline may take.
 	pipelinePatience = time.Second
 )
 
-// callFacts is the name of the call for a member's facts.
+// callFacts is the name of the call that returns a member's Facts.
 const callFacts = "status"
 
-// Collector gathers the facts of one server, and those of its ensemble. Any goroutine may use it.
+// Collector gathers the Facts of one server and of its ensemble. It is safe for concurrent use.
 type Collector struct {
 	env     *command.Environment
-	metrics func() []byte // all of them, in Prometheus' format; nil: there are none
-	admin   atomic.Value  // string: the address of its HTTP port
+	metrics func() []byte // returns all metrics in Prometheus format; may be nil
+	admin   atomic.Value  // the admin port's address, as a string
 	task    *periodic.Task
-	rounds  int       // of the task, which alone uses this and the following
-	stored  shortfall // as it is on disk
+	rounds  int       // rounds so far; only the task uses this field and the next
+	stored  shortfall // the value on disk
 
 	mu        sync.Mutex
 	load      *load
 	course    Course
 	trail     trail
 	disks     []disk
-	zxid      messages.Zxid // the last that was in the tree
+	zxid      messages.Zxid // the last zxid seen in the tree
 	follow    followTrail
 	shortfall shortfall
 }
 
-// disk is a folder whose room is watched.
+// disk is a directory whose free space is monitored.
 type disk struct {
 	Disk
 	free  func() (int64, error)
 	trend trend
 }
 
-// Start watches a server until Close, and answers the calls of other members. metrics gives all metrics in Prometheus' format; nil: there
-// are none.
+// Start monitors a server until Close, and handles status calls from other members. metrics returns all metrics in Prometheus format
+// and may be nil.
 func Start(env *command.Environment, metrics func() []byte) *Collector {
 	c := &Collector{env: env, metrics: metrics, course: newCourse()}
 	c.loadShortfall()
@@ -85,7 +85,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	return c
 }
 
-// absolute is a path that means the same to somebody in another folder.
+// absolute returns the absolute form of a path, or the path itself if that fails.
 func absolute(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		return full
@@ -93,10 +93,10 @@ func absolute(path string) string {
 	return path
 }
 
-// SetAdmin tells where the server's HTTP port is.
+// SetAdmin records the address of the server's admin port.
 func (c *Collector) SetAdmin(address string) { c.admin.Store(address) }
 
-// Close ends the watch.
+// Close stops the monitoring.
 func (c *Collector) Close() {
 	c.task.Stop()
 	c.saveShortfall()
@@ -126,7 +126,7 @@ func (c *Collector) markLoad() {
 	c.load.mark(now)
 }
 
-// look notes where a leader stands.
+// sample records the last zxid and the replication progress.
 func (c *Collector) look() {
 	s, _ := c.env.Ensemble()
 	last := c.env.View().LastZxid()
@@ -156,7 +156,7 @@ func (c *Collector) addToTrend(t *trend, minute, free int64) {
 	t.look(minute, free)
 }
 
-// Facts are those of this server. They are there within a second or so, also if its pipeline hangs.
+// Facts returns this server's Facts. It returns within about a second, even if the pipeline hangs.
 func (c *Collector) Facts(ctx context.Context) *Facts {
 	c.look()
 	env, clock := c.env, c.env.Runtime.Clock
@@ -211,7 +211,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	return f
 }
 
-// identity adds which ensemble the server belongs to, and its conflicts with other servers.
+// identity adds the server's ensemble id and its conflicts with other servers.
 func (c *Collector) identity(f *Facts) {
 	f.EnsembleID, f.Refusals, f.SecondLeaders = idText(c.env.EnsembleID()), []Refusal{}, []recovery.SecondLeader{}
 	s, ok := c.env.Ensemble()
@@ -236,7 +236,7 @@ func idText(id messages.EnsembleID) string {
 	return id.String()
 }
 
-// measured adds what was watched.
+// measured adds the monitored values: zxid, load and disks.
 func (c *Collector) measured(f *Facts) {
 	snapshots, logs := c.env.Sizes()
 	c.mu.Lock()
@@ -271,7 +271,7 @@ func (c *Collector) measured(f *Facts) {
 	}
 }
 
-// watches asks the last stage of the pipeline, which everything passes; nil: it doesn't answer.
+// watches gets the number of watches from the final stage, which all requests pass through. It returns nil if the stage does not reply.
 func (c *Collector) watches(ctx context.Context) *int64 {
 	ctx, cancel := context.WithTimeout(ctx, pipelinePatience)
 	defer cancel()
@@ -293,7 +293,7 @@ func (c *Collector) watches(ctx context.Context) *int64 {
 	}
 }
 
-// backupInterval is the time between two scheduled backups.
+// backupInterval returns the time between two scheduled backups.
 func backupInterval(b config.Backup) time.Duration {
 	const daily = 24 * time.Hour
 	if s, err := b.Schedule(); err == nil && s.Interval > 0 {
@@ -312,20 +312,20 @@ func kindOf(what error) string {
 	return Key
 }
 
-// memoryBytes is what the process has from the system.
+// memoryBytes returns the memory that the process holds from the operating system.
 func memoryBytes() int64 {
 	s := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(s)
 	return int64(s[0].Value.Uint64() - s[1].Value.Uint64())
 }
 
-// Report asks all members and assesses what they say.
+// Report queries all members and assesses their responses.
 func (c *Collector) Report(ctx context.Context) *Report {
 	q := Question{Now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
 	if s, ok := c.env.Ensemble(); ok {
 		q.Asked, q.Members = c.env.Members.Self(), s.Members
 		if s.Alone {
-			q.Members = messages.Membership{} // it has no id and no address for others
+			q.Members = messages.Membership{} // a standalone server has no id and no quorum address
 		} else if len(q.Members.Members) == 0 {
 			q.Members = c.env.Config.Ensemble.Membership
 		}
@@ -353,7 +353,7 @@ func (c *Collector) recentContact(id messages.ServerID) bool {
 	return ok && (contact.Up || c.env.Runtime.Clock.WallMs()-contact.AtMs < recoverAfter.Milliseconds())
 }
 
-// FactsOf asks one member.
+// FactsOf returns the Facts of one member.
 func (c *Collector) FactsOf(ctx context.Context, id messages.ServerID) (*Facts, error) {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()

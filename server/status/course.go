@@ -9,20 +9,20 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Course is how the load went in the last minutes. Each list has a value for a period of EverySeconds, the oldest first; a server that was
-// started later has fewer.
+// Course is the load history of the last few minutes. Each list has one value per period of EverySeconds, oldest first. A server that
+// started recently has fewer values.
 type Course struct {
 	EverySeconds int       `json:"every_seconds"`
 	Reads        []float64 `json:"reads_per_second"`
 	Writes       []float64 `json:"writes_per_second"`
-	ReadP99Ms    []float64 `json:"read_p99_ms"` // 0: there were none, as in the next
+	ReadP99Ms    []float64 `json:"read_p99_ms"` // 0 if there were no requests; the same for WriteP99Ms
 	WriteP99Ms   []float64 `json:"write_p99_ms"`
 }
 
-// courseKept is how many periods of loadEvery a Course has: ten minutes.
+// courseKept is the number of periods in a Course, which covers ten minutes.
 const courseKept = 60
 
-// callCourse is the name of the call for a member's Course.
+// callCourse is the name of the call that returns a member's Course.
 const callCourse = "load-course"
 
 func newCourse() Course {
@@ -31,7 +31,7 @@ func newCourse() Course {
 	}
 }
 
-// lists are those of a course, in one order.
+// lists returns the series of a Course in a fixed order.
 func (c *Course) lists() [4]*[]float64 {
 	return [4]*[]float64{&c.Reads, &c.Writes, &c.ReadP99Ms, &c.WriteP99Ms}
 }
@@ -53,14 +53,14 @@ func (c *Course) add(l Load) {
 	}
 }
 
-// clone is a copy that stays as it is.
+// clone returns a deep copy.
 func (c *Course) clone() Course {
 	all := newCourse()
 	all.join(c)
 	return all
 }
 
-// join adds another server's course: rates are summed up, latencies are those of the slowest. Both end now.
+// join merges another server's history, aligned at the newest value. Rates are summed, and latencies take the maximum.
 func (c *Course) join(other *Course) {
 	for i, from := range other.lists() {
 		to := c.lists()[i]
@@ -88,7 +88,7 @@ func (c *Collector) answerCourse() {
 	})
 }
 
-// Course is that of all members together. Who doesn't answer is left out.
+// Course returns the combined load history of all members that respond.
 func (c *Collector) Course(ctx context.Context) *Course {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()

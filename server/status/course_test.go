@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestCourseOfServersThatBeganAtDifferentTimes: what they tell ends at the same moment.
+// TestCourseOfServersThatBeganAtDifferentTimes checks that histories of different lengths are aligned at the newest value.
 func TestCourseOfServersThatBeganAtDifferentTimes(t *testing.T) {
 	ms := func(v float64) *float64 { return &v }
 	early, late := newCourse(), newCourse()

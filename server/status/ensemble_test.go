@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// ask gets the report that a server gives over HTTP.
+// ask fetches a server's report over HTTP.
 func ask(t *testing.T, s *server.Server) *status.Report {
 	t.Helper()
 	answer, err := http.Get("http://" + s.AdminAddress() + "/status")
@@ -34,7 +34,7 @@ func ask(t *testing.T, s *server.Server) *status.Report {
 	return &r
 }
 
-// await asks until a report has the verdict and the finding.
+// await polls until a report has the given verdict and finding.
 func await(t *testing.T, s *server.Server, verdict status.Severity, code string) *status.Report {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -51,7 +51,7 @@ func await(t *testing.T, s *server.Server, verdict status.Severity, code string)
 	}
 }
 
-// TestVerdictOfAnEnsemble stops one member of three after the other.
+// TestVerdictOfAnEnsemble stops the voters of a three-voter ensemble one after another.
 func TestVerdictOfAnEnsemble(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 3, Observers: 1})
 	if err != nil {
@@ -80,7 +80,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 	}
 }
 
-// TestFullDisk writes until the log has no more room.
+// TestFullDisk writes until the log's disk is full.
 func TestFullDisk(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Change: func(_ int, o *server.Options) {
 		o.FS.(*disk.MemFS).Capacity = 3 << 20

@@ -12,9 +12,9 @@ const (
 	OneMoreLoss      = "one_more_loss"
 	NoSpare          = "no_spare"
 	MemberAway       = "member_away"
-	MemberSilent     = "member_silent" // the leader has it, and it doesn't answer
-	MemberStuck      = "member_stuck"  // it answers, and its request pipeline doesn't
-	MemberOut        = "member_out"    // it answers, and doesn't follow the leader
+	MemberSilent     = "member_silent" // it does not respond, and no leader reports it as disconnected
+	MemberStuck      = "member_stuck"  // it responds, but its request pipeline does not
+	MemberOut        = "member_out"    // it responds, but does not follow the leader
 	MemberBehind     = "member_behind"
 	NoMember         = "no_member"
 	Memberships      = "memberships_differ"
@@ -28,12 +28,12 @@ const (
 	Expires          = "certificate_ends"
 	NoBackup         = "no_backup"
 	OldBackup        = "old_backup"
-	NoZooKeeper      = "no_zookeeper" // the servers follow one, and none of them reaches its leader
+	NoZooKeeper      = "no_zookeeper" // the servers follow ZooKeeper, but none can reach its leader
 	FollowsZooKeeper = "follows_zookeeper"
 	AwaitsBootstrap  = "awaits_bootstrap"
 	EnsembleIDs      = "ensemble_ids_differ"
 	PeerRefused      = "peer_refused"
-	SecondLeader     = "second_leader"    // a server that a recovery gave up serves clients
+	SecondLeader     = "second_leader"    // a server removed by a recovery still serves clients
 	ServersDisagree  = "servers_disagree" // the servers that the operator named are not one ensemble
 	DigestMismatch   = "digest_mismatch"
 	MemberExcluded   = "member_excluded"
@@ -41,30 +41,32 @@ const (
 )
 
 const (
-	// behindMost is how far a member may be behind before it is a finding. A healthy one is milliseconds behind; seconds of many writes
-	// are caught up again.
+	// maxLag is how far a member may lag before it is reported. A healthy member lags by milliseconds, and catches up on a few seconds
+	// after a burst of writes.
 	behindMost = 10 * time.Second
-	// A disk that is full tomorrow is tonight's work; one that is full in three days is worth a word.
+	// A disk that fills within a day is urgent. One that fills within three days gets a note.
 	fullSoon, fullLater = 24.0, 72.0 // hours
-	// diskLeast is room for a few files of the log and a snapshot of a usual tree.
+	// minDiskFree leaves space for a few log files and a snapshot of a typical tree.
 	diskLeast = 1 << 30
-	// Each write waits for an fsync. Clients notice when one in a hundred takes fsyncSlow; when all take fsyncVerySlow on average, they
-	// queue up. Of a few alone nothing is said: any disk hangs once in a while.
+	// Every write waits for an fsync. Clients notice a p99 of fsyncSlow, and writes queue up at an average of fsyncVerySlow. Fewer than
+	// minFsyncs samples are ignored, because any disk stalls occasionally.
 	fsyncSlow, fsyncVerySlow = 100.0, 500.0 // ms
 	fsyncFew                 = 5
-	// filesMost is the part of the allowed file descriptors that may be open: one herd of clients that come back takes the rest.
+	// maxOpenFilesRatio is the fraction of the file descriptor limit that may be in use. One wave of reconnecting clients can take the
+	// rest.
 	filesMost = 0.85
-	// A new certificate takes an office two weeks.
+	// Getting a new certificate can take an organization two weeks.
 	endsSoon, endsLater = 14 * 24 * time.Hour, 30 * 24 * time.Hour
-	// backupLate is by how much a backup may be late: it takes its time, and a server that has just begun to lead may begin anew.
+	// backupLate is how late a backup may be. A backup takes time, and a new leader may start it over.
 	backupLate = time.Hour
-	// firstBackupLate is how long after its start an ensemble may be without a backup. The first one starts within seconds.
+	// firstBackupLate is how long after startup an ensemble may be without a backup. The first one starts within seconds.
 	firstBackupLate = 5 * time.Minute
-	// recoverAfter is how long a majority must have been gone before a recovery is suggested. Restarts and elections take less.
+	// recoverAfter is how long a majority must have been unreachable before a recovery is suggested. Restarts and elections take less
+	// time.
 	recoverAfter = time.Minute
 )
 
-// bundleCommand packs what others need to find out more.
+// bundleCommand creates a support bundle for further analysis.
 const bundleCommand = "troupe status --bundle troupe-status.tar.gz"
 
 const (

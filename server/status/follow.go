@@ -7,21 +7,21 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// Following is how a server follows a ZooKeeper ensemble that it is to take over from.
+// Following is the state of a server that follows a ZooKeeper ensemble before a takeover.
 type Following struct {
 	takeover.Following
-	PhaseSeconds  int64 `json:"phase_seconds"`  // how long the phase has lasted
-	BehindSeconds int64 `json:"behind_seconds"` // since the server last had all that the leader had proposed; 0: it has it
+	PhaseSeconds  int64 `json:"phase_seconds"`  // time in the current phase
+	BehindSeconds int64 `json:"behind_seconds"` // time since the server last had all of the leader's proposals; 0 if it has them
 }
 
-// followTrail remembers since when a server follows, and when it was last in step.
+// followTrail tracks when a server entered its current phase and when it was last in sync with ZooKeeper.
 type followTrail struct {
 	phase    zookeeper.Phase
-	sinceUs  int64 // when the phase began, monotonic microseconds
+	sinceUs  int64 // start of the phase, in monotonic microseconds
 	inStepUs int64
 }
 
-// look notes how the following stands now.
+// sample records the current state.
 func (t *followTrail) look(now int64, s *zookeeper.Status) {
 	if s == nil {
 		*t = followTrail{}
@@ -38,7 +38,7 @@ func (t *followTrail) look(now int64, s *zookeeper.Status) {
 	}
 }
 
-// following is what the server tells; nil: it follows nobody, or no longer does.
+// following returns the state to report, or nil if the server does not follow ZooKeeper or has taken over.
 func (t *followTrail) following(now int64, s *zookeeper.Status) *Following {
 	if s == nil || s.Phase == zookeeper.PhaseTakenOver {
 		return nil

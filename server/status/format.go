@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Span says how long something takes, in the largest unit of which there are two: 90 s, 4 min, 30 h, 12 days.
+// Span formats a duration in the largest unit that gives a value of at least 2: 90 s, 4 min, 30 h, 12 days.
 func Span(d time.Duration) string {
 	for _, unit := range []struct {
 		length time.Duration
@@ -25,7 +25,7 @@ func spanOfHours(h float64) string {
 	return Span(time.Duration(min(h*float64(time.Hour), math.MaxInt64/2)))
 }
 
-// Size is a number of bytes for people, in units of 1000.
+// Size formats a number of bytes in decimal units.
 func Size(bytes int64) string {
 	value, units := float64(bytes), []string{"B", "kB", "MB", "GB", "TB", "PB"}
 	for len(units) > 1 && math.Abs(value) >= 999.5 {

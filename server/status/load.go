@@ -5,10 +5,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine/metric"
 )
 
-// load measures what happens in the last seconds: since the last mark but one.
+// load measures the recent load, since the older of the last two marks.
 type load struct {
-	summaries [3]*metric.Summary // reads, writes, fsyncs; microseconds
-	marks     [2]mark            // the earlier one first
+	summaries [3]*metric.Summary // reads, writes and fsyncs, in microseconds
+	marks     [2]mark            // older one first
 }
 
 type mark struct {
@@ -16,7 +16,7 @@ type mark struct {
 	seen [3]metric.Mark
 }
 
-// newLoad begins to measure.
+// newLoad starts measuring.
 func newLoad(m *engine.Metrics, now int64) *load {
 	l := &load{summaries: [3]*metric.Summary{&m.ReadLatency, &m.UpdateLatency, &m.FsyncTime}}
 	l.mark(now)
@@ -24,7 +24,7 @@ func newLoad(m *engine.Metrics, now int64) *load {
 	return l
 }
 
-// mark is called every few seconds.
+// mark starts a new period. It is called every few seconds.
 func (l *load) mark(us int64) {
 	m := mark{us: us}
 	for i, s := range l.summaries {
@@ -33,7 +33,7 @@ func (l *load) mark(us int64) {
 	l.marks = [2]mark{l.marks[1], m}
 }
 
-// last is what happened since the earlier mark.
+// last returns the load since the older mark.
 func (l *load) last(us int64) Load { return l.since(l.marks[0], us) }
 
 func (l *load) since(from mark, us int64) Load {

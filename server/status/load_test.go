@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// TestLoadIsOfTheLastSeconds: what was slow a minute ago is no news.
+// TestLoadIsOfTheLastSeconds checks that slow requests before the window do not affect the result.
 func TestLoadIsOfTheLastSeconds(t *testing.T) {
 	const second = int64(1e6)
 	m := &engine.Metrics{}

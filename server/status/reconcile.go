@@ -6,14 +6,16 @@ import (
 	"strings"
 )
 
-// View is what one of the servers that an operator has named says. A member's report cannot show a server that has left its membership.
+// View is the response of one server that an operator has named. Several are needed, because a member's report cannot show a server
+// that has left its membership.
 type View struct {
 	Server string  // its client address, as the operator wrote it
-	Report *Report // nil if its HTTP port does not answer
-	Mode   State   // from the four-letter word srvr; empty if it was not queried or does not serve
+	Report *Report // nil if its admin port does not respond
+	Mode   State   // from the four-letter word srvr; empty if it was not queried or is not serving
 }
 
-// Reconcile adds findings to r if the named servers do not form one ensemble, and updates the verdict. Each view is of a different server.
+// Reconcile adds findings to r if the named servers do not form one ensemble, and updates the verdict. Each view must be of a different
+// server.
 func (r *Report) Reconcile(views []View) {
 	a := &assessment{Report: r}
 	before := len(r.Findings)
@@ -57,7 +59,7 @@ func (a *assessment) compare(v View) {
 	}
 }
 
-// difference describes the first contradiction between two reports; "" if there is none.
+// difference describes the first contradiction between two reports, or returns "" if there is none.
 func (r *Report) difference(other *Report) string {
 	theirs, ours := other.factsOf(other), r.factsOf(other)
 	switch {
@@ -73,7 +75,7 @@ func (r *Report) difference(other *Report) string {
 	return ""
 }
 
-// factsOf returns the facts that r has of the server that produced another report; nil if it has none.
+// factsOf returns r's Facts for the server that produced another report, or nil.
 func (r *Report) factsOf(other *Report) *Facts {
 	for _, m := range r.Members {
 		if m.ID == other.Asked {

@@ -6,68 +6,68 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Severity says how bad something is. That of the worst finding is the verdict; a note leaves it at ok.
+// Severity ranks a finding. The worst finding determines the verdict; notes leave it at ok.
 type Severity string
 
-// The severities, rising.
+// The severities, from best to worst.
 const (
 	OK       Severity = "ok"
 	Note     Severity = "note"
-	Degraded Severity = "degraded" // clients are served, and less has to happen than usual until they aren't
-	Down     Severity = "down"     // nothing can be written
+	Degraded Severity = "degraded" // clients are served, but fault tolerance is reduced or a resource is running out
+	Down     Severity = "down"     // writes are unavailable
 )
 
-// Report is the verdict on an ensemble, or on a server that runs alone.
+// Report is the health status of an ensemble or a standalone server.
 type Report struct {
 	Verdict Severity          `json:"verdict"` // ok, degraded or down
 	Summary string            `json:"summary"` // one line
-	Time    time.Time         `json:"time"`    // by the clock of the server that was asked
-	Asked   messages.ServerID `json:"asked"`   // who has asked the others; 0: a server that runs alone
+	Time    time.Time         `json:"time"`    // by the clock of the queried server
+	Asked   messages.ServerID `json:"asked"`   // the queried server; 0 if it is standalone
 
-	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; "": no member that answers has one
-	ExpectedVoters int    `json:"expected_voters"` // the highest number that any member expects; 0: none does
+	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; empty if no responding member has one
+	ExpectedVoters int    `json:"expected_voters"` // the highest number that any member expects, or 0
 
-	Leader        messages.ServerID `json:"leader"` // 0: nobody leads, or the server runs alone
+	Leader        messages.ServerID `json:"leader"` // 0 if there is no leader or the server is standalone
 	Epoch         uint32            `json:"epoch"`
 	Voters        int               `json:"voters"`
-	VotersInStep  int               `json:"voters_in_step"`             // with the leader, who is one of them
+	VotersInStep  int               `json:"voters_in_step"`             // voters in sync with the leader, including the leader
 	Writable      bool              `json:"writable"`                   // clients can write
-	OneMoreLoss   bool              `json:"one_more_loss_stops_writes"` // by the quorum rule in force
+	OneMoreLoss   bool              `json:"one_more_loss_stops_writes"` // according to the current quorum rule
 	Znodes        int64             `json:"znodes"`
-	Connections   int64             `json:"connections"` // of all members that answer, as the following
+	Connections   int64             `json:"connections"` // this and the rates are totals over the responding members
 	ReadsPerSec   float64           `json:"reads_per_second"`
 	WritesPerSec  float64           `json:"writes_per_second"`
-	ReadP99Ms     *float64          `json:"read_p99_ms"`        // of the slowest member, as the following
+	ReadP99Ms     *float64          `json:"read_p99_ms"`        // this and the next two are the maximum over the members
 	WriteP99Ms    *float64          `json:"write_p99_ms"`       //
 	FsyncP99Ms    *float64          `json:"fsync_p99_ms"`       //
-	DiskFullHours *float64          `json:"disk_full_in_hours"` // of the disk that is full first
-	Backup        Backup            `json:"backup"`             // the latest of all members
+	DiskFullHours *float64          `json:"disk_full_in_hours"` // for the disk that will fill first
+	Backup        Backup            `json:"backup"`             // the newest across all members
 
-	Findings []Finding `json:"findings"` // the worst first
-	Members  []Member  `json:"members"`  // by rising id; also those that don't answer
+	Findings []Finding `json:"findings"` // worst first
+	Members  []Member  `json:"members"`  // in ascending order of id, including members that do not respond
 }
 
-// Finding is one thing that is wrong, or that an operator should know.
+// Finding is a problem, or a fact that an operator should know.
 type Finding struct {
-	Code     string            `json:"code"` // the kind of finding, see the constants
+	Code     string            `json:"code"` // the kind of finding; see the constants
 	Severity Severity          `json:"severity"`
-	Member   messages.ServerID `json:"member"` // 0: it is about the whole ensemble, or the server runs alone
-	Text     string            `json:"text"`   // one sentence, without a full stop
-	Next     string            `json:"next"`   // the command to type next
+	Member   messages.ServerID `json:"member"` // 0 for the whole ensemble or a standalone server
+	Text     string            `json:"text"`   // one sentence, without a period
+	Next     string            `json:"next"`   // the command to run next
 }
 
-// Member is one member of the ensemble, or who was asked without being one.
+// Member is a member of the ensemble, or a queried server that is not a member.
 type Member struct {
 	ID            messages.ServerID `json:"id"`
-	Role          string            `json:"role"` // participant or observer; "": it isn't a member, or runs alone
+	Role          string            `json:"role"` // participant or observer; empty if it is not a member or is standalone
 	State         State             `json:"state"`
-	Addresses     []string          `json:"addresses"`      // host:port:port for the other members
-	ClientAddress string            `json:"client_address"` // host:port; "" if nobody knows it
+	Addresses     []string          `json:"addresses"`      // host:port:port for connections between members
+	ClientAddress string            `json:"client_address"` // host:port; empty if unknown
 	Answered      bool              `json:"answered"`
-	Earlier       bool              `json:"earlier_release"` // it runs a release that can't answer this
-	Problem       string            `json:"problem"`         // why it didn't answer
-	LagZxids      *int64            `json:"lag_zxids"`       // behind the leader; null: nobody knows, as with the following
+	Earlier       bool              `json:"earlier_release"` // it runs a release that does not support the status call
+	Problem       string            `json:"problem"`         // why it did not respond
+	LagZxids      *int64            `json:"lag_zxids"`       // lag behind the leader; this and the next two are null if unknown
 	LagSeconds    *int64            `json:"lag_seconds"`
-	AwaySeconds   *int64            `json:"away_seconds"` // since the leader has lost it, or has begun to lead without it
-	Facts         *Facts            `json:"facts"`        // null: it didn't answer
+	AwaySeconds   *int64            `json:"away_seconds"` // since the leader lost contact, or was elected without it
+	Facts         *Facts            `json:"facts"`        // null if it did not respond
 }

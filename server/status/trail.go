@@ -8,17 +8,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// trail is what a leader remembers of its term: when it had which transaction, and how far each learner was when it was last there. So
-// it can tell how old what a learner misses is, and since when one is away.
+// trail is a leader's record of its term: when it reached each zxid, and each learner's progress when it was last connected. It is used
+// to compute how long a learner has been lagging or unreachable.
 type trail struct {
-	began    int64 // of the term
+	began    int64 // start of the term
 	passed   []passed
 	learners map[messages.ServerID]seen
 }
 
 type (
 	passed struct {
-		us   int64 // monotonic microseconds, as all times here
+		us   int64 // monotonic microseconds, like all times here
 		zxid messages.Zxid
 	}
 	seen struct {
@@ -27,10 +27,10 @@ type (
 	}
 )
 
-// trailKept is how many changes of the last zxid are remembered, of one a second at most: an hour.
+// trailKept is the number of zxid samples that are kept. At one sample per second, that covers an hour.
 const trailKept = 3600
 
-// look notes where a leader stands whose term has begun at a time. A new term forgets the one before.
+// sample records the state of a leader whose term started at the given time. A new term discards the previous one.
 func (t *trail) look(now, began int64, last messages.Zxid, learners []zab.LearnerStatus) {
 	if t.learners == nil || t.began != began {
 		*t = trail{began: began, learners: map[messages.ServerID]seen{}}
@@ -46,7 +46,7 @@ func (t *trail) look(now, began int64, last messages.Zxid, learners []zab.Learne
 	t.passed = append(t.passed, passed{now, last})
 }
 
-// all tells of the learners, by rising id; connected are those at the moment of the last look.
+// all returns the learners in ascending order of id. connected lists those that were connected at the last sample.
 func (t *trail) all(now int64, last messages.Zxid, connected []zab.LearnerStatus) []Learner {
 	list := []Learner{}
 	for _, id := range slices.Sorted(maps.Keys(t.learners)) {
@@ -63,7 +63,7 @@ func (t *trail) all(now int64, last messages.Zxid, connected []zab.LearnerStatus
 	return list
 }
 
-// missing counts the transactions from one to another, of an earlier epoch those of the present one alone.
+// missing counts the transactions between two zxids. If has is from an earlier epoch, it counts only those of the current epoch.
 func missing(has, last messages.Zxid) int64 {
 	switch {
 	case has >= last:
@@ -74,7 +74,7 @@ func missing(has, last messages.Zxid) int64 {
 	return int64(last.Counter())
 }
 
-// since is how many seconds ago the leader had the first transaction behind a zxid; 0: it had none at the last look.
+// since returns how many seconds ago the leader first had a transaction after a zxid, or 0 if it had none at the last sample.
 func (t *trail) since(now int64, has messages.Zxid) int64 {
 	for _, p := range t.passed {
 		if p.zxid > has {

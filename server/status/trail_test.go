@@ -16,7 +16,7 @@ func TestTrail(t *testing.T) {
 	var w trail
 	w.look(0, 0, at(10), []zab.LearnerStatus{learner(2, at(10)), learner(3, at(10))})
 	w.look(100*second, 0, at(10), []zab.LearnerStatus{learner(2, at(10)), learner(3, at(10))})
-	for s := range int64(20) { // server 2 keeps up, and server 3 has gone
+	for s := range int64(20) { // server 2 keeps up, and server 3 is unreachable
 		w.look((101+s)*second, 0, at(uint32(20+s)), []zab.LearnerStatus{learner(2, at(uint32(19+s)))})
 	}
 	now, last, connected := 120*second, at(39), []zab.LearnerStatus{learner(2, at(38))}

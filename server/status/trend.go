@@ -1,26 +1,27 @@
 package status
 
-// trend watches how the free room of a disk shrinks. Files of the log are reserved ahead and removed behind snapshots, so the room goes up
-// and down all the time; only what falls below all that was seen before counts.
+// trend tracks how fast the free space of a disk shrinks. Log files are preallocated and deleted after snapshots, so free space
+// fluctuates constantly. Only a drop below all earlier values counts as growth.
 type trend struct {
-	began  int64 // minute of the first look
+	began  int64 // minute of the first sample
 	minute []lowest
 }
 
-// lowest is the least free room of a minute.
+// lowest is the minimum free space within one minute.
 type lowest struct{ minute, free int64 }
 
 const (
 	trendKept  = 24 * 60 // minutes
-	trendLeast = 10      // minutes of history without which nothing is said
-	// trendNoise is what may be reserved at any time without that a disk gets fuller for long.
+	trendLeast = 10      // minutes of history needed for an estimate
+	// trendNoise is the amount that preallocation may take at any time without indicating real growth.
 	trendNoise = 128 << 20
 )
 
-// trendSpans are the minutes over which the room is compared with that before. The short one sees a sudden change, the long one a slow one.
+// trendSpans are the windows, in minutes, whose free space is compared with the time before. The short one detects sudden growth and
+// the long one slow growth.
 var trendSpans = [...]int64{60, trendKept / 2}
 
-// look notes the free room in a minute; these never go back.
+// sample records the free space in a minute. Minutes never decrease.
 func (t *trend) look(minute, free int64) {
 	n := len(t.minute)
 	switch {
@@ -35,7 +36,7 @@ func (t *trend) look(minute, free int64) {
 	t.minute = append(t.minute, lowest{minute, free})
 }
 
-// growth is how many bytes an hour the room shrinks; false: the history is too short.
+// growth returns the loss of free space in bytes per hour, or false if the history is too short.
 func (t *trend) growth() (perHour int64, known bool) {
 	if len(t.minute) == 0 {
 		return 0, false
@@ -67,7 +68,7 @@ func (t *trend) growth() (perHour int64, known bool) {
 	return perHour, true
 }
 
-// history is how many minutes were watched.
+// history returns the number of minutes monitored.
 func (t *trend) history() int64 {
 	if len(t.minute) == 0 {
 		return 0

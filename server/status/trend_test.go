@@ -8,7 +8,7 @@ func TestTrend(t *testing.T) {
 		name    string
 		minutes int64
 		free    func(minute int64) int64
-		least   int64 // of growth an hour; -1: nothing is known
+		least   int64 // bounds of the growth per hour; -1 if there is no estimate
 		most    int64
 	}{
 		{"five minutes", 5, func(m int64) int64 { return 100*gb - m*gb }, -1, -1},
@@ -23,7 +23,7 @@ func TestTrend(t *testing.T) {
 		var w trend
 		for m := range c.minutes + 1 {
 			w.look(m+7, c.free(m))
-			w.look(m+7, c.free(m)+gb) // the least of a minute counts
+			w.look(m+7, c.free(m)+gb) // the minimum within a minute counts
 		}
 		growth, known := w.growth()
 		if !known {

@@ -16,11 +16,11 @@ import (
 // shortfallFile holds a shortfall as JSON. It only affects reports, so a damaged file is ignored.
 const shortfallFile = "expectedVoters"
 
-// shortfall remembers that an ensemble has lost voters without an operator's decision: by recovery, automatic removal or replacement.
-// The membership alone cannot distinguish that from a deliberate change. It is enough that one member remembers: while that member does
-// not answer, the verdict is not ok anyway.
+// shortfall records that an ensemble has lost voters without an operator's decision: by recovery, automatic removal or replacement. The
+// membership alone cannot distinguish that from a deliberate change. One member's record is enough, because the verdict is not ok
+// anyway while that member does not respond.
 type shortfall struct {
-	Expected int    `json:"expected"` // voters before the loss; 0: none are missing
+	Expected int    `json:"expected"` // voters before the loss; 0 if none are missing
 	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
 	Recovery uint32 `json:"recovery"` // epoch of the last recovery that was accounted for
 }
@@ -39,7 +39,7 @@ func (s *shortfall) observe(voters int) {
 	s.Voters = voters
 }
 
-// recovered accounts for a recovery, once.
+// recovered accounts for a recovery, at most once per recovery.
 func (s *shortfall) recovered(mark *messages.RecoveryMark, voters int) {
 	if mark.Epoch == s.Recovery {
 		return
@@ -65,7 +65,7 @@ func (c *Collector) VotersRemoved(before int) {
 	}
 }
 
-// ExpectedVoters returns bootstrapExpect if it is set, and otherwise the number of voters before an unplanned loss; 0 if there is neither.
+// ExpectedVoters returns bootstrapExpect if it is set, otherwise the number of voters before an unplanned loss, or 0 if there was none.
 func (c *Collector) ExpectedVoters() int {
 	if n := c.env.Config.Join.BootstrapExpect; n > 0 {
 		return n

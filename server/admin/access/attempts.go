@@ -5,22 +5,23 @@ import (
 	"time"
 )
 
-// How often credentials may be wrong: a few times at once, then once in a while. A thousand guesses take more than an hour and a half.
+// Failed logins are limited to a small burst, then one per interval. A thousand guesses take more than an hour and a half.
 const (
 	attemptsAtOnce   = 10
 	attemptsInterval = 6 * time.Second
-	attemptsKept     = 4096 // users at addresses
+	attemptsKept     = 4096 // maximum number of tracked address and user pairs
 )
 
-// attempts limits failures for each address and user, so that a script with an old password doesn't lock out who sits beside it.
+// attempts rate-limits failed logins per address and user, so that a script with an old password does not lock out other users at the
+// same address.
 type attempts struct {
-	now func() int64 // µs, never goes back
+	now func() int64 // monotonic time in µs
 
 	mu       sync.Mutex
-	forgiven map[string]int64 // when none of a user's failures counts any more
+	forgiven map[string]int64 // the time at which all of a user's failures have expired
 }
 
-// wait is how long a user has to wait before the next attempt; 0: he may try.
+// wait returns how long a user must wait before the next attempt, or 0 if the user may try now.
 func (a *attempts) wait(user string) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -28,8 +29,8 @@ func (a *attempts) wait(user string) time.Duration {
 	return max(left-(attemptsAtOnce-1)*attemptsInterval, 0)
 }
 
-// failed counts a failure. When there are too many users to remember, all are forgotten: who wants that has to spend more requests than
-// he gains.
+// failed records a failure. If too many users are tracked, all are forgotten. Forcing that costs an attacker more requests than it
+// gains.
 func (a *attempts) failed(user string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

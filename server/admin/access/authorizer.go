@@ -14,50 +14,51 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Options are what an Authorizer decides by.
+// Options configures an Authorizer.
 type Options struct {
 	Auth *auth.Registry
-	// RootACL is that of the node /; false while nothing is served.
+	// RootACL returns the ACL of the root node, or false while the server is not serving.
 	RootACL func() ([]messages.ACL, bool)
-	// StoredRootACL replaces RootACL while nothing is served, for requests from this machine. It returns false unless the request reads
-	// the stored data that the ACL belongs to. It may be nil.
+	// StoredRootACL replaces RootACL for local requests while the server is not serving. It returns false unless the request reads the
+	// stored data that the ACL belongs to. It may be nil.
 	StoredRootACL func(*http.Request) ([]messages.ACL, bool)
-	// Closed asks everybody for a role.
+	// Closed requires a role from every caller.
 	Closed bool
 	Roles  Roles
-	// Certificate lets in only who has shown one over TLS. The handshake asks for it, but there may be requests without TLS.
+	// Certificate admits only callers that presented a client certificate. The TLS handshake requires one, but the port may also accept
+	// plaintext requests.
 	Certificate bool
-	// ForwardedFor believes a proxy who its client is (IPAuthenticationProvider.usexforwardedfor).
+	// ForwardedFor trusts the client address that a proxy reports (IPAuthenticationProvider.usexforwardedfor).
 	ForwardedFor bool
 	Runtime      *engine.Runtime
 	Log          zerolog.Logger
 }
 
-// Authorizer lets requests pass whose callers may ask. Any goroutine may use it.
+// Authorizer admits requests whose callers have the required role. It is safe for concurrent use.
 type Authorizer struct {
 	o        Options
 	attempts attempts
 }
 
-// New makes an Authorizer.
+// New creates an Authorizer.
 func New(o Options) *Authorizer {
 	return &Authorizer{o: o, attempts: attempts{now: o.Runtime.Clock.MonoUs, forgiven: map[string]int64{}}}
 }
 
-// Rejection is the answer to who may not ask. Text begins with ZooKeeper's words.
+// Rejection is the response to an unauthorized request. Text starts with ZooKeeper's wording.
 type Rejection struct {
 	Status int
 	Text   string
-	Wait   time.Duration // with StatusTooManyRequests: before the next attempt
+	Wait   time.Duration // with StatusTooManyRequests, the delay before the next attempt
 
-	ownLogin bool // a page asks for the password itself
+	ownLogin bool // the web page has its own login form
 }
 
-// ownLoginHeader comes from pages that let people log in. A browser that has the usual header of an answer would ask them a second time,
-// and the page would go on with what it was told first.
+// ownLoginHeader is sent by pages that have their own login form. With the usual WWW-Authenticate header the browser would prompt a
+// second time, while the page kept using the credentials that were entered first.
 const ownLoginHeader = "X-Troupe-Login"
 
-// Header writes the status and what belongs to it; the body is up to the caller.
+// Header writes the status code and its headers. The caller writes the body.
 func (f *Rejection) Header(w http.ResponseWriter) {
 	switch f.Status {
 	case http.StatusUnauthorized:
@@ -71,8 +72,8 @@ func (f *Rejection) Header(w http.ResponseWriter) {
 	w.WriteHeader(f.Status)
 }
 
-// Check finds out who asks, and whether he has a role. always is for what needs the role also where the port is open to everybody. The
-// request that comes back has its caller in its context, whether he may ask or not.
+// Check identifies the caller and verifies that it has the required role. If always is set, the role is required even on a port that is
+// open to everyone. The returned request carries the caller in its context, whether or not it is authorized.
 func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Request, *Rejection) {
 	if need != Nobody && z.o.Certificate && certificate(r) == nil {
 		return r, &Rejection{Status: http.StatusForbidden, Text: "Not authorized: ask over HTTPS, with a client certificate"}
@@ -103,7 +104,7 @@ func (z *Authorizer) withStoredRootACL(r *http.Request) *http.Request {
 	return r
 }
 
-// rootACL returns the ACL of / that decides a request; false if it is unknown.
+// rootACL returns the ACL of / that applies to a request, or false if it is unknown.
 func (z *Authorizer) rootACL(r *http.Request) ([]messages.ACL, bool) {
 	if acl, serving := z.o.RootACL(); serving {
 		return acl, true
@@ -112,10 +113,11 @@ func (z *Authorizer) rootACL(r *http.Request) ([]messages.ACL, bool) {
 	return acl, ok
 }
 
-// reject says why a caller may not ask, nil if he may.
+// reject returns the reason why a caller is not authorized, or nil if it is authorized.
+// troupe backup save matches the word "serving" in these texts.
 func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 	acl, serving := z.rootACL(r)
-	unproved := z.role(c.IDs[:1]) // as everybody at this address
+	unproved := z.role(c.IDs[:1]) // the role that the address alone grants
 	has := z.role(c.IDs)
 	if c.proved && z.ownsRoot(r, c, acl) {
 		has = Admin
@@ -125,11 +127,11 @@ func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 		return nil
 	case !c.proved && !c.refused:
 		text := "Auth info is missing for the command: it needs the role " + need.String() + ", so give a user and a password"
-		if !serving { // who is used to ask without them should hear what is wrong
+		if !serving { // explain the cause to callers that normally need no credentials
 			text += ". The server isn't serving, so it can't know who has permissions on /: see `troupe status`"
 		}
 		return &Rejection{Status: http.StatusUnauthorized, Text: text}
-	case has > unproved: // the credentials are right
+	case has > unproved: // the credentials are valid
 		z.log("admin role", c).Stringer("role", has).Stringer("needed", need).Msg("a request at an HTTP port was rejected")
 		return &Rejection{Status: http.StatusForbidden,
 			Text: "Not authorized: it needs the role " + need.String() + ", this is a " + has.String()}
@@ -142,29 +144,29 @@ func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 			Status: http.StatusServiceUnavailable,
 			Text:   "This ZooKeeper instance is not currently serving requests, and doesn't know who has permissions on /",
 		}
-	case c.refused || c.basic: // a browser asks for another password then
+	case c.refused || c.basic: // a 401 makes a browser prompt for another password
 		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated"}
 	}
 	return &Rejection{Status: http.StatusForbidden, Text: "Not authorized: it needs the role " + need.String() + ", or all permissions on /"}
 }
 
-// log begins a line about who was rejected. It has no name of a user: that may be a password in the wrong place.
+// log starts a log entry for a rejected request. It omits the user name, which could be a password typed into the wrong field.
 func (z *Authorizer) log(reason string, c *Caller) *zerolog.Event {
 	return engine.Limited(z.o.Runtime).On(&z.o.Log, zerolog.WarnLevel, reason).Str("client", c.Address)
 }
 
-// Wrap lets a handler answer only to those who have a role, if the port isn't open to everybody.
+// Wrap restricts a handler to callers with the given role, unless the port is open to everyone.
 func (z *Authorizer) Wrap(need Role, next http.Handler) http.Handler {
 	return z.wrap(need, false, next)
 }
 
-// WrapAlways lets a handler answer only to those who have a role, also where all else is open. Who asks on this machine needs none while
-// everybody has all permissions on /: any user that he makes up would have it.
+// WrapAlways restricts a handler to callers with the given role, even on an open port. A local caller needs no credentials while
+// everyone has all permissions on /, because any made-up user would have the role.
 func (z *Authorizer) WrapAlways(need Role, next http.Handler) http.Handler {
 	return z.wrap(need, true, next)
 }
 
-// WrapRemote is WrapAlways for requests from other machines, and Wrap for those from this one.
+// WrapRemote acts like WrapAlways for remote requests and like Wrap for local ones.
 func (z *Authorizer) WrapRemote(need Role, next http.Handler) http.Handler {
 	here, elsewhere := z.wrap(need, false, next), z.wrap(need, true, next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// stillClock stands still until the test moves it.
+// stillClock advances only when the test moves it.
 type stillClock struct {
 	engine.Clock
 	us int64
@@ -29,7 +29,7 @@ type setup struct {
 	authorizer *Authorizer
 	clock      *stillClock
 	root       []messages.ACL
-	idle       bool // nothing is served
+	idle       bool // the server is not serving
 
 	need   Role
 	always bool
@@ -67,7 +67,7 @@ func newSetup(t *testing.T, change func(*Options)) *setup {
 	return s
 }
 
-// ask is the status of a request from an address, to this machine's network address or to loopback.
+// ask returns the status code of a request from an address to this machine's network or loopback address.
 func (s *setup) ask(t *testing.T, from, at string, headers ...string) int {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/", nil)
@@ -92,7 +92,8 @@ func basic(credentials string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(credentials))
 }
 
-// TestCredentials: the header Authorization has the forms of ZooKeeper's snapshot command, and that of browsers and curl -u.
+// TestCredentials checks the forms of the Authorization header: those of ZooKeeper's snapshot command, and Basic as sent by browsers
+// and curl -u.
 func TestCredentials(t *testing.T) {
 	s := newSetup(t, nil)
 	for header, want := range map[string]int{
@@ -104,7 +105,7 @@ func TestCredentials(t *testing.T) {
 		"digest guest:pw":        403,
 		"digest owner":           401,
 		"digest":                 401,
-		"ip":                     403, // known, but the ACL of / doesn't name it
+		"ip":                     403, // a known scheme, but the ACL of / does not grant it anything
 		"x509":                   401,
 		"sasl owner":             401,
 		"world anyone":           401,
@@ -113,7 +114,7 @@ func TestCredentials(t *testing.T) {
 		"Bearer owner:pw":        401,
 		basic("owner:pw"):        200,
 		basic("super:pw"):        200,
-		basic("guest:pw"):        401, // a browser asks for another user
+		basic("guest:pw"):        401, // a 401 makes a browser prompt for another user
 		"Basic owner:pw":         401,
 		"Basic":                  401,
 		"digest owner:pw, owner": 403,
@@ -129,8 +130,8 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// TestEverybodysRoot: where everybody has all permissions on /, anybody with an account on this machine may ask, as with ZooKeeper, and
-// nobody from elsewhere. A made-up user proves nothing, so who asks may do without one. Half of the permissions are not enough for anybody.
+// TestOpenRootACL checks that if everyone has all permissions on /, local callers are authorized, as in ZooKeeper, and remote callers
+// are not. A made-up user proves nothing, so local callers need no credentials. A subset of the permissions is never enough.
 func TestEverybodysRoot(t *testing.T) {
 	s := newSetup(t, nil)
 	s.root = messages.WorldACL(messages.PermAll)
@@ -164,7 +165,7 @@ func TestEverybodysRoot(t *testing.T) {
 	}
 }
 
-// TestRoles: each role may do what those below it may, whether a list, the ACL of / or an address gives it.
+// TestRoles checks that each role includes the lower ones, whether it is granted by a list, by the ACL of / or by address.
 func TestRoles(t *testing.T) {
 	id := func(credentials string) messages.Identity {
 		digest, err := auth.NewDigest("", "")
@@ -212,7 +213,7 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-// TestOpen: where nobody needs a role, credentials that are wrong harm nobody who sends them all the same.
+// TestOpen checks that invalid credentials are ignored when no role is required.
 func TestOpen(t *testing.T) {
 	s := newSetup(t, nil)
 	s.always = false
@@ -223,7 +224,7 @@ func TestOpen(t *testing.T) {
 	}
 }
 
-// TestIdle: while nothing is served, nobody knows the ACL of /, but who the super user is.
+// TestIdle checks that while the server is not serving, the ACL of / is unknown but the superuser is still recognized.
 func TestIdle(t *testing.T) {
 	s := newSetup(t, nil)
 	s.idle = true
@@ -234,7 +235,7 @@ func TestIdle(t *testing.T) {
 	}
 }
 
-// TestForwardedFor: the proxy's word counts only if that is configured, and of a chain the last one, which the proxy has written.
+// TestForwardedFor checks that X-Forwarded-For is trusted only if configured, and then only its last entry, which the proxy wrote.
 func TestForwardedFor(t *testing.T) {
 	for believed, want := range map[bool]int{false: 403, true: 200} {
 		s := newSetup(t, func(o *Options) { o.ForwardedFor = believed })
@@ -250,7 +251,8 @@ func TestForwardedFor(t *testing.T) {
 	}
 }
 
-// TestGuessing: who guesses has to wait, also with the right password. Others at the same address don't, and time heals.
+// TestGuessing checks that a caller that guesses passwords must wait, even with the correct password. Other users at the same address
+// are unaffected, and the limit expires.
 func TestGuessing(t *testing.T) {
 	s := newSetup(t, nil)
 	ask := func(from, credentials string) int {
@@ -283,7 +285,7 @@ func TestGuessing(t *testing.T) {
 	}
 }
 
-// TestAttemptsAreBounded: strangers with many names fill no memory.
+// TestAttemptsAreBounded checks that attempts with many different user names cannot exhaust memory.
 func TestAttemptsAreBounded(t *testing.T) {
 	a := attempts{now: func() int64 { return 1 }, forgiven: map[string]int64{}}
 	for i := range 3 * attemptsKept {

@@ -14,26 +14,26 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Caller is who has made a request.
+// Caller identifies the sender of a request.
 type Caller struct {
 	Address string              // without a port
-	IDs     []messages.Identity // the address, then what was proved
+	IDs     []messages.Identity // the address, followed by the authenticated identities
 
-	proved  bool // by credentials or a certificate
-	refused bool // credentials were given, and not accepted
-	basic   bool // as browsers and curl -u give them
+	proved  bool // authenticated by credentials or a certificate
+	refused bool // credentials were provided but rejected
+	basic   bool // HTTP Basic authentication, as used by browsers and curl -u
 	tried   string
 }
 
 type callerKey struct{}
 
-// CallerOf is who has made the request whose context it is; the zero Caller if no Authorizer has seen that.
+// CallerOf returns the caller stored in a request's context, or the zero Caller if no Authorizer has checked the request.
 func CallerOf(ctx context.Context) Caller {
 	c, _ := ctx.Value(callerKey{}).(Caller)
 	return c
 }
 
-// identify finds out who asks. Credentials that are not accepted prove nothing.
+// identify authenticates the caller. Rejected credentials add no identity.
 func (z *Authorizer) identify(r *http.Request) Caller {
 	peer := auth.Peer{Remote: z.remote(r), Certificate: certificate(r)}
 	address := auth.PeerIdentity(peer)
@@ -56,7 +56,7 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 		c.basic, scheme, credentials = true, messages.SchemeDigest, string(text)
 	}
 	user, _, whole := strings.Cut(credentials, ":")
-	if scheme == messages.SchemeDigest && !whole { // perhaps a password alone, which the audit log would have for a user
+	if scheme == messages.SchemeDigest && !whole { // possibly a bare password, which the audit log would record as a user name
 		c.refused = true
 		return c
 	}
@@ -65,7 +65,7 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 	return c
 }
 
-// remote is where a request comes from: ip:port, or the ip that a proxy has added last to the header that is trusted then.
+// remote returns the source of a request as ip:port or, if X-Forwarded-For is trusted, the last IP address in that header.
 func (z *Authorizer) remote(r *http.Request) string {
 	if !z.o.ForwardedFor {
 		return r.RemoteAddr
@@ -78,7 +78,7 @@ func (z *Authorizer) remote(r *http.Request) string {
 	return last
 }
 
-// prove adds the identities that credentials stand for.
+// authenticate adds the identities that the credentials prove to c.
 func (z *Authorizer) prove(c *Caller, peer auth.Peer, scheme string, credentials []byte) {
 	ids, err := z.o.Auth.Authenticate(peer, nil, scheme, credentials)
 	if err != nil || len(ids) == 0 {
@@ -93,7 +93,7 @@ func (z *Authorizer) prove(c *Caller, peer auth.Peer, scheme string, credentials
 	}
 }
 
-// certificate is what the caller has shown and TLS has found good.
+// certificate returns the caller's verified client certificate, or nil.
 func certificate(r *http.Request) *x509.Certificate {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return nil
@@ -101,7 +101,7 @@ func certificate(r *http.Request) *x509.Certificate {
 	return r.TLS.VerifiedChains[0][0]
 }
 
-// network is what a stranger can take another address from at will: an IPv4 address alone, or the 64 bits of an IPv6 network.
+// network returns the address range that one client can control: a single IPv4 address, or the /64 prefix of an IPv6 address.
 func network(address string) string {
 	if ip, err := netip.ParseAddr(address); err == nil && ip.Is6() {
 		if p, err := ip.Prefix(64); err == nil {
@@ -111,7 +111,7 @@ func network(address string) string {
 	return address
 }
 
-// fromThisMachine tells whether only a process on this machine can have made the request. What a proxy passes on may come from anywhere.
+// fromThisMachine reports whether the request can only have come from a local process. A proxied request may come from anywhere.
 func fromThisMachine(r *http.Request) bool {
 	at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return ok && at.IP.IsLoopback() && r.Header.Get("X-Forwarded-For") == "" && r.Header.Get("Forwarded") == "" && r.Header.Get("Via") == ""

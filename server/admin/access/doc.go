@@ -1,8 +1,8 @@
-// Package access knows who asks at an HTTP port, and whether he may.
+// Package access authenticates and authorizes the callers of the HTTP ports.
 //
-// What comes in: requests, with credentials in the header Authorization, with a client certificate, or with neither. What goes out:
-// the request with its caller in the context, or a rejection. A handler is wrapped with the role that it needs, and knows no more of it.
+// A request carries credentials in the Authorization header, a client certificate, or neither. It is either rejected or passed on with
+// the caller in its context. A handler is wrapped with the role that it requires and needs no further access checks.
 //
-// What must always hold: identities come from the server's own auth.Registry, so that a name means at the ports for people what it
-// means in an ACL. No credential is logged or answered.
+// Identities come from the server's own auth.Registry, so a name means the same on the HTTP ports as in an ACL. Credentials never
+// appear in logs or responses.
 package access

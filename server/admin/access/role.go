@@ -7,26 +7,26 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Role is what a caller may do. Each one may do what those before it may.
+// Role determines what a caller may do. Each role includes the lower ones.
 type Role uint8
 
-// The roles, from the lowest.
+// The roles, from lowest to highest.
 const (
 	Nobody   Role = iota
-	Viewer        // reads figures, settings and who is connected
+	Viewer        // reads metrics, settings and the list of clients
 	Operator      // changes how the servers run
-	Admin         // reads and replaces data, ACLs or not
+	Admin         // reads and replaces data, regardless of ACLs
 )
 
-// String names the role as the configuration does.
+// String returns the name of the role as used in the configuration.
 func (r Role) String() string { return [...]string{"nobody", "viewer", "operator", "admin"}[r] }
 
-// Roles are who has which role, beside the super user and the owners of the node /.
+// Roles lists the identities that have each role, in addition to the superuser and the owners of the root node.
 type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
 
-// role is the highest one that some identities have by a list.
+// role returns the highest role that the configured lists grant to any of ids.
 func (z *Authorizer) role(ids []messages.Identity) Role {
 	switch {
 	case z.o.Auth.Listed(z.o.Roles.Admins, ids):
@@ -39,9 +39,8 @@ func (z *Authorizer) role(ids []messages.Identity) Role {
 	return Nobody
 }
 
-// ownsRoot tells whether a caller has all permissions on /. Where everybody has them and nobody needs a role, that is enough for who
-// asks on this machine, as it is in ZooKeeper. Otherwise it isn't: anybody can make up a user, and the nodes below / may have ACLs of
-// their own.
+// ownsRoot reports whether a caller has all permissions on /. Permissions granted to everyone count only for local callers on an open
+// port, as in ZooKeeper. Otherwise they are ignored, because anyone can make up a user and the nodes below / may have stricter ACLs.
 func (z *Authorizer) ownsRoot(r *http.Request, c *Caller, acl []messages.ACL) bool {
 	if auth.IsSuper(c.IDs) {
 		return true
@@ -61,7 +60,7 @@ func (z *Authorizer) ownsRoot(r *http.Request, c *Caller, acl []messages.ACL) bo
 	return true
 }
 
-// trusts tells of a request without credentials that could as well have those of a made-up user.
+// trusts reports whether a request without credentials would be authorized with those of any made-up user.
 func (z *Authorizer) trusts(r *http.Request) bool {
 	if z.o.Closed || !fromThisMachine(r) || r.Header.Get("Authorization") != "" {
 		return false

@@ -4,7 +4,7 @@ import (
 	"net/url"
 )
 
-// actorsCommand tells which actors are busy.
+// actorsCommand reports how busy the actors are.
 type actorsCommand struct{}
 
 func (actorsCommand) about() Info {
@@ -14,20 +14,20 @@ func (actorsCommand) about() Info {
 	}
 }
 
-// actorsResult has times in microseconds. now is a clock that never goes back: between two answers a loop that is always busy gains as
-// much as this clock.
+// actorsResult holds times in microseconds. Now is a monotonic clock. Between two responses, the busy time of a saturated loop grows as
+// much as Now does.
 type actorsResult struct {
 	Now    int64         `json:"now_us"`
-	Fsync  int64         `json:"fsync_us"` // the part of sync's time in which it has waited for the disk
+	Fsync  int64         `json:"fsync_us"` // the part of the sync actor's time spent waiting for the disk
 	Writes int64         `json:"writes"`   // transactions that this server has applied
 	Actors []actorReport `json:"actors"`
 }
 
-// actorReport is about the actors of a kind together.
+// actorReport sums up all actors of one kind.
 type actorReport struct {
 	Actor string `json:"actor"`
-	Loop  string `json:"loop"`  // stages, connections, or own: each actor has one
-	Loops int    `json:"loops"` // how many of them share the work; 1 where each has its own
+	Loop  string `json:"loop"`  // stages, connections, or own (one loop per actor)
+	Loops int    `json:"loops"` // number of loops that share the work; 1 if each actor has its own
 	Busy  int64  `json:"busy_us"`
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// lsnpCommand tells which snapshot is the newest.
+// lsnpCommand reports the newest snapshot.
 type lsnpCommand struct{}
 
 func (lsnpCommand) about() Info {
@@ -22,7 +22,7 @@ func (lsnpCommand) about() Info {
 	}
 }
 
-// lsnpResult: without a snapshot Zxid is -1 as well, which is ffffffffffffffff.
+// lsnpResult describes the newest snapshot. Without one, both fields are -1, which Zxid shows as ffffffffffffffff.
 type lsnpResult struct {
 	Zxid      string `json:"zxid"` // hexadecimal, without 0x
 	Timestamp int64  `json:"timestamp"`
@@ -36,7 +36,7 @@ func (lsnpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	return lsnpResult{strconv.FormatUint(uint64(zxid), 16), written.Unix()}, nil
 }
 
-// snapshotCommand takes a backup. The HTTP port runs it: its answer is the file.
+// snapshotCommand takes a backup. The admin server handles it directly, because the response is the backup file.
 type snapshotCommand struct{}
 
 func (snapshotCommand) about() Info {
@@ -51,10 +51,10 @@ func (snapshotCommand) run(*Environment, url.Values) (commandResult, error) {
 	return nil, errors.New("it is answered over HTTP alone")
 }
 
-// Off tells whether the configuration has switched a command off.
+// Off reports whether the configuration disables the command.
 func (i Info) Off(c *config.Config) bool { return i.Status(c) == http.StatusServiceUnavailable }
 
-// restoreCommand is ZooKeeper's restore of a backup. HTTP alone has a body for it; see package admin.
+// restoreCommand is ZooKeeper's restore command. It needs an HTTP request body, so package admin handles it.
 type restoreCommand struct{}
 
 func (restoreCommand) about() Info {
@@ -69,7 +69,7 @@ func (restoreCommand) run(*Environment, url.Values) (commandResult, error) {
 	return nil, errors.New("it is answered over HTTP alone")
 }
 
-// dirsCommand tells how much room the state takes on disk.
+// dirsCommand reports disk usage.
 type dirsCommand struct{}
 
 func (dirsCommand) about() Info {

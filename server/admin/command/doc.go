@@ -1,9 +1,9 @@
-// Package command holds what an operator may ask of a running server: ZooKeeper's four-letter words and AdminServer commands, with
-// their fields and texts, and Troupe's own.
+// Package command implements the commands that an operator can run on a server: ZooKeeper's four-letter words and AdminServer commands,
+// with the same fields and text, and Troupe's own.
 //
-// What comes in: the name of a command, its arguments, and the Environment through which it sees the server. What goes out: the
-// answer as text or as JSON. A new command is a small type with the methods about and run, listed in command.go.
+// A command receives its arguments and an Environment, which gives access to the server. Its result is formatted as text or JSON. To
+// add a command, define a small type with the methods about and run, and list it in command.go.
 //
-// What must always hold: fields, keys and texts are an interface, which tools parse; testdata has each of them. A command waits for
-// an actor's answer for a bounded time, and changes nothing but counters, the trace mask, and who leads.
+// Tools parse the fields, keys and text, so they must stay stable; testdata records all of them. A command waits only a bounded time
+// for an actor's reply, and changes nothing except counters, the trace mask and the leader.
 package command

@@ -11,28 +11,28 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// alwaysAnswered is the word that needs no place on the white list, as in ZooKeeper: zkServer.sh status asks it.
+// alwaysAllowed is the word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
 const alwaysAnswered = "srvr"
 
-// Operator is who runs a command, as the audit log names him.
+// Operator identifies the caller of a command for the audit log.
 type Operator struct {
 	Address string // without a port
 	IDs     []messages.Identity
 }
 
-// Audit writes into the audit log that somebody has run a command that changes something, or tells all data, or was refused it.
+// Audit records in the audit log that a command was run or refused, if the command changes something or exposes all data.
 func Audit(env *Environment, about Info, by Operator, failed bool) {
 	if len(about.Names) > 0 && (about.Post || about.Changes || about.Guarded) {
 		env.Audit.Operator(by.IDs, by.Address, about.Names[0], failed)
 	}
 }
 
-// AnswerWord runs the command of a four-letter word for nobody in particular.
+// AnswerWord runs a four-letter word for an anonymous caller.
 func AnswerWord(env *Environment, word string, argument []byte) []byte {
 	return AnswerWordTo(env, Operator{}, word, argument)
 }
 
-// AnswerWordTo runs the command of a four-letter word, if the configuration allows it. argument is what came behind the word.
+// AnswerWordTo runs a four-letter word if the configuration allows it. argument holds the bytes that followed the word.
 func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) []byte {
 	var w bytes.Buffer
 	cmd, known := byWord[word]
@@ -47,11 +47,11 @@ func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) [
 		return w.Bytes()
 	}
 	result.(texter).text(&w)
-	// Commands keep what others wrote from beginning a line; a terminal must not obey the rest either.
+	// Commands escape line breaks in client-supplied text. This also escapes terminal control characters.
 	return []byte(messages.PrintableLines(w.String()))
 }
 
-// wordArguments reads the one argument that a word has: stmk's mask, 8 bytes.
+// wordArguments decodes the only argument that any four-letter word takes: the 8-byte mask of stmk.
 func wordArguments(word string, argument []byte) url.Values {
 	if word != "stmk" || len(argument) < 8 {
 		return nil
@@ -60,13 +60,13 @@ func wordArguments(word string, argument []byte) url.Values {
 	return url.Values{traceMaskArgument: {strconv.FormatInt(mask, 10)}}
 }
 
-// AnswerJSON runs the command that a name over HTTP stands for, for nobody in particular.
+// AnswerJSON runs the HTTP command with the given name for an anonymous caller.
 func AnswerJSON(env *Environment, name string, args url.Values) ([]byte, error) {
 	return AnswerJSONTo(env, Operator{}, name, args)
 }
 
-// AnswerJSONTo runs the command that a name over HTTP stands for. The error is that of writing the answer; what is wrong with
-// the command stands in the answer.
+// AnswerJSONTo runs the HTTP command with the given name. It returns an error only if encoding the response fails. Errors of the
+// command itself are reported in the response.
 func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) ([]byte, error) {
 	cmd, ok := byName[name]
 	if !ok {
@@ -81,7 +81,7 @@ func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) (
 	return formatJSON(name, result, "")
 }
 
-// RejectionJSON is the answer of a command that is not run, for a reason that its status tells as well.
+// RejectionJSON returns the response for a command that was not run. The HTTP status also indicates the reason.
 func RejectionJSON(name, why string) ([]byte, error) {
 	if cmd, ok := byName[name]; ok {
 		name = cmd.about().Names[0]
@@ -89,7 +89,7 @@ func RejectionJSON(name, why string) ([]byte, error) {
 	return formatJSON(name, nil, why)
 }
 
-// formatJSON is the answer's object: the command's own fields, then "command" and "error", which all answers have.
+// formatJSON encodes a response: the command's own fields, followed by "command" and "error", which every response has.
 func formatJSON(name string, result commandResult, problem string) ([]byte, error) {
 	if result == nil {
 		result = emptyResult{}
@@ -116,10 +116,10 @@ func formatJSON(name string, result commandResult, problem string) ([]byte, erro
 		return nil, err
 	}
 	b.WriteByte('\n')
-	return []byte(messages.PrintableLines(b.String())), nil // the same JSON, which a terminal may show
+	return []byte(messages.PrintableLines(b.String())), nil // equivalent JSON that is safe to show in a terminal
 }
 
-// fields is an object whose keys are data rather than known beforehand. Unlike a map it keeps its order.
+// fields is a JSON object with dynamic keys. Unlike a map, it preserves their order.
 type fields []field
 
 type field struct {

@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestWatchedPathsForgeNothing: any client may watch a path that can't be a node's, and whoever asks for the watches looks at it in a
-// terminal.
+// TestWatchedPathsForgeNothing checks that watched paths are escaped. Any client can watch an invalid path, and operators view the list
+// of watches in a terminal.
 func TestWatchedPathsForgeNothing(t *testing.T) {
 	const path = "/a\x1b[31m\n/app/leader\n\t0x1234\u009b\u202e"
 	env := testEnvironment(t)
@@ -43,7 +43,7 @@ func forgingFinal(env *Environment, path string) *actor.PID {
 	})
 }
 
-// holds tells whether a text is among the keys and values of a JSON object.
+// holds reports whether text is a key or value anywhere in a JSON object.
 func holds(value any, text string) bool {
 	switch v := value.(type) {
 	case string:

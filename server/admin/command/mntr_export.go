@@ -8,23 +8,24 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// Measurement is a number of mntr in the form in which ZooKeeper gives it to Prometheus. Times are milliseconds.
+// Measurement is an mntr metric in the form in which ZooKeeper exports it to Prometheus. Times are in milliseconds.
 type Measurement struct {
 	Name    string
-	Key     string // the namespace or the server that the number is about; "": this whole server
+	Key     string // the namespace or server that the value refers to; empty for the whole server
 	Value   float64
-	Counter bool           // it only rises
-	Summary *SummaryExport // in place of Value
+	Counter bool           // the value only increases
+	Summary *SummaryExport // if set, replaces Value
 }
 
-// SummaryExport has sum and count of everything, and quantiles of the last minutes: NaN if there was nothing in that time.
+// SummaryExport holds the sum and count of all observations, and the quantiles of the last few minutes. The quantiles are NaN if there
+// were no recent observations.
 type SummaryExport struct {
 	Count     uint64
 	Sum       float64
 	Quantiles map[float64]float64
 }
 
-// Measurements are all numbers of mntr. The error tells that there are none, because nothing is served.
+// Measurements returns all mntr metrics. It returns an error if the server is not serving.
 func (env *Environment) Measurements() ([]Measurement, error) {
 	gauges, err := env.gauges()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 )
 
-// mntrCounter, mntrSummary and mntrSet are the keys of mntr that are computed alike. Each counts what ZooKeeper counts under its name,
-// and there is none for what can't happen here.
+// mntrCounter, mntrSummary and mntrSet each describe a group of mntr keys that are computed the same way. Every key measures what
+// ZooKeeper measures under that name. Keys for events that cannot occur in Troupe are omitted.
 type (
 	mntrCounter struct {
 		key   string
@@ -17,8 +17,8 @@ type (
 	}
 	mntrSummary struct {
 		key      string
-		detailed bool  // it has more percentiles than the median
-		unit     int64 // what the values are divided by: ZooKeeper's times are milliseconds
+		detailed bool  // reports more percentiles than the median
+		unit     int64 // divisor that converts to ZooKeeper's unit; its times are in milliseconds
 		read     func(*engine.Metrics) (all, recent engine.SummaryValues)
 	}
 	// mntrSet has a summary for each server or namespace.
@@ -28,10 +28,10 @@ type (
 		unit     int64
 		of       func(*engine.Metrics) *engine.SummarySet
 	}
-	// mntrSources are what the values are read from.
+	// mntrSources holds the sources of the values.
 	mntrSources struct {
 		*engine.Metrics
-		status *cluster.Status // nothing has happened in that of a server that runs alone
+		status *cluster.Status // all zero on a standalone server
 	}
 )
 
@@ -45,7 +45,7 @@ func observed(of func(*engine.Metrics) *engine.Summary) readSummary {
 	return func(m *engine.Metrics) (all, recent engine.SummaryValues) { return of(m).Values(), of(m).Recent() }
 }
 
-// once is the summary of what happens once in a process's life, at its start.
+// once returns a summary with a single observation, for values that are measured once at startup.
 func once(of func(*engine.Metrics) int64) readSummary {
 	return func(m *engine.Metrics) (all, recent engine.SummaryValues) {
 		v := of(m)
@@ -98,7 +98,7 @@ var mntrCounters = []mntrCounter{
 	{"watch_bytes", counted(func(m *engine.Metrics) *engine.Counter { return &m.WatchBytes })},
 }
 
-// Units of summaries: what a value is divided by for ZooKeeper's milliseconds.
+// Divisors that convert a summary's values to ZooKeeper's unit, which for times is milliseconds.
 const (
 	asItIs   = 1
 	inMicros = 1000
@@ -179,7 +179,7 @@ var mntrSets = []mntrSet{
 	{"write_per_namespace", false, asItIs, func(m *engine.Metrics) *engine.SummarySet { return &m.NamespaceWrites }},
 }
 
-// collectorPauses are the times for which the garbage collector has stopped everything. The percentiles are about the latest ones.
+// gcPauses summarizes the garbage collector's stop-the-world pauses. The percentiles cover only the most recent pauses.
 func collectorPauses(*engine.Metrics) (all, recent engine.SummaryValues) {
 	stats := debug.GCStats{PauseQuantiles: make([]time.Duration, 1001)}
 	debug.ReadGCStats(&stats)

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 )
 
-// When everything that a server measures has happened, no number of mntr is 0: one that is has no figure behind it.
+// Once every metric has been updated, no mntr value may be 0. A value that stays 0 is not connected to a metric.
 func TestEachNumberOfMntrCounts(t *testing.T) {
 	env := testEnvironment(t)
 	m := env.Runtime.Metrics
@@ -25,13 +25,13 @@ func TestEachNumberOfMntrCounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range r.(mntrResult).fields {
-		if v := reflect.ValueOf(f.value); v.IsZero() && !strings.Contains(f.key, "jvm_pause") { // which may be shorter than 1 ms
+		if v := reflect.ValueOf(f.value); v.IsZero() && !strings.Contains(f.key, "jvm_pause") { // a pause may be shorter than 1 ms
 			t.Errorf("%s stays 0", f.key)
 		}
 	}
 }
 
-// countAll lets everything have happened.
+// countAll gives every metric a nonzero value.
 func countAll(fields reflect.Value) {
 	for i := range fields.NumField() {
 		if !fields.Type().Field(i).IsExported() {

@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// crstCommand sets the counters of all connections to zero.
+// crstCommand resets the counters of all connections.
 type crstCommand struct{}
 
 func (crstCommand) about() Info {
@@ -26,7 +26,7 @@ func (crstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 
 func (crstResult) text(w *bytes.Buffer) { w.WriteString("Connection stats reset.\n") }
 
-// srstCommand sets the counters of the server to zero.
+// srstCommand resets the server's counters.
 type srstCommand struct{}
 
 func (srstCommand) about() Info {

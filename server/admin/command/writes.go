@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// writesCommand tells where writes have waited.
+// writesCommand reports the latency breakdown of writes.
 type writesCommand struct{}
 
 func (writesCommand) about() Info {
@@ -20,19 +20,19 @@ func (writesCommand) about() Info {
 	}
 }
 
-// zxidsArgument names the transactions to tell of, in place of the slowest ones.
+// zxidsArgument selects specific transactions to report instead of the slowest ones.
 const (
 	zxidsArgument = "zxid"
 	mostZxids     = 100
 )
 
 type writesResult struct {
-	Writes []writeReport `json:"writes"` // the slowest first; those that were asked for in the order of the question
+	Writes []writeReport `json:"writes"` // slowest first, or in request order if zxids were given
 }
 
-// writeReport is the way of one write. time is that of the transaction, in milliseconds since 1970; the parts are microseconds, and add
-// up to the total. If whole is false no client of this server has asked for the write, or it shared a batch with a slower one: then
-// session, operation, path and what was before and after the stages aren't known.
+// writeReport is the latency breakdown of one write. Time is the transaction's Unix time in milliseconds. Parts are in microseconds and
+// add up to Total. Whole is false if the write did not come from a client of this server or shared a batch with a slower write. In that
+// case the session, operation, path and the time spent before and after the stages are unknown.
 type writeReport struct {
 	Time      int64  `json:"time"`
 	Session   string `json:"session"`

@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// Check is one line of a probe's answer.
+// Check is one line of a probe's response.
 type Check struct {
 	Name string
-	Err  error // nil: passed
+	Err  error // nil if the check passed
 }
 
-// Failed tells whether one of the checks did not pass.
+// Failed reports whether any check failed.
 func Failed(checks []Check) bool {
 	for _, c := range checks {
 		if c.Err != nil {
@@ -21,7 +21,7 @@ func Failed(checks []Check) bool {
 	return false
 }
 
-// Text lists the checks as Kubernetes' own servers do: [+]name ok, or [-]name and why.
+// Text formats the checks like the Kubernetes API server: "[+]name ok", or "[-]name" and the reason.
 func Text(probe string, checks []Check) string {
 	var b strings.Builder
 	for _, c := range checks {

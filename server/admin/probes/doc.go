@@ -1,6 +1,7 @@
-// Package probes answers what a service manager, a load balancer and an operator's script ask before they act: whether this server works,
-// whether it serves clients, and whether a member may stop. It also tells the order in which members are restarted, and does it.
+// Package probes implements the checks that service managers, load balancers and scripts run before they act: whether this server is
+// alive, whether it serves clients, and whether a member is safe to stop. It also plans the order of a rolling restart and restarts
+// members.
 //
-// Whether this server works never depends on the others: who ends a server because it has no quorum makes sure that there is none. Whether
-// a member may stop is up to the leader alone, which asks its learners for a sign of life before it answers.
+// Liveness never depends on other members. If the liveness probe failed without a quorum, the supervisor would kill the members needed
+// to regain it. Only the leader decides whether a member is safe to stop, and it sends heartbeats to its learners first.
 package probes

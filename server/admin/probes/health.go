@@ -15,15 +15,15 @@ import (
 )
 
 const (
-	// stagePatience is how long a mailbox may take to come to a message.
+	// stageTimeout is how long an actor may take to process a probe message.
 	stagePatience = 5 * time.Second
-	// recoveryPatience is how long a recovery may show no progress: a large record, or a disk that is slow for a while.
+	// recoveryTimeout is how long a recovery may go without progress. It allows for a large record or a temporarily slow disk.
 	recoveryPatience = 30 * time.Second
 )
 
-// Live finds out whether this server works. Where clients are served, that is whether each stage of the pipeline comes to a message
-// that is sent to it now. The log isn't among them: who waits for a disk is not helped by a new process, which would wait for it, too.
-// Else it is whether a recovery makes progress, or the actor that looks for a role answers.
+// Live checks whether this server is alive. While it is serving, each pipeline stage must process a probe message in time. The log
+// writer is not probed, because a restart does not help with a slow disk. While it is not serving, a recovery must be making progress
+// or the actor that manages the server's role must respond.
 func (p *Prober) Live() []Check { return p.live.get(p.alive) }
 
 func (p *Prober) alive() []Check {
@@ -36,7 +36,7 @@ func (p *Prober) alive() []Check {
 		if now := p.env.View(); !Failed(checks) || now != nil && now.Generation == v.Generation {
 			return checks
 		}
-		// These stages have ended meanwhile.
+		// The pipeline was replaced during the check, so try again.
 	}
 }
 
@@ -45,11 +45,11 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 		name string
 		pid  *actor.PID
 	}{{stage.NameRequest, v.Request}, {stage.NamePrep, v.Writes}, {stage.NameCommit, v.Commit}, {stage.NameFinal, v.Final}}
-	checks := make([]Check, 0, len(stages)) // none of them moves while it is filled in
+	checks := make([]Check, 0, len(stages)) // preallocated, so that pointers to elements stay valid
 	var all sync.WaitGroup
 	for _, s := range stages {
 		if s.name == stage.NamePrep && v.Role != stage.RoleLeader && v.Role != stage.RoleStandalone {
-			continue // it is on the leader
+			continue // prep runs on the leader
 		}
 		checks = append(checks, Check{Name: s.name})
 		c := &checks[len(checks)-1]
@@ -59,7 +59,7 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 	return checks
 }
 
-// touch waits until an actor has come to a message. The library answers it, for each kind of actor.
+// touch waits until an actor processes a Touch message. The actor library replies to it for every kind of actor.
 func (p *Prober) touch(pid *actor.PID) error {
 	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.patience).Result()
 	if errors.Is(err, actor.ErrTimeout) {
@@ -68,7 +68,7 @@ func (p *Prober) touch(pid *actor.PID) error {
 	return err
 }
 
-// roleCheck is about a server without a pipeline.
+// roleCheck checks a server that has no pipeline.
 func (p *Prober) roleCheck() Check {
 	if p.recovering(recoveryPatience) {
 		return Check{Name: "recovery"}
@@ -78,7 +78,7 @@ func (p *Prober) roleCheck() Check {
 		name = engine.PeerActor
 	}
 	err := p.touch(p.env.Runtime.System.NewLocalPID(name))
-	if errors.Is(err, actor.ErrDeadLetter) { // it isn't there yet: the ports of this one open first
+	if errors.Is(err, actor.ErrDeadLetter) { // not spawned yet, because the admin ports open first
 		err = nil
 	}
 	if err != nil && p.recovering(recoveryPatience) {
@@ -87,7 +87,7 @@ func (p *Prober) roleCheck() Check {
 	return Check{Name: name, Err: err}
 }
 
-// recovering tells whether a recovery has made progress within that time.
+// recovering reports whether a recovery has made progress within the given time.
 func (p *Prober) recovering(within time.Duration) bool {
 	if p.env.RecoveryUs == nil {
 		return false
@@ -104,7 +104,7 @@ var (
 	errNoRoom    = errors.New("there is no room for the transaction log: writes and new sessions are rejected")
 )
 
-// Ready finds out whether any client is served that comes now.
+// Ready checks whether the server would serve any client that connects now.
 func (p *Prober) Ready() []Check {
 	v := p.env.View()
 	if v == nil {

@@ -27,8 +27,8 @@ func TestText(t *testing.T) {
 	}
 }
 
-// TestLive: a stage that gets to its messages is alive whatever they are, one that hangs is named, and a recovery that makes progress is
-// alive.
+// TestLive checks that a stage that processes its messages is alive, that a hung stage is named, and that a recovery that makes
+// progress is alive.
 func TestLive(t *testing.T) {
 	loops, stop := engine.NewLoops(0)
 	rt := engine.NewRuntime(engine.World{Clock: engine.RealClock(), Dispatchers: loops, Log: zerolog.Nop()})
@@ -57,7 +57,7 @@ func TestLive(t *testing.T) {
 	}
 	p.patience = 20 * time.Millisecond
 	rt.System.Root.Send(view.Final, "hang")
-	// The other stages may miss so short a timeout too, but not every time.
+	// The other stages may also miss such a short timeout, but not every time.
 	for deadline := time.Now().Add(time.Minute); ; {
 		checks := p.Live()
 		if checks[2].Err == nil || time.Now().After(deadline) {
@@ -72,7 +72,7 @@ func TestLive(t *testing.T) {
 	role := rt.PinnedProps("role", func() actor.Actor {
 		return actor.ReceiveFunc(func(ctx actor.Context) {
 			if _, ok := ctx.Message().(*actor.Started); ok {
-				<-t.Context().Done() // it reads the disk
+				<-t.Context().Done() // simulates reading the disk
 			}
 		})
 	})
@@ -88,7 +88,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// TestShared: all who ask while a search runs share the next one.
+// TestShared checks that all callers that arrive during one run share the next run.
 func TestShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s shared[int]

@@ -11,24 +11,24 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Prober answers for one server. Any goroutine may use it.
+// Prober runs the probes of one server. It is safe for concurrent use.
 type Prober struct {
 	env      *command.Environment
-	started  time.Time     // has the monotonic clock
-	patience time.Duration // with a mailbox
+	started  time.Time     // includes the monotonic clock reading
+	patience time.Duration // for an actor to process a probe message
 	live     shared[[]Check]
 	standing shared[standingFound]
 }
 
 // The names of the calls between members.
 const (
-	standingCall   = "standing"    // answered by the leader: Standing
-	processCall    = "process"     // process
-	restartCall    = "restart"     // restartOrder → process
-	moveLeaderCall = "move-leader" // Move → Move
+	standingCall   = "standing"    // handled by the leader; returns Standing
+	processCall    = "process"     // returns process
+	restartCall    = "restart"     // takes restartRequest, returns process
+	moveLeaderCall = "move-leader" // takes and returns Move
 )
 
-// New makes the prober of a server, and lets it answer the other members.
+// New creates a server's Prober and registers its handlers for calls from other members.
 func New(env *command.Environment) *Prober {
 	p := &Prober{env: env, started: time.Now(), patience: stagePatience}
 	if env.Members == nil {
@@ -41,7 +41,7 @@ func New(env *command.Environment) *Prober {
 	return p
 }
 
-// answer handles the calls of a name: arguments and answer are JSON documents.
+// handle registers a handler for the named call. The arguments and the result are JSON documents.
 func answer[A any](calls *members.Calls, name string, do func(ctx context.Context, arguments A) (any, error)) {
 	calls.Handle(name, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var arguments A
@@ -58,15 +58,15 @@ func answer[A any](calls *members.Calls, name string, do func(ctx context.Contex
 	})
 }
 
-// process is what a member tells of itself.
+// process is a member's report about itself.
 type process struct {
-	StartedMs int64             `json:"started_ms"` // since 1970
+	StartedMs int64             `json:"started_ms"` // Unix time
 	UptimeMs  int64             `json:"uptime_ms"`  // 0 from the previous release
 	Release   string            `json:"release"`
-	Commit    string            `json:"commit"` // "" if the program doesn't know it
-	Leader    messages.ServerID `json:"leader"` // whom it follows, itself when it leads; 0: none
+	Commit    string            `json:"commit"` // empty if the binary has no commit information
+	Leader    messages.ServerID `json:"leader"` // its leader (itself on the leader), or 0 if it has none
 	Ready     bool              `json:"ready"`
-	NotReady  string            `json:"not_ready,omitempty"` // why
+	NotReady  string            `json:"not_ready,omitempty"` // the reason, if it is not ready
 }
 
 func (p *Prober) process() process {

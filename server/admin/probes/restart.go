@@ -12,11 +12,11 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Plan is the order in which members are best restarted: first who isn't ready, last who leads.
+// Plan is the order for a rolling restart: unready members first, the leader last.
 type Plan struct {
-	Leader  messages.ServerID `json:"leader"` // 0: a server that runs alone, or there is no leader
+	Leader  messages.ServerID `json:"leader"` // 0 if standalone or if there is no leader
 	Members []Planned         `json:"members"`
-	// Error says why nobody can tell who is in step; "": somebody has.
+	// Error explains why the sync state of the members is unknown. It is empty if the state is known.
 	Error string `json:"error,omitempty"`
 }
 
@@ -24,19 +24,19 @@ type Plan struct {
 type Planned struct {
 	Member
 	Host      string `json:"host"`       // as the other members know it
-	Client    string `json:"client"`     // host:port for clients; "" if its line doesn't say
+	Client    string `json:"client"`     // client host:port; empty if its server line has none
 	Ready     bool   `json:"ready"`      // it serves clients
-	StartedMs int64  `json:"started_ms"` // since 1970; 0: it has not told
-	Release   string `json:"release"`    // of its program; "": it has not told
+	StartedMs int64  `json:"started_ms"` // Unix time; 0 if not reported
+	Release   string `json:"release"`    // empty if not reported
 	Commit    string `json:"commit"`
-	UptimeMs  int64  `json:"uptime_ms"` // 0: it has not answered, or its release does not report this
-	// EarlierRelease tells that its program doesn't know these questions. It is ready if it is in step.
+	UptimeMs  int64  `json:"uptime_ms"` // 0 if it did not respond or its release does not report this
+	// EarlierRelease means that the member's release does not support these calls. It counts as ready if it is in sync.
 	EarlierRelease bool `json:"earlier_release"`
-	// NotReady says why it isn't ready, or why it has told nothing.
+	// NotReady explains why the member is not ready or did not respond.
 	NotReady string `json:"not_ready,omitempty"`
 }
 
-// Plan asks all members.
+// Plan queries all members and returns the restart order.
 func (p *Prober) Plan(ctx context.Context) *Plan {
 	told := p.processes(ctx)
 	s, err := p.Standing()
@@ -49,7 +49,7 @@ func (p *Prober) Plan(ctx context.Context) *Plan {
 	for _, one := range told {
 		plan.Members = append(plan.Members, p.planned(one, s, err))
 	}
-	for _, m := range s.Members { // this server may have missed a change of members
+	for _, m := range s.Members { // this server may have missed a reconfiguration
 		if !slices.ContainsFunc(plan.Members, func(x Planned) bool { return x.ID == m.ID }) {
 			plan.Members = append(plan.Members, Planned{Member: m, NotReady: "the server that was asked does not know this member yet"})
 		}
@@ -78,7 +78,7 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	case unknown != nil:
 		x.Reason = unknown.Error()
 	case !listed:
-		x.SafeToStop = !s.NoQuorum // nobody counts on it
+		x.SafeToStop = !s.NoQuorum // not a member, so no quorum depends on it
 	}
 	x.Ready = x.Ready || x.EarlierRelease && x.InStep
 	return x
@@ -97,7 +97,7 @@ func (p *Plan) sort() {
 	slices.SortFunc(p.Members, func(a, b Planned) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.ID, b.ID)) })
 }
 
-// CheckStop tells why a member may not stop; nil: it may.
+// CheckStop returns nil if a member is safe to stop, and otherwise the reason why it is not.
 func (p *Prober) CheckStop(id messages.ServerID) error {
 	s, err := p.Standing()
 	if err != nil {
@@ -108,7 +108,7 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 	case m == nil && s.NoQuorum:
 		return fmt.Errorf("no quorum answers server %d, which leads, so its list of members may be outdated", s.Leader)
 	case m == nil:
-		return nil // nobody counts on a server that isn't a member
+		return nil // no quorum depends on a server that is not a member
 	case !m.SafeToStop:
 		return errors.New(m.Reason)
 	}
@@ -116,10 +116,10 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 }
 
 type restartOrder struct {
-	Force bool `json:"force"` // although writes stop meanwhile
+	Force bool `json:"force"` // restart even if that interrupts writes
 }
 
-// Restart lets a member restart.
+// Restart asks a member to restart.
 func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) error {
 	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartOrder{Force: force})
 	if errors.Is(err, members.ErrEarlierRelease) {
@@ -128,12 +128,12 @@ func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) 
 	return err
 }
 
-// transferPatience is how long another member may take to become the leader before this one restarts.
+// transferTimeout limits the leadership transfer that precedes a restart.
 const transferPatience = 10 * time.Second
 
 var errEmbedded = errors.New("this server is a part of another program, which has to be restarted itself")
 
-// restartSelf restarts this server. If it leads, another member does before.
+// restartSelf restarts this server. If it is the leader, it transfers leadership first.
 func (p *Prober) restartSelf(ctx context.Context, o restartOrder) (any, error) {
 	if p.env.Restart == nil {
 		return nil, errEmbedded
@@ -151,13 +151,13 @@ func (p *Prober) restartSelf(ctx context.Context, o restartOrder) (any, error) {
 	return p.process(), p.env.Restart()
 }
 
-// Move is a change of leaders.
+// Move describes a leadership transfer.
 type Move struct {
 	From messages.ServerID `json:"from"`
-	To   messages.ServerID `json:"to"` // 0 in a question: the one that is furthest
+	To   messages.ServerID `json:"to"` // 0 in a request selects the most up-to-date voter
 }
 
-// MoveLeader lets another member lead, whoever leads now.
+// MoveLeader asks the current leader to transfer leadership.
 func (p *Prober) MoveLeader(ctx context.Context, to messages.ServerID) (Move, error) {
 	s, err := p.Standing()
 	if err != nil {

@@ -2,12 +2,12 @@ package probes
 
 import "sync"
 
-// shared finds something out for all who ask at about the same time. Whoever asks gets an answer that was begun after the question, so it
-// isn't older than the question; and however many ask, one search is under way and one waits.
+// shared coalesces concurrent calls of a function. Each caller gets the result of a run that started after its call, so the result is
+// never stale. At most one run is in progress and one is waiting, regardless of the number of callers.
 type shared[T any] struct {
 	mu   sync.Mutex
 	last *search[T]
-	next *search[T] // that hasn't begun; nil: there is none
+	next *search[T] // the run that has not started yet, or nil
 }
 
 type search[T any] struct {

@@ -15,24 +15,24 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Standing is how all members stand at one moment, as their leader sees them.
+// Standing is the state of all members at one moment, as seen by the leader.
 type Standing struct {
-	Leader  messages.ServerID `json:"leader"` // 0: a server that runs alone
+	Leader  messages.ServerID `json:"leader"` // 0 if standalone
 	Members []Member          `json:"members"`
 	// NoQuorum means that no quorum is in sync with the leader, which may therefore have been replaced.
 	NoQuorum bool `json:"no_quorum,omitempty"`
 }
 
-// Member is one of them.
+// Member is the state of one member.
 type Member struct {
 	ID         messages.ServerID `json:"id"`
 	Role       string            `json:"role"`             // participant or observer
-	InStep     bool              `json:"in_step"`          // it answers, and has all that was committed when it was asked
-	SafeToStop bool              `json:"safe_to_stop"`     // a quorum stays in step without it
-	Reason     string            `json:"reason,omitempty"` // why it is not
+	InStep     bool              `json:"in_step"`          // it responds and has everything that was committed when the check started
+	SafeToStop bool              `json:"safe_to_stop"`     // a quorum stays in sync without it
+	Reason     string            `json:"reason,omitempty"` // why it is not safe to stop
 }
 
-// member finds one; nil: there is none of that id.
+// member returns the member with the given id, or nil.
 func (s *Standing) member(id messages.ServerID) *Member {
 	for i := range s.Members {
 		if s.Members[i].ID == id {
@@ -42,7 +42,7 @@ func (s *Standing) member(id messages.ServerID) *Member {
 	return nil
 }
 
-// judge decides by the ensemble's own rule for quorums which members can be done without.
+// judge applies the ensemble's quorum rule to decide which members are safe to stop.
 func judge(m messages.Membership, leader messages.ServerID, inStep map[messages.ServerID]bool) (*Standing, error) {
 	rule, err := quorum.RuleOf(m)
 	if err != nil {
@@ -60,7 +60,7 @@ func judge(m messages.Membership, leader messages.ServerID, inStep map[messages.
 	return s, nil
 }
 
-// reason says why a member is needed, and who is missing.
+// reason explains why a member is needed and lists the voters that are not in sync.
 func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID) bool, inStep map[messages.ServerID]bool) string {
 	var left, missing []messages.ServerID
 	for _, v := range rule.Voters() {
@@ -83,7 +83,7 @@ func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID
 	return text
 }
 
-// servers names some: server 1, or servers 1, 2.
+// servers formats ids as "server 1" or "servers 1, 2".
 func servers(ids []messages.ServerID) string {
 	text := make([]string, len(ids))
 	for i, id := range ids {
@@ -96,26 +96,26 @@ func servers(ids []messages.ServerID) string {
 }
 
 const (
-	// stepPatience is how long learners may take to answer a heartbeat and to acknowledge what is committed.
+	// syncTimeout is how long learners may take to reply to a heartbeat and acknowledge the committed transactions.
 	stepPatience = 2 * time.Second
-	// confirmTimeout is the same for the second heartbeat, which goes to learners that have just answered.
+	// confirmTimeout is the timeout for the second heartbeat, which goes to learners that have just replied.
 	confirmTimeout = time.Second
-	// stepPoll is how often the leader's view of them is read. The leader renews it a little more often, so that a link that was closed
-	// before the question is not taken for one that answers.
+	// syncPollInterval is how often the leader's status of its learners is read. The leader refreshes it slightly more often, so a link
+	// that closed before the check is not mistaken for a responsive one.
 	stepPoll = 30 * time.Millisecond
 )
 
 var errNotLeading = errors.New("it does not lead")
 
-// asLeader asks this leader's learners. A server that runs alone has none, and nobody serves while it is away.
+// asLeader checks this leader's learners. A standalone server has none and is never safe to stop.
 func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	if _, member := p.env.Ensemble(); !member {
 		return &Standing{Members: []Member{{
 			Role: messages.Participant.String(), InStep: p.env.View() != nil, Reason: "it runs alone: nobody serves while it is away",
 		}}}, nil
 	}
-	// A learner may have answered the first heartbeat and gone silent while the leader waited for another one, and a leader that was
-	// suspended first reads what was sent long ago. So only learners that also answer a second heartbeat count.
+	// A learner may have replied to the first heartbeat and gone silent while the leader waited for another learner. Also, a leader that
+	// was suspended first reads messages that were sent long ago. So only learners that also reply to a second heartbeat count.
 	s, answered, err := p.heartbeat(ctx, stepPatience, nil)
 	if err == nil {
 		s, answered, err = p.heartbeat(ctx, confirmTimeout, answered)
@@ -123,7 +123,7 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range s.Learners { // a voter that does not log proposals is no part of a quorum
+	for _, l := range s.Learners { // a voter that does not log proposals cannot be part of a quorum
 		if m, _ := s.Members.Member(l.ID); m.Role == messages.Participant && (l.DiskFull || l.Observer) {
 			answered[l.ID] = false
 		}
@@ -131,17 +131,17 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	return judge(s.Members, s.ID, answered)
 }
 
-// heartbeat returns the members that are in sync, once all connected learners have answered a new heartbeat or the timeout has passed.
-// Unless among is nil, only those learners count.
+// heartbeat returns the members that are in sync, once all connected learners have replied to a new heartbeat or the timeout has
+// passed. If among is not nil, only those learners count.
 func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool,
 ) (s cluster.Status, inSync map[messages.ServerID]bool, err error) {
-	asked := p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader counts milliseconds
+	asked := p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader's timestamps have millisecond resolution
 	first, v := p.env.Board.Status(), p.env.View()
 	if v == nil || !leads(first) {
 		return s, nil, errNotLeading
 	}
 	committed := v.LastZxid()
-	// The heartbeat that answers a sync goes out at once. Nobody waits for this one's answer.
+	// A sync request makes the leader send a heartbeat immediately. The reply to the sync itself is ignored.
 	p.env.Runtime.System.Root.Send(v.Leader, &messages.SyncRequests{Items: []messages.SyncRequest{{}}})
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
@@ -172,8 +172,8 @@ func leads(s cluster.Status) bool {
 	return s.State == messages.Leading && s.Phase == zab.PhaseBroadcast
 }
 
-// followersInStep are the members that have answered since they were asked and have all that was committed then, and the leader. all:
-// each one that is connected is among them.
+// followersInSync returns the leader and the learners that have replied since the check started and have everything that was committed
+// then. all reports whether that includes every connected learner.
 func followersInStep(s cluster.Status, asked int64, committed messages.Zxid) (inStep map[messages.ServerID]bool, all bool) {
 	inStep, all = map[messages.ServerID]bool{s.ID: true}, true
 	for _, l := range s.Learners {
@@ -183,7 +183,7 @@ func followersInStep(s cluster.Status, asked int64, committed messages.Zxid) (in
 	return inStep, all
 }
 
-// Standing finds the leader and asks it how all members stand.
+// Standing finds the leader and asks it for the state of all members.
 func (p *Prober) Standing() (*Standing, error) {
 	found := p.standing.get(func() standingFound {
 		ctx, cancel := context.WithTimeout(context.Background(), askPatience)
@@ -199,7 +199,7 @@ func (p *Prober) Standing() (*Standing, error) {
 	return found.s, found.err
 }
 
-// lasting is an error that doesn't pass by itself within a moment. After a change of leaders the others do.
+// permanentError is an error that a prompt retry cannot fix. Other errors usually clear shortly after a leader change.
 type lasting struct{ error }
 
 const (
@@ -213,9 +213,10 @@ type standingFound struct {
 }
 
 const (
-	// askPatience is how long the leader may take to answer.
+	// leaderTimeout is how long the leader may take to respond.
 	askPatience = stepPatience + 3*time.Second
-	// processPatience is how long all members may take to tell of themselves, which is at once. Who is gone without a trace takes longer.
+	// processTimeout is how long the members may take to report on themselves. They normally respond immediately, so it only limits the
+	// wait for unreachable ones.
 	processPatience = time.Second
 )
 
@@ -227,7 +228,7 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 	if s.State != messages.Looking {
 		return p.askLeader(ctx, s.Leader)
 	}
-	// This server may be the one that is lost, while the others have a leader.
+	// This server may be cut off while the others have a leader.
 	for _, other := range p.processes(ctx) {
 		if leader := other.Value.Leader; other.Err == nil && leader != 0 {
 			return p.askLeader(ctx, leader)

@@ -10,13 +10,13 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestJudge: who can be done without is up to the ensemble's own rule for quorums.
+// TestJudge checks that the ensemble's quorum rule decides which members are safe to stop.
 func TestJudge(t *testing.T) {
 	const three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
 	for _, c := range []struct {
 		name, members string
 		inStep, safe  []messages.ServerID
-		says          string // of the first one that is needed
+		says          string // expected in the reason of the first member that is not safe to stop
 	}{
 		{"all in step", three, []messages.ServerID{1, 2, 3}, []messages.ServerID{1, 2, 3}, ""},
 		{"one is missing", three, []messages.ServerID{1, 2}, []messages.ServerID{3},
@@ -60,7 +60,7 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-// TestInStep: a learner counts if it has answered since it was asked and has what was committed then.
+// TestInSync checks that a learner counts only if it has replied since the check started and has everything that was committed then.
 func TestInStep(t *testing.T) {
 	const asked, committed = 5000, 100
 	learner := func(id messages.ServerID, synced bool, heard int64, acked messages.Zxid) zab.LearnerStatus {
@@ -73,14 +73,14 @@ func TestInStep(t *testing.T) {
 	}
 	s.Learners = []zab.LearnerStatus{
 		learner(2, false, asked, committed), learner(3, true, asked-1, committed), learner(4, true, asked, committed-1),
-		{ID: 5, Synced: true, HeardUs: asked, Observer: true}, // it acknowledges nothing
+		{ID: 5, Synced: true, HeardUs: asked, Observer: true}, // observers send no acknowledgments
 	}
 	if got, all := followersInStep(s, asked, committed); all || got[2] || got[3] || got[4] || !got[5] {
 		t.Errorf("%v, all %v", got, all)
 	}
 }
 
-// TestOrder: first who isn't ready or behind, last who leads.
+// TestOrder checks that unready and lagging members come first and the leader last.
 func TestOrder(t *testing.T) {
 	member := func(id messages.ServerID, ready, inStep bool) Planned {
 		return Planned{Member: Member{ID: id, InStep: inStep}, Ready: ready}

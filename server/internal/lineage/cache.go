@@ -15,14 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// Suffix ends the names of backups.
+// Suffix is the file name extension of backups.
 const Suffix = ".backup"
 
 // Backup is a backup file.
 type Backup struct {
 	Path      string
 	Info      backup.Info
-	directory messages.DirectoryID // of the server that took it
+	directory messages.DirectoryID // the data directory of the server that took it
 }
 
 // Cache keeps what was read from a backup directory, so that repeated scans open only new files. The zero value is empty. Only one
@@ -38,8 +38,8 @@ type cachedBackup struct {
 	stat disk.FileInfo
 }
 
-// Backups lists the backups of all ensembles in a directory, sorted by zxid. unreadable has the errors of other files with their
-// suffix. A missing directory is empty.
+// Backups lists the backups of all ensembles in a directory, sorted by zxid. unreadable holds the errors for files that have the backup
+// suffix but cannot be read. A missing directory counts as empty.
 func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []error, err error) {
 	names, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -20,16 +20,16 @@ type Cursor struct {
 // Cursor returns a cursor at zxid 0. The caller must close it.
 func (h *History) Cursor() *Cursor { return &Cursor{h: h} }
 
-// At returns the position: the zxid of the last record, or that of the last MoveTo.
+// At returns the position: the zxid of the last record read, or the zxid last passed to MoveTo.
 func (c *Cursor) At() messages.Zxid { return c.at }
 
-// MoveTo continues after a zxid.
+// MoveTo positions the cursor after a zxid.
 func (c *Cursor) MoveTo(zxid messages.Zxid) {
 	c.Close()
 	c.at, c.damage = zxid, nil
 }
 
-// Damage returns the error that a log with records up to the position had at that point, or nil.
+// Damage returns the read error that stopped the cursor at its position, or nil.
 func (c *Cursor) Damage() error { return c.damage }
 
 // Next returns the record that directly follows the position, valid until the next call. It returns false at the end, at a restore
@@ -78,7 +78,8 @@ func (c *Cursor) enter(l *Log) (rec txnlog.Record, err error) {
 	if zxid == c.at+1 || atSegmentStart {
 		return rec, nil
 	}
-	// By its zxid, the first record of an epoch could follow anything. It follows the position only if this log has that record too.
+	// Judging by its zxid alone, the first record of an epoch could follow any record. It follows the position only if this log also
+	// contains the record at the position.
 	_, found, err := txnlog.Find(l.fs, l.Dir, uint64(l.Directory), uint64(c.at))
 	if err == nil && !found {
 		err = io.EOF

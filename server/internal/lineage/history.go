@@ -20,12 +20,12 @@ const Unlimited = ^messages.Zxid(0)
 // Options specify where the files are, and which state they must lead to.
 type Options struct {
 	FS    disk.FS
-	Store *persistence.Store // nil: Dir alone, which must not be shared by several ensembles
-	Dir   string             // the backup directory; "": none
+	Store *persistence.Store // if nil, only Dir is used, which then must not be shared by several ensembles
+	Dir   string             // the backup directory; empty if there is none
 	Upto  messages.Zxid      // the last transaction that the server has applied; ignored without a Store
 	// Tree is the present state, which names the last recovery. If it is nil, the newest recovery in the files is assumed.
 	Tree *tree.Shared
-	// FromLeader are the timelines as the leader knows them. They take precedence over this server's files.
+	// FromLeader holds the timelines known to the leader. They take precedence over this server's files.
 	FromLeader []backup.Timeline
 	Cache      *Cache // may be nil
 }
@@ -41,7 +41,7 @@ type History struct {
 
 	o        Options
 	ensemble messages.EnsembleID
-	saved    label         // in the data directory
+	saved    label         // the label in the data directory
 	floor    messages.Zxid // the ancestry of earlier zxids is unknown
 	ownCopy  string        // the directory for copies of Own
 }
@@ -50,11 +50,11 @@ type History struct {
 type Base struct {
 	Path   string
 	Zxid   messages.Zxid
-	Time   time.Time // no transaction in it is later, as far as the servers' clocks agree
-	Backup bool      // false: it is one of the server's snapshots
+	Time   time.Time // no transaction in it is later, assuming that the servers' clocks agree
+	Backup bool      // false for one of the server's snapshots
 }
 
-// Open scans the files. A caller that goes on to read them must hold the Store, so that they are not purged.
+// Open scans the files. A caller that reads them afterward must hold the Store, so that they are not purged.
 func Open(o Options) (*History, error) {
 	if o.Cache == nil {
 		o.Cache = &Cache{}

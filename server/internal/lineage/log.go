@@ -26,11 +26,11 @@ type Segment struct {
 	First messages.Zxid
 
 	prev, chain      messages.Zxid // from the header: the state before First, and the last record of the preceding file
-	last             messages.Zxid // of a log's newest file, once it has been read
+	last             messages.Zxid // cached for a log's newest file
 	compared, shared bool          // the result of endsInOwnLog
 }
 
-// span is the zxids in (after, upto].
+// span is the range of zxids (after, upto].
 type span struct{ after, upto messages.Zxid }
 
 // Last returns the last zxid of segment i, or a later one if the next segment is missing. It is 0 if the file cannot be read.
@@ -57,9 +57,9 @@ func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
 		!slices.ContainsFunc(l.unconfirmed, func(s span) bool { return s.after < zxid && zxid <= s.upto })
 }
 
-// findUnconfirmed finds the records that may never have been committed. A member that catches up by a snapshot can keep its old log,
-// including the proposals at its end. These records are committed only if a later state of the same epoch is known to be. Records of
-// earlier epochs were committed before that epoch started.
+// findUnconfirmed finds the records that may never have been committed. A member that catches up from a snapshot can keep its old log,
+// including the proposals at its end. These records count as committed only if a later state of the same epoch is known to be
+// committed. Records of earlier epochs were committed before that epoch started.
 func (h *History) findUnconfirmed(l *Log) {
 	jump := func(from, to messages.Zxid) {
 		confirmed := messages.MakeZxid(from.Epoch(), 0)
@@ -84,7 +84,7 @@ func (h *History) findUnconfirmed(l *Log) {
 			jump(s.chain, s.prev)
 		}
 	}
-	// No header shows the jump while nothing has been logged after the snapshot.
+	// Until a record is logged after the snapshot, no segment header shows the jump.
 	if n := len(l.Segments); l == h.Own && n > 0 && len(h.Bases) > 0 {
 		newest := h.Bases[len(h.Bases)-1].Zxid
 		if (isRestore(newest) || newest.Epoch() > l.Segments[n-1].First.Epoch()) && l.Last(n-1) < newest {

@@ -19,7 +19,7 @@ import (
 
 const (
 	logsName  = "log"       // in the backup directory; it has a subdirectory for each data directory
-	labelName = "timelines" // in each of those, and in the data directory
+	labelName = "timelines" // in each of those subdirectories, and in the data directory
 	maxLabel  = 4 << 20     // bytes
 )
 
@@ -43,7 +43,7 @@ func readLabel(fsys disk.FS, dir string) (label, error) {
 	return l, nil
 }
 
-// replaceLabel writes next unless it says the same as old.
+// replaceLabel writes next unless it is equivalent to old.
 func replaceLabel(fsys disk.FS, dir string, old, next label) error {
 	if old.Ensemble == next.Ensemble && slices.Equal(old.Timelines, next.Timelines) {
 		return nil
@@ -58,7 +58,7 @@ func replaceLabel(fsys disk.FS, dir string, old, next label) error {
 	return disk.WriteFileAtomic(fsys, path.Join(dir, labelName), append(text, '\n'))
 }
 
-// readSaved returns the label in the data directory, unless it was left by other data.
+// readSaved returns the label in the data directory, unless it belongs to a different database or ensemble.
 func (h *History) readSaved() label {
 	dir := h.o.Store.Dir()
 	l, err := readLabel(h.o.FS, dir.EpochDir)
@@ -95,7 +95,7 @@ func (h *History) openDirectory() error {
 	if h.o.Dir == "" {
 		return nil
 	}
-	backups, _, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // another backup may do for one that cannot be read
+	backups, _, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // an unreadable backup is not fatal, because another one may suffice
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (h *History) openDirectory() error {
 	h.Foreign = len(backups) - len(h.Backups)
 	if h.Own != nil {
 		h.ownCopy = path.Join(h.o.Dir, logsName, h.Own.Directory.String())
-		if !ours[h.Own.Directory] { // the data directory has archived logs for another ensemble before
+		if !ours[h.Own.Directory] { // this data directory previously archived logs for another ensemble
 			h.ownCopy += "-" + h.ensemble.String()
 		}
 	}
@@ -145,7 +145,7 @@ func (h *History) listArchived() (logs []*Log, err error) {
 		switch {
 		case err == nil:
 			logs = append(logs, l)
-		case h.Own != nil && l.Directory == h.Own.Directory: // others may belong to another user
+		case h.Own != nil && l.Directory == h.Own.Directory: // other logs may belong to another user
 			return nil, err
 		}
 	}
@@ -168,9 +168,9 @@ func soleEnsemble(dir string, backups []Backup, logs []*Log) (messages.EnsembleI
 	return ids[len(ids)-1], nil
 }
 
-// directories returns the data directories whose files without an ensemble id provably belong to this ensemble: the server's own, those
-// of admitted members, and those whose archived log is labelled with our id or ends with a record of the server's own log. A label of
-// another ensemble overrides all of these.
+// directories returns the data directories whose files provably belong to this ensemble even without an ensemble id. These are the
+// server's own, those of admitted members, and those whose archived log is labeled with our id or ends with a record of the server's
+// own log. A label of another ensemble overrides all of these.
 func (h *History) directories(logs []*Log) map[messages.DirectoryID]bool {
 	ours := map[messages.DirectoryID]bool{}
 	if h.o.Store != nil {

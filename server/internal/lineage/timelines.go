@@ -10,9 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Zxids only rise along a line of ancestry, and within an epoch a zxid names one transaction. A branch therefore arises only at a
-// recovery: the lost members may have committed, archived and backed up transactions between the fork and the recovery's epoch. The
-// present tree names the last recovery, and each earlier one is the newest that precedes the fork of the next.
+// Zxids only increase along a line of ancestry, and within an epoch a zxid identifies one transaction. A branch therefore arises only
+// at a recovery: the lost members may have committed, archived and backed up transactions between the fork and the recovery's epoch.
+// The present tree records the last recovery, and each earlier one is the newest that precedes the fork of the next.
 //
 // Timelines come from labels and backup headers where these exist. Otherwise they are derived from snapshots and logs, because earlier
 // releases recovered and restored without recording them.
@@ -101,7 +101,7 @@ func (h *History) findRecoveries(recorded []backup.Timeline) (unexplained messag
 	return unexplained, nil
 }
 
-// newestKnown returns a zxid in the newest timeline of which the files have a trace.
+// newestKnown returns a zxid in the newest timeline that appears in the files.
 func (h *History) newestKnown(recorded []backup.Timeline) (newest messages.Zxid) {
 	if h.o.Upto != Unlimited {
 		return h.o.Upto
@@ -183,7 +183,7 @@ func markIn(txn []byte) *messages.RecoveryMark {
 	return mark
 }
 
-// sharedUpto returns the last zxid that a file with these timelines has in common with our line, as far as they show it.
+// sharedUpto returns the last zxid that a file with these timelines shares with this server's ancestry, as far as the timelines show.
 func (h *History) sharedUpto(timelines []backup.Timeline) messages.Zxid {
 	for _, t := range timelines {
 		ours := lastRecovery(h.Timelines, t.Start).Start
@@ -194,7 +194,7 @@ func (h *History) sharedUpto(timelines []backup.Timeline) messages.Zxid {
 	return Unlimited
 }
 
-// findRestores adds the restores to Timelines, which must have the recoveries.
+// findRestores adds the restores to Timelines, which must already contain the recoveries.
 func (h *History) findRestores(recorded [][]backup.Timeline) {
 	restores := map[messages.Zxid]backup.Timeline{}
 	add := func(t backup.Timeline) {

@@ -17,16 +17,16 @@ const stopTimeout = 10 * time.Second
 type Options struct {
 	// Name is the actor's kind in logs, in metrics and for engine.World.Wrap.
 	Name string
-	// Interval is the pause between the end of one run and the start of the next.
+	// Interval is the time between the end of one run and the start of the next.
 	Interval time.Duration
-	// Immediately starts the first run without that pause.
+	// Immediately starts the first run without waiting for Interval.
 	Immediately bool
 	// Run does the work once. Runs never overlap, and Stop cancels ctx. State that Run keeps survives a panic, so it must release
 	// its locks with defer.
 	Run func(ctx context.Context)
 }
 
-// Task is a started task. Any goroutine may use it.
+// Task is a started task. It is safe for concurrent use.
 type Task struct {
 	o       Options
 	rt      *engine.Runtime
@@ -36,7 +36,7 @@ type Task struct {
 	running chan struct{} // holds a token during a run
 
 	mu    sync.Mutex
-	timer engine.Timer // of the next run
+	timer engine.Timer // fires the next run
 }
 
 // tick starts a run.
