@@ -28,9 +28,9 @@ func endText(e tlsconfig.Expiry, now time.Time) string {
 	left := e.Ends.Sub(now)
 	switch {
 	case left < 0:
-		return fmt.Sprintf("%v: %s has ended, and no new connection is made: renew the file", e.What, e.File)
+		return fmt.Sprintf("%v: %s has expired, so new connections fail: renew the file", e.What, e.File)
 	case e.What != tlsconfig.ErrCRL && left < endsSoon: // CRLs are reissued every few days
-		return fmt.Sprintf("%v: %s ends in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
+		return fmt.Sprintf("%v: %s expires in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
 	}
 	return ""
 }
@@ -39,9 +39,10 @@ func endText(e tlsconfig.Expiry, now time.Time) string {
 func (s *Server) certificatesRead(component string) func(error) {
 	return func(err error) {
 		if err != nil {
-			s.log.Error().Str("component", component).Err(err).Msg("changed files of certificates can't be used: new connections have the old ones")
+			s.log.Error().Str("component", component).Err(err).Msg("failed to reload the changed certificate files; new connections use the " +
+				"previous certificates")
 			return
 		}
-		s.log.Info().Str("component", component).Msg("changed files of certificates were read: new connections have them")
+		s.log.Info().Str("component", component).Msg("reloaded the changed certificate files; new connections use them")
 	}
 }

@@ -15,7 +15,7 @@ func TestEndsOfCertificatesAreTold(t *testing.T) {
 		left time.Duration
 		want string
 	}{
-		{tlsconfig.ErrKey, 31 * 24 * time.Hour, ""}, {tlsconfig.ErrKey, 49 * time.Hour, "/d/file ends in 2 days"},
+		{tlsconfig.ErrKey, 31 * 24 * time.Hour, ""}, {tlsconfig.ErrKey, 49 * time.Hour, "/d/file expires in 2 days"},
 		{tlsconfig.ErrTrust, -time.Hour, "/d/file has ended"}, {tlsconfig.ErrCRL, time.Hour, ""}, {tlsconfig.ErrCRL, -time.Hour, "has ended"},
 	} {
 		got := endText(tlsconfig.Expiry{What: c.what, File: "/d/file", Ends: now.Add(c.left)}, now)

@@ -22,7 +22,7 @@ func (s *Server) handshakeFailed(client string, err error) {
 	}
 	reason, text := handshakeWords(err)
 	engine.Limited(s.runtime).On(&s.log, zerolog.WarnLevel, "TLS handshake, "+reason).Str("component", "listener").Str("client", client).
-		Msg("a client was not let in over TLS: " + text)
+		Msg("client TLS handshake failed: " + text)
 }
 
 // describeHandshakeError explains why a handshake failed. reason is a stable key for the cause, used to rate-limit the log.
@@ -32,24 +32,24 @@ func handshakeWords(err error) (reason, text string) {
 	said := err.Error()
 	switch has := func(words string) bool { return strings.Contains(said, words) }; {
 	case errors.Is(err, engine.ErrNoTLS):
-		return "plaintext", "it doesn't speak TLS, and secureClientPort is for that alone: let it connect to clientPort, turn TLS on in it, " +
-			"or set client.portUnification=true and let it connect there"
+		return "plaintext", "the client does not use TLS, which secureClientPort requires: connect it to clientPort, enable TLS in the client, " +
+			"or set client.portUnification=true to accept both protocols on clientPort"
 	case errors.Is(err, engine.ErrHandshakes):
-		return "too many", said + " (netty.server.outstandingHandshake.limit), this one for the longest time"
+		return "too many", said + " (netty.server.outstandingHandshake.limit); closed the one that had waited longest"
 	case has("didn't provide a certificate"):
-		return "no certificate", "it shows no certificate, which ssl.clientAuth=need demands: give it a key store, or set ssl.clientAuth=want " +
-			"or none"
+		return "no certificate", "the client presented no certificate, which ssl.clientAuth=need requires: give the client a key store, or set " +
+			"ssl.clientAuth=want or none"
 	case errors.As(err, &unknown):
-		return "unknown authority", "its certificate is of an authority that isn't in ssl.trustStore.location: " + said
+		return "unknown authority", "the client certificate was issued by a CA that is not in ssl.trustStore.location: " + said
 	case errors.As(err, &remote) && remote.Op == "remote error", has("bad record MAC"): // OpenSSL sends its last alert unencrypted
-		return "rejected", "it rejects this server: " + said + "; look whether it trusts the authority of ssl.keyStore.location, and whether " +
-			"the certificate names the host that it connects to"
+		return "rejected", "the client rejected this server: " + said + "; check that it trusts the CA of ssl.keyStore.location and that " +
+			"the certificate is valid for the host name that it connects to"
 	case has("unsupported versions"), has("protocol version"):
-		return "versions", "no version of TLS is spoken by both (ssl.enabledProtocols): " + said
+		return "versions", "no TLS version in common with the client (ssl.enabledProtocols): " + said
 	case has("cipher suite"):
-		return "ciphers", "no cipher suite is known to both (ssl.ciphersuites): " + said
+		return "ciphers", "no cipher suite in common with the client (ssl.ciphersuites): " + said
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET):
-		return "hung up", "it closed the connection in the handshake; it may not trust the certificate of ssl.keyStore.location"
+		return "hung up", "the client closed the connection during the handshake; it may not trust the certificate in ssl.keyStore.location"
 	}
 	return "other", said
 }

@@ -96,7 +96,7 @@ func (p *clientPorts) Close() {
 // Move moves the plaintext port to another address. See clientPort.Move.
 func (p *clientPorts) Move(address string) error {
 	if p.plain == nil {
-		return errors.New("there is no port for clients without TLS that could be moved: restart this server to open one")
+		return errors.New("there is no plaintext client port to move: restart this server to open one")
 	}
 	return p.plain.Move(address)
 }

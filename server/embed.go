@@ -52,7 +52,7 @@ const embedTries = 10
 // Embed starts what o says and returns when all of it serves, or with the reason why it can't. Stop ends it.
 func Embed(ctx context.Context, o EmbedOptions) (*Embedded, error) {
 	if o.Servers < 0 || o.Observers < 0 || o.Servers+o.Observers > messages.MaxServerID {
-		return nil, fmt.Errorf("%d servers and %d observers: allowed are 0 or more of each, %d together",
+		return nil, fmt.Errorf("invalid size of %d servers and %d observers: neither may be negative, and the total must be at most %d",
 			o.Servers, o.Observers, messages.MaxServerID)
 	}
 	o.Servers = max(o.Servers, 1)
@@ -169,7 +169,7 @@ func (e *Embedded) begin(ctx context.Context, n int) error {
 func (e *Embedded) await(ctx context.Context, n int) error {
 	s := e.Server(n)
 	if s == nil {
-		return fmt.Errorf("server %d was stopped before it served", n)
+		return fmt.Errorf("server %d was stopped before it started serving", n)
 	}
 	select {
 	case <-s.Ready():
@@ -177,7 +177,7 @@ func (e *Embedded) await(ctx context.Context, n int) error {
 	case err := <-s.Failed():
 		return fmt.Errorf("server %d: %w", n, err)
 	case <-ctx.Done():
-		return fmt.Errorf("server %d does not serve yet: %w", n, ctx.Err())
+		return fmt.Errorf("server %d is not serving yet: %w", n, ctx.Err())
 	}
 }
 
@@ -234,7 +234,7 @@ func (e *Embedded) StopServer(n int) {
 // StartServer starts a server that was stopped, and returns when it serves.
 func (e *Embedded) StartServer(ctx context.Context, n int) error {
 	if e.Server(n) != nil {
-		return fmt.Errorf("server %d runs", n)
+		return fmt.Errorf("server %d is already running", n)
 	}
 	if err := e.begin(ctx, n); err != nil {
 		return err

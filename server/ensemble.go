@@ -71,7 +71,7 @@ func (s *Server) openQuorumPorts() error {
 		return nil // the peer opens them when this server is made a member
 	}
 	if !ok {
-		return fmt.Errorf("this server's id is %d, but there is no server.%d line: it must be added to the configuration",
+		return fmt.Errorf("this server's id is %d, but the configuration has no server.%d line: add one",
 			s.config.Ensemble.MyID, s.config.Ensemble.MyID)
 	}
 	a := self.Addresses[0]
@@ -86,8 +86,8 @@ func (s *Server) openQuorumPorts() error {
 		var unknown *net.DNSError
 		switch {
 		case errors.As(err, &unknown):
-			s.log.Warn().Str("component", "peer").Err(err).Msg(key + ": this server's own host can't be resolved, so that no other server " +
-				"reaches it; trying again each second (quorumListenOnAllIPs=true would do without)")
+			s.log.Warn().Str("component", "peer").Err(err).Msg(key + ": cannot resolve this server's own host name, so other servers " +
+				"cannot reach it; retrying every second (quorumListenOnAllIPs=true avoids the lookup)")
 			return nil, nil
 		case err != nil:
 			return nil, config.ListenError(key, address, err)
@@ -100,7 +100,7 @@ func (s *Server) openQuorumPorts() error {
 	}
 	s.ports.election, err = open(a.ElectionPort)
 	if errors.Is(err, syscall.EADDRINUSE) && s.electionTries() != 1 {
-		s.log.Warn().Str("component", "peer").Err(err).Msg("trying again each second (electionPortBindRetry)")
+		s.log.Warn().Str("component", "peer").Err(err).Msg("failed to bind the election port; retrying every second (electionPortBindRetry)")
 		return nil
 	}
 	return err
@@ -170,7 +170,7 @@ func (s *Server) memberHosts() (hosts []string) {
 func (s *Server) startPeer(reg *auth.Registry) (err error) {
 	var incarnation [4]byte
 	if _, err := io.ReadFull(s.o.Random, incarnation[:]); err != nil {
-		return fmt.Errorf("draw an incarnation: %w", err)
+		return fmt.Errorf("generate an incarnation number: %w", err)
 	}
 	c, e := s.config, &s.config.Ensemble
 	keeps, votes := c.KeepsPlace()
@@ -256,7 +256,7 @@ func (s *Server) membershipFiles() (cluster.MembershipFiles, error) {
 		return nil, nil // it never had one
 	}
 	if errors.Is(err, config.ErrNoMembershipFile) {
-		s.log.Warn().Err(err).Msg("changes of members are kept in the data folder alone")
+		s.log.Warn().Err(err).Msg("membership changes are stored only in the data directory")
 		return nil, nil
 	}
 	if err != nil {
@@ -303,7 +303,7 @@ func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
-			return fmt.Errorf("the successor did not lead in time: %w", ctx.Err())
+			return fmt.Errorf("timed out waiting for the successor to become leader: %w", ctx.Err())
 		}
 	}
 }
@@ -323,6 +323,6 @@ func (s *Server) transferLeadership() {
 	ctx, cancel := context.WithTimeout(context.Background(), transferPatience)
 	defer cancel()
 	if err := s.MoveLeader(ctx, 0); err != nil {
-		s.log.Info().Str("component", "peer").Msg("leadership was not transferred before the stop: " + err.Error())
+		s.log.Info().Str("component", "peer").Msg("failed to transfer leadership before shutdown: " + err.Error())
 	}
 }

@@ -48,10 +48,10 @@ func (s *Server) loadFollowing() error {
 	log := s.log.With().Str("component", "peer").Logger()
 	switch {
 	case mark.State == persistence.FollowingOver && configured:
-		log.Info().Stringer("zxid", mark.Zxid).Msg("followZookeeper has no effect any more, because this server has taken over: remove it")
+		log.Info().Stringer("zxid", mark.Zxid).Msg("followZookeeper is ignored because this server has already taken over; remove the setting")
 	case mark.State == persistence.FollowingCopy && !configured, mark.State == persistence.FollowingDiffers && !configured:
-		return s.config.Wrong("followZookeeper", fmt.Sprintf("must be set: the data in %s are a copy of a ZooKeeper's that nobody has taken "+
-			"over from. Set it and run troupe takeover, or move that folder away", s.store.Dir().EpochDir))
+		return s.config.Wrong("followZookeeper", fmt.Sprintf("must be set: %s holds a copy of a ZooKeeper ensemble's data, and no takeover has "+
+			"happened. Set it and run troupe takeover, or move that directory away", s.store.Dir().EpochDir))
 	}
 	s.following.active = configured && mark.State != persistence.FollowingOver
 	if !s.asMember() {
@@ -59,7 +59,7 @@ func (s *Server) loadFollowing() error {
 	}
 	if s.following.active && s.options.LocalSessions {
 		s.options.LocalSessions = false
-		log.Warn().Msg("localSessionsEnabled has no effect while this server follows ZooKeeper, which can't know such sessions")
+		log.Warn().Msg("localSessionsEnabled is ignored while this server follows ZooKeeper, because ZooKeeper cannot know about such sessions")
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (s *Server) identifyStandalone() error {
 	identity.Roster = messages.Roster{Ensemble: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), CreatedMs: s.o.Clock.WallMs()}
 	err := s.store.SetIdentity(identity)
 	if errors.Is(err, disk.ErrFull) {
-		s.log.Warn().Err(err).Msg("failed to store an ensemble id; backups have none until the next start")
+		s.log.Warn().Err(err).Msg("failed to store an ensemble id; backups will have no id until the next start")
 		return nil
 	}
 	return err

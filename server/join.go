@@ -65,7 +65,7 @@ func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
 	j.BootstrapExpect = c.BootstrapExpect
 	text := []byte(j.Text(m))
 	if err := rememberEnsemble(o, id, m.Version == 0, text); err != nil {
-		return nil, fmt.Errorf("remember the ensemble in %s: %w", o.Config.Data.Dir, err)
+		return nil, fmt.Errorf("store the ensemble membership in %s: %w", o.Config.Data.Dir, err)
 	}
 	return text, nil
 }
@@ -158,7 +158,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 func (s *Server) process() (uint64, error) {
 	var b [8]byte
 	if _, err := io.ReadFull(s.o.Random, b[:]); err != nil {
-		return 0, fmt.Errorf("draw the number of this process: %w", err)
+		return 0, fmt.Errorf("generate a process identifier: %w", err)
 	}
 	return binary.BigEndian.Uint64(b[:]) | 1, nil
 }
@@ -198,7 +198,7 @@ func (s *Server) seed() (string, error) {
 	if s.o.Restore != "" {
 		t, _, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
 		if err != nil {
-			return "", fmt.Errorf("begin with a backup: %w", err)
+			return "", fmt.Errorf("start from a backup: %w", err)
 		}
 		return fmt.Sprintf("backup %v %v", t.LastZxid(), t.Digest()), nil
 	}
@@ -253,7 +253,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 	if name == "" {
 		var err error
 		if name, err = os.Hostname(); err != nil {
-			return "", fmt.Errorf("find this server's host name, or set join.address: %w", err)
+			return "", fmt.Errorf("determine this server's host name (or set join.address): %w", err)
 		}
 	}
 	log := s.log.With().Str("component", "join").Logger()
@@ -262,7 +262,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 		addresses, err := net.DefaultResolver.LookupHost(ctx, name)
 		if err == nil {
 			if outside && slices.ContainsFunc(addresses, local) {
-				log.Warn().Msgf("%s is %s here, where no other machine reaches this server: set join.address, or quorumListenOnAllIPs=true",
+				log.Warn().Msgf("%s resolves to %s here, which other machines cannot reach: set join.address or quorumListenOnAllIPs=true",
 					name, addresses[0])
 			}
 			if host == "" {
@@ -270,11 +270,11 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 			}
 			return name, nil
 		}
-		said.Say(&log, time.Since(s.started).Milliseconds(), "this server's own name has no address yet: "+err.Error())
+		said.Say(&log, time.Since(s.started).Milliseconds(), "this server's own host name does not resolve yet: "+err.Error())
 		select {
 		case <-time.After(ownNamePause):
 		case <-ctx.Done():
-			return "", fmt.Errorf("resolve this server's own name: %w", err)
+			return "", fmt.Errorf("resolve this server's own host name: %w", err)
 		}
 	}
 }

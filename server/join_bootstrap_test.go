@@ -76,12 +76,12 @@ func TestFounderLosesItsDisk(t *testing.T) {
 		delete(j.keys, "bootstrapExpect")
 	}
 	first.fs, first.keys["bootstrapExpect"] = disk.NewMemFS(), "3"
-	first.waitsFor("1 of 3 servers have met", first.place())
+	first.waitsFor("found 1 of 3 servers", first.place())
 
 	if err := list[1].launch(t.Context(), first.place()); err != nil {
 		t.Fatal(err)
 	}
-	first.waitsFor("knows no leader", first.place())
+	first.waitsFor("currently has no leader", first.place())
 
 	delete(first.keys, "bootstrapExpect") // the first host now listens, and learns the members' addresses when they dial it
 	mustStartAll(t, []*joiner{first, list[2]}, first.place())

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-var errNotJoined = errors.New("this server has no ensemble yet: call Join first, and make it from what that returns")
+var errNotJoined = errors.New("this server has no ensemble yet: call Join first and pass the options that it returns to New")
 
 // newCalls creates the Calls of a server that has no id and knows no members yet.
 func newCalls(self messages.ServerID) *members.Calls { return members.New(members.Options{Self: self}) }
@@ -99,7 +99,7 @@ func (s *Server) formerMembers() messages.Membership {
 func (s *Server) changeMembers(ctx context.Context, c messages.MembershipChange) error {
 	v := s.view.Load()
 	if v == nil || v.Role != stage.RoleLeader {
-		return errors.New("this server does not lead any more")
+		return errors.New("this server is no longer the leader")
 	}
 	type outcome struct {
 		version messages.Zxid
@@ -113,7 +113,7 @@ func (s *Server) changeMembers(ctx context.Context, c messages.MembershipChange)
 	select {
 	case next = <-begun:
 	case <-ctx.Done():
-		return fmt.Errorf("the leader's prep does not answer: %w", ctx.Err())
+		return fmt.Errorf("the leader's prep stage did not reply: %w", ctx.Err())
 	}
 	if next.err != nil {
 		return next.err
@@ -124,7 +124,7 @@ func (s *Server) changeMembers(ctx context.Context, c messages.MembershipChange)
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
-			return fmt.Errorf("the change of members %v is not in effect yet: %w", next.version, ctx.Err())
+			return fmt.Errorf("reconfiguration %v is not in effect yet: %w", next.version, ctx.Err())
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ func (s *Server) answerProbes(reason func() string) (stop func()) {
 		if !lives[r.URL.Path] {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		text := "waits for its ensemble" // troupe status matches the prefix "wait"
+		text := "waiting to join an ensemble" // troupe status matches the prefix "wait"
 		if why := reason(); why != "" && !lives[r.URL.Path] {
 			text += ": " + why
 		}

@@ -361,7 +361,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 
 	spare.keys["myid"] = "3"
 	err := spare.start(t.Context(), first.place())
-	if err == nil || !strings.Contains(err.Error(), "server 3 is there and answers") {
+	if err == nil || !strings.Contains(err.Error(), "server 3 is already running") {
 		t.Fatalf("the place of a member that answers: %v", err)
 	}
 	third.stop()

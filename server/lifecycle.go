@@ -49,7 +49,7 @@ func (s *Server) stop() {
 	}
 	if s.store != nil {
 		if err := s.store.Close(); err != nil {
-			s.log.Warn().Err(err).Msg("unlocking the data folder failed")
+			s.log.Warn().Err(err).Msg("failed to unlock the data directory")
 		}
 	}
 }
@@ -73,7 +73,7 @@ func (s *Server) stopActor(pid *actor.PID) {
 	select {
 	case <-gone:
 	case <-time.After(stopPatience):
-		s.log.Warn().Str("actor", pid.Id).Dur("after", stopPatience).Msg("an actor didn't stop in time and is left behind")
+		s.log.Warn().Str("actor", pid.Id).Dur("after", stopPatience).Msg("an actor did not stop in time and was abandoned")
 		s.runtime.System.Root.Stop(watcher)
 	}
 }

@@ -72,7 +72,7 @@ func openLog(c config.Logging, now func() time.Time) (*logOutput, error) {
 	l.out.Report(func(lines int, cause error) []byte {
 		line.Reset()
 		lost := Component(reporter, "log")
-		lost.Warn().Int("lines", lines).Err(cause).Msg("lines of this log are missing here")
+		lost.Warn().Int("lines", lines).Err(cause).Msg("log lines were dropped here")
 		return line.Bytes()
 	})
 	l.logger, err = NewLogger(io.MultiWriter(l.out, &l.recent), c, terminal, now)
@@ -83,7 +83,7 @@ func openLogFile(name string) (*os.File, error) {
 	// 0640: the log names clients and paths, which is nothing for other users of the machine.
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 	if err != nil {
-		return nil, fmt.Errorf("log.file: can't open %s for appending: %w", name, err)
+		return nil, fmt.Errorf("log.file: cannot open %s for appending: %w", name, err)
 	}
 	return f, nil
 }
@@ -107,7 +107,7 @@ func (l *logOutput) close() error {
 		end = l.out.Flush // others write there as well
 	}
 	if !end(logPatience) {
-		return fmt.Errorf("the last lines of the log could not be written within %v", logPatience)
+		return fmt.Errorf("failed to flush the log within %v", logPatience)
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (l *logOutput) close() error {
 func NewLogger(out io.Writer, c config.Logging, terminal bool, now func() time.Time) (zerolog.Logger, error) {
 	level, err := zerolog.ParseLevel(c.Level)
 	if err != nil || c.Level == "" {
-		return zerolog.Nop(), fmt.Errorf("log.level %q is not known; allowed: trace, debug, info, warn, error", c.Level)
+		return zerolog.Nop(), fmt.Errorf("invalid log.level %q: use trace, debug, info, warn or error", c.Level)
 	}
 	switch c.Format {
 	case "json":
@@ -131,7 +131,7 @@ func NewLogger(out io.Writer, c config.Logging, terminal bool, now func() time.T
 			out = printableWriter{out}
 		}
 	default:
-		return zerolog.Nop(), fmt.Errorf("log.format %q is not known; allowed: auto, console, json", c.Format)
+		return zerolog.Nop(), fmt.Errorf("invalid log.format %q: use auto, console or json", c.Format)
 	}
 	stamp := zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		// The library's own stamp reads a global clock in a global format.

@@ -24,22 +24,22 @@ import (
 func Main(args []string, stages ...custom.Spec) int {
 	f := flag.NewFlagSet("server", flag.ContinueOnError)
 	keys := map[string]string{}
-	f.Func("set", "set any key of the configuration: --set key=value", func(pair string) error {
+	f.Func("set", "set any configuration key: --set key=value", func(pair string) error {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return errors.New("write it as key=value")
+			return errors.New("expected key=value")
 		}
 		keys[strings.TrimSpace(key)] = strings.TrimSpace(value)
 		return nil
 	})
-	help := f.Bool("help-config", false, "print every key with unit, default and effect")
+	help := f.Bool("help-config", false, "print every configuration key with its unit, default and effect")
 	switch err := f.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return 0
 	case err != nil:
 		return exitWrong
 	case f.NArg() > 1:
-		fmt.Fprintln(os.Stderr, "one configuration file at most")
+		fmt.Fprintln(os.Stderr, "expected at most one configuration file")
 		return exitWrong
 	}
 	if *help {

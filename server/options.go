@@ -142,8 +142,8 @@ func authRegistry(c *config.Config, reached func(client string, err error), more
 		return nil, err
 	}
 	if c.Access.EnforceAuth && !slices.ContainsFunc(c.Access.EnforceSchemes, r.Has) {
-		return nil, c.Wrong("enforce.auth.schemes", "no client could authenticate by any of these; digest is there, unless "+
-			"DigestAuthenticationProvider.enabled=false")
+		return nil, c.Wrong("enforce.auth.schemes", "none of these schemes is available, so no client could authenticate; digest is available "+
+			"unless DigestAuthenticationProvider.enabled=false")
 	}
 	r.SkipACL(c.Access.SkipACL)
 	r.SetLimits(auth.Limits{

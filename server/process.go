@@ -34,7 +34,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 }
 
 // errRestart means that the process must re-execute its binary.
-var errRestart = errors.New("the server restarts")
+var errRestart = errors.New("the server is restarting")
 
 func serve(r *restart.Restarter, o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
 	log, err := openLog(o.Config.Logging, time.Now)
@@ -133,7 +133,7 @@ func (s *Server) stopStart(start <-chan error) error {
 			s.Stop()
 		}
 	case <-time.After(startPatience):
-		s.log.Info().Msg("stopped during its start")
+		s.log.Info().Msg("stopped during startup")
 	}
 	return nil
 }

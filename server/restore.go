@@ -46,15 +46,15 @@ func (s *Server) beginWithBackup() error {
 	}
 	switch {
 	case errors.Is(err, persistence.ErrHasData):
-		return fmt.Errorf("%w: --restore is for the first start of a new ensemble. To go on with these data, start without it; to replace the "+
-			"data of a running ensemble: troupe backup restore %s", err, s.o.Restore)
+		return fmt.Errorf("%w: --restore is only for the first start of a new ensemble. To keep this data, start without --restore. To replace "+
+			"the data of a running ensemble, run troupe backup restore %s", err, s.o.Restore)
 	case err != nil:
-		return fmt.Errorf("begin with a backup: %w", err)
+		return fmt.Errorf("start from a backup: %w", err)
 	}
 	if info.Incomplete {
 		s.log.Warn().Str("file", s.o.Restore).
-			Msg("the backup is possibly incomplete: it was saved without a quorum, and may lack acknowledged writes")
+			Msg("the backup may be incomplete: it was saved without a quorum and may lack acknowledged writes")
 	}
-	s.log.Info().Stringer("backup_zxid", info.Zxid).Uint64("nodes", info.Nodes).Msg("this server begins with the data of a backup")
+	s.log.Info().Stringer("backup_zxid", info.Zxid).Uint64("nodes", info.Nodes).Msg("starting with the data from a backup")
 	return nil
 }

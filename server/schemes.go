@@ -29,7 +29,7 @@ func (s *Server) schemes() ([]auth.Provider, error) {
 		}
 	}
 	if c := s.config; c.UsesClientTLS() && !has(c.ClientCerts.Provider) {
-		return nil, c.Wrong("ssl.authProvider", "there is no such scheme: x509 is there, and those that a program adds which embeds the server")
+		return nil, c.Wrong("ssl.authProvider", "unknown scheme: use x509, or a scheme provided by the application that embeds the server")
 	}
 	if has(auth.SchemeSASL) {
 		return list, nil
@@ -48,10 +48,10 @@ func (s *Server) schemes() ([]auth.Provider, error) {
 func (s *Server) loginRead(component string) func(error) {
 	return func(err error) {
 		if err != nil {
-			s.log.Error().Str("component", component).Err(err).Msg("the changed login configuration can't be used: the former one counts on")
+			s.log.Error().Str("component", component).Err(err).Msg("failed to reload the JAAS configuration; keeping the previous one")
 			return
 		}
-		s.log.Info().Str("component", component).Msg("the changed login configuration was read: it counts from now on")
+		s.log.Info().Str("component", component).Msg("reloaded the JAAS configuration")
 	}
 }
 
@@ -65,6 +65,6 @@ func (s *Server) ensembleClaimed(peer auth.Peer, name string, claim auth.Ensembl
 	case auth.EnsembleMismatched:
 		m.EnsembleAuthFail.Inc()
 		engine.Limited(s.runtime).On(&s.log, zerolog.WarnLevel, "ensemble").Str("client", peer.Remote).Str("wanted", name).
-			Msg("a client wants an ensemble of another name (ensembleAuthName) and was disconnected")
+			Msg("disconnected a client that requested a different ensemble name (ensembleAuthName)")
 	}
 }

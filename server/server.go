@@ -225,7 +225,7 @@ func (s *Server) start() (err error) {
 func (s *Server) openStore() (err error) {
 	var id [8]byte
 	if _, err := io.ReadFull(s.o.Random, id[:]); err != nil {
-		return fmt.Errorf("draw a database id: %w", err)
+		return fmt.Errorf("generate a database id: %w", err)
 	}
 	c := s.config
 	segment, grow := logSizes(c)
@@ -363,7 +363,7 @@ func (s *Server) Feed() *stages.Feed { return s.feed }
 
 // fatal notes the first error that the server can't go on after.
 func (s *Server) fatal(err error) {
-	s.log.Error().Err(err).Msg("the server can't go on")
+	s.log.Error().Err(err).Msg("fatal error; the server cannot continue")
 	select {
 	case s.failed <- err:
 	default:

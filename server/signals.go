@@ -36,7 +36,7 @@ func processSignals(log *logOutput) (stop <-chan struct{}) {
 				asked = true
 				close(stopping)
 			case s == syscall.SIGINT:
-				log.logger.Warn().Msg("interrupted again: the server ends without closing its connections")
+				log.logger.Warn().Msg("interrupted again; exiting without closing connections")
 				_ = log.close()
 				os.Exit(1)
 			}
@@ -49,11 +49,11 @@ func processSignals(log *logOutput) (stop <-chan struct{}) {
 func (l *logOutput) hangUp() {
 	switch err := l.reopen(); {
 	case err != nil:
-		l.logger.Error().Err(err).Msg("SIGHUP: the log goes on in the file that was open")
+		l.logger.Error().Err(err).Msg("SIGHUP: failed to reopen the log file; continuing with the open one")
 	case l.file == "":
-		l.logger.Info().Msg("SIGHUP: the server goes on; SIGTERM stops it")
+		l.logger.Info().Msg("SIGHUP ignored: there is no log file to reopen; use SIGTERM to stop the server")
 	default:
-		l.logger.Info().Str("file", l.file).Msg("SIGHUP: the log file is open anew")
+		l.logger.Info().Str("file", l.file).Msg("SIGHUP: reopened the log file")
 	}
 }
 

@@ -111,7 +111,7 @@ func TestOpenPortsAreNamed(t *testing.T) {
 	log.Reset()
 	env.Config.AdminAccess.Required = true
 	a.warnOpen(&httpPort{listener: elsewhere{}}, "admin.serverAddress", "x")
-	if strings.Contains(log.String(), "may x") || !strings.Contains(log.String(), "unencrypted") {
+	if strings.Contains(log.String(), "can x") || !strings.Contains(log.String(), "unencrypted") {
 		t.Errorf("of a port that asks for passwords without TLS: %s", &log)
 	}
 	log.Reset()

@@ -81,7 +81,7 @@ func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncompl
 	switch {
 	case err == nil || r.Context().Err() != nil:
 	case allowIncomplete:
-		a.log.Warn().Err(err).Msg("no confirmed backup could be taken; sending this server's own data, marked as possibly incomplete")
+		a.log.Warn().Err(err).Msg("failed to take a confirmed backup; sending this server's own data, marked as possibly incomplete")
 		stream, err = a.env.Backups.TakeIncomplete()
 	case a.env.Board != nil:
 		err = fmt.Errorf("%w. To save this server's own data, which may lack acknowledged writes: "+
@@ -91,7 +91,7 @@ func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncompl
 	caller := access.CallerOf(r.Context())
 	command.Audit(a.env, about, command.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
 	if err != nil && !errors.Is(err, context.Canceled) {
-		a.log.Warn().Err(err).Msg("a backup was asked for and could not be made")
+		a.log.Warn().Err(err).Msg("failed to take the requested backup")
 	}
 	return stream, err
 }
@@ -130,7 +130,7 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 			return
 		}
 		if err != nil {
-			a.log.Warn().Err(err).Msg("a backup broke off while it was being sent")
+			a.log.Warn().Err(err).Msg("backup transfer aborted")
 			panic(http.ErrAbortHandler)
 		}
 	}
@@ -151,14 +151,15 @@ func (a *Server) snapshotCommand() http.HandlerFunc {
 	limit := newRateLimit(a.env, a.env.Config.Admin)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if about.Off(a.env.Config) {
-			a.writeCommand(w, about, http.StatusServiceUnavailable, "switched off by admin.snapshot.enabled")
+			a.writeCommand(w, about, http.StatusServiceUnavailable, "disabled by admin.snapshot.enabled")
 			return
 		}
 		if wait := limit.take(); wait > 0 {
 			a.env.Runtime.Metrics.BackupsLimited.Inc()
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
 			a.writeCommand(w, about, http.StatusTooManyRequests,
-				fmt.Sprintf("too soon: once in %v is allowed (admin.rateLimiterIntervalInMS); `troupe backup save` has no such limit", limit.interval))
+				fmt.Sprintf("rate limited: one request per %v is allowed (admin.rateLimiterIntervalInMS); `troupe backup save` has no such "+
+					"limit", limit.interval))
 			return
 		}
 		stream, err := a.takeBackup(w, r, false)

@@ -14,8 +14,8 @@ func backupMetrics(env *command.Environment) []prometheus.Collector {
 	return []prometheus.Collector{
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: metricsNamespace, Name: "backup_last_success_timestamp_seconds",
-			Help: "When the newest backup in backup.dir was made, since 1970; 0: there is none. The leader saves them, so the highest of " +
-				"all members counts.",
+			Help: "Unix time of the newest backup in backup.dir, or 0 if there is none. The leader saves the backups, so use the maximum across " +
+				"all members.",
 		}, func() float64 {
 			at, ok := env.LastBackup()
 			if !ok {
@@ -24,7 +24,7 @@ func backupMetrics(env *command.Environment) []prometheus.Collector {
 			return float64(at.UnixMilli()) / 1000
 		}),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Namespace: metricsNamespace, Name: "backup_failures_total", Help: "Scheduled backups that have failed; each is tried again.",
+			Namespace: metricsNamespace, Name: "backup_failures_total", Help: "Scheduled backups that failed. Each one is retried.",
 		}, func() float64 { return float64(env.BackupFailures()) }),
 	}
 }

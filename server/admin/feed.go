@@ -56,7 +56,7 @@ func (a *Server) feedHandler(feed *stages.Feed) http.Handler {
 		case places <- struct{}{}:
 			defer func() { <-places }()
 		default:
-			http.Error(w, fmt.Sprintf("%d streams are open, more are not served", feedMost), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf("too many open feed streams (limit %d)", feedMost), http.StatusServiceUnavailable)
 			return
 		}
 		sub, err := subscribe(feed, r)
@@ -90,7 +90,7 @@ func subscribe(feed *stages.Feed, r *http.Request) (*stages.Subscription, error)
 	if text != "" {
 		n, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 64)
 		if err != nil {
-			return nil, fmt.Errorf("after: %q is not a zxid: write it in hexadecimal, as 0x100000005", text)
+			return nil, fmt.Errorf("after: invalid zxid %q: use hexadecimal, for example 0x100000005", text)
 		}
 		after = messages.Zxid(n)
 	}

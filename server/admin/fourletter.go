@@ -32,14 +32,14 @@ func (a *wordActor) Receive(ctx actor.Context) {
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, engine.Drained:
 	default:
 		a.env.Runtime.Metrics.Unexpected.Inc()
-		a.log.Warn().Msgf("no case for a message of type %T; it was dropped", m)
+		a.log.Warn().Msgf("dropped an unexpected message of type %T", m)
 	}
 }
 
 // answer sends the text and lets the connection close. It does so even if the command panics: nobody else would
 // close the connection.
 func (a *wordActor) answer(m *messages.FourLetterWord) {
-	text := []byte("the command failed, see the server's log\n")
+	text := []byte("the command failed; see the server log\n")
 	defer func() {
 		a.env.Runtime.SendToConn(m.Conn, &messages.Output{Conn: m.Conn, Frames: text, Close: true})
 	}()

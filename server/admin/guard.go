@@ -30,8 +30,8 @@ func OnlyKnownNames(c config.Admin, address string, listener net.Addr, next http
 	known := append([]string{address}, c.AllowedHosts...)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if name := hostName(r.Host); name != "" && !config.IsLoopback(name) && !isKnown(name, known) {
-			http.Error(w, fmt.Sprintf("this port is on loopback and answers to localhost, not to %q: "+
-				"a web page could have led a browser here by that name. If the name is right, add it to admin.allowedHosts", name),
+			http.Error(w, fmt.Sprintf("this loopback port accepts the host name localhost, but not %q (protection against DNS rebinding). If the "+
+				"name is correct, add it to admin.allowedHosts", name),
 				http.StatusMisdirectedRequest)
 			return
 		}
@@ -57,8 +57,8 @@ func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.H
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusMisdirectedRequest)
-		_ = json.NewEncoder(w).Encode(map[string]string{"error": fmt.Sprintf("the console doesn't know the name %q: a web page could have "+
-			"led a browser here by it. Use the server's address, add the name to admin.allowedHosts, or set admin.auth=true", name)})
+		_ = json.NewEncoder(w).Encode(map[string]string{"error": fmt.Sprintf("the console does not accept the host name %q (protection against "+
+			"DNS rebinding). Use the server's IP address, add the name to admin.allowedHosts, or set admin.auth=true", name)})
 	}
 }
 
@@ -76,7 +76,7 @@ func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 	if !fromElsewhere(r) && !hidesOrigin(r) {
 		return true
 	}
-	http.Error(w, "a web page of another origin may not do this; curl may, and so may the list of commands in a browser",
+	http.Error(w, "cross-origin requests cannot run this operation; use curl or the server's own command list page",
 		http.StatusForbidden)
 	return false
 }
@@ -85,7 +85,7 @@ func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 func ownPages(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if fromElsewhere(r) {
-			http.Error(w, "a web page of another origin may not read this", http.StatusForbidden)
+			http.Error(w, "cross-origin requests cannot read this resource", http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

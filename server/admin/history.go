@@ -43,7 +43,7 @@ func place(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
 func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 	v := a.env.View()
 	if v == nil {
-		a.fail(w, http.StatusServiceUnavailable, errors.New("this server isn't serving at the moment"))
+		a.fail(w, http.StatusServiceUnavailable, errors.New("this server is not currently serving"))
 		return history.Source{}, false
 	}
 	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree}, true
@@ -86,7 +86,7 @@ func (a *Server) historyRoute(w http.ResponseWriter, r *http.Request) {
 func historyQuery(r *http.Request) (q history.Query, err error) {
 	v := r.URL.Query()
 	if q.Path = v.Get("path"); !messages.ValidPath(q.Path) {
-		return q, fmt.Errorf("path: %q is not a path: it must start with / and not end with it", q.Path)
+		return q, fmt.Errorf("path: invalid path %q: it must start with / and must not end with /", q.Path)
 	}
 	if q.Below, err = flag(v, "all"); err != nil {
 		return q, err
@@ -94,12 +94,12 @@ func historyQuery(r *http.Request) (q history.Query, err error) {
 	q.Limit = historyUsual
 	if text := v.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > history.MostChanges {
-			return q, fmt.Errorf("limit: %q is no number from 1 to %d", text, history.MostChanges)
+			return q, fmt.Errorf("limit: %q is not a number from 1 to %d", text, history.MostChanges)
 		}
 	}
 	if text := v.Get("since_ms"); text != "" {
 		if q.SinceMs, err = strconv.ParseInt(text, 10, 64); err != nil {
-			return q, fmt.Errorf("since_ms: %q is no time in milliseconds since 1970", text)
+			return q, fmt.Errorf("since_ms: %q is not a Unix time in milliseconds", text)
 		}
 	}
 	if text := v.Get("since"); text != "" {
@@ -111,7 +111,7 @@ func historyQuery(r *http.Request) (q history.Query, err error) {
 func parseZxid(key, text string) (messages.Zxid, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 64)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%s: %q is not a zxid: write it in hexadecimal, as 0x100000005", key, text)
+		return 0, fmt.Errorf("%s: invalid zxid %q: use hexadecimal, for example 0x100000005", key, text)
 	}
 	return messages.Zxid(n), nil
 }

@@ -59,7 +59,7 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	if as := v.Get("as"); err == nil && as != "" {
 		if out.As = as; !messages.ValidPath(as) {
-			err = fmt.Errorf("as: %q is not a path", as)
+			err = fmt.Errorf("as: invalid path %q", as)
 		}
 	}
 	if err == nil {
@@ -129,7 +129,7 @@ func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool
 	ctx, cancel := context.WithTimeout(ctx, servedPatience)
 	defer cancel()
 	if t.Client, err = a.env.Connect(ctx, caller.Address, ids); err != nil {
-		return t, nil, fmt.Errorf("this server serves no clients: ask another member: %w", err)
+		return t, nil, fmt.Errorf("this server is not serving clients; try another member: %w", err)
 	}
 	return t, func() { _ = t.Client.Close() }, nil
 }
@@ -142,7 +142,7 @@ func (a *Server) readTree(ctx context.Context, f func(*tree.Tree)) error {
 			return nil
 		}
 		if time.Since(began) > servedPatience {
-			return errors.New("this server doesn't serve any more; do the same again at another member")
+			return errors.New("this server stopped serving; repeat the request on another member")
 		}
 		select {
 		case <-time.After(toldEvery / 10):
@@ -230,7 +230,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 	}
 	now := a.env.View()
 	if now == nil {
-		return nil, errors.New("this server isn't serving at the moment")
+		return nil, errors.New("this server is not currently serving")
 	}
 	state, err := archive.TreeAt(r.Context(), archive.Place{
 		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(), Tree: now.Tree,
@@ -265,7 +265,7 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 		return nil, err
 	}
 	if n > room {
-		return nil, fmt.Errorf("%s has %d MB free, which is too little for the backup: make room, or ask another member", dir, free>>20)
+		return nil, fmt.Errorf("%s has only %d MB free, which is not enough for the backup: free up space or use another member", dir, free>>20)
 	}
 	then, _, err := backup.LoadTree(a.env.FS, name, nil)
 	if err != nil {

@@ -80,8 +80,8 @@ func roleOf(about command.Info) access.Role {
 // write sends an answer; status writes its own headers and the status.
 func (h *httpCommands) write(w http.ResponseWriter, name string, body []byte, err error, status func()) {
 	if err != nil {
-		h.log.Error().Err(err).Str("command", name).Msg("an answer can't be written as JSON")
-		http.Error(w, "the answer can't be written, see the server's log", http.StatusInternalServerError)
+		h.log.Error().Err(err).Str("command", name).Msg("failed to encode a command response as JSON")
+		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -125,7 +125,7 @@ func (h *httpCommands) list(w http.ResponseWriter, r *http.Request) {
 	slices.SortFunc(page.Rows, func(a, b row) int { return strings.Compare(a.Name, b.Name) })
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	if err := commandList.Execute(w, page); err != nil {
-		h.log.Debug().Err(err).Msg("the list of commands was not taken")
+		h.log.Debug().Err(err).Msg("failed to send the command list")
 	}
 }
 

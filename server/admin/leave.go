@@ -25,13 +25,13 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	case err == nil && n >= 0 && n <= messages.MaxServerID:
 		id = messages.ServerID(n)
 	case err == nil || text == "": // a misspelled parameter must not remove this server
-		http.Error(w, "the query parameter member must be the id or the host of a member", http.StatusBadRequest)
+		http.Error(w, "the member query parameter must be the id or host of a member", http.StatusBadRequest)
 		return
 	default:
 		host = text
 	}
 	if a.env.Board == nil {
-		http.Error(w, "this server runs alone: there is no ensemble to leave", http.StatusConflict)
+		http.Error(w, "this server is standalone: there is no ensemble to leave", http.StatusConflict)
 		return
 	}
 	var m messages.Membership

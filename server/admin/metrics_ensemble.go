@@ -13,61 +13,62 @@ import (
 
 // ensembleMetrics are sent by members of an ensemble only. They read the status that commands read too.
 var ensembleMetrics = []metricRow{
-	ensembleGauge("ensemble_leading", "1 on the server that leads, 0 on others.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_leading", "1 on the leader, 0 on other servers.", func(s cluster.Status) float64 {
 		return oneIf(s.State == messages.Leading)
 	}),
-	ensembleGauge("ensemble_looking", "1 while this server looks for a leader, 0 otherwise.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_looking", "1 while this server is in leader election, 0 otherwise.", func(s cluster.Status) float64 {
 		return oneIf(s.State == messages.Looking)
 	}),
-	ensembleGauge("ensemble_established", "1 while this server takes part in the broadcast, 0 otherwise.",
+	ensembleGauge("ensemble_established", "1 while this server is in Zab's broadcast phase, 0 otherwise.",
 		func(s cluster.Status) float64 { return oneIf(s.Phase == zab.PhaseBroadcast) }),
-	ensembleGauge("ensemble_leader_id", "Whom this server follows, itself if it leads; 0 while it looks.",
+	ensembleGauge("ensemble_leader_id", "Id of this server's leader (its own id on the leader), or 0 during an election.",
 		func(s cluster.Status) float64 { return float64(s.Leader) }),
 	ensembleGauge("ensemble_epoch", "Epoch of the leader.", func(s cluster.Status) float64 { return float64(s.Epoch) }),
-	ensembleGauge("ensemble_voters", "Members that vote.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_voters", "Number of voting members.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Voters()))
 	}),
-	gauge("ensemble_voters_expected", "bootstrapExpect if it is set, otherwise the voters before a recovery or automatic removal, or 0.",
+	gauge("ensemble_voters_expected", "bootstrapExpect if set, otherwise the number of voters before a recovery or automatic removal, or 0.",
 		func(s *metricSources) float64 {
 			if s.env.ExpectedVoters == nil {
 				return 0
 			}
 			return float64(s.env.ExpectedVoters())
 		}),
-	gauge("ensemble_refused_peers", "Servers that are being refused because of their ensemble id or data directory.",
+	gauge("ensemble_refused_peers", "Servers whose connections are being refused because of their ensemble id or data directory.",
 		func(s *metricSources) float64 { return float64(len(s.env.Refusals())) }),
-	gauge("ensemble_second_leaders", "Servers that a recovery gave up and that serve clients under another leader.",
+	gauge("ensemble_second_leaders", "Servers that a recovery removed but that still serve clients under another leader.",
 		func(s *metricSources) float64 { return float64(len(s.env.Recovery.SecondLeaders())) }),
-	ensembleGauge("ensemble_observers", "Members that only follow.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_observers", "Number of observers.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Observers()))
 	}),
-	ensembleGauge("ensemble_learners", "Learners that are connected to this leader.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_learners", "Learners connected to this leader.", func(s cluster.Status) float64 {
 		return float64(len(s.Learners))
 	}),
-	ensembleGauge("ensemble_followers_synced", "Followers of this leader that are up to date.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_followers_synced", "Followers that are in sync with this leader.", func(s cluster.Status) float64 {
 		followers, _, _ := s.Synced()
 		return float64(followers)
 	}),
-	ensembleGauge("ensemble_observers_synced", "Observers of this leader that are up to date.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_observers_synced", "Observers that are in sync with this leader.", func(s cluster.Status) float64 {
 		_, _, observers := s.Synced()
 		return float64(observers)
 	}),
-	ensembleGauge("ensemble_election_last_seconds", "How long the last election took.", func(s cluster.Status) float64 {
+	ensembleGauge("ensemble_election_last_seconds", "Duration of the last leader election.", func(s cluster.Status) float64 {
 		return float64(s.Elections.Last) / 1000
 	}),
 	{
-		desc: metricDesc("ensemble_lookings_total", "How often this server has begun to look for a leader."),
+		desc: metricDesc("ensemble_lookings_total", "Number of times this server has entered leader election."),
 		kind: prometheus.CounterValue, value: func(s *metricSources) float64 { return float64(s.status.Looking) },
 	},
 }
 
 // followingMetrics are sent while this server follows a ZooKeeper ensemble.
 var followingMetrics = []metricRow{
-	ensembleGauge("following_leader_found", "1 while this server is in step with the leader of the ZooKeeper that it follows, 0 otherwise.",
+	ensembleGauge("following_leader_found", "1 while this server is in sync with the leader of the ZooKeeper ensemble that it follows, 0 "+
+		"otherwise.",
 		func(s cluster.Status) float64 { return oneIf(s.Following.Phase == zookeeper.PhaseFollowing) }),
-	ensembleGauge("following_behind", "Transactions of that leader that this server lacks.",
+	ensembleGauge("following_behind", "Transactions by which this server lags behind the ZooKeeper leader.",
 		func(s cluster.Status) float64 { return float64(s.Following.Behind()) }),
-	ensembleGauge("following_writes_waiting", "Writes of this server's clients that that leader hasn't answered.",
+	ensembleGauge("following_writes_waiting", "Writes from this server's clients that are waiting for a reply from the ZooKeeper leader.",
 		func(s cluster.Status) float64 { return float64(s.Following.Waiting) }),
 }
 
@@ -76,9 +77,10 @@ func ensembleGauge(name, help string, value func(cluster.Status) float64) metric
 }
 
 var (
-	ensembleInfoDesc = metricDesc("ensemble_info", "Always 1; the label is the id of this server's ensemble. Absent until it has one.",
+	ensembleInfoDesc = metricDesc("ensemble_info", "Always 1. The label is the id of this server's ensemble. Absent until the server has an "+
+		"ensemble id.",
 		"ensemble_id")
-	excludedDesc = metricDesc("member_excluded", "1 while this server is kept from voting or serving for the reason in the label.",
+	excludedDesc = metricDesc("member_excluded", "1 while this server is excluded from voting or serving for the reason in the label.",
 		"server", "reason")
 )
 

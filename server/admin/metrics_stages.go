@@ -11,13 +11,13 @@ import (
 )
 
 var stageDescs = struct{ up, shown, refused, held, failures, stuck, counter *prometheus.Desc }{
-	up:       metricDesc("stage_up", "Whether a stage of somebody's own works; 0 while it has failed.", "stage"),
-	shown:    metricDesc("stage_shown_total", "Items that a stage was shown.", "stage"),
-	refused:  metricDesc("stage_refused_total", "Items that a stage, or its policy, has refused.", "stage"),
-	held:     metricDesc("stage_held", "Items that a stage has and has not handed on.", "stage"),
-	failures: metricDesc("stage_failures_total", "How often a stage has failed.", "stage"),
-	stuck:    metricDesc("stage_stuck_total", "How often a stage has failed because it was stuck.", "stage"),
-	counter:  metricDesc("stage_counter", "A number of a stage's own.", "stage", "name"),
+	up:       metricDesc("stage_up", "1 while a custom stage is working, 0 while it is in a failed state.", "stage"),
+	shown:    metricDesc("stage_shown_total", "Items passed to a custom stage.", "stage"),
+	refused:  metricDesc("stage_refused_total", "Items rejected by a custom stage or by its failure policy.", "stage"),
+	held:     metricDesc("stage_held", "Items that a custom stage is holding and has not yet forwarded.", "stage"),
+	failures: metricDesc("stage_failures_total", "Failures of a custom stage.", "stage"),
+	stuck:    metricDesc("stage_stuck_total", "Failures of a custom stage that were caused by the stage being stuck.", "stage"),
+	counter:  metricDesc("stage_counter", "A counter defined by a custom stage.", "stage", "name"),
 }
 
 func describeStages(ch chan<- *prometheus.Desc) {

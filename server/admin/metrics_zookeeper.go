@@ -68,12 +68,13 @@ func beginPeriods(m *engine.Metrics) (stop func()) {
 type jvmCollector struct{}
 
 var (
-	jvmUsed = prometheus.NewDesc("jvm_memory_bytes_used", "Memory in use, by area: heap and everything else.", []string{"area"}, nil)
-	jvmKept = prometheus.NewDesc("jvm_memory_bytes_committed", "The same with what the process keeps for later.", []string{"area"}, nil)
-	jvmMost = prometheus.NewDesc("jvm_memory_bytes_max", "The soft limit of all memory (GOMEMLIMIT), if there is one.", []string{"area"}, nil)
-	jvmPool = prometheus.NewDesc("jvm_memory_pool_bytes_used", "Memory in use, by what it is used for.", []string{"pool"}, nil)
-	threads = prometheus.NewDesc("jvm_threads_current", "Threads of the operating system.", nil, nil)
-	garbage = prometheus.NewDesc("jvm_gc_collection_seconds", "Pauses of the whole process for the garbage collector.", []string{"gc"}, nil)
+	jvmUsed = prometheus.NewDesc("jvm_memory_bytes_used", "Memory in use, by area (heap or nonheap).", []string{"area"}, nil)
+	jvmKept = prometheus.NewDesc("jvm_memory_bytes_committed", "Memory in use or retained by the process for reuse, by "+
+		"area.", []string{"area"}, nil)
+	jvmMost = prometheus.NewDesc("jvm_memory_bytes_max", "The soft memory limit (GOMEMLIMIT), if one is set.", []string{"area"}, nil)
+	jvmPool = prometheus.NewDesc("jvm_memory_pool_bytes_used", "Memory in use, by purpose.", []string{"pool"}, nil)
+	threads = prometheus.NewDesc("jvm_threads_current", "Operating system threads.", nil, nil)
+	garbage = prometheus.NewDesc("jvm_gc_collection_seconds", "Stop-the-world pauses of the garbage collector.", []string{"gc"}, nil)
 )
 
 // Describe implements prometheus.Collector.

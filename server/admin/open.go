@@ -22,21 +22,21 @@ func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
 
 // anonymousAccess describes what unauthenticated clients can do on an admin port that requires no role.
 func (a *Server) whatStrangersSee(feed bool) string {
-	what := "read paths, sessions, clients' addresses and settings"
+	what := "read paths, sessions, client addresses and settings"
 	switch {
 	case a.console == nil:
 	case a.env.Config.Console.Write:
-		what += ", read and change nodes by the console as far as ACLs allow"
+		what += ", read and change nodes in the console (subject to ACLs)"
 	default:
-		what += ", read nodes by the console as far as ACLs allow"
+		what += ", read nodes in the console (subject to ACLs)"
 	}
 	if feed {
-		what += ", read all data at /feed whatever its ACLs are"
+		what += ", read all data at /feed regardless of ACLs"
 	}
 	if a.env.MoveLeader != nil {
-		what += ", move the leader, remove members"
+		what += ", transfer leadership, remove members"
 	}
-	return what + " and reset figures"
+	return what + " and reset statistics"
 }
 
 // warnOpen logs a warning if a non-loopback port is open to everyone or receives passwords unencrypted.
@@ -45,8 +45,9 @@ func (a *Server) warnOpen(p *httpPort, key, what string) {
 	switch {
 	case !ok || at.IP.IsLoopback() || p.secure != nil && p.secure.needCert:
 	case !a.env.Config.AdminAccess.Required:
-		a.log.Warn().Msgf("whoever reaches %s may %s: set admin.auth=true, which asks for a user, or %s=127.0.0.1", at, what, key)
+		a.log.Warn().Msgf("anyone who can reach %s can %s: set admin.auth=true to require a login, or set %s=127.0.0.1", at, what, key)
 	case p.secure == nil:
-		a.log.Warn().Msgf("passwords come to %s unencrypted: set admin.forceHttps=true or metricsProvider.httpsPort, or %s=127.0.0.1", at, key)
+		a.log.Warn().Msgf("passwords are sent to %s unencrypted: set admin.forceHttps=true or metricsProvider.httpsPort, or set "+
+			"%s=127.0.0.1", at, key)
 	}
 }

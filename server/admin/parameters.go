@@ -16,7 +16,7 @@ func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler 
 		query, err := url.ParseQuery(r.URL.RawQuery)
 		for key := range query {
 			if !slices.Contains(known, key) {
-				allowed := "there are none here"
+				allowed := "it takes no parameters"
 				if len(known) > 0 {
 					allowed = "allowed: " + strings.Join(known, ", ")
 				}
@@ -24,7 +24,7 @@ func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler 
 			}
 		}
 		if err != nil {
-			a.fail(w, http.StatusBadRequest, fmt.Errorf("nothing was done: %w", err))
+			a.fail(w, http.StatusBadRequest, fmt.Errorf("request rejected: %w", err))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -39,7 +39,7 @@ func flag(query url.Values, key string) (bool, error) {
 	}
 	on, err := strconv.ParseBool(text)
 	if err != nil {
-		return false, fmt.Errorf("%s: %q is neither true nor false", key, text)
+		return false, fmt.Errorf("%s: %q must be true or false", key, text)
 	}
 	return on, nil
 }

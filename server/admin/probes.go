@@ -64,7 +64,7 @@ func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 	if text := r.URL.Query().Get("wait"); text != "" && err == nil {
 		seconds, bad := strconv.ParseFloat(text, 64)
 		if wait = time.Duration(seconds * float64(time.Second)); bad != nil || wait < 0 || wait > mostStopWait {
-			err = fmt.Errorf("wait=%q: allowed are 0 to %v seconds", text, mostStopWait.Seconds())
+			err = fmt.Errorf("invalid wait=%q: must be between 0 and %v seconds", text, mostStopWait.Seconds())
 		}
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func (a *Server) memberOf(query url.Values) (messages.ServerID, error) {
 		}
 		known = append(known, one)
 	}
-	return 0, fmt.Errorf("member=%q: the members are %s", text, strings.Join(known, ", "))
+	return 0, fmt.Errorf("unknown member=%q: the members are %s", text, strings.Join(known, ", "))
 }
 
 func (a *Server) restartPlanRoute(w http.ResponseWriter, r *http.Request) {
@@ -134,7 +134,7 @@ func (a *Server) restartRoute(w http.ResponseWriter, r *http.Request) {
 func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 	to, err := strconv.ParseUint("0"+r.URL.Query().Get("to"), 10, 8)
 	if err != nil {
-		http.Error(w, fmt.Sprintf("to=%q is not the id of a server", r.URL.Query().Get("to")), http.StatusBadRequest)
+		http.Error(w, fmt.Sprintf("invalid server id to=%q", r.URL.Query().Get("to")), http.StatusBadRequest)
 		return
 	}
 	moved, err := a.prober.MoveLeader(r.Context(), messages.ServerID(to))

@@ -75,13 +75,13 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 func moment(query url.Values, q *restore.Request) (err error) {
 	if text := query.Get("at_ms"); text != "" {
 		if q.AtMs, err = strconv.ParseInt(text, 10, 64); err != nil || q.AtMs <= 0 {
-			return fmt.Errorf("at_ms is %q, and must be a time in milliseconds since 1970", text)
+			return fmt.Errorf("invalid at_ms %q: must be a Unix time in milliseconds", text)
 		}
 	}
 	if text := query.Get("at_zxid"); text != "" {
 		zxid, err := strconv.ParseUint(text, 0, 64)
 		if q.AtZxid = messages.Zxid(zxid); err != nil || zxid == 0 {
-			return fmt.Errorf("at_zxid is %q, and must be a zxid such as 0x100000005", text)
+			return fmt.Errorf("invalid at_zxid %q: must be a zxid such as 0x100000005", text)
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 		_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
 	}
 	if err == nil && last.Outcome == nil && !q.DryRun {
-		err = errors.New("the leader has not said how the restore ended")
+		err = errors.New("the leader did not report the outcome of the restore")
 	}
 	if q.DryRun {
 		return err
@@ -109,7 +109,7 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 	caller := access.CallerOf(r.Context())
 	command.Audit(a.env, about, command.Operator{Address: caller.Address, IDs: caller.IDs}, err != nil)
 	if err != nil {
-		a.log.Warn().Err(err).Msg("a restore was asked for and has failed")
+		a.log.Warn().Err(err).Msg("the requested restore failed")
 	}
 	return err
 }
@@ -142,7 +142,7 @@ func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
 	text := r.URL.Query().Get("zxid")
 	zxid, err := strconv.ParseUint(text, 0, 64)
 	if err != nil {
-		http.Error(w, fmt.Sprintf("zxid is %q, and must be the restore_zxid that the leader has named, such as 0x2ffff0002", text),
+		http.Error(w, fmt.Sprintf("invalid zxid %q: must be the restore_zxid reported by the leader, such as 0x2ffff0002", text),
 			http.StatusBadRequest)
 		return
 	}
@@ -163,7 +163,7 @@ func (a *Server) restoreCommand() http.HandlerFunc {
 	limit := newRateLimit(a.env, a.env.Config.Admin)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if about.Off(a.env.Config) {
-			a.writeCommand(w, about, http.StatusServiceUnavailable, "switched off by admin.restore.enabled")
+			a.writeCommand(w, about, http.StatusServiceUnavailable, "disabled by admin.restore.enabled")
 			return
 		}
 		if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/octet-stream" {
@@ -174,7 +174,8 @@ func (a *Server) restoreCommand() http.HandlerFunc {
 			a.env.Runtime.Metrics.RestoresLimited.Inc()
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
 			a.writeCommand(w, about, http.StatusTooManyRequests, fmt.Sprintf(
-				"too soon: once in %v is allowed (admin.rateLimiterIntervalInMS); `troupe backup restore` has no such limit", limit.interval))
+				"rate limited: one request per %v is allowed (admin.rateLimiterIntervalInMS); `troupe backup restore` has no such "+
+					"limit", limit.interval))
 			return
 		}
 		sum, began := &restore.Report{}, time.Now()

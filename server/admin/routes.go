@@ -121,8 +121,8 @@ func (a *Server) guarded(r *route) http.Handler {
 func (a *Server) writeJSON(w http.ResponseWriter, status int, answer any) {
 	body, err := json.Marshal(answer)
 	if err != nil {
-		a.log.Error().Err(err).Msg("an answer can't be written as JSON")
-		http.Error(w, "the answer can't be written, see the server's log", http.StatusInternalServerError)
+		a.log.Error().Err(err).Msg("failed to encode a response as JSON")
+		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -109,9 +109,9 @@ func (a *Server) openMain(feed *stages.Feed) error {
 		a.warnOpen(p, "admin.serverAddress", a.whatStrangersSee(feed != nil))
 		return nil
 	case !a.doesWithout("admin.serverPort"):
-		return fmt.Errorf("%w, or turn the admin server off with admin.enableServer=false", err)
+		return fmt.Errorf("%w, or disable the admin server with admin.enableServer=false", err)
 	}
-	a.log.Warn().Msgf("no commands, health and metrics over HTTP (admin.serverPort): %v, or turn the admin server off with "+
+	a.log.Warn().Msgf("HTTP commands, probes and metrics are unavailable (admin.serverPort): %v, or disable the admin server with "+
 		"admin.enableServer=false", err)
 	return nil
 }
@@ -142,12 +142,12 @@ func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *p
 	switch {
 	case err == nil:
 		a.log.Info().Msgf("metrics at %s://%s/metrics", secure.scheme(), p.listener.Addr())
-		a.warnOpen(p, "metricsProvider.httpHost", "read how many nodes, clients and requests there are")
+		a.warnOpen(p, "metricsProvider.httpHost", "read the numbers of nodes, clients and requests")
 		return nil
 	case !a.doesWithout(key):
 		return fmt.Errorf("%w, or leave metricsProvider.className empty", err)
 	}
-	a.log.Warn().Msgf("no port for metrics (%s): %v, or leave metricsProvider.className empty", key, err)
+	a.log.Warn().Msgf("the metrics port is unavailable (%s): %v, or leave metricsProvider.className empty", key, err)
 	return nil
 }
 
@@ -210,14 +210,14 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	go func() {
 		defer close(p.done)
 		if err := p.http.Serve(accepted); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			a.log.Error().Err(err).Msgf("the HTTP port %s has failed", address)
+			a.log.Error().Err(err).Msgf("HTTP server on %s failed", address)
 		}
 	}()
 	return p, nil
 }
 
 func (a *Server) rejected(err error) {
-	engine.Limited(a.env.Runtime).On(&a.log, zerolog.ErrorLevel, "accept").Err(err).Msg("can't accept connections at the moment")
+	engine.Limited(a.env.Runtime).On(&a.log, zerolog.ErrorLevel, "accept").Err(err).Msg("temporarily unable to accept connections")
 }
 
 // httpErrors logs the errors of net/http with a rate limit, because clients can trigger most of them.

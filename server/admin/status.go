@@ -20,7 +20,7 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	default:
 		id, err := strconv.ParseUint(member, 10, 8)
 		if err != nil {
-			http.Error(w, "member is self, or the id of a member", http.StatusBadRequest)
+			http.Error(w, "member must be self or the id of a member", http.StatusBadRequest)
 			return
 		}
 		facts, err := a.status.FactsOf(r.Context(), messages.ServerID(id))
@@ -43,7 +43,7 @@ func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Disposition", `attachment; filename="troupe-status.tar.gz"`)
 	w.Header().Set("Cache-Control", "no-store")
 	if err := a.status.Bundle(r.Context(), w, func() { _ = answer.Flush() }); err != nil {
-		a.log.Warn().Err(err).Msg("a bundle for a ticket was not finished")
+		a.log.Warn().Err(err).Msg("failed to complete a support bundle")
 		panic(http.ErrAbortHandler) // lets the client see that the bundle is truncated
 	}
 }

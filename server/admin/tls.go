@@ -135,7 +135,7 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 		}
 		if r.TLS == nil && t.force {
 			w.Header().Set("Connection", "close")
-			http.Error(w, "this port speaks HTTPS only", http.StatusBadRequest)
+			http.Error(w, "this port accepts only HTTPS", http.StatusBadRequest)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -149,7 +149,7 @@ func (a *Server) handshakeFailed(client net.Addr, err error) {
 	}
 	address, _, _ := net.SplitHostPort(client.String())
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "admin TLS").Str("client", address).
-		Msg("a TLS handshake at an HTTP port failed: " + strings.TrimPrefix(err.Error(), "tls: "))
+		Msg("TLS handshake failed on an HTTP port: " + strings.TrimPrefix(err.Error(), "tls: "))
 }
 
 // adminTLS returns the TLS settings of the admin port, or nil if it does not use TLS.
@@ -182,9 +182,9 @@ func (a *Server) metricsTLS() (*portTLS, error) {
 func (a *Server) reloaded(key string) func(error) {
 	return func(err error) {
 		if err != nil {
-			a.log.Error().Err(err).Msgf("changed certificates of %s can't be used, those from before stay", key)
+			a.log.Error().Err(err).Msgf("failed to reload the certificates for %s; keeping the previous ones", key)
 			return
 		}
-		a.log.Info().Msgf("new connections at %s use changed certificates", key)
+		a.log.Info().Msgf("reloaded the certificates for %s; new connections use them", key)
 	}
 }

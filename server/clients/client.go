@@ -22,7 +22,7 @@ func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 func (id *ID) UnmarshalText(text []byte) error {
 	n, err := strconv.ParseUint(strings.TrimPrefix(string(text), "0x"), 16, 64)
 	if err != nil {
-		return fmt.Errorf("%q is not the id of a session, as 0x10000a3f2c40001", text)
+		return fmt.Errorf("invalid session id %q: expected hexadecimal, such as 0x10000a3f2c40001", text)
 	}
 	*id = ID(n)
 	return nil
@@ -94,7 +94,7 @@ type IncompleteError []Missing
 func (e IncompleteError) Error() string {
 	var all []string
 	for _, m := range e {
-		all = append(all, fmt.Sprintf("server %d hasn't told what its clients do: %s", m.Member, m.Problem))
+		all = append(all, fmt.Sprintf("server %d did not report its clients: %s", m.Member, m.Problem))
 	}
 	return strings.Join(all, "; ")
 }
@@ -109,4 +109,4 @@ func missingOf(err error) (missing []Missing, other error) {
 }
 
 // ErrNoSession means that no session has the given id. It has ended or never existed.
-var ErrNoSession = errors.New("there is no such session: it has ended, or its id is wrong")
+var ErrNoSession = errors.New("no such session: it has ended or the id is wrong")

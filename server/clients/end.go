@@ -115,7 +115,7 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("the leader was told to end the session %v, and hasn't done it within %v", session, endPatience)
+			return nil, fmt.Errorf("the leader did not end session %v within %v", session, endPatience)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func look(shared *tree.Shared, session messages.SessionID) (open bool, ephemeral
 // notOpen returns the reason why the session cannot be ended.
 func (s *Service) notOpen(ctx context.Context, session messages.SessionID) error {
 	if _, err := s.Holder(ctx, session); err == nil {
-		return errors.New("only the server that the client is connected to knows this session (localSessionsEnabled). It owns no nodes")
+		return errors.New("this is a local session (localSessionsEnabled): only the client's own server knows it, and it owns no nodes")
 	}
 	return ErrNoSession
 }

@@ -72,7 +72,7 @@ func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
 func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error) {
 	path := v.Get("path")
 	if !messages.ValidPath(path) {
-		return nil, misuse("path is that of a node, as /app/config")
+		return nil, misuse("path must be a node path, such as /app/config")
 	}
 	if v.Get("below") == "true" {
 		return s.Below(ctx, path), nil
@@ -108,7 +108,7 @@ func (s *Service) AnswerLocks(ctx context.Context, v url.Values) (any, error) {
 		return s.Lines(ctx, v.Get("filter"))
 	}
 	if !messages.ValidPath(path) {
-		return nil, misuse("%q is not a path, as /app/lock", path)
+		return nil, misuse("invalid path %q: expected a node path, such as /app/lock", path)
 	}
 	return s.Line(ctx, path, access.CallerOf(ctx).IDs)
 }
@@ -143,7 +143,7 @@ func AuditEnd(v url.Values) string {
 func sessionOf(v url.Values) (messages.SessionID, error) {
 	var id ID
 	if err := id.UnmarshalText([]byte(v.Get("id"))); err != nil || id == 0 {
-		return 0, misuse("id is that of a session, as 0x10000a3f2c40001, not %q", v.Get("id"))
+		return 0, misuse("id must be a session id, such as 0x10000a3f2c40001, not %q", v.Get("id"))
 	}
 	return messages.SessionID(id), nil
 }
@@ -156,7 +156,7 @@ func number(v url.Values, name string) (int, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return 0, misuse("%s is a number, not %q", name, text)
+		return 0, misuse("%s must be a non-negative integer, not %q", name, text)
 	}
 	return int(n), nil
 }

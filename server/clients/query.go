@@ -88,13 +88,13 @@ func (q *Query) check() error {
 		}
 	}
 	if _, ok := columns[q.By]; !ok {
-		return misuse("clients aren't sorted by %q, but by one of %s", q.By, strings.Join(Columns(), ", "))
+		return misuse("cannot sort clients by %q: use one of %s", q.By, strings.Join(Columns(), ", "))
 	}
 	if q.Group != "" && q.Group != ByAddress && q.Group != ByUser {
-		return misuse("clients aren't grouped by %q, but by %s or %s", q.Group, ByAddress, ByUser)
+		return misuse("cannot group clients by %q: use %s or %s", q.Group, ByAddress, ByUser)
 	}
 	if q.State != "" && q.State != Connected && q.State != Gone && q.State != Unknown {
-		return misuse("the state of a client isn't %q, but %s, %s or %s", q.State, Connected, Gone, Unknown)
+		return misuse("invalid client state %q: use %s, %s or %s", q.State, Connected, Gone, Unknown)
 	}
 	if q.Limit <= 0 {
 		q.Limit = usualRows

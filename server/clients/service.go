@@ -90,7 +90,7 @@ func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers
 }
 
 // ErrNotServing means that this member currently has no tree and no clients.
-var ErrNotServing = fmt.Errorf("it serves no clients at the moment")
+var ErrNotServing = fmt.Errorf("the server is not currently serving clients")
 
 // ask sends a request to a stage of this server's pipeline and waits for the reply.
 func ask[A any](ctx context.Context, s *Service, to *actor.PID, question any) (answer A, err error) {
@@ -99,11 +99,11 @@ func ask[A any](ctx context.Context, s *Service, to *actor.PID, question any) (a
 	deadline, _ := ctx.Deadline()
 	got, err := s.o.Runtime.System.Root.RequestFuture(to, question, time.Until(deadline)).Result()
 	if err != nil {
-		return answer, fmt.Errorf("%s doesn't answer: %w", to.Id, err)
+		return answer, fmt.Errorf("%s did not reply: %w", to.Id, err)
 	}
 	answer, ok := got.(A)
 	if !ok {
-		return answer, fmt.Errorf("%s answers with a %T", to.Id, got)
+		return answer, fmt.Errorf("unexpected reply from %s: %T", to.Id, got)
 	}
 	return answer, nil
 }

@@ -64,7 +64,8 @@ func (s span) reserve(n int) (ports []int, release func(), err error) {
 		return ports, release, nil
 	}
 	release()
-	return nil, nil, errors.Join(fmt.Errorf("%d of %d ports are free from %d to %d", len(ports), n, s.low, s.low+s.count-1), err)
+	return nil, nil, errors.Join(fmt.Errorf("only %d of %d requested ports are free between %d and "+
+		"%d", len(ports), n, s.low, s.low+s.count-1), err)
 }
 
 func listen(port int) (net.Listener, error) {

@@ -165,7 +165,7 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	return Decision{ID: m.Members[0].ID, Members: m}
 }
 
-const waitsAlone = "it listens ten seconds for members that already know it before it starts an ensemble alone"
+const waitsAlone = "listening for 10 seconds for members that already know this server before bootstrapping an ensemble alone"
 
 // learn collects addresses and the evidence of an existing ensemble.
 func (b *Bootstrap) learn(round []Sighting, now int64) {
@@ -262,7 +262,7 @@ func (b *Bootstrap) awaitNames(list []finding, now int64) {
 		} else if b.Pod >= 0 && now-since >= missingPatience {
 			continue
 		}
-		f.kind, f.text = unclear, "this name has no address yet"
+		f.kind, f.text = unclear, "the name does not resolve yet"
 	}
 }
 
@@ -330,7 +330,7 @@ func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok b
 		switch {
 		case p.Process == 0 || p.Process == b.Process:
 		case w != nil && w.Known:
-			return Decision{Waits: s.Address + " knows of an existing ensemble, none of whose members responds"}, true
+			return Decision{Waits: s.Address + " knows of an existing ensemble, but none of its members responds"}, true
 		case expect != b.Expect && (expect > 0 || p.Begins || s.Host != ""):
 			return Decision{Waits: fmt.Sprintf("%s has bootstrapExpect=%d and this server has %d: give all servers the same value",
 				s.Address, expect, b.Expect)}, true
@@ -338,7 +338,7 @@ func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok b
 	}
 	for _, f := range list {
 		if f.kind == unclear && b.Expect > 0 {
-			return Decision{Waits: fmt.Sprintf("%s; %s does not respond (%s) and may belong to an ensemble: start it, or leave it out of --join",
+			return Decision{Waits: fmt.Sprintf("%s; %s does not respond (%s) and may belong to an ensemble: start it, or remove it from --join",
 				b.progress(b.founders(round)), f.where, strings.TrimSpace(f.text))}, true
 		}
 	}

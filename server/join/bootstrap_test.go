@@ -129,9 +129,9 @@ func TestBootstrapWaitsAndSaysWhy(t *testing.T) {
 		change func(w *model, first, last *node)
 		waits  string // what the first server waits for
 	}{
-		"two of three":        {func(_ *model, _, last *node) { last.b = nil }, "2 of 3 servers have met"},
-		"an observer":         {func(_ *model, _, last *node) { last.b.Observer = true }, "2 of 3 servers have met"},
-		"a later pod":         {func(_ *model, _, last *node) { last.b.Pod = 3 }, "2 of 3 servers have met"},
+		"two of three":        {func(_ *model, _, last *node) { last.b = nil }, "found 2 of 3 servers"},
+		"an observer":         {func(_ *model, _, last *node) { last.b.Observer = true }, "found 2 of 3 servers"},
+		"a later pod":         {func(_ *model, _, last *node) { last.b.Pod = 3 }, "found 2 of 3 servers"},
 		"another number":      {func(_ *model, _, last *node) { last.b.Expect = 2 }, "zk3:3888 has bootstrapExpect=2"},
 		"the first has none":  {func(_ *model, first, _ *node) { first.b.Expect = 0 }, "has bootstrapExpect=3 and this server has 0"},
 		"one has data":        {func(_ *model, _, last *node) { last.b.Standing = Stored }, "zk3:3888 has data"},

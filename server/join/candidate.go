@@ -115,11 +115,11 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 			d.Waits = "an ensemble exists, but cannot admit this server yet: " + err.Error()
 		case d.Waits == waitsAlone && !warned:
 			warned = true
-			c.Log.Warn().Msg("bootstrapExpect is not set: if this server lost its disk and cannot reach its members, it starts a second " +
-				"ensemble. The safe form is --bootstrap-expect with the number of voters, on all servers")
+			c.Log.Warn().Msg("bootstrapExpect is not set: if this server has lost its disk and cannot reach its members, it will start a second " +
+				"ensemble. To prevent that, set --bootstrap-expect to the number of voters on all servers")
 		}
 		c.decide(func(*Bootstrap, int64) { c.waits = d.Waits })
-		c.said.Say(&c.Log, engine.MonoMs(c.Clock), "this server waits for its ensemble: "+d.Waits)
+		c.said.Say(&c.Log, engine.MonoMs(c.Clock), "waiting to join an ensemble: "+d.Waits)
 		c.pause(ctx)
 	}
 }
@@ -140,7 +140,7 @@ func (c *Candidate) enter(ctx context.Context, address string) (id messages.Serv
 	a, err := ask[Answer](ctx, c.Calls, address, callEnter, c.bootstrap.Request())
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, never("the member at %s runs an earlier release, which takes nobody in: upgrade all members first", address)
+		return 0, m, never("the member at %s runs an earlier release that does not support --join: upgrade all members first", address)
 	case err != nil:
 		return 0, m, err
 	case a.Problem != "":
@@ -181,7 +181,7 @@ func (c *Candidate) query(ctx context.Context, address string) Sighting {
 	p, err := ask[Presence](ctx, c.Calls, address, callLook, c.presence())
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return Sighting{Address: address, Final: true, Problem: "runs an earlier release, which takes nobody in: upgrade all members first"}
+		return Sighting{Address: address, Final: true, Problem: "runs an earlier release that does not support --join: upgrade all members first"}
 	case err != nil:
 		return Sighting{Address: address, Problem: address + ":" + lastPart(err)}
 	}
@@ -261,7 +261,7 @@ func (c *Candidate) lookAsClient(ctx context.Context, address string, silent Sig
 	}
 	m, err := messages.ParseMembership(string(text))
 	if err != nil {
-		const remedy = "runs alone: restart it with --join and its own host name, and it takes others in; its data stay"
+		const remedy = "is standalone: restart it with --join and its own host name so that it admits other servers; its data is kept"
 		return Sighting{Address: silent.Address, Final: true, Problem: remedy}
 	}
 	for _, o := range m.Members {
@@ -276,5 +276,5 @@ func (c *Candidate) lookAsClient(ctx context.Context, address string, silent Sig
 			return s
 		}
 	}
-	return Sighting{Address: silent.Address, Problem: "it is a member of an ensemble, but no election port of that answers"}
+	return Sighting{Address: silent.Address, Problem: "it is a member of an ensemble, but none of that ensemble's election ports responds"}
 }

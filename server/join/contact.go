@@ -108,7 +108,7 @@ func (t *watchedTransport) greet(h *messages.Hello) {
 	var reply any = &messages.Hello{Protocol: h.Protocol, Purpose: h.Purpose, From: h.To, To: h.From, Incarnation: 1}
 	refuses := t.done
 	if refuses {
-		reply = &messages.HelloRefused{Reason: "the server at this address is not a member yet, and is about to join"}
+		reply = &messages.HelloRefused{Reason: "the server at this address is not a member yet and is trying to join"}
 	}
 	frame, _ := pack.Encode(nil, reply) // both types always encode
 	t.WriteRest(frame, func(error) {

@@ -60,7 +60,7 @@ func (b *Bootstrap) progress(list []founder) string {
 	for _, f := range list {
 		addresses = append(addresses, electionAddress(f.line))
 	}
-	return fmt.Sprintf("%d of %d servers have met (bootstrapExpect): [%s]", len(list), b.Expect, strings.Join(addresses, ", "))
+	return fmt.Sprintf("found %d of %d servers (bootstrapExpect): [%s]", len(list), b.Expect, strings.Join(addresses, ", "))
 }
 
 // found runs steps 1 to 3 when no member responds and nothing indicates an existing ensemble.
@@ -79,12 +79,12 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 		b.withdraw()
 		return Decision{Waits: reason}
 	case now-b.started < listen:
-		return Decision{Waits: b.progress(list) + "; it listens for members that already know it"}
+		return Decision{Waits: b.progress(list) + "; listening for members that already know this server"}
 	case list[0].process != b.Process:
 		if b.withdraw(); list[0].Promise.Process == list[0].process {
 			b.promise = list[0].Promise
 		}
-		return Decision{Waits: b.progress(list) + "; the first of them bootstraps the ensemble"}
+		return Decision{Waits: b.progress(list) + "; the first of them will bootstrap the ensemble"}
 	}
 	if list = list[:b.Expect]; b.Standing == Stored {
 		list = list[:1] // the standalone server's history continues, and the others copy it before they vote
@@ -100,7 +100,7 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 	}
 	for _, s := range round {
 		if w := s.Presence.Waiting; w != nil && w.Expect > 0 && s.Presence.Process != b.Process && w.Promise != b.promise {
-			return Decision{Waits: "it bootstraps the ensemble as soon as " + s.Address + " agrees"}
+			return Decision{Waits: "this server will bootstrap the ensemble as soon as " + s.Address + " agrees"}
 		}
 	}
 	d, _ := b.founderOf(m)
@@ -113,7 +113,7 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 	for _, s := range append([]Sighting{own}, round...) {
 		w := s.Presence.Waiting
 		if w != nil && w.Standing == Stored && (len(list) == 0 || list[0].process != s.Presence.Process) {
-			return s.Address + " has data, but founders must be empty: remove the directory troupe in its dataDir, or to keep the data " +
+			return s.Address + " has data, but founding servers must be empty: remove the troupe directory in its dataDir or, to keep the data, " +
 				"make it the first host of --join on all servers"
 		}
 	}
@@ -125,7 +125,7 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 			}
 		}
 		if b.Pod >= 0 {
-			reason += fmt.Sprintf("; the founders are the pods 0 to %d", b.Expect-1)
+			reason += fmt.Sprintf("; the founding servers are pods 0 to %d", b.Expect-1)
 		}
 		return reason
 	}
@@ -136,7 +136,7 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 			case f.line.ID != 0 && f.line.ID == o.line.ID:
 				return fmt.Sprintf("%s both have the id %d: give each server its own --myid", both, f.line.ID)
 			case f.Seed != o.Seed:
-				return both + " would start with different data: give all founders the same --restore file or ZooKeeper data, or none"
+				return both + " would start with different data: give all founding servers the same --restore file or ZooKeeper data, or none"
 			}
 		}
 	}

@@ -132,14 +132,14 @@ func (h *Host) toLeader(ctx context.Context, name string, question any, passed b
 ) (id messages.ServerID, m messages.Membership, err error) {
 	s := h.Status()
 	if s.Leader == 0 || s.Leader == s.ID || passed {
-		return 0, m, notYet("server %d knows no leader at the moment", s.ID)
+		return 0, m, notYet("server %d currently has no leader", s.ID)
 	}
 	a, err := members.Ask[Answer](ctx, h.Calls, s.Leader, name, question)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, never("server %d leads and runs an earlier release, which takes nobody in: upgrade all members first", s.Leader)
+		return 0, m, never("the leader, server %d, runs an earlier release that does not support --join: upgrade all members first", s.Leader)
 	case err != nil:
-		return 0, m, notYet("the leader can't be asked: %v", err)
+		return 0, m, notYet("failed to contact the leader: %v", err)
 	case a.Problem != "":
 		return a.ID, m, problem{a.Problem, a.Final}
 	}
@@ -170,7 +170,7 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	if err != nil || c == nil {
 		return id, s.Members, err
 	}
-	err = h.changeUnplanned(ctx, *c, fmt.Sprintf("server %d joins", id))
+	err = h.changeUnplanned(ctx, *c, fmt.Sprintf("server %d is joining", id))
 	m = h.Status().Members
 	// Another leader may have given the id to another server.
 	atAddress := Affected(Request{Line: r.Line}, m)
@@ -182,7 +182,8 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 
 // closed returns the error for requests while reconfiguration is disabled.
 func (h *Host) closed() error {
-	return never("server %d has reconfigEnabled=false, so the members stay as they are: set it to true on all and restart them one by one",
+	return never("server %d has reconfigEnabled=false, so the membership cannot change: set it to true on all members and restart them one "+
+		"at a time",
 		h.Status().ID)
 }
 
@@ -192,7 +193,7 @@ func (h *Host) wait(ctx context.Context) (release func(), err error) {
 	case h.turn <- struct{}{}:
 		return func() { <-h.turn }, nil
 	case <-ctx.Done():
-		return nil, notYet("another server joins or leaves: %v", ctx.Err())
+		return nil, notYet("another server is joining or leaving: %v", ctx.Err())
 	}
 }
 

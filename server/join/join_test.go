@@ -66,10 +66,10 @@ func TestPlan(t *testing.T) {
 			joining: "server.9=ZK3:2888:3888:observer", leaving: "3"},
 		"a member with its data stays a voter": {id: 3, host: "zk3", role: o, standing: Stored},
 		"data of an earlier life": {host: "new", role: o, standing: Stored,
-			err: "this ensemble has no such member", final: true},
+			err: "is not a member of this ensemble", final: true},
 		"a vote for who is in step": {id: 4, host: "zk4", role: v, standing: Following, inStep: []messages.ServerID{4},
 			joining: "server.4=zk4:2888:3888:participant"},
-		"none for who isn't":                     {id: 4, host: "zk4", role: v, standing: Following, err: "not in step yet"},
+		"none for who isn't":                     {id: 4, host: "zk4", role: v, standing: Following, err: "not in sync yet"},
 		"what is there already changes nothing":  {id: 4, host: "zk4", role: o, standing: Following},
 		"a voter that has not heard of its vote": {id: 3, host: "zk3", role: o, standing: Following},
 	} {
@@ -139,7 +139,7 @@ func TestWhoIsRemoved(t *testing.T) {
 			t.Errorf("%+v: server %d leaves, %v", c, got, err)
 		}
 		if got, err := Leave(m, inStep, isOneOf(), 1); got != c.leaves && err == nil {
-			t.Errorf("%+v: server %d leaves while somebody is not in step yet", c, got)
+			t.Errorf("%+v: server %d leaves while somebody is not in sync yet", c, got)
 		}
 	}
 }
@@ -156,12 +156,12 @@ func TestJudge(t *testing.T) {
 	}{
 		"alone":                       {list: []finding{own}, first: true, want: verdict{begin: true}},
 		"all others wait":             {list: []finding{own, other(waiting), other(nobody)}, first: true, want: verdict{begin: true}},
-		"one can't be reached":        {list: []finding{own, other(waiting), other(unclear)}, first: true, waits: "it is not known"},
-		"two would begin":             {list: []finding{own, other(beginner)}, first: true, waits: "would begin an ensemble, too"},
+		"one can't be reached":        {list: []finding{own, other(waiting), other(unclear)}, first: true, waits: "cannot determine whether"},
+		"two would begin":             {list: []finding{own, other(beginner)}, first: true, waits: "would also bootstrap an ensemble"},
 		"a member answers":            {list: []finding{own, other(unclear), other(member)}, first: true, want: verdict{member: "b:3888"}},
-		"not the first":               {list: []finding{own, other(beginner)}, waits: "no server has begun"},
-		"not the first, none answers": {list: []finding{own, other(unclear)}, waits: "no member answers: b (why)"},
-		"own name is not known yet":   {list: []finding{other(nobody)}, first: true, waits: "none of the hosts"},
+		"not the first":               {list: []finding{own, other(beginner)}, waits: "no server has bootstrapped"},
+		"not the first, none answers": {list: []finding{own, other(unclear)}, waits: "no member responds: b (why)"},
+		"own name is not known yet":   {list: []finding{other(nobody)}, first: true, waits: "not among the --join hosts"},
 		"a server that runs alone":    {list: []finding{own, other(hopeless)}, first: true, want: verdict{fails: "b why"}},
 	} {
 		got := judge(c.list, c.first)

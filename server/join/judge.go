@@ -57,16 +57,17 @@ func judge(list []finding, first bool) verdict {
 	case len(hopes) > 0:
 		return verdict{fails: strings.Join(hopes, "; ")}
 	case !first && len(open) > 0:
-		return verdict{waits: "no member answers: " + strings.Join(open, ", ")}
+		return verdict{waits: "no member responds: " + strings.Join(open, ", ")}
 	case !first:
-		return verdict{waits: "no server has begun an ensemble yet; the first host of --join does, or pod 0 of a stateful set"}
+		return verdict{waits: "no server has bootstrapped an ensemble yet; the first host of --join, or pod 0 of a StatefulSet, will do so"}
 	case len(open) > 0:
-		return verdict{waits: "it is not known whether there is an ensemble at " + strings.Join(open, ", ") +
-			": start that server, or leave it out of --join"}
+		return verdict{waits: "cannot determine whether an ensemble exists at " + strings.Join(open, ", ") +
+			": start that server, or remove it from --join"}
 	case len(begins) > 0:
-		return verdict{waits: fmt.Sprintf("%s would begin an ensemble, too: give all servers the same --join", strings.Join(begins, ", "))}
+		return verdict{waits: fmt.Sprintf("%s would also bootstrap an ensemble: give all servers the same --join", strings.Join(begins, ", "))}
 	case !found:
-		return verdict{waits: "none of the hosts of --join is this server, so it may not begin an ensemble; its own name may not be known yet"}
+		return verdict{waits: "this server cannot bootstrap an ensemble because it is not among the --join hosts; its own name may not resolve " +
+			"yet"}
 	}
 	return verdict{begin: true}
 }

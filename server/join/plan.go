@@ -64,10 +64,10 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 		return nil, 0, never("%v", err)
 	}
 	if len(s.Members.Groups) > 0 {
-		return nil, 0, never("the ensemble has groups, so nobody can join by itself: add this server by troupe cli reconfig")
+		return nil, 0, never("the ensemble uses quorum groups, so servers cannot join automatically: add this server with troupe cli reconfig")
 	}
 	if _, member := s.Members.Member(r.ID); r.Removed && !member && s.AutoRemoved <= r.Last {
-		return nil, 0, never("server %d was removed from the ensemble; it joins again at its next start", r.ID)
+		return nil, 0, never("server %d was removed from the ensemble; it will rejoin at its next start", r.ID)
 	}
 	replaced, err := replacedMember(r, own, s)
 	if err != nil {
@@ -88,8 +88,8 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	stays := member && sameAddress(own, present)
 	switch {
 	case r.Standing == Stored && !stays:
-		return nil, 0, never("this server has data, and this ensemble has no such member: remove the directory troupe in dataDir, " +
-			"and it receives the ensemble's data")
+		return nil, 0, never("this server has data but is not a member of this ensemble: remove the troupe directory in dataDir, and the " +
+			"server will receive the ensemble's data")
 	case r.Standing == Following && member && !stays:
 		return nil, own.ID, notYet("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
 	case r.Standing == Empty && r.Voter && replaced.ID != 0 && replaced.Role == messages.Participant:
@@ -101,7 +101,7 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	case own.Role == messages.Participant && !stays:
 		own.Role = messages.Observer // promoted later
 	case own.Role == messages.Participant && present.Role == messages.Observer && !s.InStep(own.ID):
-		return nil, own.ID, notYet("server %d is not in step yet", own.ID)
+		return nil, own.ID, notYet("server %d is not in sync yet", own.ID)
 	case stays && (r.Standing == Stored || r.Standing == Following && own.Role == messages.Observer):
 		own.Role = present.Role // it may not know yet that it was promoted
 	}
@@ -118,9 +118,9 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 	for _, o := range list {
 		switch {
 		case s.Taken[o.ID] && o.ID == r.ID:
-			return none, never("server %d is there and answers at %s: choose another id (--myid), or stop that one first", o.ID, o.Addresses[0])
+			return none, never("server %d is already running at %s: choose another id (--myid), or stop that server first", o.ID, o.Addresses[0])
 		case s.Taken[o.ID]:
-			return none, never("%s is the address of server %d, which answers there: choose another one (--join-address)", own.Addresses[0], o.ID)
+			return none, never("%s is the address of server %d, which is running: choose another address (--join-address)", own.Addresses[0], o.ID)
 		}
 	}
 	switch len(list) {
@@ -206,19 +206,19 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	case !d.Always && (!votes || len(m.Groups) > 0 || 2*n > len(voters) || len(others) < minVoters(bootstrapExpect)):
 		return nil, nil
 	case !member:
-		return nil, never("server %d is no member", d.ID)
+		return nil, never("server %d is not a member", d.ID)
 	case d.Address != "" && d.Address != electionAddress(who):
 		return nil, never("server %d has moved from %s to %s and was not removed", d.ID, d.Address, electionAddress(who))
 	case len(m.Groups) > 0:
-		return nil, never("the ensemble has groups: remove server %d with troupe cli reconfig", d.ID)
+		return nil, never("the ensemble uses quorum groups: remove server %d with troupe cli reconfig", d.ID)
 	case len(others) == 0:
 		return nil, never("server %d is the only voter and cannot be removed", d.ID)
 	case 2*n > len(others):
 		return &messages.MembershipChange{Leaving: fmt.Sprint(d.ID), Expected: int64(m.Version)}, nil
 	}
 	return nil, problem{
-		text: fmt.Sprintf("server %d was not removed: no healthy quorum would remain, because of the voters %v, %v are unreachable or not "+
-			"in sync; start or remove those first", d.ID, others, unhealthy),
+		text: fmt.Sprintf("server %d was not removed because no healthy quorum would remain: of the remaining voters %v, %v are unreachable or "+
+			"not in sync; start or remove those first", d.ID, others, unhealthy),
 		final: !slices.ContainsFunc(unhealthy, func(id messages.ServerID) bool { return !absent(id) }),
 	}
 }
@@ -246,7 +246,7 @@ func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, w
 	case len(m.Groups) > 0 || !slices.Contains(voters, who) || 2*others > len(voters):
 		return 0, nil
 	case late != 0:
-		return 0, notYet("server %d is not in step yet", late)
+		return 0, notYet("server %d is not in sync yet", late)
 	case others == 0:
 		return 0, nil
 	case gone != 0:

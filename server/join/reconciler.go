@@ -141,7 +141,7 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	was := r.place.out
 	role, ok := r.place.wants(s, r.Observer, now)
 	if r.place.out && !was {
-		r.Log.Warn().Msg("this server's vote was taken away; it asks for it again at its next start")
+		r.Log.Warn().Msg("this server was demoted to observer; it will request promotion again at its next start")
 	}
 	if !ok || r.pending != nil {
 		return
@@ -157,15 +157,15 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 func (r *Reconciler) entered(a Answer, role messages.MemberRole, now int64) {
 	switch {
 	case a.Problem == "":
-		r.Log.Info().Str("role", role.String()).Msg("this server has its place among the members")
+		r.Log.Info().Str("role", role.String()).Msg("the leader granted this server's membership request")
 	case a.Final && r.place.taken:
 		r.place.out = true
 		r.Log.Warn().Msg(a.Problem)
 	case a.Final:
 		r.place.out = true
-		r.Log.Error().Msg("this server gets no place among the members: " + a.Problem)
+		r.Log.Error().Msg("this server's membership request was rejected: " + a.Problem)
 	default:
-		r.said.Say(&r.Log, now, "this server waits for its place among the members: "+a.Problem)
+		r.said.Say(&r.Log, now, "this server's membership request is waiting: "+a.Problem)
 	}
 }
 

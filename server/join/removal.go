@@ -63,7 +63,7 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 	if d.Always {
 		change = h.change
 	}
-	err = change(ctx, *c, fmt.Sprintf("server %d leaves the ensemble", d.ID))
+	err = change(ctx, *c, fmt.Sprintf("server %d is leaving the ensemble", d.ID))
 	return d.ID, h.Status().Members, err
 }
 
@@ -74,7 +74,7 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 	d.Passed = true
 	s := h.Status()
 	if passed || s.Leader == 0 || s.Leader == s.ID {
-		return 0, m, notYet("server %d knows no leader at the moment", s.ID)
+		return 0, m, notYet("server %d currently has no leader", s.ID)
 	}
 	all := h.survey(ctx)
 	leader, answers := all[s.Leader]
@@ -104,7 +104,7 @@ func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.
 	default:
 		return errors.New("another server is joining or leaving")
 	}
-	why := fmt.Sprintf("server %d has been away for too long and is removed (members.removeAfter)", id)
+	why := fmt.Sprintf("removed server %d because it was unreachable for too long (members.removeAfter)", id)
 	if err := h.changeUnplanned(ctx, c, why); err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func memberAt(m messages.Membership, text string) (messages.Member, error) {
 		}
 	}
 	if len(found) != 1 {
-		return messages.Member{}, fmt.Errorf("%q matches %d members, not one: name the member by its id (%s)",
+		return messages.Member{}, fmt.Errorf("%q matches %d members instead of exactly one: specify the member by its id (%s)",
 			text, len(found), strings.Join(all, ", "))
 	}
 	return found[0], nil

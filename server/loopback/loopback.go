@@ -18,7 +18,7 @@ type Listener struct {
 	closed   bool
 }
 
-var errNotServing = errors.New("this server serves no clients at the moment")
+var errNotServing = errors.New("this server is not currently serving clients")
 
 // Start implements engine.Acceptor.
 func (l *Listener) Start(accepted func(engine.Transport), _ func(error)) {

@@ -22,7 +22,7 @@ import (
 )
 
 // ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.
-var ErrEarlierRelease = errors.New("it runs an earlier release, which can't answer this")
+var ErrEarlierRelease = errors.New("it runs an earlier release that does not support this request")
 
 // ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble. Other members
 // match its text, which must not change.
@@ -38,7 +38,7 @@ type Request struct {
 // Read decodes the arguments into a value.
 func (r *Request) Read(arguments any) error {
 	if err := json.Unmarshal(r.Arguments, arguments); err != nil {
-		return fmt.Errorf("arguments of a call from server %d: %w", r.From, err)
+		return fmt.Errorf("decode the arguments of a call from server %d: %w", r.From, err)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (c *Calls) Handle(name string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.handlers[name] != nil {
-		panic("two handlers for calls of the name " + name)
+		panic("duplicate handler for the call " + name)
 	}
 	c.handlers[name] = h
 }
@@ -104,7 +104,7 @@ func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.W
 	}
 	defer func() {
 		if reason := recover(); reason != nil {
-			err = fmt.Errorf("the handler of the call %s has failed, which is a bug: %v\n%s", name, reason, debug.Stack())
+			err = fmt.Errorf("the handler of the call %s panicked, which is a bug: %v\n%s", name, reason, debug.Stack())
 		}
 	}()
 	return h(ctx, r, answer)
@@ -160,7 +160,7 @@ func (c *Calls) call(
 	if arguments != nil {
 		text, err := json.Marshal(arguments)
 		if err != nil {
-			return nil, fmt.Errorf("arguments of the call %s: %w", name, err)
+			return nil, fmt.Errorf("encode the arguments of the call %s: %w", name, err)
 		}
 		m.Arguments = text
 	}
@@ -173,7 +173,7 @@ func (c *Calls) call(
 	}
 	pid := c.actor.Load()
 	if pid == nil {
-		return nil, fmt.Errorf("%s can't be asked yet: this server is starting", who)
+		return nil, fmt.Errorf("cannot call %s yet: this server is still starting", who)
 	}
 	s := newStream(ctx, who)
 	s.called = true

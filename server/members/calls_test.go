@@ -133,7 +133,7 @@ func TestHandlerPanics(t *testing.T) {
 		return nil
 	})
 	for _, c := range calls {
-		if _, err := members.Ask[int](t.Context(), c, 1, "bug", nil); err == nil || !strings.Contains(err.Error(), "call bug has failed") {
+		if _, err := members.Ask[int](t.Context(), c, 1, "bug", nil); err == nil || !strings.Contains(err.Error(), "call bug panicked") {
 			t.Errorf("server %d hears %v", c.Self(), err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // Problem describes why a member did not respond within the timeout. The result omits the member's id, which the caller adds.
 func Problem(err error, patience time.Duration) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Sprintf("nothing came within %g s", patience.Seconds())
+		return fmt.Sprintf("no response within %g s", patience.Seconds())
 	}
 	text := err.Error()
 	if _, dialled, ok := strings.Cut(text, "dial tcp"); ok { // package net repeats the operation

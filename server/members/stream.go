@@ -61,7 +61,7 @@ func (s *stream) Part(p *messages.CallPart) {
 	select {
 	case s.in <- p:
 	default:
-		s.cancel(fmt.Errorf("%s sends more than it may", s.who))
+		s.cancel(fmt.Errorf("%s exceeded the flow control limit", s.who))
 	}
 }
 
@@ -93,7 +93,7 @@ func (s *stream) Ended(reason string) {
 func (s *stream) hangUp() {
 	select {
 	case <-s.begun:
-		s.once.Do(func() { s.voice.End("the call is over") })
+		s.once.Do(func() { s.voice.End("the call has ended") })
 	default: // Begun will call hangUp again
 	}
 }
@@ -192,7 +192,7 @@ func (s *stream) send(body io.Reader) {
 	s.finish(err)
 }
 
-var errClosed = errors.New("the answer was closed")
+var errClosed = errors.New("the response was closed")
 
 // Close ends the call. Data that the peer has not sent yet is lost.
 func (s *stream) Close() error {

@@ -21,7 +21,7 @@ const (
 )
 
 // ErrSlow is the cause reported when lines are dropped because the reader is too slow.
-var ErrSlow = errors.New("the reader of this output didn't keep up")
+var ErrSlow = errors.New("the reader of this output is too slow")
 
 // Writer forwards lines to an output without blocking the caller.
 type Writer struct {
@@ -52,7 +52,7 @@ func NewWriter(out io.WriteCloser) *Writer {
 }
 
 func plainReport(lines int, cause error) []byte {
-	return fmt.Appendf(nil, "%d lines are missing here: %v\n", lines, cause)
+	return fmt.Appendf(nil, "%d lines were dropped here: %v\n", lines, cause)
 }
 
 // Report sets the function that formats the notice about dropped lines. It must return a complete line.

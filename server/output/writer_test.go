@@ -102,7 +102,7 @@ func TestHangingReader(t *testing.T) {
 	flush(t, w)
 	say(t, w, "last")
 	flush(t, w)
-	want := "first\n" + strings.Repeat(long+"\n", fit) + fmt.Sprintf("%d lines are missing here: %v\n", more, ErrSlow) + "last\n"
+	want := "first\n" + strings.Repeat(long+"\n", fit) + fmt.Sprintf("%d lines were dropped here: %v\n", more, ErrSlow) + "last\n"
 	if got := r.got(); got != want {
 		t.Errorf("%d bytes came, want %d; the end is %q", len(got), len(want), got[max(0, len(got)-200):])
 	}
@@ -123,7 +123,7 @@ func TestFullDisk(t *testing.T) {
 	r.makeSpace(-1)
 	say(t, w, "five")
 	flush(t, w)
-	if want := "one\ntw\n3 lines are missing here: " + syscall.ENOSPC.Error() + "\nfive\n"; r.got() != want {
+	if want := "one\ntw\n3 lines were dropped here: " + syscall.ENOSPC.Error() + "\nfive\n"; r.got() != want {
 		t.Errorf("the file holds %q, want %q", r.got(), want)
 	}
 }

@@ -37,7 +37,7 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 	f := client.Find{Name: w.Name, Value: []byte(w.Value)}
 	if _, err := path.Match(w.Name, ""); err != nil {
 		return f, &Error{"name", fmt.Errorf(
-			`the pattern %q has an open bracket or ends with \: allowed are *, ?, [a-z], and \ before one of them`, w.Name)}
+			`the pattern %q has an unclosed bracket or ends with \: use *, ? and [a-z] as wildcards, and \ to escape them`, w.Name)}
 	}
 	var least, most int
 	for _, one := range []struct {
@@ -58,7 +58,7 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 		}
 	}
 	if w.Most != "" && most < least {
-		return f, &Error{"most", fmt.Errorf("%s is less than the least size, %s", w.Most, w.Least)}
+		return f, &Error{"most", fmt.Errorf("%s is less than the minimum size, %s", w.Most, w.Least)}
 	}
 	if f.LeastBytes, f.MostBytes = least, most; w.Most != "" && most == 0 {
 		f.MostBytes = -1
@@ -70,7 +70,7 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 func Session(text string) (messages.SessionID, error) {
 	id, err := strconv.ParseUint(strings.TrimPrefix(strings.ToLower(text), "0x"), 16, 64)
 	if err != nil || id == 0 {
-		return 0, fmt.Errorf("%q is no session: allowed is a hexadecimal number, as 0x1000a2b3c4d0001", text)
+		return 0, fmt.Errorf("invalid session id %q: use a hexadecimal number, such as 0x1000a2b3c4d0001", text)
 	}
 	return messages.SessionID(id), nil
 }
@@ -84,7 +84,7 @@ func Size(text string) (int, error) {
 	unit, known := map[string]float64{"": 1, "k": 1e3, "m": 1e6, "g": 1e9}[strings.TrimSuffix(letters, "b")]
 	n, err := strconv.ParseFloat(number, 64)
 	if n *= unit; err != nil || !known || n < 0 || n > mostSize || n != math.Trunc(n) {
-		return 0, fmt.Errorf("%q is no size: allowed are 0 to 2G, in bytes or with k, M or G for thousands, millions or billions", text)
+		return 0, fmt.Errorf("invalid size %q: use 0 to 2G, in bytes or with the suffix k, M or G (powers of 1000)", text)
 	}
 	return int(n), nil
 }
@@ -100,7 +100,7 @@ func Age(text string) (time.Duration, error) {
 		d = time.Duration(days) * day
 	}
 	if err != nil || d <= 0 {
-		return 0, fmt.Errorf("%q is no age: allowed is a number with s, m, h or d for seconds, minutes, hours or days, as 15m", text)
+		return 0, fmt.Errorf("invalid age %q: use a number with the suffix s, m, h or d (seconds, minutes, hours, days), such as 15m", text)
 	}
 	return d, nil
 }

@@ -18,7 +18,7 @@ func TestFind(t *testing.T) {
 		words Words
 		want  string // the field and a substring of the error
 	}{
-		{Words{Name: "a[b"}, "name: open bracket"},
+		{Words{Name: "a[b"}, "name: unclosed bracket"},
 		{Words{Owner: "ann"}, "owner: hexadecimal"},
 		{Words{Owner: "0x0"}, "owner: hexadecimal"},
 		{Words{Least: "big"}, "least: 0 to 2G"},

@@ -59,11 +59,11 @@ func (r *Restarter) Ask() error {
 	info, err := os.Stat(r.program)
 	switch {
 	case r.program == "":
-		return errors.New("not restarted: the system doesn't tell where this program is")
+		return errors.New("not restarted: cannot determine the path of this binary")
 	case err != nil:
 		return fmt.Errorf("not restarted: %w", err)
 	case !info.Mode().IsRegular() || info.Mode()&anyExecutes == 0:
-		return fmt.Errorf("not restarted: %s is no program", r.program)
+		return fmt.Errorf("not restarted: %s is not an executable file", r.program)
 	}
 	time.AfterFunc(restartPause, func() {
 		select {
@@ -83,7 +83,7 @@ func (r *Restarter) Replace(say func(error)) error {
 	err := syscall.Exec(r.program, os.Args, os.Environ())
 	err = fmt.Errorf("restart as %s: %w", r.program, err)
 	if runtime.GOOS == "linux" {
-		say(fmt.Errorf("%w; the program goes on as it was", err))
+		say(fmt.Errorf("%w; restarting with the previous binary", err))
 		return errors.Join(err, syscall.Exec("/proc/self/exe", os.Args, os.Environ()))
 	}
 	return err

@@ -98,7 +98,7 @@ func (a *assessment) alone() {
 		m.Problem = answer.Problem
 	}
 	if a.VotersInStep == 0 {
-		a.find(NotServing, Down, m.ID, bundleCommand, "the server doesn't serve its clients%s", because(m.Problem))
+		a.find(NotServing, Down, m.ID, bundleCommand, "the server is not serving clients%s", because(m.Problem))
 	}
 	a.Members = append(a.Members, m)
 }
@@ -150,11 +150,11 @@ func (a *assessment) findLeader() {
 			if second.Epoch > first.Epoch {
 				first, second = second, first
 			}
-			consequence := "the older one can't write and should notice within seconds"
+			consequence := "the older leader cannot commit writes and should step down within seconds"
 			if first.Membership != second.Membership {
 				consequence = "their memberships differ, so both may accept writes; stop the side that clients should not use"
 			}
-			a.find(TwoLeaders, Degraded, second.ID, bundleCommand, "server %d and server %d both lead, of epochs %d and %d: %s",
+			a.find(TwoLeaders, Degraded, second.ID, bundleCommand, "server %d and server %d are both leaders, in epochs %d and %d: %s",
 				first.ID, second.ID, first.Epoch, second.Epoch, consequence)
 			f = first
 		}
@@ -214,24 +214,26 @@ func (a *assessment) quorum() {
 	met, expected, waits := a.awaitsBootstrap()
 	switch {
 	case waits:
-		a.find(AwaitsBootstrap, Down, 0, watchCommand, "waiting for bootstrap: %d of %d servers have met (bootstrapExpect); start the others",
+		a.find(AwaitsBootstrap, Down, 0, watchCommand, "waiting for bootstrap: found %d of %d servers (bootstrapExpect); start the others",
 			met, expected)
 	case a.Leader != 0 && leads.Facts == nil && !leads.Earlier:
-		a.find(LeaderSilent, Down, a.Leader, watchCommand, "server %d leads and doesn't answer (%s), so nothing can be written "+
-			"until it does or the others have elected another", a.Leader, leads.Problem)
+		a.find(LeaderSilent, Down, a.Leader, watchCommand, "the leader, server %d, does not respond (%s); writes are unavailable until it does "+
+			"or the others elect a new leader", a.Leader, leads.Problem)
 	case a.Leader != 0 && a.rule.Quorum(a.inStep):
 		a.Writable = a.leader == nil || !a.leader.LogFull
 		if a.OneMoreLoss && a.spares(a.rule.Votes) {
-			a.find(OneMoreLoss, Degraded, 0, a.lookAtMissing(), "one more loss stops writes: %d of %d voters are in step", a.VotersInStep, a.Voters)
+			a.find(OneMoreLoss, Degraded, 0, a.lookAtMissing(), "one more failure would stop writes: %d of %d voters are in "+
+				"sync", a.VotersInStep, a.Voters)
 		} else if a.Voters == 1 {
-			a.find(NoSpare, Note, 0, "troupe help operating", "only server %d votes, so its loss stops writes: three or five voters survive one",
+			a.find(NoSpare, Note, 0, "troupe help deployment", "server %d is the only voter, so its failure would stop writes: use three or five "+
+				"voters to survive a failure",
 				a.Leader)
 		} else if a.OneMoreLoss {
-			a.find(NoSpare, Note, 0, "troupe help operating", "the loss of one of %d voters stops writes, also when all are there: "+
-				"three or five of them survive a loss", a.Voters)
+			a.find(NoSpare, Note, 0, "troupe help deployment", "even with all %d voters up, a single failure would stop writes: use three or five "+
+				"voters to survive a failure", a.Voters)
 		}
 	case a.rule.Quorum(a.available):
-		a.find(NoLeader, Down, 0, watchCommand, "nobody leads%s: nothing can be written until the members have elected a leader",
+		a.find(NoLeader, Down, 0, watchCommand, "no leader%s: writes are unavailable until the members elect one",
 			a.lookingFor())
 	default:
 		a.noQuorum()
@@ -268,13 +270,13 @@ func (a *assessment) spares(has func(messages.ServerID) bool) bool {
 // missing describes the voters that are unavailable.
 func (a *assessment) missing() string {
 	var ids []string
-	problem := "don't answer"
+	problem := "do not respond"
 	for _, id := range a.rule.Voters() {
 		if !a.available(id) {
 			ids = append(ids, fmt.Sprint(id))
 		}
 		if a.outsider(id) {
-			problem = "don't answer or cannot vote"
+			problem = "do not respond or cannot vote"
 		}
 	}
 	return fmt.Sprintf("%d of %d voters %s (%s)", len(ids), len(a.rule.Voters()), problem, strings.Join(ids, ", "))
@@ -330,8 +332,8 @@ func (a *assessment) conclude() {
 	case a.summary != "":
 		a.Summary = a.summary
 	case a.Leader == 0:
-		a.Summary = "one server, which serves its clients"
+		a.Summary = "standalone server, serving clients"
 	default:
-		a.Summary = fmt.Sprintf("server %d leads, %d of %d voters are in step", a.Leader, a.VotersInStep, a.Voters)
+		a.Summary = fmt.Sprintf("server %d is the leader, %d of %d voters are in sync", a.Leader, a.VotersInStep, a.Voters)
 	}
 }

@@ -29,16 +29,16 @@ func TestAssessFollowing(t *testing.T) {
 		says    string // the summary, or the text of a finding
 		next    string
 	}{
-		"all is well": {func(*world) {}, OK, "3 of 3 servers follow ZooKeeper at old1:2888 and have everything", "troupe takeover --dry-run"},
+		"all is well": {func(*world) {}, OK, "3 of 3 servers follow ZooKeeper at old1:2888 and are in sync", "troupe takeover --dry-run"},
 		"one is behind": {func(w *world) {
 			w.facts(2).Following.Behind, w.facts(2).Following.BehindSeconds = 900, 12
-		}, Degraded, "server 2 (zk2:2181) has been behind ZooKeeper for 12 s, now by 900 transactions", "troupe status 2"},
+		}, Degraded, "server 2 (zk2:2181) has been lagging behind ZooKeeper for 12 s, currently by 900 transactions", "troupe status 2"},
 		"one copies": {func(w *world) {
 			w.facts(2).Following.Phase = zookeeper.PhaseCopying
 		}, OK, "server 2 (zk2:2181) has been copying ZooKeeper's data for 60 s", "troupe status --watch"},
 		"one differs": {func(w *world) {
 			w.facts(2).Following.Phase, w.facts(2).Following.Reason = zookeeper.PhaseStopped, "its data differ"
-		}, Degraded, "serves nobody: its data differ", "troupe help moving"},
+		}, Degraded, "serves no clients: its data differ", "troupe help migration"},
 		"one is configured wrongly": {func(w *world) {
 			w.facts(3).Following = nil
 		}, Degraded, "doesn't follow ZooKeeper", "troupe takeover --dry-run"},
@@ -49,20 +49,20 @@ func TestAssessFollowing(t *testing.T) {
 			for id := range w.answers {
 				w.facts(id).Following.Phase = zookeeper.PhaseLooking
 			}
-		}, Down, "no server reaches a leader of ZooKeeper", "troupe takeover --dry-run"},
+		}, Down, "no server can reach a ZooKeeper leader", "troupe takeover --dry-run"},
 		"followZookeeper is wrong": {func(w *world) {
 			for id := range w.answers {
 				f := w.facts(id).Following
 				f.Phase, f.Zxid, f.Reason = zookeeper.PhaseLooking, 0, "old1:2881 refuses"
 			}
-		}, Down, "no server has found ZooKeeper yet, so clients wait: old1:2881 refuses", "troupe help moving"},
+		}, Down, "no server has reached ZooKeeper yet, so clients are waiting: old1:2881 refuses", "troupe help migration"},
 		"one is late": {func(w *world) {
 			late := *w.facts(3)
 			for id, answer := range newWorld(t, three).answers {
 				w.answers[id] = answer
 			}
 			w.answers[messages.ServerID(3)].Facts = &late
-		}, Degraded, "server 3 (zk3:2181) follows ZooKeeper, and the others have a leader", "troupe takeover --dry-run"},
+		}, Degraded, "server 3 (zk3:2181) follows ZooKeeper, but the other servers have their own leader", "troupe takeover --dry-run"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := following(t)
@@ -86,7 +86,7 @@ func TestAssessFollowingAlone(t *testing.T) {
 	alone := following(t).facts(1)
 	alone.ID = 0
 	r := Assess(Question{Now: noon}, []Answer{{Facts: alone}})
-	if r.Verdict != OK || r.Summary != "1 of 1 servers follow ZooKeeper at old1:2888 and have everything" || len(r.Members) != 1 {
+	if r.Verdict != OK || r.Summary != "1 of 1 servers follow ZooKeeper at old1:2888 and are in sync" || len(r.Members) != 1 {
 		t.Errorf("%s: %s, %+v", r.Verdict, r.Summary, r.Members)
 	}
 }

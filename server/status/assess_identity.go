@@ -10,7 +10,7 @@ import (
 )
 
 // splitHelp points to the procedure for a split ensemble.
-const splitHelp = "troupe help operating"
+const splitHelp = "troupe help disaster-recovery"
 
 // identify sets the ensemble id to the one that most responses have. In a tie, the queried server's id wins.
 func (a *assessment) identify() {
@@ -63,13 +63,14 @@ func (a *assessment) strangers() {
 		}
 		for _, l := range f.SecondLeaders {
 			if !a.has(SecondLeader, l.Server) {
-				a.find(SecondLeader, Degraded, l.Server, splitHelp, "the ensemble is split: server %d, which a recovery gave up, serves "+
-					"clients at %s under another leader; stop it, and save a backup from it first if its writes are needed", l.Server, l.Address)
+				a.find(SecondLeader, Degraded, l.Server, splitHelp, "the ensemble is split: server %d was removed by a recovery but serves clients "+
+					"at %s under another leader; stop it, after saving a backup from it if its writes are needed", l.Server, l.Address)
 			}
 		}
 		for _, r := range f.Refusals {
 			if !a.has(PeerRefused, r.Server) && !a.outsider(r.Server) {
-				a.find(PeerRefused, Degraded, r.Server, splitHelp, "server %d refuses a server that connects as server %d: %s", id, r.Server,
+				a.find(PeerRefused, Degraded, r.Server, splitHelp, "server %d refuses connections from a server that claims to be server %d: "+
+					"%s", id, r.Server,
 					r.Reason)
 			}
 		}
@@ -84,7 +85,7 @@ func (a *assessment) shrunken() {
 		}
 	}
 	if a.Voters < a.ExpectedVoters {
-		a.find(FewVoters, Degraded, 0, "troupe help operating", "only %d of %d expected voters are members: add servers with --join, or set "+
+		a.find(FewVoters, Degraded, 0, "troupe help membership", "only %d of %d expected voters are members: add servers with --join, or set "+
 			"bootstrapExpect=%d on all members if the smaller size is intended", a.Voters, a.ExpectedVoters, a.Voters)
 	}
 }
@@ -106,11 +107,11 @@ func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 // noQuorum reports that too few voters are available. It suggests a recovery only if that is unlikely to create a second leader.
 func (a *assessment) noQuorum() {
 	if a.majorityGone() {
-		a.find(NoQuorum, Down, 0, recoverCommand, "%s: nothing can be written until enough of them are back; start them, or continue "+
-			"without them if they are permanently lost", a.missing())
+		a.find(NoQuorum, Down, 0, recoverCommand, "%s: writes are unavailable until enough of them return; start them, or recover without them "+
+			"if they are permanently lost", a.missing())
 		return
 	}
-	a.find(NoQuorum, Down, 0, watchCommand, "%s: nothing can be written until enough of them are back; start them, and check the network "+
+	a.find(NoQuorum, Down, 0, watchCommand, "%s: writes are unavailable until enough of them return; start them and check the network "+
 		"between the members", a.missing())
 }
 

@@ -81,7 +81,7 @@ func TestFindingsOfIdentityAndSize(t *testing.T) {
 		"bootstrap": {func(w *world) {
 			w.survivor(3600)
 			w.facts(2).AwaitsBootstrap, w.facts(2).ExpectedVoters = true, 3
-		}, "down awaits_bootstrap 0, degraded member_silent 1, degraded member_silent 3", "1 of 3 servers have met"},
+		}, "down awaits_bootstrap 0, degraded member_silent 1, degraded member_silent 3", "found 1 of 3 servers"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := identifiedWorld(t)

@@ -76,16 +76,16 @@ func (m *Member) name() string {
 func (a *assessment) aboutMember(m *Member) {
 	switch {
 	case m.Earlier:
-		a.find(EarlierRelease, Note, m.ID, "troupe help operating",
-			"%s runs an earlier release, which can't tell its figures: replace its program, too", m.name())
+		a.find(EarlierRelease, Note, m.ID, "troupe help rolling-upgrades",
+			"%s runs an earlier release that cannot report its status: upgrade it too", m.name())
 	case !m.Answered && m.State == Away:
-		away := "is away"
+		away := "is unreachable"
 		if m.AwaySeconds != nil && *m.AwaySeconds > 0 {
-			away = "has been away for " + spanOfSeconds(*m.AwaySeconds)
+			away = "has been unreachable for " + spanOfSeconds(*m.AwaySeconds)
 		}
 		a.find(MemberAway, Degraded, m.ID, lookAt(m.ID), "%s %s%s", m.name(), away, because(m.Problem))
 	case !m.Answered && m.ID != a.Leader:
-		a.find(MemberSilent, Degraded, m.ID, lookAt(m.ID), "%s doesn't answer%s", m.name(), because(m.Problem))
+		a.find(MemberSilent, Degraded, m.ID, lookAt(m.ID), "%s does not respond%s", m.name(), because(m.Problem))
 	}
 	if m.LagSeconds != nil && m.State != Away && *m.LagSeconds >= int64(behindMost/time.Second) {
 		a.find(MemberBehind, Degraded, m.ID, lookAt(m.ID), "%s is %s (%d transactions) behind the leader", m.name(),
@@ -105,26 +105,26 @@ func (a *assessment) place(m *Member) {
 	}
 	switch {
 	case !f.Responsive:
-		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s doesn't answer", m.name())
+		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:
-		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been getting in step with the leader (%s) for %s", m.name(), f.Phase,
+		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,
 			spanOfSeconds(f.StateSeconds))
 	case f.Following != nil && f.Following.Phase == zookeeper.PhaseStopped:
 		a.stopped(m)
 	case f.Following != nil:
-		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, and the others have a leader of their own: they "+
-			"have taken over without it, or their configuration lacks followZookeeper", m.name())
+		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, but the other servers have their own leader: "+
+			"they took over without it, or their configuration lacks followZookeeper", m.name())
 	case f.State != Leader: // findLeader has already reported a second leader
-		a.find(MemberOut, Degraded, m.ID, lookAt(m.ID), "%s doesn't follow the leader: it has been %s for %s", m.name(), f.State,
+		a.find(MemberOut, Degraded, m.ID, lookAt(m.ID), "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}
 	if m.Role == "" {
-		a.find(NoMember, Degraded, m.ID, "troupe cli config", "%s isn't a member of the ensemble that it follows", m.name())
+		a.find(NoMember, Degraded, m.ID, "troupe cli config", "%s is not a member of the ensemble that it follows", m.name())
 	}
 	// A server in leader election learns of a reconfiguration once it finds the leader.
 	if a.leader != nil && f.established() && f.Membership != a.leader.Membership {
-		a.find(Memberships, Degraded, m.ID, "troupe cli config", "%s knows other members than the leader: %s rather than %s", m.name(),
+		a.find(Memberships, Degraded, m.ID, "troupe cli config", "%s has a different membership than the leader: %s instead of %s", m.name(),
 			versionOf(f.Membership), versionOf(a.leader.Membership))
 	}
 }

@@ -47,14 +47,14 @@ func (a *assessment) resources(m *Member) {
 		const next = "iostat -x 5 3"
 		switch p99, average := *l.Fsyncs.P99Millis, *l.Fsyncs.AverageMillis; {
 		case average >= fsyncVerySlow:
-			a.find(SlowFsync, Degraded, f.ID, next, "the disk of %s is very slow: an fsync takes %.0f ms, and each write waits for one",
+			a.find(SlowFsync, Degraded, f.ID, next, "the disk of %s is very slow: an fsync takes %.0f ms on average, and every write waits for one",
 				name, average)
 		case p99 >= fsyncSlow:
-			a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: one fsync in a hundred takes %.0f ms, and writes wait for it", name, p99)
+			a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
 		}
 	}
 	if f.FilesAllowed > 0 && float64(f.FilesOpen) > filesMost*float64(f.FilesAllowed) {
-		a.find(FewFiles, Degraded, f.ID, "troupe help operating", "%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
+		a.find(FewFiles, Degraded, f.ID, "troupe help deployment", "%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
 			name, f.FilesOpen, f.FilesAllowed)
 	}
 	for _, c := range f.Certificates {
@@ -69,9 +69,9 @@ func (a *assessment) disks(f *Facts, name string) {
 		case f.ID == a.Leader || a.Leader != 0 && !a.Writable:
 			severity = Down
 		case f.State == Follower && a.OneMoreLoss:
-			consequence = ": it serves reads but counts toward no quorum, so one more loss stops writes"
+			consequence = ": it serves reads but does not count toward the quorum, so one more failure would stop writes"
 		case f.State == Follower:
-			consequence = ": it serves reads but counts toward no quorum"
+			consequence = ": it serves reads but does not count toward the quorum"
 		}
 		a.find(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
 		return
@@ -80,11 +80,11 @@ func (a *assessment) disks(f *Facts, name string) {
 		look := "df -h " + d.Path
 		switch hours := d.FullInHours; {
 		case hours != nil && *hours <= fullSoon:
-			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) is full in %s", name, d.Path, spanOfHours(*hours))
+			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		case d.FreeBytes < diskLeast:
 			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, Size(d.FreeBytes))
 		case hours != nil && *hours <= fullLater:
-			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) is full in %s", name, d.Path, spanOfHours(*hours))
+			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}
 	}
 }
@@ -97,16 +97,17 @@ func logPath(f *Facts) string {
 }
 
 func (a *assessment) certificate(id messages.ServerID, name string, c Certificate) {
-	const next = "troupe help securing"
+	const next = "troupe help security"
 	left := c.Ends.Sub(a.Time)
 	switch {
 	case left <= 0:
-		a.find(Expires, Degraded, id, next, "%s has ended, and %s can't make new connections with %s: renew the file", c.File, name, c.UsedFor)
+		a.find(Expires, Degraded, id, next, "%s has expired, so %s cannot establish new connections for %s: renew the "+
+			"file", c.File, name, c.UsedFor)
 	case c.Kind == Revocations: // CRLs are reissued every few days
 	case left <= endsSoon:
-		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, ends in %s: renew the file", c.File, name, c.UsedFor, Span(left))
+		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	case left <= endsLater:
-		a.find(Expires, Note, id, next, "%s, which %s uses for %s, ends in %s: renew the file", c.File, name, c.UsedFor, Span(left))
+		a.find(Expires, Note, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	}
 }
 
@@ -120,7 +121,7 @@ func (a *assessment) backups() {
 	late := every + every/10 + backupLate
 	if at := a.Backup.LastGood; at != nil {
 		if age := a.Time.Sub(*at); age > late {
-			a.find(OldBackup, Degraded, 0, next, "the last good backup is %s old, and one is due every %s", Span(age), Span(every))
+			a.find(OldBackup, Degraded, 0, next, "the last successful backup is %s old, but one is due every %s", Span(age), Span(every))
 		}
 		return
 	}
@@ -131,6 +132,6 @@ func (a *assessment) backups() {
 		}
 	}
 	if a.Backup.Failures > 0 || up > int64(firstBackupLate/time.Second) {
-		a.find(NoBackup, Degraded, 0, next, "backups are configured, and this ensemble has no good one yet in backup.dir")
+		a.find(NoBackup, Degraded, 0, next, "backups are configured, but backup.dir has no valid backup of this ensemble yet")
 	}
 }

@@ -121,18 +121,18 @@ func TestFindings(t *testing.T) {
 		{"all is well", three, func(*world) {}, OK, "", ""},
 		{"two voters", two, func(*world) {}, OK, "note no_spare 0", "three or five"},
 		{"a voter is gone", three, func(w *world) { w.gone(3) }, Degraded, "degraded one_more_loss 0, degraded member_away 3",
-			"server 3 (zk3:2181) has been away for 4 min: connection refused"},
+			"server 3 (zk3:2181) has been unreachable for 4 min: connection refused"},
 		{"a voter is gone since the election", three, func(w *world) {
 			w.gone(3)
 			w.facts(1).Learners, w.facts(1).StateSeconds = w.facts(1).Learners[:1], 7200
-		}, Degraded, "degraded one_more_loss 0, degraded member_away 3", "away for 2 h"},
+		}, Degraded, "degraded one_more_loss 0, degraded member_away 3", "unreachable for 2 h"},
 		{"a majority is gone", three, func(w *world) { w.gone(2, 3) }, Down, "down no_quorum 0, degraded member_away 2, degraded member_away 3",
-			"2 of 3 voters don't answer (2, 3)"},
-		{"an observer is gone", observer, func(w *world) { w.gone(4) }, Degraded, "degraded member_away 4", "away"},
-		{"a voter is mute", three, func(w *world) { w.answers[3] = &Answer{ID: 3, Problem: "nothing came within 2 s"} }, Degraded,
-			"degraded one_more_loss 0, degraded member_silent 3", "doesn't answer: nothing came"},
-		{"the leader is mute", three, func(w *world) { w.answers[1] = &Answer{ID: 1, Problem: "nothing came within 2 s"} }, Down,
-			"down leader_silent 1", "server 1 leads and doesn't answer (nothing came within 2 s)"},
+			"2 of 3 voters do not respond (2, 3)"},
+		{"an observer is gone", observer, func(w *world) { w.gone(4) }, Degraded, "degraded member_away 4", "unreachable"},
+		{"a voter is mute", three, func(w *world) { w.answers[3] = &Answer{ID: 3, Problem: "no response within 2 s"} }, Degraded,
+			"degraded one_more_loss 0, degraded member_silent 3", "does not respond: no response"},
+		{"the leader is mute", three, func(w *world) { w.answers[1] = &Answer{ID: 1, Problem: "no response within 2 s"} }, Down,
+			"down leader_silent 1", "the leader, server 1, does not respond (no response within 2 s)"},
 		{"an election", three, func(w *world) {
 			for id := range w.answers {
 				f := w.facts(id)
@@ -142,13 +142,13 @@ func TestFindings(t *testing.T) {
 		{"two leaders", three, func(w *world) {
 			f := w.facts(3)
 			f.State, f.Leader, f.Epoch = Leader, 3, 6
-		}, Degraded, "degraded two_leaders 3, degraded one_more_loss 0", "server 1 and server 3 both lead, of epochs 7 and 6"},
+		}, Degraded, "degraded two_leaders 3, degraded one_more_loss 0", "server 1 and server 3 are both leaders, in epochs 7 and 6"},
 		{"a follower that looks", three, func(w *world) {
 			f := w.facts(3)
 			f.State, f.Phase, f.Leader, f.StateSeconds = Looking, "election", 0, 90
 		}, Degraded, "degraded one_more_loss 0, degraded member_out 3", "it has been looking for 90 s"},
 		{"a follower that copies", three, func(w *world) { w.facts(3).Phase = "synchronization" }, Degraded,
-			"degraded one_more_loss 0, degraded member_out 3", "getting in step"},
+			"degraded one_more_loss 0, degraded member_out 3", "syncing with the leader"},
 		{"a pipeline that hangs", three, func(w *world) { w.facts(3).Responsive = false }, Degraded,
 			"degraded one_more_loss 0, degraded member_stuck 3", "pipeline"},
 		{"a follower behind", three, func(w *world) { w.learner(2).LagSeconds, w.learner(2).LagZxids = 15, 900 }, Degraded,
@@ -161,7 +161,7 @@ func TestFindings(t *testing.T) {
 			f := *w.facts(2)
 			f.ID, f.ClientAddress = 9, "zk9:2181"
 			w.answers[9] = &Answer{ID: 9, Facts: &f}
-		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) isn't a member"},
+		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) is not a member"},
 		{"an earlier release", three, func(w *world) { w.earlier(3) }, OK, "note earlier_release 3", "earlier release"},
 		{"an earlier release that is gone", three, func(w *world) { w.gone(2); w.earlier(3) }, Degraded,
 			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more loss stops writes"},
@@ -180,7 +180,7 @@ func TestFindings(t *testing.T) {
 		{"a disk that hung once", three, fsyncs(0.1, 2000, 2000), OK, "", ""},
 		{"few files", three, func(w *world) { w.facts(2).FilesOpen = 90 }, Degraded, "degraded few_files 2", "90 of 100"},
 		{"a certificate for a week", three, func(w *world) { w.facts(2).Certificates = ends(7*24*time.Hour, Key) }, Degraded,
-			"degraded certificate_ends 2", "/key.pem, which server 2 (zk2:2181) uses for clients, ends in 7 days"},
+			"degraded certificate_ends 2", "/key.pem, which server 2 (zk2:2181) uses for clients, expires in 7 days"},
 		{"a certificate for weeks", three, func(w *world) { w.facts(2).Certificates = ends(29*24*time.Hour, Trust) }, OK,
 			"note certificate_ends 2", "29 days"},
 		{"a certificate for months", three, func(w *world) { w.facts(2).Certificates = ends(31*24*time.Hour, Key) }, OK, "", ""},
@@ -191,11 +191,11 @@ func TestFindings(t *testing.T) {
 		{"an old backup", three, func(w *world) {
 			w.facts(2).Backup = Backup{true, 86400, 1, ptr(noon.Add(-70 * time.Hour))}
 			w.facts(3).Backup = Backup{true, 86400, 1, ptr(noon.Add(-50 * time.Hour))}
-		}, Degraded, "degraded old_backup 0", "2 days old, and one is due every 24 h"},
+		}, Degraded, "degraded old_backup 0", "2 days old, but one is due every 24 h"},
 		{"no backup yet", three, func(w *world) { w.facts(2).Backup = daily }, OK, "", ""},
 		{"no backup for days", three, func(w *world) { w.facts(2).Backup, w.facts(2).UptimeSeconds = daily, 200_000 },
 			Degraded,
-			"degraded no_backup 0", "no good one yet"},
+			"degraded no_backup 0", "no valid backup of this ensemble yet"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t, c.members)

@@ -36,8 +36,8 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
 	ctx, cancel := context.WithTimeout(ctx, bundlePatience)
 	defer cancel()
-	fmt.Fprintf(&b.contents, "Made on %s by %s (%s).\n"+
-		"Passwords and keys are replaced by asterisks. The log names clients and paths.\n\n",
+	fmt.Fprintf(&b.contents, "Created at %s by %s (%s).\n"+
+		"Passwords and keys are replaced by asterisks. The logs contain client addresses and node paths.\n\n",
 		b.now.Format(time.RFC3339), (&Member{ID: c.env.Members.Self()}).name(), c.env.Build.Text)
 	parts := make(chan part)
 	ids := c.env.Members.IDs()
@@ -50,7 +50,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 			}
 		}()
 	}
-	b.add("status.json", "the verdict on all members, as troupe status --json gives it", document(c.Report(ctx)))
+	b.add("status.json", "the status of all members, as printed by troupe status --json", document(c.Report(ctx)))
 	next := func() error {
 		err := errors.Join(b.err, b.tar.Flush(), zip.Flush())
 		if flush != nil {
@@ -148,9 +148,9 @@ func (b *bundle) member(p part) {
 	}
 	why := members.Problem(p.err, askPatience)
 	if errors.Is(p.err, members.ErrEarlierRelease) {
-		why = "it runs an earlier release, which can't send this"
+		why = "it runs an earlier release that does not support bundles"
 	}
-	b.add(folder+"MISSING.txt", "something is missing: "+why, []byte(why+"\n"))
+	b.add(folder+"MISSING.txt", "some files are missing: "+why, []byte(why+"\n"))
 }
 
 // document encodes v as indented JSON.

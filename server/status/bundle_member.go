@@ -28,27 +28,27 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 		}
 	}
 	facts := c.Facts(ctx)
-	add("status.json", "what this server tells of itself", document(facts))
-	add("version.txt", "the program and its machine", version(facts))
-	add("settings.txt", "each setting with its value and where it was set", c.settings())
+	add("status.json", "this server's own status", document(facts))
+	add("version.txt", "the binary's version and information about the host", version(facts))
+	add("settings.txt", "each setting with its value and source", c.settings())
 	if c.env.Config.File != "" {
-		add("zoo.cfg", "the configuration file as it was read at the start", []byte(c.env.Config.Text))
+		add("zoo.cfg", "the configuration file as read at startup", []byte(c.env.Config.Text))
 	}
-	add("membership.txt", "the members as this server knows them", []byte(facts.Membership+"\n"))
+	add("membership.txt", "the membership known to this server", []byte(facts.Membership+"\n"))
 	if c.env.RecentLog != nil {
-		add("log.txt", "the latest lines of the log", withoutSecrets(c.env.RecentLog()))
+		add("log.txt", "the most recent log lines", withoutSecrets(c.env.RecentLog()))
 	}
 	if c.metrics != nil {
-		add("metrics.txt", "all metrics, in Prometheus' format", c.metrics())
+		add("metrics.txt", "all metrics, in Prometheus format", c.metrics())
 	}
 	var text bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&text, 2); err == nil {
-		add("goroutines.txt", "what each goroutine does", text.Bytes())
+		add("goroutines.txt", "the stacks of all goroutines", text.Bytes())
 	}
-	add("heap.pprof", "what holds memory: go tool pprof heap.pprof", profile(func(w io.Writer) error {
+	add("heap.pprof", "heap profile: go tool pprof heap.pprof", profile(func(w io.Writer) error {
 		return pprof.Lookup("heap").WriteTo(w, 0)
 	}))
-	add("cpu.pprof", "what keeps the processors busy: go tool pprof cpu.pprof", profile(func(w io.Writer) error {
+	add("cpu.pprof", "CPU profile: go tool pprof cpu.pprof", profile(func(w io.Writer) error {
 		if err := pprof.StartCPUProfile(w); err != nil { // another profile is in progress
 			return err
 		}
@@ -70,7 +70,7 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 func profile(write func(io.Writer) error) []byte {
 	var b bytes.Buffer
 	if err := write(&b); err != nil {
-		return []byte("there is none: " + err.Error() + "\n")
+		return []byte("profile unavailable: " + err.Error() + "\n")
 	}
 	return b.Bytes()
 }

@@ -112,7 +112,7 @@ func (c *Collector) loadShortfall() {
 		err = json.Unmarshal(text, &c.stored)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.env.Runtime.Log.Warn().Err(err).Str("file", c.shortfallPath()).Msg("reading the expected number of voters failed; it is ignored")
+		c.env.Runtime.Log.Warn().Err(err).Str("file", c.shortfallPath()).Msg("failed to read the expected number of voters; ignoring it")
 	}
 	c.shortfall = c.stored
 }
@@ -130,7 +130,7 @@ func (c *Collector) saveShortfall() {
 		err = files.WriteFileAtomic(c.env.FS, c.shortfallPath(), text)
 	}
 	if err != nil {
-		c.env.Runtime.Log.Debug().Err(err).Msg("writing the expected number of voters failed; it will be retried")
+		c.env.Runtime.Log.Debug().Err(err).Msg("failed to write the expected number of voters; will retry")
 		return
 	}
 	c.stored = s

@@ -101,13 +101,13 @@ func (r *run) step(events []Event) (int, error) {
 	case "drop":
 		return 1, c.Close()
 	}
-	return 1, fmt.Errorf("the recording has an event %q that nobody knows", e.Do)
+	return 1, fmt.Errorf("unknown event %q in the recording", e.Do)
 }
 
 // address is the member's that an event is about.
 func (r *run) address(e *Event) (string, error) {
 	if e.Server >= len(r.Servers) {
-		return "", fmt.Errorf("the recording needs server %d of an ensemble, there are %d", e.Server, len(r.Servers))
+		return "", fmt.Errorf("the recording needs server %d, but the ensemble has only %d", e.Server, len(r.Servers))
 	}
 	return r.Servers[e.Server], nil
 }
@@ -184,10 +184,10 @@ func (r *run) substitute(frame []byte, s Substitution) error {
 		}
 		value = binary.BigEndian.AppendUint64(nil, uint64(actual))
 	default:
-		return fmt.Errorf("the recording substitutes a %q, which nobody knows", s.Kind)
+		return fmt.Errorf("unknown substitution kind %q in the recording", s.Kind)
 	}
 	if s.Offset < 0 || s.Offset+len(value) > len(frame) {
-		return fmt.Errorf("substitution at %d is outside of the frame of %d bytes", s.Offset, len(frame))
+		return fmt.Errorf("substitution at offset %d is outside the frame of %d bytes", s.Offset, len(frame))
 	}
 	copy(frame[s.Offset:], value)
 	return nil
@@ -233,7 +233,7 @@ func (r *run) next(c *conn, e *Event) ([]byte, error) {
 		}
 		return frame, nil
 	case <-time.After(r.patience + time.Duration(e.Ms)*time.Millisecond):
-		return nil, fmt.Errorf("expected %s, but nothing came within %v", e.Fields, r.patience)
+		return nil, fmt.Errorf("expected %s, but received nothing within %v", e.Fields, r.patience)
 	case <-r.ctx.Done():
 		return nil, r.ctx.Err()
 	}
@@ -246,7 +246,7 @@ func (r *run) matches(e *Event, frame []byte, bound *bindings) error {
 	}
 	recorded, err := decode(e.As, r.inject(b))
 	if err != nil {
-		return fmt.Errorf("the recording: %w", err)
+		return fmt.Errorf("decode the recorded frame: %w", err)
 	}
 	actual, err := decode(e.As, frame)
 	if err != nil {
@@ -263,11 +263,11 @@ func (r *run) end(c *conn, e *Event) error {
 	select {
 	case frame, ok := <-c.frames:
 		if ok {
-			return fmt.Errorf("expected the end of the connection, got %x", frame)
+			return fmt.Errorf("expected the connection to close, got %x", frame)
 		}
 		return nil
 	case <-time.After(r.patience + time.Duration(e.Ms)*time.Millisecond):
-		return fmt.Errorf("the server didn't close the connection within %v", r.patience)
+		return fmt.Errorf("the server did not close the connection within %v", r.patience)
 	case <-r.ctx.Done():
 		return r.ctx.Err()
 	}
@@ -278,9 +278,9 @@ func (r *run) quiet(c *conn, d time.Duration) error {
 	select {
 	case frame, ok := <-c.frames:
 		if !ok {
-			return fmt.Errorf("expected silence, but the server closed the connection: %w", c.ended())
+			return fmt.Errorf("expected no data, but the server closed the connection: %w", c.ended())
 		}
-		return fmt.Errorf("expected silence, got %x", frame)
+		return fmt.Errorf("expected no data, got %x", frame)
 	case <-time.After(d):
 		return nil
 	case <-r.ctx.Done():

@@ -67,12 +67,12 @@ func normal(t *testing.T, v any) string {
 func TestDecodeRefusesBrokenFrames(t *testing.T) {
 	const ping = "00000010" + "fffffffe" + "00000000000005c2" + "00000000"
 	for name, c := range map[string]struct{ as, frame, want string }{
-		"left over":       {"reply:ping", strings.Replace(ping, "00000010", "00000011", 1) + "00", "1 bytes are left over"},
+		"left over":       {"reply:ping", strings.Replace(ping, "00000010", "00000011", 1) + "00", "1 trailing bytes"},
 		"too short":       {"reply:ping", "00000008" + "fffffffe" + "00000000", "are missing"},
-		"wrong length":    {"reply:ping", strings.Replace(ping, "00000010", "00000012", 1), "says 18 bytes and has 16"},
+		"wrong length":    {"reply:ping", strings.Replace(ping, "00000010", "00000012", 1), "specifies 18 bytes, but the frame has 16"},
 		"string too long": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "0000000a", "are missing"},
 		"negative string": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "fffffffe", "are missing"},
-		"unknown result":  {"reply:multi", "00000019" + "0000000100000000000005c200000000" + "0000006300" + "00000000", "unknown type 99"},
+		"unknown result":  {"reply:multi", "00000019" + "0000000100000000000005c200000000" + "0000006300" + "00000000", "unknown result type 99"},
 	} {
 		b, err := hex.DecodeString(c.frame)
 		if err != nil {

@@ -126,13 +126,13 @@ func parse(text []byte) (list []Scenario, err error) {
 			err = json.Unmarshal(lines.Bytes(), &list[len(list)-1])
 		case "ev":
 			if len(list) == 0 || list[len(list)-1].Name != kind.S {
-				return nil, fmt.Errorf("line %d: an event of scenario %q outside of it", n, kind.S)
+				return nil, fmt.Errorf("line %d: event of scenario %q outside that scenario", n, kind.S)
 			}
 			var e Event
 			err = json.Unmarshal(lines.Bytes(), &e)
 			list[len(list)-1].Events = append(list[len(list)-1].Events, e)
 		default:
-			err = fmt.Errorf("unknown kind of line %q", kind.K)
+			err = fmt.Errorf("unknown line kind %q", kind.K)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)

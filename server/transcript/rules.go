@@ -114,7 +114,7 @@ func (c *comparison) fields(path string, r, a object) {
 	names := slices.Sorted(maps.Keys(r))
 	for name := range a {
 		if _, known := r[name]; !known {
-			c.differ(join(path, name), "not expected, got %s", show(a[name]))
+			c.differ(join(path, name), "unexpected field, got %s", show(a[name]))
 		}
 	}
 	for _, name := range names {
@@ -135,7 +135,7 @@ func (c *comparison) fields(path string, r, a object) {
 func (c *comparison) statTimes(path string, r, a object) {
 	timed := c.rules[join(path, "mtime")] == "time" && c.rules[join(path, "ctime")] == "time"
 	if timed && r["mzxid"] == r["czxid"] && a["mtime"] != a["ctime"] {
-		c.differ(join(path, "mtime"), "the node was never changed, but its times are %v and %v", a["ctime"], a["mtime"])
+		c.differ(join(path, "mtime"), "the node was never modified, but its ctime is %v and its mtime is %v", a["ctime"], a["mtime"])
 	}
 	for field, zxid := range map[string]string{"ctime": "czxid", "mtime": "mzxid"} {
 		if c.rules[join(path, field)] != "time" {
@@ -144,7 +144,7 @@ func (c *comparison) statTimes(path string, r, a object) {
 		m := moment{field, a[zxid]}
 		at, _ := a[field].(int64)
 		if before, known := c.times[m]; known && before != at {
-			c.differ(join(path, field), "zxid %v had the time %d before, and %d now", a[zxid], before, at)
+			c.differ(join(path, field), "zxid %v had the time %d earlier, but now has %d", a[zxid], before, at)
 		}
 		c.times[m] = at
 	}
@@ -164,7 +164,7 @@ func (c *comparison) ruled(rule, path string, recorded, actual any) {
 	r, isNumber := recorded.(int64)
 	a, ok := actual.(int64)
 	if !ok || !isNumber {
-		c.differ(path, "expected a number as %s, got %s", show(recorded), show(actual))
+		c.differ(path, "expected a number like %s, got %s", show(recorded), show(actual))
 		return
 	}
 	switch rule {
@@ -181,7 +181,7 @@ func (c *comparison) ruled(rule, path string, recorded, actual any) {
 	case "sid":
 		c.session(path, r, a)
 	default:
-		c.differ(path, "the recording has a rule %q that nobody knows", rule)
+		c.differ(path, "unknown rule %q in the recording", rule)
 	}
 }
 
@@ -195,13 +195,13 @@ func (c *comparison) zxid(path string, r, a int64) {
 	}
 	for recorded, actual := range c.zxids {
 		if cmp.Compare(r, recorded) != cmp.Compare(a, actual) {
-			c.differ(path, "zxid %d was recorded as %d; the recorded %d was %d here, which is another order", a, r, recorded, actual)
+			c.differ(path, "zxid %d (recorded as %d) is out of order: the recorded zxid %d corresponds to %d here", a, r, recorded, actual)
 			return
 		}
 	}
 	for _, p := range c.answers {
 		if r > p.recorded && a <= p.actual {
-			c.differ(path, "zxid %d is not after %d, which an earlier answer had seen", a, p.actual)
+			c.differ(path, "zxid %d is not greater than %d, which an earlier reply had already seen", a, p.actual)
 			return
 		}
 	}
@@ -217,7 +217,7 @@ func (c *comparison) answer(path string, r, a int64) {
 	}
 	for recorded, actual := range c.zxids {
 		if (recorded <= r && actual > a) || (recorded > r && actual <= a) {
-			c.differ(path, "zxid %d was recorded as %d; the recorded %d was %d here, which is another order", a, r, recorded, actual)
+			c.differ(path, "zxid %d (recorded as %d) is out of order: the recorded zxid %d corresponds to %d here", a, r, recorded, actual)
 			return
 		}
 	}
@@ -247,7 +247,7 @@ func (c *comparison) session(path string, r, a int64) {
 	}
 	for recorded, actual := range c.sessions {
 		if actual == a {
-			c.differ(path, "expected a session of its own, got %#x, which is the recorded %#x", a, recorded)
+			c.differ(path, "expected a new session, got %#x, which corresponds to the recorded session %#x", a, recorded)
 			return
 		}
 	}
@@ -265,7 +265,7 @@ func (c *comparison) password(path string, recorded, actual any) {
 	case (r == zeros) != (a == zeros):
 		c.differ(path, "expected %s, got %s", show(recorded), show(actual))
 	case known && before != a:
-		c.differ(path, "the session's password was %s and is %s now", before, a)
+		c.differ(path, "the session's password changed from %s to %s", before, a)
 	}
 	c.passwords[r] = a
 }

@@ -66,7 +66,7 @@ type reader struct {
 func decode(as string, frame []byte) (object, error) {
 	r := &reader{rest: frame}
 	if n := r.number(4); r.err == nil && int(n) != len(r.rest) {
-		return nil, fmt.Errorf("the frame says %d bytes and has %d", n, len(r.rest))
+		return nil, fmt.Errorf("the frame header specifies %d bytes, but the frame has %d", n, len(r.rest))
 	}
 	var o object
 	switch {
@@ -78,10 +78,10 @@ func decode(as string, frame []byte) (object, error) {
 		o = r.reply(as)
 	}
 	if r.err == nil && len(r.rest) > 0 {
-		r.err = fmt.Errorf("%d bytes are left over", len(r.rest))
+		r.err = fmt.Errorf("%d trailing bytes", len(r.rest))
 	}
 	if r.err != nil {
-		return o, fmt.Errorf("as %s: %w", as, r.err)
+		return o, fmt.Errorf("decode as %s: %w", as, r.err)
 	}
 	return o, nil
 }
@@ -112,7 +112,7 @@ func (r *reader) results() []any {
 		}
 		shape := fmt.Sprintf("result:%d", kind)
 		if _, known := shapes[shape]; !known && r.err == nil {
-			r.err = fmt.Errorf("a result of unknown type %d", kind)
+			r.err = fmt.Errorf("unknown result type %d", kind)
 		}
 		list = append(list, object{"type": kind, "err": code, "result": r.record(shape)})
 	}
@@ -180,7 +180,7 @@ func (r *reader) number(size int64) uint64 {
 
 func (r *reader) take(n int64) []byte {
 	if r.err == nil && (n < 0 || n > int64(len(r.rest))) {
-		r.err = fmt.Errorf("%d bytes are missing %d before the end", n, len(r.rest))
+		r.err = fmt.Errorf("need %d bytes, but only %d remain", n, len(r.rest))
 	}
 	if r.err != nil {
 		return nil

@@ -54,7 +54,7 @@ func (r *run) judge(e *Event, answer string) error {
 			}
 		}
 	default:
-		return fmt.Errorf("the recording compares by %q, which nobody knows", e.Match)
+		return fmt.Errorf("unknown comparison %q in the recording", e.Match)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r *run) lines(want, lines []string) error {
 				lines = lines[1:]
 			}
 		case len(lines) == 0:
-			return fmt.Errorf("pattern %d %q: the answer has no more lines", i+1, pattern)
+			return fmt.Errorf("pattern %d %q: the response has no more lines", i+1, pattern)
 		case !re.MatchString(lines[0]):
 			return fmt.Errorf("pattern %d %q: the line is %q", i+1, pattern, lines[0])
 		default:
@@ -83,7 +83,7 @@ func (r *run) lines(want, lines []string) error {
 		}
 	}
 	if len(lines) > 0 {
-		return fmt.Errorf("%d lines too many, from %q on", len(lines), lines[0])
+		return fmt.Errorf("%d extra lines, starting with %q", len(lines), lines[0])
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (r *run) http(e *Event) error {
 		name, value, exact := strings.Cut(want, "=")
 		got, ok := fields[name]
 		if !ok {
-			return fmt.Errorf("%s: no field %q\nanswer:\n%s", e.Word, name, body)
+			return fmt.Errorf("%s: no field %q\nresponse:\n%s", e.Word, name, body)
 		}
 		if text := show(got); exact && text != value {
 			return fmt.Errorf("%s: %s is %s, expected %s", e.Word, name, text, value)

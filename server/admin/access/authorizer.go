@@ -76,13 +76,13 @@ func (f *Rejection) Header(w http.ResponseWriter) {
 // open to everyone. The returned request carries the caller in its context, whether or not it is authorized.
 func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Request, *Rejection) {
 	if need != Nobody && z.o.Certificate && certificate(r) == nil {
-		return r, &Rejection{Status: http.StatusForbidden, Text: "Not authorized: ask over HTTPS, with a client certificate"}
+		return r, &Rejection{Status: http.StatusForbidden, Text: "Not authorized: use HTTPS with a client certificate"}
 	}
 	c := z.identify(r)
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 	if need != Nobody && (always || z.o.Closed) {
 		if wait := z.attempts.wait(c.tried); c.tried != "" && wait > 0 {
-			return r, &Rejection{Status: http.StatusTooManyRequests, Text: "Not authenticated: too many attempts with wrong credentials", Wait: wait}
+			return r, &Rejection{Status: http.StatusTooManyRequests, Text: "Not authenticated: too many failed login attempts", Wait: wait}
 		}
 		if f := z.reject(r, &c, need); f != nil {
 			return r, f
@@ -126,28 +126,29 @@ func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 	case has >= need:
 		return nil
 	case !c.proved && !c.refused:
-		text := "Auth info is missing for the command: it needs the role " + need.String() + ", so give a user and a password"
+		text := "Auth info is missing for the command: it requires the role " + need.String() + ", so provide a user name and password"
 		if !serving { // explain the cause to callers that normally need no credentials
-			text += ". The server isn't serving, so it can't know who has permissions on /: see `troupe status`"
+			text += ". The server is not serving, so it cannot check permissions on /: see `troupe status`"
 		}
 		return &Rejection{Status: http.StatusUnauthorized, Text: text}
 	case has > unproved: // the credentials are valid
-		z.log("admin role", c).Stringer("role", has).Stringer("needed", need).Msg("a request at an HTTP port was rejected")
+		z.log("admin role", c).Stringer("role", has).Stringer("needed", need).Msg("rejected an HTTP request: insufficient role")
 		return &Rejection{Status: http.StatusForbidden,
-			Text: "Not authorized: it needs the role " + need.String() + ", this is a " + has.String()}
+			Text: "Not authorized: this requires the role " + need.String() + ", but the caller has the role " + has.String()}
 	}
 	z.attempts.failed(c.tried)
-	z.log("admin credentials", c).Msg("credentials were not accepted at an HTTP port")
+	z.log("admin credentials", c).Msg("rejected an HTTP request: invalid credentials")
 	switch {
 	case !serving && !c.refused:
 		return &Rejection{
 			Status: http.StatusServiceUnavailable,
-			Text:   "This ZooKeeper instance is not currently serving requests, and doesn't know who has permissions on /",
+			Text:   "This ZooKeeper instance is not currently serving requests, so it cannot check permissions on /",
 		}
 	case c.refused || c.basic: // a 401 makes a browser prompt for another password
 		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated"}
 	}
-	return &Rejection{Status: http.StatusForbidden, Text: "Not authorized: it needs the role " + need.String() + ", or all permissions on /"}
+	return &Rejection{Status: http.StatusForbidden, Text: "Not authorized: this requires the " +
+		"role " + need.String() + " or all permissions on /"}
 }
 
 // log starts a log entry for a rejected request. It omits the user name, which could be a password typed into the wrong field.

@@ -10,7 +10,7 @@ type actorsCommand struct{}
 func (actorsCommand) about() Info {
 	return Info{
 		Names: []string{"actors"}, idle: true,
-		Help: "How long each kind of actor has kept its loop busy. What shares a loop shares one processor.",
+		Help: "Busy time of each kind of actor. Actors that share an event loop share one CPU core.",
 	}
 }
 

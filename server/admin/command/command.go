@@ -72,7 +72,7 @@ func indexCommands(keys func(Info) []string) map[string]command {
 	for _, c := range commands {
 		for _, k := range keys(c.about()) {
 			if _, twice := index[k]; twice {
-				panic("two commands are called " + k)
+				panic("duplicate command name: " + k)
 			}
 			index[k] = c
 		}

@@ -301,7 +301,7 @@ func TestSilentActor(t *testing.T) {
 	view := *env.View()
 	view.Final = env.Runtime.System.NewLocalPID("final-7")
 	env.View = func() *actors.View { return &view }
-	if got := string(AnswerWord(env, "wchs", nil)); !strings.HasPrefix(got, "final-7 did not answer") {
+	if got := string(AnswerWord(env, "wchs", nil)); !strings.HasPrefix(got, "final-7 did not reply") {
 		t.Errorf("wchs answered %q", got)
 	}
 	if got := string(AnswerWord(env, "srvr", nil)); !strings.Contains(got, "Mode: standalone\n") {

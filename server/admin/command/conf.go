@@ -15,7 +15,7 @@ type confCommand struct{}
 func (confCommand) about() Info {
 	return Info{
 		word: "conf", Names: []string{"configuration", "conf", "config"},
-		Help: "The settings that matter for clients and disk; system_properties has all of them.",
+		Help: "The main client and disk settings. system_properties lists all settings.",
 	}
 }
 
@@ -99,7 +99,7 @@ type icfgCommand struct{}
 func (icfgCommand) about() Info {
 	return Info{
 		Names: []string{"initial_configuration", "icfg"},
-		Help:  "The configuration file as it was read at the start, without passwords.",
+		Help:  "The configuration file as read at startup, without passwords.",
 	}
 }
 
@@ -121,7 +121,7 @@ type syspCommand struct{}
 func (syspCommand) about() Info {
 	return Info{
 		Names: []string{"system_properties", "sysp"}, idle: true,
-		Help: "Every setting with the value in effect, without passwords.",
+		Help: "All settings with their effective values, without passwords.",
 	}
 }
 

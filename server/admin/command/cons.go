@@ -17,7 +17,7 @@ type consCommand struct{}
 func (consCommand) about() Info {
 	return Info{
 		word: "cons", Names: []string{"connections", "cons"},
-		Help: "Connections with session, last request and latencies.",
+		Help: "Client connections with their session, last request and latencies.",
 	}
 }
 

@@ -18,7 +18,7 @@ type lsnpCommand struct{}
 func (lsnpCommand) about() Info {
 	return Info{
 		Names: []string{"last_snapshot", "lsnp"},
-		Help:  "Zxid (hexadecimal) and time (seconds since 1970) of the newest snapshot; -1 for both: there is none yet.",
+		Help:  "Zxid (hexadecimal) and Unix time (seconds) of the newest snapshot. Both are -1 if there is no snapshot yet.",
 	}
 }
 
@@ -42,13 +42,13 @@ type snapshotCommand struct{}
 func (snapshotCommand) about() Info {
 	return Info{
 		Names: []string{"snapshot", "snap"}, idle: true, Guarded: true, Streams: true,
-		Help: "A backup of the ensemble; with ?streaming=false only its zxid and size, as headers.",
+		Help: "Downloads a backup of the ensemble. With ?streaming=false, returns only its zxid and size as headers.",
 		off:  func(c config.Admin) bool { return !c.SnapshotEnabled },
 	}
 }
 
 func (snapshotCommand) run(*Environment, url.Values) (commandResult, error) {
-	return nil, errors.New("it is answered over HTTP alone")
+	return nil, errors.New("this command is available only over HTTP")
 }
 
 // Off reports whether the configuration disables the command.
@@ -60,13 +60,13 @@ type restoreCommand struct{}
 func (restoreCommand) about() Info {
 	return Info{
 		Names: []string{"restore", "rest"}, Post: true, idle: true, Guarded: true, Streams: true,
-		Help: "Restores the backup in the request's body, for the whole ensemble; `troupe backup restore` shows first what changes.",
+		Help: "Restores the whole ensemble from the backup in the request body. `troupe backup restore` previews the changes first.",
 		off:  func(c config.Admin) bool { return !c.RestoreEnabled },
 	}
 }
 
 func (restoreCommand) run(*Environment, url.Values) (commandResult, error) {
-	return nil, errors.New("it is answered over HTTP alone")
+	return nil, errors.New("this command is available only over HTTP")
 }
 
 // dirsCommand reports disk usage.
@@ -75,7 +75,7 @@ type dirsCommand struct{}
 func (dirsCommand) about() Info {
 	return Info{
 		word: "dirs", Names: []string{"dirs"},
-		Help: "Bytes that snapshots and transaction log take on disk.",
+		Help: "Disk usage of the snapshots and the transaction log, in bytes.",
 	}
 }
 

@@ -18,7 +18,7 @@ type dumpCommand struct{}
 func (dumpCommand) about() Info {
 	return Info{
 		word: "dump", Names: []string{"dump"},
-		Help: "Sessions by the time at which they expire, and the ephemeral nodes of each.",
+		Help: "Sessions by expiry time, and the ephemeral nodes of each session.",
 	}
 }
 

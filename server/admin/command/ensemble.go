@@ -23,7 +23,7 @@ var errAlone = errors.New("server is not initialized")
 func (leadCommand) about() Info {
 	return Info{
 		Names: []string{"leader", "lead"},
-		Help:  "Which server leads the ensemble; an error on a server that runs alone.",
+		Help:  "The current leader of the ensemble. Fails on a standalone server.",
 	}
 }
 
@@ -46,7 +46,7 @@ func (leadCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 }
 
 func (obsrCommand) about() Info {
-	return Info{Names: []string{"observers", "obsr"}, Help: "The observers that follow this server."}
+	return Info{Names: []string{"observers", "obsr"}, Help: "The observers connected to this server."}
 }
 
 type obsrResult struct {
@@ -91,7 +91,7 @@ func (obsrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 func (orstCommand) about() Info {
 	return Info{
 		Names: []string{"observer_connection_stat_reset", "orst"}, Changes: true,
-		Help: "Sets the counters of the connections to observers to zero.",
+		Help: "Resets the counters of the observer connections.",
 	}
 }
 
@@ -103,7 +103,7 @@ func (orstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 }
 
 func (votingCommand) about() Info {
-	return Info{Names: []string{"voting_view"}, Help: "The servers that vote; none on a server that runs alone."}
+	return Info{Names: []string{"voting_view"}, Help: "The voting members. Empty on a standalone server."}
 }
 
 type votingResult struct {

@@ -21,7 +21,7 @@ type enviCommand struct{}
 func (enviCommand) about() Info {
 	return Info{
 		word: "envi", Names: []string{"environment", "env", "envi"}, idle: true, idleWord: true,
-		Help: "The process and the machine that it runs on.",
+		Help: "Information about the process and its host.",
 	}
 }
 

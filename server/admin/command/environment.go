@@ -120,11 +120,11 @@ type Build struct {
 func ask[T any](env *Environment, to *actor.PID, question any) (*T, error) {
 	answer, err := env.Runtime.System.Root.RequestFuture(to, question, askPatience).Result()
 	if err != nil {
-		return nil, fmt.Errorf("%s did not answer within %v: %w", to.Id, askPatience, err)
+		return nil, fmt.Errorf("%s did not reply within %v: %w", to.Id, askPatience, err)
 	}
 	typed, ok := answer.(*T)
 	if !ok {
-		return nil, fmt.Errorf("%s answered with a %T", to.Id, answer)
+		return nil, fmt.Errorf("unexpected reply from %s: %T", to.Id, answer)
 	}
 	return typed, nil
 }

@@ -19,7 +19,7 @@ const digestVersion = 1001
 func (hashCommand) about() Info {
 	return Info{
 		word: "hash", Names: []string{"hash"},
-		Help: "Digests of the tree now and at every 128th transaction; servers must have the same at the same zxid.",
+		Help: "The current tree digest and the digest at every 128th transaction. Digests at the same zxid must match on all servers.",
 	}
 }
 

@@ -21,7 +21,7 @@ type mntrCommand struct{}
 func (mntrCommand) about() Info {
 	return Info{
 		word: "mntr", Names: []string{"monitor", "mntr"},
-		Help: "All numbers that ZooKeeper's monitoring knows.",
+		Help: "The monitoring metrics that ZooKeeper reports.",
 	}
 }
 

@@ -35,7 +35,7 @@ func (env *Environment) Measurements() ([]Measurement, error) {
 	for _, f := range gauges {
 		value, err := strconv.ParseFloat(fmt.Sprint(f.value), 64)
 		if err != nil {
-			return nil, fmt.Errorf("%s is no number: %w", f.key, err)
+			return nil, fmt.Errorf("%s is not a number: %w", f.key, err)
 		}
 		list = append(list, Measurement{Name: f.key, Value: value})
 	}

@@ -21,12 +21,12 @@ const moveLeaderArgument = "to"
 // moveLeaderPatience is how long the leader may take for the transfer: the other server must be up to date first.
 const moveLeaderPatience = 10 * time.Second
 
-var errNoMove = errors.New("moving the leader is not supported by this version of Troupe")
+var errNoMove = errors.New("leadership transfer is not supported by this version of Troupe")
 
 func (moveLeaderCommand) about() Info {
 	return Info{
 		Names: []string{"move_leader"}, Post: true,
-		Help: "Lets another server lead: POST with ?to=<id>, to the server that leads.",
+		Help: "Transfers leadership to another server. POST to the leader with ?to=<id>.",
 	}
 }
 
@@ -42,16 +42,16 @@ func (moveLeaderCommand) run(env *Environment, a url.Values) (commandResult, err
 	}
 	id, err := strconv.ParseUint(a.Get(moveLeaderArgument), 10, 8)
 	if err != nil {
-		return nil, fmt.Errorf("to=%q is not the id of a server; allowed: those of voters, %v",
+		return nil, fmt.Errorf("invalid server id to=%q: must be one of the voters %v",
 			a.Get(moveLeaderArgument), s.Members.Voters())
 	}
 	to := messages.ServerID(id)
 	m, found := s.Members.Member(to)
 	switch {
 	case !found || m.Role != messages.Participant:
-		return nil, fmt.Errorf("server %d can't lead; those that can are %v", to, s.Members.Voters())
+		return nil, fmt.Errorf("server %d cannot become leader: it is not one of the voters %v", to, s.Members.Voters())
 	case s.State != messages.Leading:
-		return nil, fmt.Errorf("this server does not lead; ask server %d, which does", s.Leader)
+		return nil, fmt.Errorf("this server is not the leader; send the request to the leader, server %d", s.Leader)
 	case to == s.ID:
 		return moveLeaderResult{From: s.ID, To: to}, nil
 	case env.MoveLeader == nil:
@@ -60,7 +60,7 @@ func (moveLeaderCommand) run(env *Environment, a url.Values) (commandResult, err
 	ctx, cancel := context.WithTimeout(context.Background(), moveLeaderPatience)
 	defer cancel()
 	if err := env.MoveLeader(ctx, to); err != nil {
-		return nil, fmt.Errorf("server %d does not lead: %w", to, err)
+		return nil, fmt.Errorf("failed to transfer leadership to server %d: %w", to, err)
 	}
 	return moveLeaderResult{From: s.ID, To: to}, nil
 }

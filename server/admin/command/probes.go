@@ -11,7 +11,7 @@ type ruokCommand struct{}
 func (ruokCommand) about() Info {
 	return Info{
 		word: "ruok", Names: []string{"ruok"}, idleWord: true, Probe: true,
-		Help: "Tells that the process runs and answers.",
+		Help: "Confirms that the process is running and responsive.",
 	}
 }
 
@@ -27,7 +27,7 @@ type isroCommand struct{}
 func (isroCommand) about() Info {
 	return Info{
 		word: "isro", Names: []string{"is_read_only", "isro"}, idleWord: true,
-		Help: "Tells whether the server only serves reads.",
+		Help: "Reports whether the server is in read-only mode.",
 	}
 }
 

@@ -11,7 +11,7 @@ type crstCommand struct{}
 func (crstCommand) about() Info {
 	return Info{
 		word: "crst", Changes: true, Names: []string{"connection_stat_reset", "crst"},
-		Help: "Sets the counters and latencies of all connections to zero.",
+		Help: "Resets the counters and latencies of all connections.",
 	}
 }
 
@@ -32,7 +32,7 @@ type srstCommand struct{}
 func (srstCommand) about() Info {
 	return Info{
 		word: "srst", Changes: true, Names: []string{"stat_reset", "srst"},
-		Help: "Sets the counters and latencies of the server to zero.",
+		Help: "Resets the server's counters and latencies.",
 	}
 }
 

@@ -15,7 +15,7 @@ type srvrCommand struct{}
 func (srvrCommand) about() Info {
 	return Info{
 		word: "srvr", Names: []string{"server_stats", "srvr"},
-		Help: "Version, latencies, requests, role and size of the tree.",
+		Help: "Version, latencies, request counts, role and tree size.",
 	}
 }
 
@@ -114,7 +114,7 @@ type statCommand struct{}
 func (statCommand) about() Info {
 	return Info{
 		word: "stat", Names: []string{"stats", "stat"},
-		Help: "What server_stats tells, and the connections in short.",
+		Help: "The output of server_stats plus a brief list of connections.",
 	}
 }
 

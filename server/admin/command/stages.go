@@ -14,7 +14,7 @@ type stagesCommand struct{}
 
 func (stagesCommand) about() Info {
 	return Info{
-		Names: []string{"stages"}, Help: "The stages of your own in this server's pipeline: state, what they hold, failures.", idle: true,
+		Names: []string{"stages"}, Help: "The custom stages in this server's pipeline, with their state, held requests and failures.", idle: true,
 	}
 }
 

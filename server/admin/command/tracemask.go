@@ -23,14 +23,14 @@ const traceMaskArgument = "traceMask"
 func (gtmkCommand) about() Info {
 	return Info{
 		word: "gtmk", Names: []string{"get_trace_mask", "gtmk"}, idle: true, idleWord: true,
-		Help: "The trace mask. It has no effect; log.level decides what is logged.",
+		Help: "Returns the trace mask. The mask has no effect; log.level controls logging.",
 	}
 }
 
 func (stmkCommand) about() Info {
 	return Info{
 		word: "stmk", Changes: true, Names: []string{"set_trace_mask", "stmk"}, idle: true, idleWord: true,
-		Help: "Sets the trace mask to the argument traceMask. It has no effect; log.level decides what is logged.",
+		Help: "Sets the trace mask to the traceMask argument. The mask has no effect; log.level controls logging.",
 	}
 }
 
@@ -45,11 +45,11 @@ func (gtmkCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 func (stmkCommand) run(env *Environment, a url.Values) (commandResult, error) {
 	text := a.Get(traceMaskArgument)
 	if text == "" {
-		return nil, fmt.Errorf("the argument %s is missing", traceMaskArgument)
+		return nil, fmt.Errorf("missing argument %s", traceMaskArgument)
 	}
 	mask, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%s=%q is no whole number of 64 bits", traceMaskArgument, text)
+		return nil, fmt.Errorf("%s=%q is not a 64-bit integer", traceMaskArgument, text)
 	}
 	env.traceMask.Store(mask ^ traceMaskDefault)
 	return maskResult{mask}, nil

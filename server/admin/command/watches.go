@@ -20,7 +20,7 @@ type (
 func (wchsCommand) about() Info {
 	return Info{
 		word: "wchs", Names: []string{"watch_summary", "wchs"},
-		Help: "How many connections watch the data of how many nodes.",
+		Help: "The number of data watches, watching connections and watched nodes.",
 	}
 }
 
@@ -45,7 +45,7 @@ func (r wchsResult) text(w *bytes.Buffer) {
 func (wchcCommand) about() Info {
 	return Info{
 		word: "wchc", Names: []string{"watches", "wchc"},
-		Help: "The watched paths of each session. Long and costly with many watches.",
+		Help: "The watched paths of each session. Expensive if there are many watches.",
 	}
 }
 
@@ -78,7 +78,7 @@ func (r wchcResult) text(w *bytes.Buffer) {
 func (wchpCommand) about() Info {
 	return Info{
 		word: "wchp", Names: []string{"watches_by_path", "wchp"},
-		Help: "The sessions that watch each path. Long and costly with many watches.",
+		Help: "The sessions that watch each path. Expensive if there are many watches.",
 	}
 }
 

@@ -16,7 +16,7 @@ type writesCommand struct{}
 func (writesCommand) about() Info {
 	return Info{
 		Names: []string{"slow_writes"}, idle: true,
-		Help: "The slowest writes of the last minutes, and in which part of the server each has waited.",
+		Help: "The slowest writes of the last few minutes, with the time that each spent in each part of the server.",
 	}
 }
 
@@ -74,12 +74,12 @@ func writeReports(ways []timeline.Way) []writeReport {
 func parseZxids(text string) (zxids []messages.Zxid, err error) {
 	names := strings.Split(text, ",")
 	if len(names) > mostZxids {
-		return nil, fmt.Errorf("%s: %d zxids, want at most %d", zxidsArgument, len(names), mostZxids)
+		return nil, fmt.Errorf("%s: got %d zxids, at most %d are allowed", zxidsArgument, len(names), mostZxids)
 	}
 	for _, name := range names {
 		z, err := strconv.ParseUint(name, 0, 64)
 		if err != nil || z == 0 {
-			return nil, fmt.Errorf("%s %q: want zxids as in replies, separated by commas, for example 0x100000002", zxidsArgument, name)
+			return nil, fmt.Errorf("invalid %s %q: expected comma-separated zxids, for example 0x100000002", zxidsArgument, name)
 		}
 		zxids = append(zxids, messages.Zxid(z))
 	}

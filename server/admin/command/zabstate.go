@@ -15,7 +15,7 @@ type zabCommand struct{}
 func (zabCommand) about() Info {
 	return Info{
 		Names: []string{"zabstate"}, idle: true,
-		Help: "The phase of the broadcast protocol; empty on a server that runs alone.",
+		Help: "The current Zab phase. Empty on a standalone server.",
 	}
 }
 

@@ -63,7 +63,7 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 func (p *Prober) touch(pid *actor.PID) error {
 	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.patience).Result()
 	if errors.Is(err, actor.ErrTimeout) {
-		return fmt.Errorf("has not come to its next message within %v: the log may say why", p.patience)
+		return fmt.Errorf("did not process a message within %v; see the server log", p.patience)
 	}
 	return err
 }
@@ -97,11 +97,11 @@ func (p *Prober) recovering(within time.Duration) bool {
 }
 
 var (
-	errRecovers  = errors.New("the state is being recovered from disk")
-	errLooks     = errors.New("this server looks for a leader: a majority must be up, and reach each other")
-	errReads     = errors.New("no leader is found: only clients that are content with reads are served")
-	errOnlyLeads = errors.New("this server leads, and serves no clients then (leaderServes=no)")
-	errNoRoom    = errors.New("there is no room for the transaction log: writes and new sessions are rejected")
+	errRecovers  = errors.New("recovering the state from disk")
+	errLooks     = errors.New("no leader has been elected: a majority of the voters must be running and able to reach each other")
+	errReads     = errors.New("no leader: serving only read-only clients")
+	errOnlyLeads = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
+	errNoRoom    = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
 )
 
 // Ready checks whether the server would serve any client that connects now.
@@ -133,7 +133,7 @@ func (p *Prober) whyIdle() error {
 	case s.State == messages.Looking:
 		return errLooks
 	case s.Leader == s.ID:
-		return errors.New("this server is to lead, and waits for a majority to be in step")
+		return errors.New("this server was elected leader and is waiting for a quorum to sync")
 	}
-	return fmt.Errorf("this server copies what it lacks from server %d, which leads", s.Leader)
+	return fmt.Errorf("this server is syncing with the leader, server %d", s.Leader)
 }

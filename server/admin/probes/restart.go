@@ -51,7 +51,7 @@ func (p *Prober) Plan(ctx context.Context) *Plan {
 	}
 	for _, m := range s.Members { // this server may have missed a reconfiguration
 		if !slices.ContainsFunc(plan.Members, func(x Planned) bool { return x.ID == m.ID }) {
-			plan.Members = append(plan.Members, Planned{Member: m, NotReady: "the server that was asked does not know this member yet"})
+			plan.Members = append(plan.Members, Planned{Member: m, NotReady: "the queried server does not know this member yet"})
 		}
 	}
 	plan.sort()
@@ -106,7 +106,7 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 	m := s.member(id)
 	switch {
 	case m == nil && s.NoQuorum:
-		return fmt.Errorf("no quorum answers server %d, which leads, so its list of members may be outdated", s.Leader)
+		return fmt.Errorf("the leader, server %d, cannot reach a quorum, so its member list may be outdated", s.Leader)
 	case m == nil:
 		return nil // no quorum depends on a server that is not a member
 	case !m.SafeToStop:
@@ -123,7 +123,7 @@ type restartOrder struct {
 func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) error {
 	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartOrder{Force: force})
 	if errors.Is(err, members.ErrEarlierRelease) {
-		return fmt.Errorf("%w: restart it by hand, or with troupe roll --hook", err)
+		return fmt.Errorf("%w: restart it manually, or use troupe roll --hook", err)
 	}
 	return err
 }
@@ -131,7 +131,7 @@ func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) 
 // transferTimeout limits the leadership transfer that precedes a restart.
 const transferPatience = 10 * time.Second
 
-var errEmbedded = errors.New("this server is a part of another program, which has to be restarted itself")
+var errEmbedded = errors.New("this server is embedded in another application; restart that application instead")
 
 // restartSelf restarts this server. If it is the leader, it transfers leadership first.
 func (p *Prober) restartSelf(ctx context.Context, o restartOrder) (any, error) {
@@ -168,7 +168,7 @@ func (p *Prober) MoveLeader(ctx context.Context, to messages.ServerID) (Move, er
 
 func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
 	if p.env.MoveLeader == nil {
-		return m, errors.New("this server runs alone: nobody else can lead")
+		return m, errors.New("this server is standalone: there is no other server to transfer leadership to")
 	}
 	ctx, cancel := context.WithTimeout(ctx, transferPatience)
 	defer cancel()
@@ -176,7 +176,7 @@ func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
 		return m, nil
 	}
 	if err := p.env.MoveLeader(ctx, m.To); err != nil {
-		return m, fmt.Errorf("no other member leads: %w", err)
+		return m, fmt.Errorf("leadership transfer failed: %w", err)
 	}
 	s, _ := p.env.Ensemble()
 	m.To = s.Leader

@@ -73,12 +73,12 @@ func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID
 	}
 	text := fmt.Sprintf("writes would stop without server %d: ", id)
 	if len(left) == 0 {
-		text += "no other voter is in step"
+		text += "no other voter is in sync"
 	} else {
-		text += fmt.Sprintf("of %d voters only %s would be in step, which is no majority", len(rule.Voters()), servers(left))
+		text += fmt.Sprintf("of %d voters, only %s would be in sync, which is not a quorum", len(rule.Voters()), servers(left))
 	}
 	if len(missing) > 0 {
-		text += "; missing or behind: " + servers(missing)
+		text += "; unreachable or lagging: " + servers(missing)
 	}
 	return text
 }
@@ -105,13 +105,13 @@ const (
 	stepPoll = 30 * time.Millisecond
 )
 
-var errNotLeading = errors.New("it does not lead")
+var errNotLeading = errors.New("the server is not the leader")
 
 // asLeader checks this leader's learners. A standalone server has none and is never safe to stop.
 func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	if _, member := p.env.Ensemble(); !member {
 		return &Standing{Members: []Member{{
-			Role: messages.Participant.String(), InStep: p.env.View() != nil, Reason: "it runs alone: nobody serves while it is away",
+			Role: messages.Participant.String(), InStep: p.env.View() != nil, Reason: "standalone server: stopping it causes an outage",
 		}}}, nil
 	}
 	// A learner may have replied to the first heartbeat and gone silent while the leader waited for another learner. Also, a leader that
@@ -234,17 +234,17 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 			return p.askLeader(ctx, leader)
 		}
 	}
-	return nil, lasting{errors.New("no leader is found: each voter that runs may be needed for a majority")}
+	return nil, lasting{errors.New("no leader found: every running voter may be needed for a quorum")}
 }
 
 func (p *Prober) askLeader(ctx context.Context, leader messages.ServerID) (*Standing, error) {
 	s, err := members.Ask[*Standing](ctx, p.env.Members, leader, standingCall, nil)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return nil, lasting{fmt.Errorf("server %d leads and runs an earlier release, which can't tell who is in step: restart another member "+
-			"with this release by hand, and let it lead (troupe cli move-leader ID)", leader)}
+		return nil, lasting{fmt.Errorf("the leader, server %d, runs an earlier release that cannot report which members are in sync: manually "+
+			"restart another member with this release and make it the leader (troupe cli move-leader ID)", leader)}
 	case err != nil:
-		return nil, fmt.Errorf("server %d, which leads, can't tell who is in step: %w", leader, err)
+		return nil, fmt.Errorf("failed to get the sync state of the members from the leader, server %d: %w", leader, err)
 	}
 	return s, nil
 }

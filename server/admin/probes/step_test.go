@@ -18,12 +18,13 @@ func TestJudge(t *testing.T) {
 		inStep, safe  []messages.ServerID
 		says          string // expected in the reason of the first member that is not safe to stop
 	}{
-		{"all in step", three, []messages.ServerID{1, 2, 3}, []messages.ServerID{1, 2, 3}, ""},
+		{"all in sync", three, []messages.ServerID{1, 2, 3}, []messages.ServerID{1, 2, 3}, ""},
 		{"one is missing", three, []messages.ServerID{1, 2}, []messages.ServerID{3},
-			"writes would stop without server 1: of 3 voters only server 2 would be in step, which is no majority; missing or behind: server 3"},
+			"writes would stop without server 1: of 3 voters, only server 2 would be in sync, which is not a quorum; " +
+				"unreachable or lagging: server 3"},
 		{"an observer is no help", three + "server.4=d:1:2:observer", []messages.ServerID{1, 2, 4}, []messages.ServerID{3, 4}, "only server 2"},
-		{"two", "server.1=a:1:2\nserver.2=b:1:2", []messages.ServerID{1, 2}, nil, "of 2 voters only server 2 would be in step"},
-		{"one", "server.1=a:1:2\nserver.2=b:1:2:observer", []messages.ServerID{1, 2}, []messages.ServerID{2}, "no other voter is in step"},
+		{"two", "server.1=a:1:2\nserver.2=b:1:2", []messages.ServerID{1, 2}, nil, "of 2 voters, only server 2 would be in sync"},
+		{"one", "server.1=a:1:2\nserver.2=b:1:2:observer", []messages.ServerID{1, 2}, []messages.ServerID{2}, "no other voter is in sync"},
 		{"a voter without weight", three + "group.1=1:2:3\nweight.1=1\nweight.2=1\nweight.3=0",
 			[]messages.ServerID{1, 2, 3}, []messages.ServerID{3}, ""},
 		{"groups", three + "server.4=d:1:2\nserver.5=e:1:2\nserver.6=f:1:2\ngroup.1=1:2:3\ngroup.2=4:5:6\n" +
