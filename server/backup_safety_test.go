@@ -109,7 +109,7 @@ func TestScheduleSurvivesAPanic(t *testing.T) {
 		},
 	})
 	world := s.server.runtime.World
-	world.Clock = hastyClock{world.Clock}
+	world.Clock = shortTimerClock{world.Clock}
 	rt := engine.NewRuntime(world)
 	stop := schedule.Start(rt)
 	<-again
@@ -120,9 +120,9 @@ func TestScheduleSurvivesAPanic(t *testing.T) {
 }
 
 // shortTimerClock fires every timer after a millisecond.
-type hastyClock struct{ engine.Clock }
+type shortTimerClock struct{ engine.Clock }
 
 // After implements engine.Clock.
-func (c hastyClock) After(_ time.Duration, f func()) engine.Timer {
+func (c shortTimerClock) After(_ time.Duration, f func()) engine.Timer {
 	return c.Clock.After(time.Millisecond, f)
 }

@@ -8,28 +8,28 @@ import (
 )
 
 // expiryWarningPeriod is how long before a certificate expires the server starts to warn.
-const endsSoon = 30 * 24 * time.Hour
+const expiryWarningPeriod = 30 * 24 * time.Hour
 
 // warnOfExpiry logs a warning for each of a component's certificate files that has expired or expires soon. source may be nil.
-func (s *Server) warnOfEnds(component string, source *tlsconfig.Source) {
+func (s *Server) warnOfExpiry(component string, source *tlsconfig.Source) {
 	if source == nil {
 		return
 	}
 	now := time.Now()
 	for _, e := range source.Expires() {
-		if text := endText(e, now); text != "" {
+		if text := expiryWarning(e, now); text != "" {
 			s.log.Warn().Str("component", component).Time("ends", e.Ends).Msg(text)
 		}
 	}
 }
 
 // expiryWarning returns the warning for a file, or "" if it does not expire soon.
-func endText(e tlsconfig.Expiry, now time.Time) string {
+func expiryWarning(e tlsconfig.Expiry, now time.Time) string {
 	left := e.Ends.Sub(now)
 	switch {
 	case left < 0:
 		return fmt.Sprintf("%v: %s has expired, so new connections fail: renew the file", e.What, e.File)
-	case e.What != tlsconfig.ErrCRL && left < endsSoon: // CRLs are reissued every few days
+	case e.What != tlsconfig.ErrCRL && left < expiryWarningPeriod: // CRLs are reissued every few days
 		return fmt.Sprintf("%v: %s expires in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
 	}
 	return ""

@@ -26,12 +26,12 @@ func TestHandshakeWordsNameARemedy(t *testing.T) {
 		"ssl.keyStore.location;":                  fmt.Errorf("read: %w", io.EOF),
 	} {
 		key = strings.TrimSuffix(key, ";")
-		reason, text := handshakeWords(err)
+		reason, text := describeHandshakeError(err)
 		if reason == "other" || !strings.Contains(text, key) {
 			t.Errorf("%v: %s, without %s", err, text, key)
 		}
 	}
-	if reason, text := handshakeWords(errors.New("x")); reason != "other" || text != "x" {
+	if reason, text := describeHandshakeError(errors.New("x")); reason != "other" || text != "x" {
 		t.Errorf("%s: %s", reason, text)
 	}
 }

@@ -19,7 +19,7 @@ type clientPort struct {
 
 	mu       sync.Mutex
 	address  string // as requested; the system may have chosen the actual port
-	now      engine.Acceptor
+	current  engine.Acceptor
 	closed   bool
 	accepted func(engine.Transport) // nil until Start
 	failed   func(error)
@@ -30,7 +30,7 @@ func openClientPort(listen func(string) (engine.Acceptor, error), address string
 	if err != nil {
 		return nil, err
 	}
-	return &clientPort{listen: listen, address: address, now: now}, nil
+	return &clientPort{listen: listen, address: address, current: now}, nil
 }
 
 // Start implements engine.Acceptor.
@@ -41,14 +41,14 @@ func (p *clientPort) Start(accepted func(engine.Transport), failed func(error)) 
 	if p.wrap != nil {
 		p.accepted = func(t engine.Transport) { accepted(p.wrap(t)) }
 	}
-	p.take(p.now)
+	p.activate(p.current)
 }
 
 // Addr implements engine.Acceptor.
 func (p *clientPort) Addr() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.now.Addr()
+	return p.current.Addr()
 }
 
 // Close implements engine.Acceptor.
@@ -56,7 +56,7 @@ func (p *clientPort) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true
-	p.now.Close()
+	p.current.Close()
 }
 
 // Move opens a new address and then closes the current one. On error the current address stays open.
@@ -69,33 +69,33 @@ func (p *clientPort) Move(address string) error {
 	next, err := p.listen(address)
 	if errors.Is(err, syscall.EADDRINUSE) && samePort(address, p.address) {
 		// The wildcard address and a specific address cannot share a port, so close the old one first.
-		p.now.Close()
+		p.current.Close()
 		if next, err = p.listen(address); err != nil {
 			back, lost := p.listen(p.address)
 			if lost != nil {
 				return errors.Join(err, lost)
 			}
-			p.take(back)
+			p.activate(back)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	p.now.Close()
+	p.current.Close()
 	p.address = address
-	p.take(next)
+	p.activate(next)
 	return nil
 }
 
 // activate makes an acceptor the current one, and starts it if the port has been started.
-func (p *clientPort) take(next engine.Acceptor) {
-	if p.now = next; p.accepted == nil {
+func (p *clientPort) activate(next engine.Acceptor) {
+	if p.current = next; p.accepted == nil {
 		return
 	}
 	if p.runtime != nil {
-		p.now = p.runtime.AcceptOnLoop(next)
+		p.current = p.runtime.AcceptOnLoop(next)
 	}
-	p.now.Start(p.accepted, p.failed)
+	p.current.Start(p.accepted, p.failed)
 }
 
 func samePort(a, b string) bool {

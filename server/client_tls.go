@@ -48,7 +48,7 @@ func (s *Server) openClientPorts() (p *clientPorts, err error) {
 }
 
 // clientTLS returns the TLS configuration for client connections.
-func clientTLS(source *tlsconfig.Source, places *engine.Handshakes) *tls.Config {
+func clientTLS(source *tlsconfig.Source, handshakes *engine.Handshakes) *tls.Config {
 	c := source.Server()
 	c.DynamicRecordSizingDisabled = true // replies are written immediately, so small replies are small records anyway
 	choose := c.GetConfigForClient
@@ -59,7 +59,7 @@ func clientTLS(source *tlsconfig.Source, places *engine.Handshakes) *tls.Config 
 		}
 		check := chosen.VerifyConnection
 		chosen.VerifyConnection = func(state tls.ConnectionState) error {
-			return places.Outside(func() error { return check(state) }) // the check may make a network request
+			return handshakes.Outside(func() error { return check(state) }) // the check may make a network request
 		}
 		return chosen, nil
 	}

@@ -47,7 +47,7 @@ func (s *Server) openNetwork() error {
 		if err != nil {
 			return err
 		}
-		s.warnOfEnds("peer", source)
+		s.warnOfExpiry("peer", source)
 		s.certificates.Add("members", source)
 		network, err := links.NetworkOver(source)
 		if err != nil {
@@ -188,7 +188,8 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes,
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
-		Actors: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.insiders}, Commands: s.commands, Board: s.board,
+		Actors: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
+		Board:    s.board,
 		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
 	}
@@ -197,7 +198,7 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 	}
 	s.peerTimes(&o)
 	if !e.Distributed() {
-		s.runAlone(&o)
+		s.asSoleMember(&o)
 	}
 	if o.Calls, err = s.connectCalls(o.Self, link.Several(o.Network, o.Several)); err != nil {
 		return err
@@ -210,7 +211,7 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 	if s.o.Tune != nil {
 		s.o.Tune(&o)
 	}
-	if err := s.keepMembers(); err != nil {
+	if err := s.startMembership(); err != nil {
 		return err
 	}
 	var once sync.Once

@@ -90,7 +90,7 @@ func (s *Server) TakeOver(m zookeeper.TakeOver) { s.runtime.System.Root.Send(s.r
 
 // asSoleMember makes a standalone server the only member of an ensemble. No other member will join, so the quorum and election ports
 // are not opened.
-func (s *Server) runAlone(o *cluster.Options) {
+func (s *Server) asSoleMember(o *cluster.Options) {
 	const id = 1
 	o.Self.ID, o.Alone, o.Reconfig, o.LeaderRefuses = id, true, false, false
 	o.InitLimit, o.SyncLimit = cmp.Or(o.InitLimit, config.UsualInitLimit), cmp.Or(o.SyncLimit, config.UsualSyncLimit)

@@ -124,7 +124,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 		s.stopLoops()
 		s.runtime.System.Shutdown()
 	}()
-	stopProbes := s.answerProbes(c.Waits)
+	stopProbes := s.serveJoinProbes(c.Waits)
 	defer stopProbes()
 	if c.Process, err = s.process(); err != nil {
 		return 0, m, err
@@ -233,7 +233,7 @@ func podNumber(j config.Join) int {
 }
 
 // resolveInterval is the time between attempts to resolve this server's own name.
-const ownNamePause = 500 * time.Millisecond
+const resolveInterval = 500 * time.Millisecond
 
 // ownHost returns the name under which other servers reach this one. It waits until the name resolves.
 func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
@@ -257,7 +257,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 		}
 	}
 	log := s.log.With().Str("component", "join").Logger()
-	var said join.Calm
+	var waitLog join.Calm
 	for {
 		addresses, err := net.DefaultResolver.LookupHost(ctx, name)
 		if err == nil {
@@ -270,9 +270,9 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 			}
 			return name, nil
 		}
-		said.Say(&log, time.Since(s.started).Milliseconds(), "this server's own host name does not resolve yet: "+err.Error())
+		waitLog.Say(&log, time.Since(s.started).Milliseconds(), "this server's own host name does not resolve yet: "+err.Error())
 		select {
-		case <-time.After(ownNamePause):
+		case <-time.After(resolveInterval):
 		case <-ctx.Done():
 			return "", fmt.Errorf("resolve this server's own host name: %w", err)
 		}

@@ -22,7 +22,7 @@ func newFounders(t *testing.T) []*joiner {
 	for _, j := range list {
 		j.keys["bootstrapExpect"] = "3"
 	}
-	mustStartAll(t, list, list[0].place())
+	mustStartAll(t, list, list[0].joinAddress())
 	return list
 }
 
@@ -37,7 +37,7 @@ func (j *joiner) waitsFor(reason string, hosts ...string) {
 	port := strconv.Itoa(ports[0])
 	o := j.options(hosts...)
 	o.Config.Admin.Enabled, o.Config.Admin.Address, o.Config.Admin.Port = true, "127.0.0.1", ports[0]
-	ctx, cancel := context.WithTimeout(j.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(j.t.Context(), waitTimeout)
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { _, err := Join(ctx, o); ended <- err }()
@@ -76,20 +76,20 @@ func TestFounderLosesItsDisk(t *testing.T) {
 		delete(j.keys, "bootstrapExpect")
 	}
 	first.fs, first.keys["bootstrapExpect"] = disk.NewMemFS(), "3"
-	first.waitsFor("found 1 of 3 servers", first.place())
+	first.waitsFor("found 1 of 3 servers", first.joinAddress())
 
-	if err := list[1].launch(t.Context(), first.place()); err != nil {
+	if err := list[1].launch(t.Context(), first.joinAddress()); err != nil {
 		t.Fatal(err)
 	}
-	first.waitsFor("currently has no leader", first.place())
+	first.waitsFor("currently has no leader", first.joinAddress())
 
 	delete(first.keys, "bootstrapExpect") // the first host now listens, and learns the members' addresses when they dial it
-	mustStartAll(t, []*joiner{first, list[2]}, first.place())
+	mustStartAll(t, []*joiner{first, list[2]}, first.joinAddress())
 	first.mustHave("/kept")
 	first.await("[1 2 3]", "[]")
 	for _, j := range list {
 		if n := j.server.config.Join.BootstrapExpect; n != 3 {
-			t.Errorf("the server at %s has bootstrapExpect=%d", j.place(), n)
+			t.Errorf("the server at %s has bootstrapExpect=%d", j.joinAddress(), n)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestStandaloneServerBecomesAnEnsemble(t *testing.T) {
 	for _, j := range list {
 		j.keys["bootstrapExpect"] = "3"
 	}
-	mustStartAll(t, list, list[0].place())
+	mustStartAll(t, list, list[0].joinAddress())
 	list[2].await("[1 2 3]", "[]")
 	list[2].mustHave("/kept")
 }
@@ -117,7 +117,7 @@ func TestLeaveRemovesOnlyTheNamedMember(t *testing.T) {
 	if _, err := join.Remove(t.Context(), calls, live); err == nil || !strings.Contains(err.Error(), "no healthy quorum") {
 		t.Errorf("one of the last two leaves: %v", err)
 	}
-	_, left, err := join.RemoveHost(t.Context(), calls, list[0].server.board.Status().Members, lost.place())
+	_, left, err := join.RemoveHost(t.Context(), calls, list[0].server.board.Status().Members, lost.joinAddress())
 	if _, member := left.Member(live); err != nil || !member || len(left.Members) != 2 {
 		t.Errorf("the members are %v: %v", left, err)
 	}

@@ -19,7 +19,7 @@ var errNotJoined = errors.New("this server has no ensemble yet: call Join first 
 func newCalls(self messages.ServerID) *members.Calls { return members.New(members.Options{Self: self}) }
 
 // startMembership handles join and leave requests and starts the membership reconciler if it is needed.
-func (s *Server) keepMembers() error {
+func (s *Server) startMembership() error {
 	process, err := s.process()
 	if err != nil {
 		return err
@@ -32,13 +32,13 @@ func (s *Server) keepMembers() error {
 	}
 	h.Listen()
 	keeps, votes := c.KeepsPlace()
-	line, known := s.ownPlace()
+	line, known := s.ownMember()
 	k := &join.Keeper{Host: h, Seeks: keeps && known, Observer: !votes, Line: line, RemoveAfter: j.RemoveAfter}
 	stop := func() {}
 	if h.Open && (k.Seeks || k.RemoveAfter > 0) {
 		stop = k.Reconciler().Start(s.runtime)
 	}
-	s.keeper = func() {
+	s.stopReconciler = func() {
 		stop() // first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
 			s.leaveVote(h)
@@ -50,7 +50,7 @@ func (s *Server) keepMembers() error {
 // ownMember returns this server's membership entry. It prefers the stored membership to the configuration, whose address for this
 // server may be unusable for the others. A removed server takes its address from the former members. known is false if no entry is
 // found.
-func (s *Server) ownPlace() (m messages.Member, known bool) {
+func (s *Server) ownMember() (m messages.Member, known bool) {
 	id := messages.ServerID(s.config.Ensemble.MyID)
 	kept, _, err := s.store.Membership()
 	if err != nil {
@@ -71,14 +71,14 @@ func (s *Server) ownPlace() (m messages.Member, known bool) {
 }
 
 // leaveTimeout is how long a stopping server waits until it can stop without breaking the quorum.
-const leavePatience = 5 * time.Second
+const leaveTimeout = 5 * time.Second
 
 // leaveVote removes this server from the ensemble if the others would have no quorum without it.
 func (s *Server) leaveVote(h *join.Host) {
 	if _, serves := s.Serving(); !serves {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), leavePatience)
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
 	defer cancel()
 	if err := h.Leave(ctx); err != nil {
 		log := s.joinLog()

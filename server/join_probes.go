@@ -13,7 +13,7 @@ import (
 
 // serveJoinProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble. Otherwise a
 // container would be killed by its liveness probe. The real admin server takes over the port once the server is a member.
-func (s *Server) answerProbes(reason func() string) (stop func()) {
+func (s *Server) serveJoinProbes(reason func() string) (stop func()) {
 	c := s.config.Admin
 	if !c.Enabled || c.Port == 0 || s.config.AdminTLS.Scheme() != "http" {
 		return func() {}

@@ -22,7 +22,7 @@ import (
 )
 
 // waitTimeout bounds each wait, so that a stuck test fails and reports what it was waiting for.
-const patience = time.Minute
+const waitTimeout = time.Minute
 
 // joiner is a server that is configured only with the address of another server.
 type joiner struct {
@@ -52,7 +52,7 @@ func newJoiners(t *testing.T, n int) []*joiner {
 	return list
 }
 
-func (j *joiner) place() string { return "127.0.0.1:" + strconv.Itoa(j.election) }
+func (j *joiner) joinAddress() string { return "127.0.0.1:" + strconv.Itoa(j.election) }
 
 func (j *joiner) address() string { return "127.0.0.1:" + strconv.Itoa(j.client) }
 
@@ -105,7 +105,7 @@ func (j *joiner) launch(ctx context.Context, hosts ...string) error {
 
 // start starts the server and waits until it serves.
 func (j *joiner) start(ctx context.Context, hosts ...string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	if err := j.launch(ctx, hosts...); err != nil {
 		return err
@@ -136,7 +136,7 @@ func mustStartAll(t *testing.T, list []*joiner, hosts ...string) {
 	for _, j := range list {
 		all.Go(func() {
 			if err := j.start(ctx, hosts...); err != nil {
-				cancel(fmt.Errorf("start the server at %s: %w", j.place(), err))
+				cancel(fmt.Errorf("start the server at %s: %w", j.joinAddress(), err))
 			}
 		})
 	}
@@ -157,7 +157,7 @@ func (j *joiner) stop() {
 func (j *joiner) await(voters, observers string) {
 	j.t.Helper()
 	var m messages.Membership
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
 		m = j.server.board.Status().Members
 		if fmt.Sprint(m.Voters()) == voters && fmt.Sprint(m.Observers()) == observers {
 			return
@@ -170,7 +170,7 @@ func (j *joiner) await(voters, observers string) {
 // awaitInSync waits until the leader reports all of these servers as in sync.
 func awaitInSync(t *testing.T, list []*joiner) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
 		for _, leader := range list {
 			s := leader.server.board.Status()
 			lagging := func(j *joiner) bool { return !join.InStep(s, j.server.board.Status().ID) }
@@ -202,7 +202,7 @@ func (j *joiner) mustHave(path string) {
 		}
 		_, _, err := c.Get(ctx, path)
 		if errors.Is(err, messages.ErrNoNode) {
-			j.t.Fatalf("the server at %s serves a tree without %s", j.place(), path)
+			j.t.Fatalf("the server at %s serves a tree without %s", j.joinAddress(), path)
 		}
 		return err
 	})
@@ -210,7 +210,7 @@ func (j *joiner) mustHave(path string) {
 
 func (j *joiner) retry(what string, try func(context.Context, *client.Client) error) {
 	j.t.Helper()
-	ctx, cancel := context.WithTimeout(j.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(j.t.Context(), waitTimeout)
 	defer cancel()
 	for {
 		c, err := client.Connect(ctx, client.Options{Servers: []string{j.address()}, Timeout: 4 * time.Second})
@@ -224,7 +224,7 @@ func (j *joiner) retry(what string, try func(context.Context, *client.Client) er
 		select {
 		case <-time.After(10 * time.Millisecond):
 		case <-ctx.Done():
-			j.t.Fatalf("%s at %s: %v", what, j.place(), err)
+			j.t.Fatalf("%s at %s: %v", what, j.joinAddress(), err)
 		}
 	}
 }
@@ -258,7 +258,7 @@ func startWriter(t *testing.T, addresses ...string) *writer {
 }
 
 func (w *writer) write(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	_, err := w.client.Create(ctx, "/w"+strconv.Itoa(w.writes), nil, client.Persistent)
 	return err
@@ -283,17 +283,17 @@ func TestEnsembleGrowsByJoining(t *testing.T) {
 	for _, j := range list {
 		j.keys["members.removeAfter"] = "2" // any of them may be the leader by then
 	}
-	first.mustStart(first.place())
+	first.mustStart(first.joinAddress())
 	w := startWriter(t, first.address())
-	list[1].mustStart(first.place())
+	list[1].mustStart(first.joinAddress())
 	list[2].mustStart(first.address()) // the client port works too
 	first.await("[1 2 3]", "[]")
-	mustStartAll(t, list[3:], first.place())
+	mustStartAll(t, list[3:], first.joinAddress())
 	first.await("[1 2 3 4 5]", "[]")
 	list[1].stop()
 	list[2].stop()
 	first.await("[1 4 5]", "[]")
-	list[1].mustStart(first.place())
+	list[1].mustStart(first.joinAddress())
 	first.await("[1 2 4 5]", "[]")
 	w.stop(t)
 }
@@ -352,20 +352,20 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 4)
 	first, second, third, spare := list[0], list[1], list[2], list[3]
-	first.mustStart(first.place())
-	second.mustStart(first.place())
+	first.mustStart(first.joinAddress())
+	second.mustStart(first.joinAddress())
 	first.await("[1 2]", "[]")
-	third.mustStart(first.place())
+	third.mustStart(first.joinAddress())
 	first.await("[1 2 3]", "[]")
 	w := startWriter(t, first.address())
 
 	spare.keys["myid"] = "3"
-	err := spare.start(t.Context(), first.place())
+	err := spare.start(t.Context(), first.joinAddress())
 	if err == nil || !strings.Contains(err.Error(), "server 3 is already running") {
 		t.Fatalf("the place of a member that answers: %v", err)
 	}
 	third.stop()
-	spare.mustStart(second.place())
+	spare.mustStart(second.joinAddress())
 	spare.await("[1 2 3]", "[]") // the others may not have seen the change yet, and also list a server 3
 	if m, _ := spare.server.board.Status().Members.Member(3); m.Addresses[0].ElectionPort != spare.election {
 		t.Errorf("server 3 is %v", m)
@@ -373,7 +373,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	second.stop()
 	second.fs = disk.NewMemFS()
 	second.keys["peerType"] = "observer"
-	second.mustStart(first.place())
+	second.mustStart(first.joinAddress())
 	first.await("[1 3]", "[2]")
 	w.stop(t)
 }
@@ -383,14 +383,14 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 	t.Parallel()
 	list := newJoiners(t, 2)
 	first, next := list[0], list[1]
-	first.mustStart(first.place())
+	first.mustStart(first.joinAddress())
 	kept := disk.NewMemFS()
 	for point, done := 0, false; !done; point++ {
 		cut := disk.NewFaultFS(kept)
 		cut.CutPower(point)
-		o := next.options(first.place())
+		o := next.options(first.joinAddress())
 		o.FS = cut
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		_, err := Join(ctx, o)
 		cancel()
 		if done = err == nil; !done && !errors.Is(err, disk.ErrPowerCut) {
@@ -402,7 +402,7 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 		}
 	}
 	next.fs = kept
-	next.mustStart(first.place())
+	next.mustStart(first.joinAddress())
 	first.await("[1 2]", "[]")
 }
 
@@ -413,7 +413,7 @@ func TestAllBeginOneEnsemble(t *testing.T) {
 	list := newJoiners(t, 4)
 	authority := certtest.New(t, "servers")
 	list, stranger := list[:3], list[3]
-	hosts := []string{list[0].place(), list[1].place(), list[2].place()}
+	hosts := []string{list[0].joinAddress(), list[1].joinAddress(), list[2].joinAddress()}
 	for _, j := range list {
 		j.keys["members.leaveAtStop"] = "true"
 		j.keys["sslQuorum"] = "true"
@@ -424,7 +424,7 @@ func TestAllBeginOneEnsemble(t *testing.T) {
 	list[0].await("[1 2 3]", "[]")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if err := stranger.start(ctx, list[0].place()); err == nil || !errors.Is(err, context.DeadlineExceeded) {
+	if err := stranger.start(ctx, list[0].joinAddress()); err == nil || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a server without a certificate joins: %v", err)
 	}
 	w := startWriter(t, list[0].address())

@@ -20,8 +20,8 @@ func (s *Server) Stop() {
 
 func (s *Server) stop() {
 	s.audit.Stopping()
-	if s.keeper != nil {
-		s.keeper()
+	if s.stopReconciler != nil {
+		s.stopReconciler()
 	}
 	s.transferLeadership()
 	if s.admin != nil {
@@ -33,7 +33,7 @@ func (s *Server) stop() {
 	s.recoveryWatch.Stop()
 	s.members.Close()
 	s.stopActor(s.calls)
-	s.stopActor(s.insiders)
+	s.stopActor(s.loopbackListener)
 	s.stopActor(s.listener)
 	if s.listener == nil && s.client != nil {
 		s.client.Close()

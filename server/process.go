@@ -14,7 +14,7 @@ import (
 )
 
 // startAbortTimeout is how long a stop waits for a start that is in progress.
-const startPatience = 2 * time.Second
+const startAbortTimeout = 2 * time.Second
 
 // Serve runs a server as a dedicated process, as Main and troupe serve do. It opens the configured log, which replaces o.Log, handles
 // signals and tunes the Go runtime. Once the server has started, started may print information for the user to out.
@@ -132,7 +132,7 @@ func (s *Server) stopStart(start <-chan error) error {
 		if err == nil {
 			s.Stop()
 		}
-	case <-time.After(startPatience):
+	case <-time.After(startAbortTimeout):
 		s.log.Info().Msg("stopped during startup")
 	}
 	return nil

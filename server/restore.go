@@ -36,7 +36,7 @@ func (s *Server) restores(backups *backup.Service) *restore.Service {
 }
 
 // startFromBackup loads a backup as the server's initial data. A server that already has data is left unchanged and fails to start.
-func (s *Server) beginWithBackup() error {
+func (s *Server) startFromBackup() error {
 	if s.o.Restore == "" {
 		return nil
 	}

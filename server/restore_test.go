@@ -138,14 +138,14 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 // TestNewEnsembleBeginsWithABackup starts all members from the same backup. The ensemble must continue above all zxids in the backup,
 // and a server that has data must be left unchanged.
 func TestNewEnsembleBeginsWithABackup(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	old := tree.New()
 	var result tree.Result
 	zxid := messages.MakeZxid(7, 1)
 	if err := old.Apply(&messages.TxnHeader{Zxid: zxid}, &messages.CreateTxn{Path: "/old", ParentCreates: 1}, &result); err != nil {
 		t.Fatal(err)
 	}
-	name := filepath.Join(folder, "a.backup")
+	name := filepath.Join(dir, "a.backup")
 	if _, err := file.SaveTree(disk.OSFS{}, name, old, 1, file.Of(old.Summary(), time.Unix(1, 0), "", "")); err != nil {
 		t.Fatal(err)
 	}

@@ -92,14 +92,14 @@ type Server struct {
 
 	certificates tlsconfig.Uses // of all ports
 
-	stopLoops func()
-	listener  *actor.PID
-	inside    loopback.Listener // for clients that are parts of this server …
-	insiders  *actor.PID        // … and the actor that serves them
-	role      *actor.PID
-	commands  *actor.PID
-	calls     *actor.PID
-	keeper    func() // ends who looks after the members; nil: nobody does
+	stopLoops        func()
+	listener         *actor.PID
+	inside           loopback.Listener // accepts in-process clients
+	loopbackListener *actor.PID        // the actor that serves in-process clients
+	role             *actor.PID
+	commands         *actor.PID
+	calls            *actor.PID
+	stopReconciler   func() // stops the membership reconciler and applies members.leaveAtStop; nil if standalone
 
 	once   sync.Once
 	failed chan error // the first error that ends the server
@@ -197,7 +197,7 @@ func (s *Server) start() (err error) {
 	if err := s.loadFollowing(); err != nil {
 		return err
 	}
-	if err := s.beginWithBackup(); err != nil {
+	if err := s.startFromBackup(); err != nil {
 		return err
 	}
 	if err := s.identifyStandalone(); err != nil {
@@ -315,7 +315,8 @@ func (s *Server) startRole(reg *auth.Registry) (err error) {
 	if s.listener, err = root.SpawnNamed(connection.NewListener(s.runtime, s.client, limits), "listener"); err != nil {
 		return err
 	}
-	if s.insiders, err = root.SpawnNamed(connection.NewListener(s.runtime, &s.inside, connection.ListenerOptions{}), "insiders"); err != nil {
+	props := connection.NewListener(s.runtime, &s.inside, connection.ListenerOptions{})
+	if s.loopbackListener, err = root.SpawnNamed(props, "insiders"); err != nil {
 		return err
 	}
 	if s.asMember() {
@@ -331,7 +332,7 @@ func (s *Server) startStandalone(reg *auth.Registry) (err error) {
 	root := s.runtime.System.Root
 	var once sync.Once
 	role := actors.Standalone{
-		Options: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.insiders}, Commands: s.commands,
+		Options: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
 		Progress: s.recoveryProgress,
 		Ready:    func() { once.Do(func() { close(s.ready) }) },
 		Failed:   s.fatal,

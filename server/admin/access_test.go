@@ -93,16 +93,16 @@ func TestRolesOfRoutes(t *testing.T) {
 }
 
 // remoteListener is a listener with a non-loopback address.
-type elsewhere struct{ net.Listener }
+type remoteListener struct{ net.Listener }
 
-func (elsewhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 8080} }
+func (remoteListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 8080} }
 
 // TestOpenPortsAreNamed checks the startup warning about ports that unauthenticated clients can reach over the network.
 func TestOpenPortsAreNamed(t *testing.T) {
 	var log bytes.Buffer
 	env := idleEnvironment(t)
 	a := &Server{env: env, log: zerolog.New(&log)}
-	a.warnOpen(&httpPort{listener: elsewhere{}}, "admin.serverAddress", a.whatStrangersSee(true))
+	a.warnOpen(&httpPort{listener: remoteListener{}}, "admin.serverAddress", a.anonymousAccess(true))
 	for _, part := range []string{"10.0.0.1:8080", "/feed", "admin.auth=true", "admin.serverAddress=127.0.0.1"} {
 		if !strings.Contains(log.String(), part) {
 			t.Errorf("no %s in %s", part, &log)
@@ -110,12 +110,12 @@ func TestOpenPortsAreNamed(t *testing.T) {
 	}
 	log.Reset()
 	env.Config.AdminAccess.Required = true
-	a.warnOpen(&httpPort{listener: elsewhere{}}, "admin.serverAddress", "x")
+	a.warnOpen(&httpPort{listener: remoteListener{}}, "admin.serverAddress", "x")
 	if strings.Contains(log.String(), "can x") || !strings.Contains(log.String(), "unencrypted") {
 		t.Errorf("of a port that asks for passwords without TLS: %s", &log)
 	}
 	log.Reset()
-	a.warnOpen(&httpPort{listener: elsewhere{}, secure: &portTLS{force: true}}, "admin.serverAddress", "x")
+	a.warnOpen(&httpPort{listener: remoteListener{}, secure: &portTLS{force: true}}, "admin.serverAddress", "x")
 	if log.Len() > 0 {
 		t.Errorf("a closed port is called open: %s", &log)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // backupWriteTimeout is how long a client may stall while downloading a backup before it is disconnected.
-const backupWrite = time.Minute
+const backupWriteTimeout = time.Minute
 
 // streams returns the handlers of the commands whose response is not a JSON document, by primary name.
 func (a *Server) streams() map[string]http.HandlerFunc {
@@ -119,7 +119,7 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 	for {
 		n, err := stream.Read(part)
 		if n > 0 {
-			if control.SetWriteDeadline(time.Now().Add(backupWrite)) != nil {
+			if control.SetWriteDeadline(time.Now().Add(backupWriteTimeout)) != nil {
 				return
 			}
 			if _, err := w.Write(part[:n]); err != nil {

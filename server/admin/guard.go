@@ -73,7 +73,7 @@ func hostName(host string) string {
 
 // sameOrigin reports whether a state-changing request may proceed. It rejects the request if it may come from a page of another origin.
 func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
-	if !fromElsewhere(r) && !hidesOrigin(r) {
+	if !isCrossOrigin(r) && !hidesOrigin(r) {
 		return true
 	}
 	http.Error(w, "cross-origin requests cannot run this operation; use curl or the server's own command list page",
@@ -82,9 +82,9 @@ func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 }
 
 // sameOriginOnly rejects cross-origin requests. Their pages could not read the response, but could hold it open.
-func ownPages(next http.Handler) http.Handler {
+func sameOriginOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if fromElsewhere(r) {
+		if isCrossOrigin(r) {
 			http.Error(w, "cross-origin requests cannot read this resource", http.StatusForbidden)
 			return
 		}
@@ -93,7 +93,7 @@ func ownPages(next http.Handler) http.Handler {
 }
 
 // isCrossOrigin reports whether the browser marks the request as coming from a page of another origin.
-func fromElsewhere(r *http.Request) bool {
+func isCrossOrigin(r *http.Request) bool {
 	asked := *r
 	asked.Method = http.MethodPost // the library allows every GET, but some GET routes here change state
 	return new(http.CrossOriginProtection).Check(&asked) != nil

@@ -19,24 +19,24 @@ import (
 )
 
 const (
-	historyCall     = "audited-sessions" // looks up the owners of sessions on a member
-	historyPatience = time.Hour          // per response, because reading a long log is slow
-	auditPatience   = 20 * time.Second   // for the members to search their audit logs
-	historyUsual    = 50                 // number of changes, unless the caller sets a limit
+	historyCall         = "audited-sessions" // looks up the owners of sessions on a member
+	historyTimeout      = time.Hour          // per response, because reading a long log is slow
+	auditTimeout        = 20 * time.Second   // for the members to search their audit logs
+	defaultHistoryLimit = 50                 // number of changes, unless the caller sets a limit
 )
 
 // historySlots limits the number of concurrent history reads.
-var historyPlaces = make(chan struct{}, 2)
+var historySlots = make(chan struct{}, 2)
 
 // acquireHistorySlot waits for a free slot and extends the response's write deadline.
-func place(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
+func acquireHistorySlot(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
 	select {
-	case historyPlaces <- struct{}{}:
+	case historySlots <- struct{}{}:
 	case <-r.Context().Done():
 		return nil, false
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(historyPatience))
-	return func() { <-historyPlaces }, true
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(historyTimeout))
+	return func() { <-historySlots }, true
 }
 
 // source returns the source of this server's history. If the server is not serving, it sends an error and returns false.
@@ -65,7 +65,7 @@ func (a *Server) historyRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := place(w, r)
+	release, ok := acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -91,7 +91,7 @@ func historyQuery(r *http.Request) (q history.Query, err error) {
 	if q.Below, err = flag(v, "all"); err != nil {
 		return q, err
 	}
-	q.Limit = historyUsual
+	q.Limit = defaultHistoryLimit
 	if text := v.Get("limit"); text != "" {
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > history.MostChanges {
 			return q, fmt.Errorf("limit: %q is not a number from 1 to %d", text, history.MostChanges)
@@ -128,7 +128,7 @@ func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := place(w, r)
+	release, ok := acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -178,7 +178,7 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 	if len(sessions) == 0 {
 		return users, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, auditPatience)
+	ctx, cancel := context.WithTimeout(ctx, auditTimeout)
 	defer cancel()
 	answers := members.AskAll[[]stages.AuditedSession](ctx, a.env.Members, historyCall, sessions)
 	for _, answer := range answers {
@@ -194,15 +194,15 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 
 // problems returns each distinct error of the members once, prefixed with their ids unless all members returned it.
 func problems[T any](answers []members.Answer[T]) (notes []string) {
-	saying := map[string][]string{}
+	idsByError := map[string][]string{}
 	for _, answer := range answers {
 		if answer.Err != nil {
 			text := strings.TrimPrefix(answer.Err.Error(), fmt.Sprintf("server %d: ", answer.ID)) // the prefix of errors from other members
-			saying[text] = append(saying[text], strconv.Itoa(int(answer.ID)))
+			idsByError[text] = append(idsByError[text], strconv.Itoa(int(answer.ID)))
 		}
 	}
-	for _, text := range slices.Sorted(maps.Keys(saying)) {
-		if ids := saying[text]; len(ids) < len(answers) {
+	for _, text := range slices.Sorted(maps.Keys(idsByError)) {
+		if ids := idsByError[text]; len(ids) < len(answers) {
 			text = fmt.Sprintf("server %s: %s", strings.Join(ids, ", "), text)
 		}
 		notes = append(notes, text)
@@ -211,7 +211,7 @@ func problems[T any](answers []members.Answer[T]) (notes []string) {
 }
 
 // registerHistoryCall lets other members query this server's audit log.
-func (a *Server) answerHistory() {
+func (a *Server) registerHistoryCall() {
 	a.env.Members.Handle(historyCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
 		var sessions []messages.SessionID
 		if err := r.Read(&sessions); err != nil {

@@ -41,8 +41,8 @@ type Undeletion struct {
 }
 
 const (
-	servedPatience = 30 * time.Second // for the server to resume serving, for example after a leader change
-	toldEvery      = time.Second      // between progress reports of a long operation
+	servingTimeout   = 30 * time.Second // for the server to resume serving, for example after a leader change
+	progressInterval = time.Second      // between progress reports of a long operation
 )
 
 // undeleteRoute restores a deleted subtree and reports progress as JSON lines:
@@ -69,7 +69,7 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := place(w, r)
+	release, ok := acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -97,14 +97,14 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 func (a *Server) undelete(w http.ResponseWriter, r *http.Request, found *history.Subtree, out Undeletion) {
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
-	control, told := http.NewResponseController(w), time.Now()
+	control, reported := http.NewResponseController(w), time.Now()
 	caller := access.CallerOf(r.Context())
 	t, end, err := a.target(r.Context(), caller, out.DryRun)
 	if err == nil {
 		defer end()
 		out.Undeleted, err = putback.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u putback.Undeleted) {
-			if time.Since(told) >= toldEvery {
-				told, out.Undeleted = time.Now(), u
+			if time.Since(reported) >= progressInterval {
+				reported, out.Undeleted = time.Now(), u
 				_ = writeAnswer(w, out)
 				_ = control.Flush()
 			}
@@ -126,7 +126,7 @@ func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool
 		return t, func() {}, nil
 	}
 	ids := append(slices.Clone(caller.IDs), messages.Identity{Scheme: messages.SchemeSuper})
-	ctx, cancel := context.WithTimeout(ctx, servedPatience)
+	ctx, cancel := context.WithTimeout(ctx, servingTimeout)
 	defer cancel()
 	if t.Client, err = a.env.Connect(ctx, caller.Address, ids); err != nil {
 		return t, nil, fmt.Errorf("this server is not serving clients; try another member: %w", err)
@@ -136,16 +136,16 @@ func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool
 
 // readTree waits until the server is serving and then calls f with the tree.
 func (a *Server) readTree(ctx context.Context, f func(*tree.Tree)) error {
-	for began := time.Now(); ; {
+	for start := time.Now(); ; {
 		if v := a.env.View(); v != nil {
 			v.Tree.Read(f)
 			return nil
 		}
-		if time.Since(began) > servedPatience {
+		if time.Since(start) > servingTimeout {
 			return errors.New("this server stopped serving; repeat the request on another member")
 		}
 		select {
-		case <-time.After(toldEvery / 10):
+		case <-time.After(progressInterval / 10):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -174,7 +174,7 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := place(w, r)
+	release, ok := acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -186,7 +186,7 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	w.Header().Set("Cache-Control", "no-store")
-	control, told := http.NewResponseController(w), time.Now()
+	control, reported := http.NewResponseController(w), time.Now()
 	caller := access.CallerOf(r.Context())
 	t, end, err := a.target(r.Context(), caller, out.DryRun)
 	if err == nil {
@@ -195,8 +195,8 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 			out.Difference, err = putback.Compare(r.Context(), t, q.Path, then)
 		} else {
 			out.Difference, err = putback.RestoreSubtree(r.Context(), t, q.Path, then, func(d putback.Difference) {
-				if time.Since(told) >= toldEvery {
-					told = time.Now()
+				if time.Since(reported) >= progressInterval {
+					reported = time.Now()
 					_ = writeAnswer(w, SubtreeRestore{Difference: d})
 					_ = control.Flush()
 				}
@@ -223,7 +223,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		ms, err = strconv.ParseInt(text, 10, 64)
 		when.Time = time.UnixMilli(ms)
 	} else {
-		return a.receivedTree(r.Context(), &patientBody{r.Body, http.NewResponseController(w)})
+		return a.receivedTree(r.Context(), &idleTimeoutBody{r.Body, http.NewResponseController(w)})
 	}
 	if err != nil {
 		return nil, err
@@ -242,7 +242,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 }
 
 // subtreeDiskReserve is the number of bytes that an uploaded backup must leave free on disk.
-const subtreeSpare = 256 << 20
+const subtreeDiskReserve = 256 << 20
 
 var subtreeFiles atomic.Int64 // numbers the files of uploaded backups
 
@@ -259,12 +259,12 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 		return nil, err
 	}
 	defer func() { _ = disk.RemoveIfExists(a.env.FS, name) }()
-	room := max(free-subtreeSpare, 0)
-	n, err := io.Copy(&disk.SteadyWriter{File: f}, io.LimitReader(body, room+1))
+	available := max(free-subtreeDiskReserve, 0)
+	n, err := io.Copy(&disk.SteadyWriter{File: f}, io.LimitReader(body, available+1))
 	if err = errors.Join(err, f.Close(), ctx.Err()); err != nil {
 		return nil, err
 	}
-	if n > room {
+	if n > available {
 		return nil, fmt.Errorf("%s has only %d MB free, which is not enough for the backup: free up space or use another member", dir, free>>20)
 	}
 	then, _, err := backup.LoadTree(a.env.FS, name, nil)

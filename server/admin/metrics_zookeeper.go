@@ -68,10 +68,10 @@ func beginPeriods(m *engine.Metrics) (stop func()) {
 type jvmCollector struct{}
 
 var (
-	jvmUsed = prometheus.NewDesc("jvm_memory_bytes_used", "Memory in use, by area (heap or nonheap).", []string{"area"}, nil)
-	jvmKept = prometheus.NewDesc("jvm_memory_bytes_committed", "Memory in use or retained by the process for reuse, by "+
+	jvmUsed      = prometheus.NewDesc("jvm_memory_bytes_used", "Memory in use, by area (heap or nonheap).", []string{"area"}, nil)
+	jvmCommitted = prometheus.NewDesc("jvm_memory_bytes_committed", "Memory in use or retained by the process for reuse, by "+
 		"area.", []string{"area"}, nil)
-	jvmMost = prometheus.NewDesc("jvm_memory_bytes_max", "The soft memory limit (GOMEMLIMIT), if one is set.", []string{"area"}, nil)
+	jvmMax  = prometheus.NewDesc("jvm_memory_bytes_max", "The soft memory limit (GOMEMLIMIT), if one is set.", []string{"area"}, nil)
 	jvmPool = prometheus.NewDesc("jvm_memory_pool_bytes_used", "Memory in use, by purpose.", []string{"pool"}, nil)
 	threads = prometheus.NewDesc("jvm_threads_current", "Operating system threads.", nil, nil)
 	garbage = prometheus.NewDesc("jvm_gc_collection_seconds", "Stop-the-world pauses of the garbage collector.", []string{"gc"}, nil)
@@ -79,7 +79,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (jvmCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{jvmUsed, jvmKept, jvmMost, jvmPool, threads, garbage} {
+	for _, d := range []*prometheus.Desc{jvmUsed, jvmCommitted, jvmMax, jvmPool, threads, garbage} {
 		ch <- d
 	}
 }
@@ -117,10 +117,10 @@ func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
 	heap, unused := at(pools), at(pools+1)
 	gauge(jvmUsed, heap, "heap")
 	gauge(jvmUsed, kept-at(2)-unused-heap, "nonheap")
-	gauge(jvmKept, heap+unused+at(2), "heap")
-	gauge(jvmKept, kept-at(2)-unused-heap, "nonheap")
+	gauge(jvmCommitted, heap+unused+at(2), "heap")
+	gauge(jvmCommitted, kept-at(2)-unused-heap, "nonheap")
 	if limit := debug.SetMemoryLimit(-1); limit != math.MaxInt64 {
-		gauge(jvmMost, float64(limit), "heap")
+		gauge(jvmMax, float64(limit), "heap")
 	}
 	for i, p := range jvmPools {
 		gauge(jvmPool, at(pools+i), p.name)

@@ -9,7 +9,7 @@ import (
 )
 
 // rateLimiter allows one event per interval.
-type onceIn struct {
+type rateLimiter struct {
 	interval time.Duration
 	now      func() int64 // monotonic microseconds
 	mu       sync.Mutex
@@ -18,12 +18,12 @@ type onceIn struct {
 }
 
 // newRateLimit creates the rate limiter for ZooKeeper's snapshot or restore command.
-func newRateLimit(env *command.Environment, c config.Admin) *onceIn {
-	return &onceIn{interval: c.RateInterval, now: env.Runtime.Clock.MonoUs}
+func newRateLimit(env *command.Environment, c config.Admin) *rateLimiter {
+	return &rateLimiter{interval: c.RateInterval, now: env.Runtime.Clock.MonoUs}
 }
 
 // take returns how long the caller must wait. If it returns 0, the event is allowed and has been counted.
-func (o *onceIn) take() time.Duration {
+func (o *rateLimiter) take() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := o.now()

@@ -21,7 +21,7 @@ func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
 }
 
 // anonymousAccess describes what unauthenticated clients can do on an admin port that requires no role.
-func (a *Server) whatStrangersSee(feed bool) string {
+func (a *Server) anonymousAccess(feed bool) string {
 	what := "read paths, sessions, client addresses and settings"
 	switch {
 	case a.console == nil:

@@ -16,8 +16,8 @@ import (
 // probeRoutes are open to everyone, like /healthz, except those that change state or list the hosts of all members.
 func (a *Server) probeRoutes() []route {
 	return []route{
-		{pattern: "GET /livez", need: access.Nobody, handler: a.checked("livez", a.prober.Live)},
-		{pattern: "GET /readyz", need: access.Nobody, handler: a.checked("readyz", a.prober.Ready)},
+		{pattern: "GET /livez", need: access.Nobody, handler: a.probeHandler("livez", a.prober.Live)},
+		{pattern: "GET /readyz", need: access.Nobody, handler: a.probeHandler("readyz", a.prober.Ready)},
 		{pattern: "GET /safe-to-stop", need: access.Nobody, handler: a.safeToStopRoute, parameters: []string{"member", "wait", "verbose"}},
 		{pattern: "GET /restart", need: access.Viewer, handler: a.restartPlanRoute},
 		{pattern: "POST /restart", need: access.Operator, remote: true, changes: true, handler: a.restartRoute,
@@ -27,7 +27,7 @@ func (a *Server) probeRoutes() []route {
 }
 
 // probeHandler responds with 200 if all checks pass, and otherwise with 503 and the list of checks. ?verbose always includes the list.
-func (a *Server) checked(name string, find func() []probes.Check) http.HandlerFunc {
+func (a *Server) probeHandler(name string, find func() []probes.Check) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		checks := find()
 		switch {
@@ -51,9 +51,9 @@ func writeProbe(w http.ResponseWriter, status int, text string) {
 
 const (
 	// maxStopWait is how long a request may wait for a member to become safe to stop. It must be shorter than the port's write timeout.
-	mostStopWait = 50 * time.Second
+	maxStopWait = 50 * time.Second
 	// stopPollInterval is the time between two checks.
-	stopWaitPause = 250 * time.Millisecond
+	stopPollInterval = 250 * time.Millisecond
 )
 
 // safeToStopRoute responds with 200 if a quorum stays in sync without this server, or without ?member=N. With ?wait=SECONDS it waits up
@@ -63,8 +63,8 @@ func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 	var wait time.Duration
 	if text := r.URL.Query().Get("wait"); text != "" && err == nil {
 		seconds, bad := strconv.ParseFloat(text, 64)
-		if wait = time.Duration(seconds * float64(time.Second)); bad != nil || wait < 0 || wait > mostStopWait {
-			err = fmt.Errorf("invalid wait=%q: must be between 0 and %v seconds", text, mostStopWait.Seconds())
+		if wait = time.Duration(seconds * float64(time.Second)); bad != nil || wait < 0 || wait > maxStopWait {
+			err = fmt.Errorf("invalid wait=%q: must be between 0 and %v seconds", text, maxStopWait.Seconds())
 		}
 	}
 	if err != nil {
@@ -77,7 +77,7 @@ func (a *Server) safeToStopRoute(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		select {
-		case <-time.After(min(stopWaitPause, wait)):
+		case <-time.After(min(stopPollInterval, wait)):
 			if r.Context().Err() == nil && time.Since(begun) < wait {
 				continue
 			}

@@ -18,14 +18,14 @@ import (
 )
 
 // restoreReadTimeout is how long a client may stall while uploading a backup before it is disconnected.
-const restoreRead = time.Minute
+const restoreReadTimeout = time.Minute
 
 // restoreRoute restores the backup in the request body. ?dry_run only reports what would change. With ?progress, each of the leader's
 // reports is streamed as a JSON line. Otherwise they are merged into one document.
 func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	wanted := restore.Request{}
-	err := moment(query, &wanted)
+	err := parseRestorePoint(query, &wanted)
 	if err == nil {
 		wanted.DryRun, err = flag(query, "dry_run")
 	}
@@ -48,10 +48,10 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		a.writeJSON(w, http.StatusOK, sum)
 		return
 	}
-	control, out, begun := http.NewResponseController(w), json.NewEncoder(w), false
-	tell := func(report *restore.Report) {
-		if !begun {
-			begun = true
+	control, out, started := http.NewResponseController(w), json.NewEncoder(w), false
+	notify := func(report *restore.Report) {
+		if !started {
+			started = true
 			w.Header().Set("Content-Type", "application/x-ndjson")
 			w.Header().Set("Cache-Control", "no-store")
 			w.WriteHeader(http.StatusOK)
@@ -60,19 +60,19 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 			_ = control.Flush()
 		}
 	}
-	if err := a.restore(w, r, wanted, tell); err != nil {
+	if err := a.restore(w, r, wanted, notify); err != nil {
 		failed := &restore.Report{}
 		failed.Fail(err)
-		if !begun {
+		if !started {
 			a.writeJSON(w, failed.Status, failed)
 			return
 		}
-		tell(failed)
+		notify(failed)
 	}
 }
 
 // parseRestorePoint reads the point in time to restore instead of a backup in the body: ?at_ms (Unix time in milliseconds) or ?at_zxid.
-func moment(query url.Values, q *restore.Request) (err error) {
+func parseRestorePoint(query url.Values, q *restore.Request) (err error) {
 	if text := query.Get("at_ms"); text != "" {
 		if q.AtMs, err = strconv.ParseInt(text, 10, 64); err != nil || q.AtMs <= 0 {
 			return fmt.Errorf("invalid at_ms %q: must be a Unix time in milliseconds", text)
@@ -88,14 +88,14 @@ func moment(query url.Values, q *restore.Request) (err error) {
 }
 
 // restore forwards the request body to the restore service and records the caller in the audit log.
-func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Request, tell func(*restore.Report)) error {
+func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Request, notify func(*restore.Report)) error {
 	control := http.NewResponseController(w)
 	if err := control.SetWriteDeadline(time.Time{}); err != nil {
 		return err
 	}
 	q.Bytes = max(r.ContentLength, 0)
-	body := &patientBody{r.Body, control}
-	last, err := a.env.Restores.Restore(r.Context(), q, body, tell)
+	body := &idleTimeoutBody{r.Body, control}
+	last, err := a.env.Restores.Restore(r.Context(), q, body, notify)
 	if err != nil {
 		_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
 	}
@@ -115,14 +115,14 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 }
 
 // idleTimeoutBody applies the read timeout to each read instead of to the whole body.
-type patientBody struct {
+type idleTimeoutBody struct {
 	io.Reader
 	control *http.ResponseController
 }
 
 // Read implements io.Reader.
-func (b *patientBody) Read(p []byte) (int, error) {
-	if err := b.control.SetReadDeadline(time.Now().Add(restoreRead)); err != nil {
+func (b *idleTimeoutBody) Read(p []byte) (int, error) {
+	if err := b.control.SetReadDeadline(time.Now().Add(restoreReadTimeout)); err != nil {
 		return 0, err
 	}
 	n, err := b.Reader.Read(p)

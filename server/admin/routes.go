@@ -106,7 +106,7 @@ func (a *Server) guarded(r *route) http.Handler {
 		h = a.onlyParameters(r.parameters, h)
 	}
 	if r.changes {
-		h = ownPages(h)
+		h = sameOriginOnly(h)
 	}
 	switch {
 	case r.always:

@@ -26,10 +26,10 @@ import (
 )
 
 const (
-	adminHeaderPatience = 10 * time.Second // to receive the request headers
-	adminWritePatience  = time.Minute      // to write a response
-	adminStopPatience   = time.Second      // for in-flight responses at shutdown
-	adminHeaderBytes    = 16 << 10
+	adminHeaderTimeout = 10 * time.Second // to receive the request headers
+	adminWriteTimeout  = time.Minute      // to write a response
+	adminStopTimeout   = time.Second      // for in-flight responses at shutdown
+	adminHeaderBytes   = 16 << 10
 )
 
 // Server runs the HTTP ports that operators use.
@@ -67,7 +67,7 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a.stopTimer = beginPeriods(env.Runtime.Metrics)
 	a.status = status.Start(env, a.metricsText)
 	env.ExpectedVoters = a.status.ExpectedVoters
-	a.answerHistory()
+	a.registerHistoryCall()
 	if env.Config.Console.Enabled {
 		a.console = console.Start(env, a.status)
 	}
@@ -106,9 +106,9 @@ func (a *Server) openMain(feed *stages.Feed) error {
 		a.main = p
 		a.status.SetAdmin(a.Address())
 		a.log.Info().Msgf("commands at %s://%s%s", secure.scheme(), p.listener.Addr(), c.CommandURL)
-		a.warnOpen(p, "admin.serverAddress", a.whatStrangersSee(feed != nil))
+		a.warnOpen(p, "admin.serverAddress", a.anonymousAccess(feed != nil))
 		return nil
-	case !a.doesWithout("admin.serverPort"):
+	case !a.portOptional("admin.serverPort"):
 		return fmt.Errorf("%w, or disable the admin server with admin.enableServer=false", err)
 	}
 	a.log.Warn().Msgf("HTTP commands, probes and metrics are unavailable (admin.serverPort): %v, or disable the admin server with "+
@@ -137,14 +137,14 @@ func (a *Server) openMetrics() error {
 func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *portTLS, err error) error {
 	var p *httpPort
 	if c := a.env.Config; err == nil {
-		p, err = a.listen(key, c.Metrics.Host, port, onlyReads(h), c.Admin.IdleTimeout, secure)
+		p, err = a.listen(key, c.Metrics.Host, port, forbidTrace(h), c.Admin.IdleTimeout, secure)
 	}
 	switch {
 	case err == nil:
 		a.log.Info().Msgf("metrics at %s://%s/metrics", secure.scheme(), p.listener.Addr())
 		a.warnOpen(p, "metricsProvider.httpHost", "read the numbers of nodes, clients and requests")
 		return nil
-	case !a.doesWithout(key):
+	case !a.portOptional(key):
 		return fmt.Errorf("%w, or leave metricsProvider.className empty", err)
 	}
 	a.log.Warn().Msgf("the metrics port is unavailable (%s): %v, or leave metricsProvider.className empty", key, err)
@@ -152,7 +152,7 @@ func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *p
 }
 
 // portOptional reports whether the server keeps running if the port with the given key cannot be opened.
-func (a *Server) doesWithout(key string) bool {
+func (a *Server) portOptional(key string) bool {
 	return a.env.Config.Ensemble.Distributed() || !a.env.Config.IsSet(key)
 }
 
@@ -169,12 +169,12 @@ func (a *Server) handler(registry *prometheus.Registry, feed *stages.Feed) http.
 	a.addRoutes(mux)
 	mux.Handle("/", a.authorizer.Wrap(access.Viewer, http.NotFoundHandler()))
 	if feed != nil {
-		mux.Handle("/feed", a.authorizer.Wrap(access.Admin, ownPages(a.feedHandler(feed))))
+		mux.Handle("/feed", a.authorizer.Wrap(access.Admin, sameOriginOnly(a.feedHandler(feed))))
 	}
 	if a.env.Config.Admin.Metrics {
 		mux.Handle("/metrics", a.authorizer.Wrap(access.Viewer, metricsHandler(registry)))
 	}
-	return onlyReads(mux)
+	return forbidTrace(mux)
 }
 
 // registry returns a registry with all of this server's metrics.
@@ -201,10 +201,10 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	if secure != nil {
 		h, accepted = secure.secured(h), &tlsListener{accepted, secure.settings, a.env.Runtime.Metrics.InsecureAdmin.Inc, a.handshakeFailed}
 	}
-	idlers := newWaiting(adminWaiting)
+	idlers := newIdleConns(maxIdleConns)
 	p := &httpPort{listener: listener, secure: secure, done: make(chan struct{}), http: &http.Server{
-		Handler: idlers.asked(h), ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
-		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderPatience, WriteTimeout: adminWritePatience, MaxHeaderBytes: adminHeaderBytes,
+		Handler: idlers.markActive(h), ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
+		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
 	}}
 	a.ports = append(a.ports, p)
 	go func() {
@@ -248,7 +248,7 @@ func (a *Server) Close() {
 		a.stopFeed()
 	}
 	a.console.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), adminStopPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), adminStopTimeout)
 	defer cancel()
 	for _, p := range a.ports {
 		if p.http.Shutdown(ctx) != nil {
@@ -262,7 +262,7 @@ func (a *Server) Close() {
 
 // forbidTrace rejects TRACE, as ZooKeeper does, because it would echo a request's cookies and credentials to a script. The handlers
 // check all other methods.
-func onlyReads(next http.Handler) http.Handler {
+func forbidTrace(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodTrace {
 			http.Error(w, "TRACE is forbidden", http.StatusForbidden)

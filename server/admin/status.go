@@ -33,12 +33,12 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 }
 
 // bundleTimeout limits the time to create and download a support bundle.
-const bundlePatience = 5 * time.Minute
+const bundleTimeout = 5 * time.Minute
 
 // bundleRoute sends a support bundle as a gzipped tar archive. It contains the servers' logs and takes them a few seconds to produce.
 func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
 	answer := http.NewResponseController(w)
-	_ = answer.SetWriteDeadline(time.Now().Add(bundlePatience)) // fails only if deadlines are unsupported, and then none applies
+	_ = answer.SetWriteDeadline(time.Now().Add(bundleTimeout)) // fails only if deadlines are unsupported, and then none applies
 	w.Header().Set("Content-Type", "application/gzip")
 	w.Header().Set("Content-Disposition", `attachment; filename="troupe-status.tar.gz"`)
 	w.Header().Set("Cache-Control", "no-store")

@@ -9,11 +9,11 @@ import (
 )
 
 // TestIdleConnectionsAreEvicted checks that idle connections cannot lock out other clients and that the oldest ones are closed.
-func TestSilentConnectionsGiveWay(t *testing.T) {
+func TestIdleConnectionsAreEvicted(t *testing.T) {
 	const most = 3
-	w := newWaiting(most)
+	w := newIdleConns(most)
 	entered, leave := make(chan struct{}), make(chan struct{})
-	s := httptest.NewUnstartedServer(w.asked(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	s := httptest.NewUnstartedServer(w.markActive(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
 			entered <- struct{}{}
 			<-leave

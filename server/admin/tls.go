@@ -44,22 +44,22 @@ func (l *tlsListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &eitherConn{Conn: c, l: l}, nil
+	return &sniffConn{Conn: c, l: l}, nil
 }
 
 // sniffConn is a TLS or plaintext connection, depending on its first byte. The HTTP server reads before it writes, so its header
 // timeout also limits the handshake.
-type eitherConn struct {
+type sniffConn struct {
 	net.Conn // the socket, for deadlines, addresses and Close
 	l        *tlsListener
 	chosen   atomic.Pointer[net.Conn] // nil until the first byte arrives
 }
 
 // tlsHandshakeByte is the first byte of a TLS handshake.
-const firstOfTLS = 22
+const tlsHandshakeByte = 22
 
 // Read implements net.Conn.
-func (c *eitherConn) Read(b []byte) (int, error) {
+func (c *sniffConn) Read(b []byte) (int, error) {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Read(b)
 	}
@@ -67,8 +67,8 @@ func (c *eitherConn) Read(b []byte) (int, error) {
 	if _, err := io.ReadFull(c.Conn, first); err != nil {
 		return 0, err
 	}
-	var chosen net.Conn = &begunConn{c.Conn, first}
-	if first[0] == firstOfTLS {
+	var chosen net.Conn = &prefixedConn{c.Conn, first}
+	if first[0] == tlsHandshakeByte {
 		secure := tls.Server(chosen, c.l.settings())
 		if err := secure.Handshake(); err != nil {
 			c.l.failed(c.RemoteAddr(), err)
@@ -83,7 +83,7 @@ func (c *eitherConn) Read(b []byte) (int, error) {
 }
 
 // Write implements net.Conn.
-func (c *eitherConn) Write(b []byte) (int, error) {
+func (c *sniffConn) Write(b []byte) (int, error) {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Write(b)
 	}
@@ -91,7 +91,7 @@ func (c *eitherConn) Write(b []byte) (int, error) {
 }
 
 // Close implements net.Conn. Over TLS it first sends close_notify, which tells the peer that the response was not truncated.
-func (c *eitherConn) Close() error {
+func (c *sniffConn) Close() error {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Close()
 	}
@@ -99,13 +99,13 @@ func (c *eitherConn) Close() error {
 }
 
 // prefixedConn replays bytes that were already read from a connection.
-type begunConn struct {
+type prefixedConn struct {
 	net.Conn
 	first []byte
 }
 
 // Read implements net.Conn.
-func (c *begunConn) Read(b []byte) (int, error) {
+func (c *prefixedConn) Read(b []byte) (int, error) {
 	if len(c.first) > 0 {
 		n := copy(b, c.first)
 		c.first = c.first[n:]
@@ -125,7 +125,7 @@ func rememberConn(ctx context.Context, c net.Conn) context.Context {
 // port requires TLS.
 func (t *portTLS) secured(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c, ok := r.Context().Value(connKey{}).(*eitherConn); ok {
+		if c, ok := r.Context().Value(connKey{}).(*sniffConn); ok {
 			if chosen := c.chosen.Load(); chosen != nil {
 				if secure, ok := (*chosen).(*tls.Conn); ok {
 					state := secure.ConnectionState()

@@ -9,7 +9,7 @@ import (
 )
 
 // maxEphemerals is the maximum number of ephemerals scanned to find lock queues. The tree itself is not walked.
-const mostEphemerals = 200_000
+const maxEphemerals = 200_000
 
 // candidate is a node whose children are sequential ephemerals.
 type candidate struct {
@@ -24,9 +24,9 @@ const keptPlaces = 8
 // candidates returns the possible lock queues, longest first. all reports whether every ephemeral was scanned.
 func candidates(shared *tree.Shared) (list []*candidate, all bool) {
 	byPath := map[string]*candidate{}
-	looked := 0
+	scanned := 0
 	all = eachEphemeral(shared, func(session messages.SessionID, path string) bool {
-		if looked++; looked > mostEphemerals {
+		if scanned++; scanned > maxEphemerals {
 			return false
 		}
 		name := messages.BaseName(path)
@@ -69,14 +69,14 @@ func eachEphemeral(shared *tree.Shared, yield func(messages.SessionID, string) b
 	for skip := 0; len(owners) > 0; {
 		var found []owned
 		shared.Read(func(t *tree.Tree) {
-			for room := slice; room > 0 && len(owners) > 0; {
-				paths := t.EphemeralPage(owners[0], skip, room)
+			for remaining := batchSize; remaining > 0 && len(owners) > 0; {
+				paths := t.EphemeralPage(owners[0], skip, remaining)
 				found = append(found, owned{owners[0], paths})
 				skip += len(paths)
-				if len(paths) < room {
+				if len(paths) < remaining {
 					owners, skip = owners[1:], 0
 				}
-				room -= max(len(paths), 1)
+				remaining -= max(len(paths), 1)
 			}
 		})
 		for _, one := range found {

@@ -12,10 +12,10 @@ import (
 
 const (
 	// endTimeout is how long the leader may take to close a session and delete all its ephemerals.
-	endPatience = 20 * time.Second
+	endTimeout = 20 * time.Second
 	// pollInterval is how often End checks whether the session is closed. resendInterval is how often it repeats the request, because the
 	// leader may have changed.
-	lookEvery, againEvery = 5 * time.Millisecond, time.Second
+	pollInterval, resendInterval = 5 * time.Millisecond, time.Second
 )
 
 // Ended reports a session that was ended and the number of ephemerals deleted with it.
@@ -40,7 +40,7 @@ type Pass struct {
 }
 
 // maxPasses is the maximum number of lock queues examined for successors.
-const mostPasses = 200
+const maxPasses = 200
 
 // Legacy returns the ephemerals that would be deleted with a session, and the sessions that would acquire its locks.
 func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Legacy, error) {
@@ -53,7 +53,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 	v.Tree.Read(func(t *tree.Tree) {
 		_, open = t.Session(session)
 		l.Ephemerals, _ = t.EphemeralUse(session)
-		l.Paths = append(l.Paths, t.EphemeralPage(session, 0, mostPaths)...)
+		l.Paths = append(l.Paths, t.EphemeralPage(session, 0, maxPaths)...)
 	})
 	if !open {
 		return nil, ErrNoSession
@@ -61,12 +61,12 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 	seen := map[string]bool{}
 	for _, path := range l.Paths {
 		at := messages.ParentPath(path)
-		if _, _, ok := splitSequence(messages.BaseName(path)); !ok || seen[at] || len(seen) >= mostPasses {
+		if _, _, ok := splitSequence(messages.BaseName(path)); !ok || seen[at] || len(seen) >= maxPasses {
 			continue
 		}
 		seen[at] = true
 		if line, err := s.lineOf(at, nil); err == nil && holds(line.Places, ID(session)) {
-			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, heirs(line.Places, ID(session), 0)...)})
+			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session), 0)...)})
 		}
 	}
 	var places []*Place
@@ -95,41 +95,41 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 	if v == nil || v.Writes == nil {
 		return nil, ErrNotServing
 	}
-	open, ephemerals := look(v.Tree, session)
+	open, ephemerals := sessionState(v.Tree, session)
 	if !open {
 		return nil, s.notOpen(ctx, session)
 	}
-	ctx, cancel := context.WithTimeout(ctx, endPatience)
+	ctx, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for n := 0; ; n++ {
-		if n%int(againEvery/lookEvery) == 0 {
-			s.order(session)
+		if n%int(resendInterval/pollInterval) == 0 {
+			s.requestClose(session)
 		}
 		if v := s.o.View(); v != nil {
-			if open, left := look(v.Tree, session); !open && left == 0 {
+			if open, left := sessionState(v.Tree, session); !open && left == 0 {
 				return &Ended{Session: ID(session), Ephemerals: ephemerals}, nil
 			}
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("the leader did not end session %v within %v", session, endPatience)
+			return nil, fmt.Errorf("the leader did not end session %v within %v", session, endTimeout)
 		}
 	}
 }
 
 // requestClose sends the request that the leader's session tracker sends when a session expires. It takes the normal write path from
 // any member, so leaders of all releases understand it. The leader drops it if the session has already ended.
-func (s *Service) order(session messages.SessionID) {
+func (s *Service) requestClose(session messages.SessionID) {
 	if v := s.o.View(); v != nil && v.Writes != nil {
 		end := messages.Request{Session: session, Op: messages.OpCloseSession}
 		s.o.Runtime.System.Root.Send(v.Writes, &messages.Requests{Items: []messages.Request{end}})
 	}
 }
 
-func look(shared *tree.Shared, session messages.SessionID) (open bool, ephemerals int) {
+func sessionState(shared *tree.Shared, session messages.SessionID) (open bool, ephemerals int) {
 	shared.Read(func(t *tree.Tree) {
 		_, open = t.Session(session)
 		ephemerals, _ = t.EphemeralUse(session)

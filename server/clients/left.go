@@ -12,7 +12,7 @@ import (
 const notTracked = -1
 
 // addTimeLeft sets the time until expiry of each session that the leader reports on.
-func (s *Service) tellLeft(ctx context.Context, list []Client) {
+func (s *Service) addTimeLeft(ctx context.Context, list []Client) {
 	var ids []ID
 	for i := range list {
 		if list[i].Session != 0 {
@@ -23,7 +23,7 @@ func (s *Service) tellLeft(ctx context.Context, list []Client) {
 	if len(ids) == 0 || !ok {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	left, err := members.Ask[[]int64](ctx, s.o.Members, leader, callLeft, ids)
 	if err != nil || len(left) != len(ids) {

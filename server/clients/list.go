@@ -58,7 +58,7 @@ func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 		return l, nil
 	}
 	l.Clients = q.first(l.Clients)
-	s.tellLeft(ctx, l.Clients)
+	s.addTimeLeft(ctx, l.Clients)
 	return l, nil
 }
 
@@ -93,10 +93,10 @@ func (l *List) unserved(s *Service, q *Query, served map[messages.SessionID]bool
 }
 
 // batchSize is the number of sessions or nodes that are looked up per read lock on the tree. Writes wait while the lock is held.
-const slice = 1000
+const batchSize = 1000
 
 func countEphemerals(shared *tree.Shared, list []Client) {
-	for part := range slices.Chunk(list, slice) {
+	for part := range slices.Chunk(list, batchSize) {
 		shared.Read(func(t *tree.Tree) {
 			for i := range part {
 				part[i].Ephemerals, _ = t.EphemeralUse(messages.SessionID(part[i].Session))

@@ -12,11 +12,11 @@ import (
 
 const (
 	// maxLines is the maximum number of queues in a list.
-	mostLines = 200
+	maxLines = 200
 	// maxPlaces is the maximum number of entries shown for one queue.
-	mostPlaces = 200
+	maxPlaces = 200
 	// maxChildren is the maximum number of children scanned per node. Lock queues are never this long, but work queues can be.
-	mostChildren = 20_000
+	maxChildren = 20_000
 )
 
 // Line is a queue: a node whose sequential children represent clients waiting for a lock, or items of work.
@@ -49,13 +49,13 @@ func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
 	found, whole := candidates(v.Tree)
 	found = slices.DeleteFunc(found, func(c *candidate) bool { return !strings.Contains(c.path, filter) })
 	l := &Lines{Lines: []Line{}, Total: len(found), Whole: whole}
-	for _, c := range found[:min(len(found), mostLines)] {
+	for _, c := range found[:min(len(found), maxLines)] {
 		one := Line{Path: c.path, Length: c.length, Places: c.places, Whole: c.length == len(c.places), Missing: []Missing{}}
 		one.Recipe = line(one.Places, 0)
 		one.Places = slices.DeleteFunc(one.Places, func(p Place) bool { return !p.Holds })
 		l.Lines = append(l.Lines, one)
 	}
-	for part := range slices.Chunk(l.Lines, slice/keptPlaces) {
+	for part := range slices.Chunk(l.Lines, batchSize/keptPlaces) {
 		v.Tree.Read(func(t *tree.Tree) {
 			for i := range part {
 				for n := range part[i].Places {
@@ -82,7 +82,7 @@ func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
 func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 	var ids []ID
 	for _, p := range places {
-		if p.Session != 0 && !slices.Contains(ids, p.Session) && len(ids) < mostRows {
+		if p.Session != 0 && !slices.Contains(ids, p.Session) && len(ids) < maxRows {
 			ids = append(ids, p.Session)
 		}
 	}
@@ -110,7 +110,7 @@ func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) 
 	if err != nil {
 		return nil, err
 	}
-	l.Places = l.Places[:min(len(l.Places), mostPlaces)]
+	l.Places = l.Places[:min(len(l.Places), maxPlaces)]
 	var places []*Place
 	for i := range l.Places {
 		places = append(places, &l.Places[i])
@@ -160,9 +160,9 @@ func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
 // children were scanned.
 func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 	places = []Place{}
-	looked := 0
+	scanned := 0
 	node.Children(func(child tree.Node) bool {
-		if looked++; looked > mostChildren {
+		if scanned++; scanned > maxChildren {
 			return false
 		}
 		stat := child.Stat()
@@ -175,7 +175,7 @@ func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 		}
 		return true
 	})
-	return places, looked <= mostChildren
+	return places, scanned <= maxChildren
 }
 
 // acquirer returns the session that is in the process of acquiring a lease. Curator's semaphore keeps its leases in one node, and

@@ -13,11 +13,11 @@ import (
 
 // Limits on the number of rows in a response. Omitted rows are still counted.
 const (
-	usualRows = 200
-	mostRows  = 1000
+	defaultRows = 200
+	maxRows     = 1000
 	// maxGroups is the maximum number of groups that a member sends. Beyond that, the totals of groups that are small on every member may
 	// be too low.
-	mostGroups = 5000
+	maxGroups = 5000
 )
 
 // Query selects, groups and sorts clients.
@@ -39,7 +39,7 @@ const (
 )
 
 // anonymous is the user name of clients that are identified only by their address.
-const nobody = "none"
+const anonymous = "none"
 
 // Group holds the totals for the clients of one address or user.
 type Group struct {
@@ -97,9 +97,9 @@ func (q *Query) check() error {
 		return misuse("invalid client state %q: use %s, %s or %s", q.State, Connected, Gone, Unknown)
 	}
 	if q.Limit <= 0 {
-		q.Limit = usualRows
+		q.Limit = defaultRows
 	}
-	q.Limit = min(q.Limit, mostRows)
+	q.Limit = min(q.Limit, maxRows)
 	return nil
 }
 
@@ -126,8 +126,8 @@ func (q *Query) matches(c *Client) bool {
 	case q.Sessions != nil && !slices.Contains(q.Sessions, c.Session),
 		q.State != "" && q.State != c.State,
 		q.Address != "" && q.Address != host(c.Address),
-		q.User == nobody && len(c.Users) > 0,
-		q.User != "" && q.User != nobody && !slices.Contains(c.Users, q.User):
+		q.User == anonymous && len(c.Users) > 0,
+		q.User != "" && q.User != anonymous && !slices.Contains(c.Users, q.User):
 		return false
 	}
 	return q.Filter == "" || strings.Contains(c.Session.String(), q.Filter) || strings.Contains(c.Address, q.Filter) ||
@@ -151,7 +151,7 @@ func (q *Query) groups(list []Client) []Group {
 		names := []string{host(c.Address)}
 		if q.Group == ByUser {
 			if names = c.Users; len(names) == 0 {
-				names = []string{nobody}
+				names = []string{anonymous}
 			}
 		}
 		for _, name := range names {
@@ -161,7 +161,7 @@ func (q *Query) groups(list []Client) []Group {
 			})
 		}
 	}
-	return q.firstGroups(by, mostGroups)
+	return q.firstGroups(by, maxGroups)
 }
 
 func add(by map[string]*Group, g *Group) {
@@ -180,7 +180,7 @@ func add(by map[string]*Group, g *Group) {
 	sum.Ephemerals += g.Ephemerals
 }
 
-func (q *Query) firstGroups(by map[string]*Group, most int) []Group {
+func (q *Query) firstGroups(by map[string]*Group, limit int) []Group {
 	list := make([]Group, 0, len(by))
 	for _, g := range by {
 		list = append(list, *g)
@@ -189,5 +189,5 @@ func (q *Query) firstGroups(by map[string]*Group, most int) []Group {
 	slices.SortFunc(list, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(key(&b), key(&a)), cmp.Compare(a.Name, b.Name))
 	})
-	return list[:min(len(list), most)]
+	return list[:min(len(list), limit)]
 }

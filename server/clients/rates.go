@@ -8,7 +8,7 @@ import (
 
 const (
 	// minWindowUs is the shortest window for measuring rates, in microseconds. A shorter one would be too noisy.
-	shortestUs = 900_000
+	minWindowUs = 900_000
 	// staleUs is the age at which a sample is too old to compute current rates.
 	staleUs = 30_000_000
 )
@@ -34,7 +34,7 @@ func (s *sampler) next(now *sample) *sample {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	base := s.newer
-	if base != nil && now.at-base.at < shortestUs {
+	if base != nil && now.at-base.at < minWindowUs {
 		base = s.older // the previous query is too recent
 	} else {
 		s.older, s.newer = s.newer, now

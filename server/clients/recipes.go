@@ -135,7 +135,7 @@ func recipeOf(found map[string]bool, owned bool) string {
 }
 
 // successors returns the entries that become holders when a session ends.
-func heirs(places []Place, session, acquiring ID) (list []Place) {
+func successors(places []Place, session, acquiring ID) (list []Place) {
 	held := map[string]bool{}
 	left := []Place{}
 	for _, p := range places {

@@ -65,8 +65,8 @@ func parse(text string) (places []Place) {
 }
 
 // TestSuccessors checks that a session that ends passes on the locks that only it held.
-func TestHeirs(t *testing.T) {
-	for _, test := range []struct{ places, heirs string }{
+func TestSuccessors(t *testing.T) {
+	for _, test := range []struct{ places, successors string }{
 		{"lock-0000000001:1 lock-0000000002:2 lock-0000000003:3", "lock-0000000002"},
 		{"lock-0000000001:2 lock-0000000002:1 lock-0000000003:3", ""},
 		{"lock-0000000001:1 lock-0000000002:1 lock-0000000003:3", "lock-0000000003"},
@@ -78,11 +78,11 @@ func TestHeirs(t *testing.T) {
 		places := parse(test.places)
 		line(places, 0)
 		var names []string
-		for _, p := range heirs(places, 1, 0) {
+		for _, p := range successors(places, 1, 0) {
 			names = append(names, p.Name)
 		}
-		if !slices.Equal(names, strings.Fields(test.heirs)) {
-			t.Errorf("%s: %q come next, want %q", test.places, names, test.heirs)
+		if !slices.Equal(names, strings.Fields(test.successors)) {
+			t.Errorf("%s: %q come next, want %q", test.places, names, test.successors)
 		}
 	}
 }

@@ -28,9 +28,9 @@ const (
 
 const (
 	// callTimeout is how long the members may take to respond. It is short because a user is waiting.
-	askPatience = 2 * time.Second
+	callTimeout = 2 * time.Second
 	// stageTimeout is the part of callTimeout that a stage of the member's own pipeline may take.
-	stagePatience = time.Second
+	stageTimeout = time.Second
 )
 
 // Options gives a Service access to its server.
@@ -76,12 +76,12 @@ func handle[Q, A any](calls *members.Calls, name string, f func(context.Context,
 
 // askAll calls all members. It returns their responses and the members that did not respond.
 func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers []members.Answer[A], missing []Missing) {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	missing = []Missing{}
 	for _, a := range members.AskAll[A](ctx, s.o.Members, name, q) {
 		if a.Err != nil {
-			missing = append(missing, Missing{Member: a.ID, Problem: members.Problem(a.Err, askPatience)})
+			missing = append(missing, Missing{Member: a.ID, Problem: members.Problem(a.Err, callTimeout)})
 			continue
 		}
 		answers = append(answers, a)
@@ -93,11 +93,11 @@ func askAll[A any](ctx context.Context, s *Service, name string, q any) (answers
 var ErrNotServing = fmt.Errorf("the server is not currently serving clients")
 
 // ask sends a request to a stage of this server's pipeline and waits for the reply.
-func ask[A any](ctx context.Context, s *Service, to *actor.PID, question any) (answer A, err error) {
-	ctx, cancel := context.WithTimeout(ctx, stagePatience)
+func ask[A any](ctx context.Context, s *Service, to *actor.PID, request any) (answer A, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
-	got, err := s.o.Runtime.System.Root.RequestFuture(to, question, time.Until(deadline)).Result()
+	got, err := s.o.Runtime.System.Root.RequestFuture(to, request, time.Until(deadline)).Result()
 	if err != nil {
 		return answer, fmt.Errorf("%s did not reply: %w", to.Id, err)
 	}

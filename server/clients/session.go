@@ -10,7 +10,7 @@ import (
 )
 
 // maxPaths is the page size for ephemerals and watches.
-const mostPaths = 1000
+const maxPaths = 1000
 
 // Session describes a client with one page each of its ephemerals and watches. Client holds the totals.
 type Session struct {
@@ -56,26 +56,26 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	if v := s.o.View(); v != nil {
 		v.Tree.Read(func(t *tree.Tree) {
 			a.Ephemerals, _ = t.EphemeralUse(id)
-			a.Paths = append(a.Paths, t.EphemeralPage(id, skipPaths, mostPaths)...)
+			a.Paths = append(a.Paths, t.EphemeralPage(id, skipPaths, maxPaths)...)
 		})
 	}
 	if a.Watches == 0 {
 		return a, nil
 	}
-	answers, _ := askAll[[]WatchedPath](ctx, s, callWatched, watchedQuestion{Session: ID(id), Skip: skipWatches})
+	answers, _ := askAll[[]WatchedPath](ctx, s, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
 	for _, answer := range answers {
 		a.Watched = append(a.Watched, answer.Value...)
 	}
 	return a, nil
 }
 
-type watchedQuestion struct {
+type watchedRequest struct {
 	Session ID  `json:"session"`
 	Skip    int `json:"skip"`
 }
 
 // ownWatched returns the paths that a session watches through a connection to this server.
-func (s *Service) ownWatched(ctx context.Context, q watchedQuestion) ([]WatchedPath, error) {
+func (s *Service) ownWatched(ctx context.Context, q watchedRequest) ([]WatchedPath, error) {
 	list := []WatchedPath{}
 	v := s.o.View()
 	if v == nil {
@@ -85,7 +85,7 @@ func (s *Service) ownWatched(ctx context.Context, q watchedQuestion) ([]WatchedP
 		if c.Stats.Session.Load() != int64(q.Session) {
 			continue
 		}
-		a, err := ask[*final.WatchList](ctx, s, v.Final, final.WatchesOfConn{Conn: c.ID, Skip: q.Skip, Most: mostPaths})
+		a, err := ask[*final.WatchList](ctx, s, v.Final, final.WatchesOfConn{Conn: c.ID, Skip: q.Skip, Most: maxPaths})
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (s *Service) ownWatched(ctx context.Context, q watchedQuestion) ([]WatchedP
 }
 
 // maxWatchers is the maximum number of watchers of a path that each member sends.
-const mostWatchers = 1000
+const maxWatchers = 1000
 
 // memberWatchers holds the watchers on one member.
 type memberWatchers struct {
@@ -131,7 +131,7 @@ func (s *Service) ownWatchers(ctx context.Context, path string) (*memberWatchers
 	if v == nil {
 		return m, nil
 	}
-	a, err := ask[*final.WatchList](ctx, s, v.Final, final.WatchesOfPath{Path: path, Most: mostWatchers})
+	a, err := ask[*final.WatchList](ctx, s, v.Final, final.WatchesOfPath{Path: path, Most: maxWatchers})
 	if err != nil {
 		return nil, err
 	}

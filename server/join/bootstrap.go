@@ -26,12 +26,12 @@ type Bootstrap struct {
 
 	rounds    int
 	started   int64            // time of the first round
-	passes    bool             // this server is not the first host
+	notFirst  bool             // this server is not the first host
 	listening bool             // this server is the first host and has confirmed that the name resolves to it
 	since     int64            // when listening became true
 	missing   map[string]int64 // when each name first failed to resolve
 	peers     map[string]int64 // election addresses of other servers, and when they were last seen
-	hearsay   []string         // addresses that other servers published in the last round
+	gossiped  []string         // addresses that other servers published in the last round
 	listed    []string         // election addresses of the members of an existing ensemble
 	contacted bool             // a member has dialed this server or responded to it
 	promise   proposal
@@ -66,13 +66,13 @@ const (
 	peerExpiryMs = 10_000
 	// unresolvedTimeoutMs is how long a name must fail to resolve before its pod counts as absent; headless services publish names late.
 	// Outside a StatefulSet the wait never ends, because the name may belong to a member with data and the local resolver may be at fault.
-	missingPatience = 5000
+	unresolvedTimeoutMs = 5000
 )
 
 // Presence returns the state that this server publishes.
 func (b *Bootstrap) Presence() Presence {
 	return Presence{
-		Process: b.Process, ID: b.Line.ID, Begins: b.Expect > 0 || !b.passes && b.Pod <= 0, Revision: revision,
+		Process: b.Process, ID: b.Line.ID, Begins: b.Expect > 0 || !b.notFirst && b.Pod <= 0, Revision: revision,
 		Waiting: &waitingState{
 			Line: b.Line.String(), Expect: b.Expect, Standing: b.Standing, Seed: b.Seed, Known: b.contacted, Promise: b.promise,
 			Founder: b.Expect > 0 && !b.Observer && b.Pod < b.Expect && (b.Standing != Stored || b.listening),
@@ -108,7 +108,7 @@ func (b *Bootstrap) Contacted(m messages.Membership) {
 
 // Addresses returns the election addresses to query in addition to Hosts.
 func (b *Bootstrap) Addresses() []string {
-	all := slices.Concat(slices.Collect(maps.Keys(b.peers)), b.hearsay, b.listed, []string{b.promise.Address})
+	all := slices.Concat(slices.Collect(maps.Keys(b.peers)), b.gossiped, b.listed, []string{b.promise.Address})
 	slices.Sort(all)
 	return slices.DeleteFunc(slices.Compact(all), func(a string) bool { return a == "" || a == electionAddress(b.Line) })
 }
@@ -137,7 +137,7 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	b.learn(round, now)
 	list := b.findings(round, now)
 	first := b.isFirst(list)
-	if b.passes = !first; first && !b.listening {
+	if b.notFirst = !first; first && !b.listening {
 		b.listening, b.since = true, now
 	}
 	if d, ok := b.completeFounding(round); ok {
@@ -155,7 +155,7 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	case b.Expect > 0:
 		return b.found(round, now)
 	}
-	if v := judge(list, first); !v.begin {
+	if v := judge(list, first); !v.bootstrap {
 		return Decision{Waits: v.waits}
 	}
 	if now-b.since < aloneListenMs {
@@ -169,12 +169,12 @@ const waitsAlone = "listening for 10 seconds for members that already know this 
 
 // learn collects addresses and the evidence of an existing ensemble.
 func (b *Bootstrap) learn(round []Sighting, now int64) {
-	b.hearsay = nil
+	b.gossiped = nil
 	for _, s := range round {
 		p := s.Presence
 		if line, ok := lineOf(p); ok && p.Process != b.Process {
 			b.met(electionAddress(line), now)
-			b.hearsay = append(b.hearsay, p.Waiting.Peers...)
+			b.gossiped = append(b.gossiped, p.Waiting.Peers...)
 		}
 		if p.Members != "" {
 			m, _ := messages.ParseMembership(p.Members) // the member itself counts even if its membership cannot be parsed
@@ -213,16 +213,16 @@ func (b *Bootstrap) findings(round []Sighting, now int64) (list []finding) {
 		case s.Host == "" || p.Process == 0 && !s.Final && otherFamilyResponds(round, s):
 			continue
 		case s.Unresolved:
-			f.kind = nobody
+			f.kind = absent
 		case s.Final:
-			f.kind = hopeless
+			f.kind = incompatible
 		case p.Process == 0:
 		case p.Process == b.Process:
 			f.kind = self
 		case p.Members != "":
 			f.kind, f.address = member, s.Address
 		case p.Begins:
-			f.kind = beginner
+			f.kind = bootstrapper
 		default:
 			f.kind = waiting
 		}
@@ -253,13 +253,13 @@ func (b *Bootstrap) awaitNames(list []finding, now int64) {
 	}
 	for i := range list {
 		f := &list[i]
-		if f.kind != nobody {
+		if f.kind != absent {
 			delete(b.missing, f.where)
 			continue
 		}
 		if since, known := b.missing[f.where]; !known {
 			b.missing[f.where] = now
-		} else if b.Pod >= 0 && now-since >= missingPatience {
+		} else if b.Pod >= 0 && now-since >= unresolvedTimeoutMs {
 			continue
 		}
 		f.kind, f.text = unclear, "the name does not resolve yet"

@@ -43,17 +43,17 @@ type Candidate struct {
 	bootstrap  Bootstrap
 	waits      string
 	overhearAt int64 // see watchedTransport
-	said       Calm
+	waitLog    Calm
 }
 
 const (
 	// roundInterval is the time between two rounds of queries.
-	roundPause = 200 * time.Millisecond
+	roundInterval = 200 * time.Millisecond
 	// queryTimeout is how long one server may take to respond.
-	askPatience = time.Second
+	queryTimeout = time.Second
 
-	usualElectionPort = "3888"
-	usualClientPort   = "2181"
+	defaultElectionPort = "3888"
+	defaultClientPort   = "2181"
 )
 
 // Listen lets other servers query this one. Call it before Find.
@@ -95,7 +95,7 @@ func (c *Candidate) Waits() string {
 func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.Membership, err error) {
 	warned := false
 	for {
-		round := c.look(ctx)
+		round := c.runRound(ctx)
 		var d Decision
 		c.decide(func(b *Bootstrap, now int64) { d = b.Step(round, now) })
 		switch {
@@ -119,14 +119,14 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 				"ensemble. To prevent that, set --bootstrap-expect to the number of voters on all servers")
 		}
 		c.decide(func(*Bootstrap, int64) { c.waits = d.Waits })
-		c.said.Say(&c.Log, engine.MonoMs(c.Clock), "waiting to join an ensemble: "+d.Waits)
+		c.waitLog.Say(&c.Log, engine.MonoMs(c.Clock), "waiting to join an ensemble: "+d.Waits)
 		c.pause(ctx)
 	}
 }
 
 func (c *Candidate) pause(ctx context.Context) {
 	over := make(chan struct{})
-	defer c.Clock.After(roundPause, func() { close(over) }).Stop()
+	defer c.Clock.After(roundInterval, func() { close(over) }).Stop()
 	select {
 	case <-over:
 	case <-ctx.Done():
@@ -140,27 +140,27 @@ func (c *Candidate) enter(ctx context.Context, address string) (id messages.Serv
 	a, err := ask[Answer](ctx, c.Calls, address, callEnter, c.bootstrap.Request())
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, never("the member at %s runs an earlier release that does not support --join: upgrade all members first", address)
+		return 0, m, finalf("the member at %s runs an earlier release that does not support --join: upgrade all members first", address)
 	case err != nil:
 		return 0, m, err
 	case a.Problem != "":
 		return a.ID, m, problem{a.Problem, a.Final}
 	}
 	if m, err = messages.ParseMembership(a.Members); err == nil && m.Version == 0 {
-		return 0, m, notYet("the leader has not committed its first membership yet")
+		return 0, m, retryablef("the leader has not committed its first membership yet")
 	}
 	c.BootstrapExpect = cmp.Or(c.BootstrapExpect, a.BootstrapExpect)
 	return a.ID, m, err
 }
 
 // runRound queries every address of every host, and the other servers that this one has learned of.
-func (c *Candidate) look(ctx context.Context) []Sighting {
+func (c *Candidate) runRound(ctx context.Context) []Sighting {
 	var addresses []string
 	c.decide(func(b *Bootstrap, _ int64) { addresses = b.Addresses() })
 	results := make([][]Sighting, len(c.Hosts)+len(addresses))
 	var all sync.WaitGroup
 	for i, host := range c.Hosts {
-		all.Go(func() { results[i] = c.lookAt(ctx, host) })
+		all.Go(func() { results[i] = c.queryHost(ctx, host) })
 	}
 	for i, address := range addresses {
 		all.Go(func() { results[len(c.Hosts)+i] = []Sighting{c.query(ctx, address)} })
@@ -176,7 +176,7 @@ func (c *Candidate) presence() (p Presence) {
 
 // query exchanges presences with the server at an election address.
 func (c *Candidate) query(ctx context.Context, address string) Sighting {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	p, err := ask[Presence](ctx, c.Calls, address, callLook, c.presence())
 	switch {
@@ -189,8 +189,8 @@ func (c *Candidate) query(ctx context.Context, address string) Sighting {
 }
 
 // queryHost queries all addresses of one host.
-func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
-	ctx, cancel := context.WithTimeout(ctx, 3*askPatience)
+func (c *Candidate) queryHost(ctx context.Context, host string) []Sighting {
+	ctx, cancel := context.WithTimeout(ctx, 3*queryTimeout)
 	defer cancel()
 	name, port, err := net.SplitHostPort(host)
 	if err != nil {
@@ -207,7 +207,7 @@ func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
 	for i, address := range addresses {
 		all.Go(func() {
 			here := slices.Contains(own, address) || address == "::1" && slices.Contains(own, "127.0.0.1")
-			list[i] = c.lookPort(ctx, address, port, here)
+			list[i] = c.queryPort(ctx, address, port, here)
 			list[i].Host = host
 		})
 	}
@@ -216,10 +216,10 @@ func (c *Candidate) lookAt(ctx context.Context, host string) []Sighting {
 }
 
 // queryPort queries a port that may be an election port or a client port. Without a port, it tries the default ports.
-func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) Sighting {
+func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool) Sighting {
 	address, clients := net.JoinHostPort(host, port), net.JoinHostPort(host, port)
 	if port == "" {
-		address, clients = net.JoinHostPort(host, usualElectionPort), net.JoinHostPort(host, usualClientPort)
+		address, clients = net.JoinHostPort(host, defaultElectionPort), net.JoinHostPort(host, defaultClientPort)
 	}
 	isOwn := func(address string) bool {
 		_, text, _ := net.SplitHostPort(address)
@@ -237,7 +237,7 @@ func (c *Candidate) lookPort(ctx context.Context, host, port string, here bool) 
 	case isOwn(clients):
 		return own
 	}
-	return c.lookAsClient(ctx, clients, s)
+	return c.queryAsClient(ctx, clients, s)
 }
 
 // lastPart returns the root cause of an error: the text after the last colon.
@@ -247,10 +247,10 @@ func lastPart(err error) string {
 }
 
 // queryAsClient reads the membership through a client port. silent is the result from the election port.
-func (c *Candidate) lookAsClient(ctx context.Context, address string, silent Sighting) Sighting {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Sighting) Sighting {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	session, err := client.Connect(ctx, client.Options{Servers: []string{address}, Timeout: 4 * askPatience})
+	session, err := client.Connect(ctx, client.Options{Servers: []string{address}, Timeout: 4 * queryTimeout})
 	if err != nil {
 		return silent
 	}

@@ -39,23 +39,23 @@ type watchedTransport struct {
 	engine.Transport
 	c *Candidate
 
-	in      []byte
-	greeted bool // a member has sent Hello
-	passes  bool
-	done    bool
+	in          []byte
+	greeted     bool // a member has sent Hello
+	passThrough bool
+	done        bool
 }
 
 // Start implements engine.Transport.
 func (t *watchedTransport) Start(received func(chunk []byte, err error)) {
 	t.Transport.Start(func(chunk []byte, err error) {
-		if t.passes || len(chunk) == 0 {
+		if t.passThrough || len(chunk) == 0 {
 			received(chunk, err)
 			return
 		}
 		if !t.done {
 			t.in = append(t.in, chunk...)
 		}
-		if t.read(); t.passes {
+		if t.read(); t.passThrough {
 			received(t.in, nil)
 		}
 	})
@@ -77,7 +77,7 @@ func (t *watchedTransport) read() {
 		n, _ := msg.(*messages.Notification)
 		switch {
 		case !t.greeted && (hello == nil || hello.Purpose != messages.ForElection):
-			t.passes = true
+			t.passThrough = true
 			return
 		case !t.greeted:
 			t.greet(hello)

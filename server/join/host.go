@@ -44,9 +44,9 @@ type Host struct {
 
 const (
 	// presenceTimeout is how long a member may take to respond to a presence query.
-	lookPatience = 2 * time.Second
+	presenceTimeout = 2 * time.Second
 	// changeTimeout is how long a reconfiguration may take.
-	changePatience = 10 * time.Second
+	changeTimeout = 10 * time.Second
 )
 
 // Listen registers the handlers for servers that want to join or leave.
@@ -128,18 +128,18 @@ func acknowledges(s cluster.Status, id messages.ServerID) bool {
 }
 
 // toLeader forwards a request to the leader. forwarded is set if another member has already forwarded it.
-func (h *Host) toLeader(ctx context.Context, name string, question any, passed bool,
+func (h *Host) toLeader(ctx context.Context, name string, request any, forwarded bool,
 ) (id messages.ServerID, m messages.Membership, err error) {
 	s := h.Status()
-	if s.Leader == 0 || s.Leader == s.ID || passed {
-		return 0, m, notYet("server %d currently has no leader", s.ID)
+	if s.Leader == 0 || s.Leader == s.ID || forwarded {
+		return 0, m, retryablef("server %d currently has no leader", s.ID)
 	}
-	a, err := members.Ask[Answer](ctx, h.Calls, s.Leader, name, question)
+	a, err := members.Ask[Answer](ctx, h.Calls, s.Leader, name, request)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, never("the leader, server %d, runs an earlier release that does not support --join: upgrade all members first", s.Leader)
+		return 0, m, finalf("the leader, server %d, runs an earlier release that does not support --join: upgrade all members first", s.Leader)
 	case err != nil:
-		return 0, m, notYet("failed to contact the leader: %v", err)
+		return 0, m, retryablef("failed to contact the leader: %v", err)
 	case a.Problem != "":
 		return a.ID, m, problem{a.Problem, a.Final}
 	}
@@ -153,9 +153,9 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 		return 0, m, h.closed()
 	}
 	if !leads(h.Status()) {
-		passed := r.Passed
+		forwarded := r.Passed
 		r.Passed = true
-		return h.toLeader(ctx, callEnter, r, passed)
+		return h.toLeader(ctx, callEnter, r, forwarded)
 	}
 	release, err := h.wait(ctx)
 	if err != nil {
@@ -175,14 +175,14 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	// Another leader may have given the id to another server.
 	atAddress := Affected(Request{Line: r.Line}, m)
 	if err == nil && !slices.ContainsFunc(atAddress, func(o messages.Member) bool { return o.ID == id }) {
-		err = notYet("the leader changed before server %d was added", id)
+		err = retryablef("the leader changed before server %d was added", id)
 	}
 	return id, m, err
 }
 
 // closed returns the error for requests while reconfiguration is disabled.
 func (h *Host) closed() error {
-	return never("server %d has reconfigEnabled=false, so the membership cannot change: set it to true on all members and restart them one "+
+	return finalf("server %d has reconfigEnabled=false, so the membership cannot change: set it to true on all members and restart them one "+
 		"at a time",
 		h.Status().ID)
 }
@@ -193,21 +193,21 @@ func (h *Host) wait(ctx context.Context) (release func(), err error) {
 	case h.turn <- struct{}{}:
 		return func() { <-h.turn }, nil
 	case <-ctx.Done():
-		return nil, notYet("another server is joining or leaving: %v", ctx.Err())
+		return nil, retryablef("another server is joining or leaving: %v", ctx.Err())
 	}
 }
 
 // change performs a reconfiguration and records it in the log and the audit log.
 func (h *Host) change(ctx context.Context, c messages.MembershipChange, why string) error {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	err := h.Change(ctx, c)
 	h.Audit("reconfig", err != nil)
 	if err != nil {
 		if errors.Is(err, messages.ErrBadArguments) || errors.Is(err, messages.ErrMarshalling) {
-			return never("%v", err)
+			return finalf("%v", err)
 		}
-		return notYet("%v", err)
+		return retryablef("%v", err)
 	}
 	h.Log.Info().Str("joining", c.Joining).Str("leaving", c.Leaving).Msg(why)
 	return nil
@@ -231,21 +231,21 @@ func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messa
 			taken[m.ID] = r.Process != h.Process
 			continue
 		}
-		asked, cancel := context.WithTimeout(ctx, lookPatience)
+		asked, cancel := context.WithTimeout(ctx, presenceTimeout)
 		p, err := Look(asked, h.Calls, electionAddress(m))
 		cancel()
 		taken[m.ID] = err == nil && p.Process != r.Process || errors.Is(err, members.ErrEarlierRelease) ||
-			err != nil && r.Standing != Following && h.stays(ctx, m.ID)
+			err != nil && r.Standing != Following && h.staysConnected(ctx, m.ID)
 	}
 	return taken
 }
 
 // staysConnected reports whether a member that did not respond stays connected to the leader. If so, only its election port is
 // unreachable.
-func (h *Host) stays(ctx context.Context, id messages.ServerID) bool {
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+func (h *Host) staysConnected(ctx context.Context, id messages.ServerID) bool {
+	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
-	poll := time.NewTicker(leavePause)
+	poll := time.NewTicker(leaveRetryInterval)
 	defer poll.Stop()
 	for connected(h.Status(), id) {
 		select {

@@ -154,15 +154,15 @@ func TestJudge(t *testing.T) {
 		want  verdict
 		waits string
 	}{
-		"alone":                       {list: []finding{own}, first: true, want: verdict{begin: true}},
-		"all others wait":             {list: []finding{own, other(waiting), other(nobody)}, first: true, want: verdict{begin: true}},
+		"alone":                       {list: []finding{own}, first: true, want: verdict{bootstrap: true}},
+		"all others wait":             {list: []finding{own, other(waiting), other(absent)}, first: true, want: verdict{bootstrap: true}},
 		"one can't be reached":        {list: []finding{own, other(waiting), other(unclear)}, first: true, waits: "cannot determine whether"},
-		"two would begin":             {list: []finding{own, other(beginner)}, first: true, waits: "would also bootstrap an ensemble"},
+		"two would begin":             {list: []finding{own, other(bootstrapper)}, first: true, waits: "would also bootstrap an ensemble"},
 		"a member answers":            {list: []finding{own, other(unclear), other(member)}, first: true, want: verdict{member: "b:3888"}},
-		"not the first":               {list: []finding{own, other(beginner)}, waits: "no server has bootstrapped"},
+		"not the first":               {list: []finding{own, other(bootstrapper)}, waits: "no server has bootstrapped"},
 		"not the first, none answers": {list: []finding{own, other(unclear)}, waits: "no member responds: b (why)"},
-		"own name is not known yet":   {list: []finding{other(nobody)}, first: true, waits: "not among the --join hosts"},
-		"a server that runs alone":    {list: []finding{own, other(hopeless)}, first: true, want: verdict{fails: "b why"}},
+		"own name is not known yet":   {list: []finding{other(absent)}, first: true, waits: "not among the --join hosts"},
+		"a server that runs alone":    {list: []finding{own, other(incompatible)}, first: true, want: verdict{fails: "b why"}},
 	} {
 		got := judge(c.list, c.first)
 		if !strings.Contains(got.waits, c.waits) || (got.waits == "") != (c.waits == "") {
@@ -175,7 +175,7 @@ func TestJudge(t *testing.T) {
 }
 
 // A server that was removed requests admission again, and reports whether it was serving when it was removed.
-func TestPlaceIsSoughtAgain(t *testing.T) {
+func TestMembershipIsRequestedAgain(t *testing.T) {
 	status := func(members messages.Membership, serves bool) cluster.Status {
 		s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 2, State: messages.Following, Members: members}, Phase: zab.PhaseBroadcast}
 		if !serves {
@@ -197,11 +197,11 @@ func TestPlaceIsSoughtAgain(t *testing.T) {
 		"removed while there":   {{voter, true, ""}, {none, false, ""}, {none, true, "observer that was removed"}},
 		"an observer on demand": {{voter, true, ""}, {observer, true, ""}, {observer, true, ""}},
 	} {
-		var p place
+		var p membershipState
 		for i, l := range looks {
 			role, ok := p.wants(status(l.members, l.serves), false, int64(i)*250)
 			got := role.String()
-			if p.taken {
+			if p.removed {
 				got += " that was removed"
 			}
 			if ok != (l.wants != "") || ok && got != l.wants {
@@ -209,7 +209,7 @@ func TestPlaceIsSoughtAgain(t *testing.T) {
 			}
 		}
 	}
-	var p place
+	var p membershipState
 	if _, ok := p.wants(status(observer, true), true, 0); ok {
 		t.Error("an observer that is to stay one asks for a vote")
 	}
@@ -267,10 +267,10 @@ func TestWhoIsAway(t *testing.T) {
 func TestNamesWithoutAddress(t *testing.T) {
 	for pod, begins := range map[int]bool{-1: false, 0: true} {
 		c := &Bootstrap{Pod: pod, Hosts: []string{"a", "b"}}
-		for _, now := range []int64{0, missingPatience - 1, missingPatience, 100 * missingPatience} {
-			list := []finding{{where: "a", kind: self}, {where: "b", kind: nobody}}
+		for _, now := range []int64{0, unresolvedTimeoutMs - 1, unresolvedTimeoutMs, 100 * unresolvedTimeoutMs} {
+			list := []finding{{where: "a", kind: self}, {where: "b", kind: absent}}
 			c.awaitNames(list, now)
-			if got, want := judge(list, c.isFirst(list)).begin, begins && now >= missingPatience; got != want {
+			if got, want := judge(list, c.isFirst(list)).bootstrap, begins && now >= unresolvedTimeoutMs; got != want {
 				t.Errorf("pod %d after %d ms: begins an ensemble: %v", pod, now, got)
 			}
 		}

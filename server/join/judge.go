@@ -17,27 +17,27 @@ type findingKind uint8
 
 // The kinds of findings.
 const (
-	unclear  findingKind = iota // the state of the server is unknown
-	nobody                      // the name has been unresolved for long enough
-	hopeless                    // a server that cannot admit members
-	self                        // this server
-	waiting                     // another server that is looking for its ensemble
-	beginner                    // a waiting server that would bootstrap an ensemble
-	member                      // a member of an ensemble
+	unclear      findingKind = iota // the state of the server is unknown
+	absent                          // the name has been unresolved for long enough
+	incompatible                    // a server that cannot admit members
+	self                            // this server
+	waiting                         // another server that is looking for its ensemble
+	bootstrapper                    // a waiting server that would bootstrap an ensemble
+	member                          // a member of an ensemble
 )
 
 // verdict is the conclusion from the findings.
 type verdict struct {
-	member string // the member to ask for admission, if any
-	begin  bool   // bootstrap an ensemble
-	waits  string // the reason to wait
-	fails  string // the reason why this server can never be admitted
+	member    string // the member to ask for admission, if any
+	bootstrap bool   // bootstrap an ensemble
+	waits     string // the reason to wait
+	fails     string // the reason why this server can never be admitted
 }
 
 // judge decides what a server does next. first specifies whether it is the server that may bootstrap an ensemble. It does so only if
 // all others are waiting too, because an unreachable server may belong to an ensemble with data.
 func judge(list []finding, first bool) verdict {
-	var open, begins, hopes []string
+	var open, begins, refusals []string
 	found := false
 	for _, f := range list {
 		switch f.kind {
@@ -47,15 +47,15 @@ func judge(list []finding, first bool) verdict {
 			found = true
 		case unclear:
 			open = append(open, f.where+" ("+f.text+")")
-		case beginner:
+		case bootstrapper:
 			begins = append(begins, f.where)
-		case hopeless:
-			hopes = append(hopes, f.where+" "+f.text)
+		case incompatible:
+			refusals = append(refusals, f.where+" "+f.text)
 		}
 	}
 	switch {
-	case len(hopes) > 0:
-		return verdict{fails: strings.Join(hopes, "; ")}
+	case len(refusals) > 0:
+		return verdict{fails: strings.Join(refusals, "; ")}
 	case !first && len(open) > 0:
 		return verdict{waits: "no member responds: " + strings.Join(open, ", ")}
 	case !first:
@@ -69,5 +69,5 @@ func judge(list []finding, first bool) verdict {
 		return verdict{waits: "this server cannot bootstrap an ensemble because it is not among the --join hosts; its own name may not resolve " +
 			"yet"}
 	}
-	return verdict{begin: true}
+	return verdict{bootstrap: true}
 }

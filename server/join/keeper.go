@@ -55,11 +55,11 @@ type Calm struct {
 	at   int64
 }
 
-const calmPause = 30_000
+const repeatIntervalMs = 30_000
 
 // Say logs text unless it was logged recently. now is in milliseconds.
 func (c *Calm) Say(log *zerolog.Logger, now int64, text string) {
-	if text == c.text && now-c.at < calmPause {
+	if text == c.text && now-c.at < repeatIntervalMs {
 		return
 	}
 	c.text, c.at = text, now

@@ -9,7 +9,7 @@ import (
 )
 
 // maxID is the highest id that is assigned automatically. The next one cannot be used with TTL nodes.
-const mostID = messages.MaxServerID - 1
+const maxID = messages.MaxServerID - 1
 
 // Situation is the leader's input for deciding on a request.
 type Situation struct {
@@ -30,8 +30,10 @@ type problem struct {
 
 func (p problem) Error() string { return p.text }
 
-func never(format string, args ...any) error  { return problem{fmt.Sprintf(format, args...), true} }
-func notYet(format string, args ...any) error { return problem{fmt.Sprintf(format, args...), false} }
+func finalf(format string, args ...any) error { return problem{fmt.Sprintf(format, args...), true} }
+func retryablef(format string, args ...any) error {
+	return problem{fmt.Sprintf(format, args...), false}
+}
 
 // Affected returns the members that a request would replace: those with its id or its address. They may turn out to be the requesting
 // server itself.
@@ -61,13 +63,13 @@ func sameAddress(a, b messages.Member) bool {
 func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.ServerID, err error) {
 	own, err := messages.ParseMember(r.ID, r.Line)
 	if err != nil {
-		return nil, 0, never("%v", err)
+		return nil, 0, finalf("%v", err)
 	}
 	if len(s.Members.Groups) > 0 {
-		return nil, 0, never("the ensemble uses quorum groups, so servers cannot join automatically: add this server with troupe cli reconfig")
+		return nil, 0, finalf("the ensemble uses quorum groups, so servers cannot join automatically: add this server with troupe cli reconfig")
 	}
 	if _, member := s.Members.Member(r.ID); r.Removed && !member && s.AutoRemoved <= r.Last {
-		return nil, 0, never("server %d was removed from the ensemble; it will rejoin at its next start", r.ID)
+		return nil, 0, finalf("server %d was removed from the ensemble; it will rejoin at its next start", r.ID)
 	}
 	replaced, err := replacedMember(r, own, s)
 	if err != nil {
@@ -79,7 +81,7 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 		own.ID = replaced.ID
 	case own.ID == 0:
 		if own.ID = freeID(s); own.ID == 0 {
-			return nil, 0, never("all ids from 1 to %d are taken", mostID)
+			return nil, 0, finalf("all ids from 1 to %d are taken", maxID)
 		}
 	case replaced.ID != 0 && replaced.ID != own.ID:
 		c.Leaving = fmt.Sprint(replaced.ID)
@@ -88,10 +90,10 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	stays := member && sameAddress(own, present)
 	switch {
 	case r.Standing == Stored && !stays:
-		return nil, 0, never("this server has data but is not a member of this ensemble: remove the troupe directory in dataDir, and the " +
+		return nil, 0, finalf("this server has data but is not a member of this ensemble: remove the troupe directory in dataDir, and the " +
 			"server will receive the ensemble's data")
 	case r.Standing == Following && member && !stays:
-		return nil, own.ID, notYet("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
+		return nil, own.ID, retryablef("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
 	case r.Standing == Empty && r.Voter && replaced.ID != 0 && replaced.Role == messages.Participant:
 		// The number of voters stays the same even if this server never starts; it abstains until it is in sync. The change is proposed even
 		// if the membership stays identical, because its commit proves that this leader has a quorum without the lost disk.
@@ -101,7 +103,7 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	case own.Role == messages.Participant && !stays:
 		own.Role = messages.Observer // promoted later
 	case own.Role == messages.Participant && present.Role == messages.Observer && !s.InStep(own.ID):
-		return nil, own.ID, notYet("server %d is not in sync yet", own.ID)
+		return nil, own.ID, retryablef("server %d is not in sync yet", own.ID)
 	case stays && (r.Standing == Stored || r.Standing == Following && own.Role == messages.Observer):
 		own.Role = present.Role // it may not know yet that it was promoted
 	}
@@ -118,9 +120,9 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 	for _, o := range list {
 		switch {
 		case s.Taken[o.ID] && o.ID == r.ID:
-			return none, never("server %d is already running at %s: choose another id (--myid), or stop that server first", o.ID, o.Addresses[0])
+			return none, finalf("server %d is already running at %s: choose another id (--myid), or stop that server first", o.ID, o.Addresses[0])
 		case s.Taken[o.ID]:
-			return none, never("%s is the address of server %d, which is running: choose another address (--join-address)", own.Addresses[0], o.ID)
+			return none, finalf("%s is the address of server %d, which is running: choose another address (--join-address)", own.Addresses[0], o.ID)
 		}
 	}
 	switch len(list) {
@@ -129,14 +131,14 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 	case 1:
 		return list[0], nil
 	}
-	return none, never("this server's id and address belong to different members, %d and %d, and it can replace only one: "+
+	return none, finalf("this server's id and address belong to different members, %d and %d, and it can replace only one: "+
 		"correct --myid, or remove the other with troupe leave", list[0].ID, list[1].ID)
 }
 
 // freeID returns the lowest unused id. It prefers ids that were never used, because a removed member may return.
 func freeID(s Situation) messages.ServerID {
 	for _, lists := range [][]messages.Membership{{s.Members, s.Former}, {s.Members}} {
-		for id := messages.ServerID(1); id <= mostID; id++ {
+		for id := messages.ServerID(1); id <= maxID; id++ {
 			has := func(m messages.Membership) bool { _, found := m.Member(id); return found }
 			if !slices.ContainsFunc(lists, has) {
 				return id
@@ -206,13 +208,13 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	case !d.Always && (!votes || len(m.Groups) > 0 || 2*n > len(voters) || len(others) < minVoters(bootstrapExpect)):
 		return nil, nil
 	case !member:
-		return nil, never("server %d is not a member", d.ID)
+		return nil, finalf("server %d is not a member", d.ID)
 	case d.Address != "" && d.Address != electionAddress(who):
-		return nil, never("server %d has moved from %s to %s and was not removed", d.ID, d.Address, electionAddress(who))
+		return nil, finalf("server %d has moved from %s to %s and was not removed", d.ID, d.Address, electionAddress(who))
 	case len(m.Groups) > 0:
-		return nil, never("the ensemble uses quorum groups: remove server %d with troupe cli reconfig", d.ID)
+		return nil, finalf("the ensemble uses quorum groups: remove server %d with troupe cli reconfig", d.ID)
 	case len(others) == 0:
-		return nil, never("server %d is the only voter and cannot be removed", d.ID)
+		return nil, finalf("server %d is the only voter and cannot be removed", d.ID)
 	case 2*n > len(others):
 		return &messages.MembershipChange{Leaving: fmt.Sprint(d.ID), Expected: int64(m.Version)}, nil
 	}
@@ -246,7 +248,7 @@ func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, w
 	case len(m.Groups) > 0 || !slices.Contains(voters, who) || 2*others > len(voters):
 		return 0, nil
 	case late != 0:
-		return 0, notYet("server %d is not in sync yet", late)
+		return 0, retryablef("server %d is not in sync yet", late)
 	case others == 0:
 		return 0, nil
 	case gone != 0:

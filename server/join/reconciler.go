@@ -34,10 +34,10 @@ type Reconciler struct {
 	// Remove commits a change that removes the member id. It is called on the leader.
 	Remove func(ctx context.Context, id messages.ServerID, c messages.MembershipChange, done func(error))
 
-	place   place
+	state   membershipState
 	away    map[messages.ServerID]int64 // when each member became unreachable, in milliseconds
 	checked int64                       // when away was last updated
-	said    Calm
+	waitLog Calm
 
 	pending  chan func(now int64) // delivers the result handler of the request in flight; nil if there is none
 	deadline int64                // for that request
@@ -46,7 +46,7 @@ type Reconciler struct {
 const (
 	reconcileInterval = 250 * time.Millisecond
 	// requestTimeout covers waiting for another change and then performing the requested one.
-	requestTimeout = 2 * changePatience
+	requestTimeout = 2 * changeTimeout
 )
 
 // Start runs the reconciler as a supervised actor of the kind "reconciler" on the runtime's clock. A panic aborts only the current
@@ -95,7 +95,7 @@ func (r *Reconciler) collect(now int64) {
 // leader, and after the leader was suspended. A member that is syncing counts as reachable, however long that takes.
 func (r *Reconciler) lost(s cluster.Status, now int64) messages.ServerID {
 	before := r.away
-	if now-r.checked >= suspended {
+	if now-r.checked >= suspendedMs {
 		before = nil
 	}
 	r.away, r.checked = map[messages.ServerID]int64{}, now
@@ -123,7 +123,7 @@ func (r *Reconciler) remove(ctx context.Context, id messages.ServerID, version m
 		r.Remove(ctx, id, c, func(err error) {
 			finish(func(now int64) {
 				if err != nil {
-					r.said.Say(&r.Log, now, fmt.Sprintf("failed to remove server %d, which is unreachable (members.removeAfter): %v", id, err))
+					r.waitLog.Say(&r.Log, now, fmt.Sprintf("failed to remove server %d, which is unreachable (members.removeAfter): %v", id, err))
 					return
 				}
 				delete(r.away, id) // it may be a member again in the next round
@@ -137,10 +137,10 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	if m, member := s.Members.Member(s.ID); member {
 		r.Line = m
 	}
-	r.place.notePause(r.RemoveAfter, now)
-	was := r.place.out
-	role, ok := r.place.wants(s, r.Observer, now)
-	if r.place.out && !was {
+	r.state.notePause(r.RemoveAfter, now)
+	was := r.state.out
+	role, ok := r.state.wants(s, r.Observer, now)
+	if r.state.out && !was {
 		r.Log.Warn().Msg("this server was demoted to observer; it will request promotion again at its next start")
 	}
 	if !ok || r.pending != nil {
@@ -148,7 +148,7 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	}
 	line := r.Line
 	line.ID, line.Role = s.ID, role
-	q := Request{Process: r.Process, ID: s.ID, Line: line.String(), Standing: Following, Removed: r.place.taken, Last: r.place.last}
+	q := Request{Process: r.Process, ID: s.ID, Line: line.String(), Standing: Following, Removed: r.state.removed, Last: r.state.last}
 	r.request(now, func(finish func(func(int64))) {
 		r.Enter(ctx, q, func(a Answer) { finish(func(now int64) { r.entered(a, role, now) }) })
 	})
@@ -158,49 +158,49 @@ func (r *Reconciler) entered(a Answer, role messages.MemberRole, now int64) {
 	switch {
 	case a.Problem == "":
 		r.Log.Info().Str("role", role.String()).Msg("the leader granted this server's membership request")
-	case a.Final && r.place.taken:
-		r.place.out = true
+	case a.Final && r.state.removed:
+		r.state.out = true
 		r.Log.Warn().Msg(a.Problem)
 	case a.Final:
-		r.place.out = true
+		r.state.out = true
 		r.Log.Error().Msg("this server's membership request was rejected: " + a.Problem)
 	default:
-		r.said.Say(&r.Log, now, "this server's membership request is waiting: "+a.Problem)
+		r.waitLog.Say(&r.Log, now, "this server's membership request is waiting: "+a.Problem)
 	}
 }
 
 // membershipState tracks a server's own membership, to distinguish an automatic removal during its absence from an operator's decision.
-type place struct {
-	seen   int64         // time of the last check, in milliseconds
-	served bool          // it was a serving member at the last check
-	voted  bool          // it was also a voter
-	last   messages.Zxid // version of the last membership that included this server
-	taken  bool          // it was removed while serving; only the leader knows whether that was for an earlier absence
-	out    bool          // it was removed or demoted deliberately
+type membershipState struct {
+	seen    int64         // time of the last check, in milliseconds
+	served  bool          // it was a serving member at the last check
+	voted   bool          // it was also a voter
+	last    messages.Zxid // version of the last membership that included this server
+	removed bool          // it was removed while serving; only the leader knows whether that was for an earlier absence
+	out     bool          // it was removed or demoted deliberately
 
 	staleUntil int64 // until then, the status may predate a pause of this process
 }
 
 // suspendedMs is the gap between two checks after which a server assumes that it was suspended and may have missed changes.
-const suspended = 5000
+const suspendedMs = 5000
 
 // notePause detects a pause during which this server may have been removed automatically. The first round after the pause still sees
 // the old role. That must not make the removal look like an operator's, because the leader that knew it was automatic may have
 // restarted since.
-func (p *place) notePause(removeAfter time.Duration, now int64) {
-	if pause := now - p.seen; p.served && (pause >= suspended || removeAfter > 0 && pause >= removeAfter.Milliseconds()) {
-		p.staleUntil = now + suspended
+func (p *membershipState) notePause(removeAfter time.Duration, now int64) {
+	if pause := now - p.seen; p.served && (pause >= suspendedMs || removeAfter > 0 && pause >= removeAfter.Milliseconds()) {
+		p.staleUntil = now + suspendedMs
 	}
 }
 
 // wants returns the role that the server should request now. ok is false if no request is needed.
-func (p *place) wants(s cluster.Status, observer bool, now int64) (role messages.MemberRole, ok bool) {
+func (p *membershipState) wants(s cluster.Status, observer bool, now int64) (role messages.MemberRole, ok bool) {
 	m, member := s.Members.Member(s.ID)
 	votes := member && m.Role == messages.Participant
 	serves := s.State != messages.Looking && s.Phase == zab.PhaseBroadcast
-	there := p.served && now-p.seen < suspended && now >= p.staleUntil
+	there := p.served && now-p.seen < suspendedMs && now >= p.staleUntil
 	p.out = p.out || there && member && p.voted && !votes
-	p.taken = !member && (p.taken || there)
+	p.removed = !member && (p.removed || there)
 	if member {
 		p.last = s.Members.Version
 	}

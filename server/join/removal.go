@@ -15,12 +15,12 @@ import (
 )
 
 // leaveRetryInterval is the time between two attempts to leave.
-const leavePause = 50 * time.Millisecond
+const leaveRetryInterval = 50 * time.Millisecond
 
 // survey queries all members, because one that has just stopped may still appear to be following. Unreachable members are missing from
 // the result.
 func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
-	ctx, cancel := context.WithTimeout(ctx, lookPatience)
+	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
 	all := map[messages.ServerID]Presence{}
 	for _, a := range members.AskAll[Presence](ctx, h.Calls, callLook, nil) {
@@ -70,16 +70,16 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 // forwardLeave forwards a departure to the leader. A leader of the previous release removes additional members to keep a quorum and
 // enforces no minimum number of voters, so it receives only departures that it would handle like this release.
 func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
-	passed := d.Passed
+	forwarded := d.Passed
 	d.Passed = true
 	s := h.Status()
-	if passed || s.Leader == 0 || s.Leader == s.ID {
-		return 0, m, notYet("server %d currently has no leader", s.ID)
+	if forwarded || s.Leader == 0 || s.Leader == s.ID {
+		return 0, m, retryablef("server %d currently has no leader", s.ID)
 	}
 	all := h.survey(ctx)
 	leader, answers := all[s.Leader]
 	if !answers || h.Status().Leader != s.Leader {
-		return 0, m, notYet("the leader, server %d, does not respond", s.Leader)
+		return 0, m, retryablef("the leader, server %d, does not respond", s.Leader)
 	}
 	if leader.Revision == 0 {
 		there := func(id messages.ServerID) bool { _, ok := all[id]; return ok }
@@ -88,7 +88,7 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 			return d.ID, s.Members, err
 		}
 		if gone, _ := Leave(s.Members, there, absent, d.ID); gone != 0 && gone != d.ID {
-			return 0, m, never("server %d was not removed: the leader runs an earlier release, which would also remove server %d; "+
+			return 0, m, finalf("server %d was not removed: the leader runs an earlier release, which would also remove server %d; "+
 				"start or remove that one first", d.ID, gone)
 		}
 	}
@@ -115,7 +115,7 @@ func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.
 // Leave removes this server before it stops, if PlanLeave requires that. It retries until ctx is done, because the leader may be
 // stopping too.
 func (h *Host) Leave(ctx context.Context) error {
-	return insist(ctx, func() error {
+	return retry(ctx, func() error {
 		_, _, err := h.leave(ctx, Departure{Process: h.Process, ID: h.Status().ID})
 		return err
 	})
@@ -139,9 +139,9 @@ func RemoveHost(ctx context.Context, calls *members.Calls, m messages.Membership
 }
 
 func remove(ctx context.Context, calls *members.Calls, d Departure) (left messages.Membership, err error) {
-	ctx, cancel := context.WithTimeout(ctx, changePatience)
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	err = insist(ctx, func() error {
+	err = retry(ctx, func() error {
 		a, err := members.Ask[Answer](ctx, calls, calls.Self(), callLeave, d)
 		switch {
 		case err != nil:
@@ -153,7 +153,7 @@ func remove(ctx context.Context, calls *members.Calls, d Departure) (left messag
 			return err
 		}
 		if _, member := left.Member(d.ID); member {
-			return notYet("server %d is still a member", d.ID)
+			return retryablef("server %d is still a member", d.ID)
 		}
 		return nil
 	})
@@ -188,7 +188,7 @@ func memberAt(m messages.Membership, text string) (messages.Member, error) {
 
 // retry calls try until it succeeds, its error is final, or ctx is done. In the last case it returns the leader's most recent reason,
 // if any.
-func insist(ctx context.Context, try func() error) error {
+func retry(ctx context.Context, try func() error) error {
 	var reason error
 	for {
 		err := try()
@@ -201,7 +201,7 @@ func insist(ctx context.Context, try func() error) error {
 			reason = err
 		}
 		select {
-		case <-time.After(leavePause):
+		case <-time.After(leaveRetryInterval):
 		case <-ctx.Done():
 			return reason
 		}

@@ -164,18 +164,18 @@ func (c *Calls) call(
 		}
 		m.Arguments = text
 	}
-	who := fmt.Sprintf("server %d", to)
+	peer := fmt.Sprintf("server %d", to)
 	if to == 0 && address != "" {
-		who = "the server at " + address
+		peer = "the server at " + address
 	}
 	if to == c.o.Self && address == addressOf(c.self()) {
 		return c.callSelf(ctx, m, body), nil
 	}
 	pid := c.actor.Load()
 	if pid == nil {
-		return nil, fmt.Errorf("cannot call %s yet: this server is still starting", who)
+		return nil, fmt.Errorf("cannot call %s yet: this server is still starting", peer)
 	}
-	s := newStream(ctx, who)
+	s := newStream(ctx, peer)
 	s.called = true
 	c.root.Send(pid, call.Dial{To: link.Destination{ID: to, Address: address}, Call: m, Party: s})
 	go s.send(body)
@@ -207,16 +207,16 @@ func (c *Calls) callSelf(ctx context.Context, m *messages.Call, body io.Reader) 
 		defer cancel()
 		w.CloseWithError(c.handle(ctx, m.Name, &Request{From: c.o.Self, Arguments: m.Arguments, Body: body}, w))
 	}()
-	return &ownAnswer{r, cancel}
+	return &localResponse{r, cancel}
 }
 
 // localResponse cancels its handler when it is closed.
-type ownAnswer struct {
+type localResponse struct {
 	*io.PipeReader
 	cancel context.CancelFunc
 }
 
-func (a *ownAnswer) Close() error {
+func (a *localResponse) Close() error {
 	a.cancel()
 	return a.PipeReader.Close()
 }
@@ -248,7 +248,7 @@ func AskAt[T any](ctx context.Context, c *Calls, address, name string, arguments
 
 func readJSON[T any](r io.ReadCloser) (answer T, err error) {
 	defer r.Close()
-	text, err := io.ReadAll(io.LimitReader(r, mostJSON))
+	text, err := io.ReadAll(io.LimitReader(r, maxJSON))
 	if err == nil {
 		err = json.Unmarshal(text, &answer)
 	}
@@ -256,7 +256,7 @@ func readJSON[T any](r io.ReadCloser) (answer T, err error) {
 }
 
 // maxJSON is the size limit of a response that Ask decodes, in bytes.
-const mostJSON = 64 << 20
+const maxJSON = 64 << 20
 
 // Answer is one member's response or error.
 type Answer[T any] struct {

@@ -80,7 +80,7 @@ func TestMembersAnswer(t *testing.T) {
 }
 
 // TestLargeBodyAndResponse sends more data than the flow control window, to another member and to the server itself.
-func TestMuchGoesBothWays(t *testing.T) {
+func TestLargeBodyAndResponse(t *testing.T) {
 	calls := two(t)
 	echo := func(_ context.Context, r *members.Request, answer io.Writer) error {
 		_, err := io.Copy(answer, r.Body)
@@ -140,7 +140,7 @@ func TestHandlerPanics(t *testing.T) {
 }
 
 // TestCancelStopsTheHandler cancels a call while its handler is running.
-func TestWhoGivesUpEndsTheHandler(t *testing.T) {
+func TestCancelStopsTheHandler(t *testing.T) {
 	calls := two(t)
 	began, ended := make(chan struct{}), make(chan struct{})
 	calls[0].Handle("wait", func(ctx context.Context, _ *members.Request, _ io.Writer) error {

@@ -9,13 +9,13 @@ import (
 )
 
 // Problem describes why a member did not respond within the timeout. The result omits the member's id, which the caller adds.
-func Problem(err error, patience time.Duration) string {
+func Problem(err error, timeout time.Duration) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Sprintf("no response within %g s", patience.Seconds())
+		return fmt.Sprintf("no response within %g s", timeout.Seconds())
 	}
 	text := err.Error()
-	if _, dialled, ok := strings.Cut(text, "dial tcp"); ok { // package net repeats the operation
-		return strings.Replace(strings.TrimLeft(dialled, ": "), ": connect: ", ": ", 1)
+	if _, dialed, ok := strings.Cut(text, "dial tcp"); ok { // package net repeats the operation
+		return strings.Replace(strings.TrimLeft(dialed, ": "), ": connect: ", ": ", 1)
 	}
 	if rest, ok := strings.CutPrefix(text, "server "); ok {
 		if _, why, ok := strings.Cut(rest, ": "); ok {

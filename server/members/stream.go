@@ -22,7 +22,7 @@ const (
 type stream struct {
 	ctx    context.Context //nolint:containedctx // it is the lifetime of the call
 	cancel context.CancelCauseFunc
-	who    string // describes the peer in errors
+	peer   string // describes the peer in errors
 	called bool   // this side made the call, and ends it after reading the response
 
 	begun   chan struct{} // closed once voice is set
@@ -35,9 +35,9 @@ type stream struct {
 	err  error              // returned by all later reads
 }
 
-func newStream(ctx context.Context, who string) *stream {
+func newStream(ctx context.Context, peer string) *stream {
 	s := &stream{
-		who: who, begun: make(chan struct{}), in: make(chan *messages.CallPart, partsAhead+1), credits: make(chan struct{}, partsAhead),
+		peer: peer, begun: make(chan struct{}), in: make(chan *messages.CallPart, partsAhead+1), credits: make(chan struct{}, partsAhead),
 	}
 	s.ctx, s.cancel = context.WithCancelCause(ctx)
 	for range partsAhead {
@@ -61,7 +61,7 @@ func (s *stream) Part(p *messages.CallPart) {
 	select {
 	case s.in <- p:
 	default:
-		s.cancel(fmt.Errorf("%s exceeded the flow control limit", s.who))
+		s.cancel(fmt.Errorf("%s exceeded the flow control limit", s.peer))
 	}
 }
 
@@ -83,10 +83,10 @@ var earlierReleases = []string{"unknown purpose", "looks for server 0,", "a serv
 // Ended ends writing, and ends reading once the parts already received have been read.
 func (s *stream) Ended(reason string) {
 	if slices.ContainsFunc(earlierReleases, func(text string) bool { return strings.Contains(reason, text) }) {
-		s.cancel(fmt.Errorf("%s: %w", s.who, ErrEarlierRelease))
+		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))
 		return
 	}
-	s.cancel(fmt.Errorf("%s: %s", s.who, reason))
+	s.cancel(fmt.Errorf("%s: %s", s.peer, reason))
 }
 
 // hangUp notifies the peer that this side has ended the call.
@@ -116,11 +116,11 @@ func (s *stream) next() {
 	if s.part != nil && s.part.Last {
 		s.err = io.EOF
 		if text := s.part.Failure; strings.HasPrefix(text, noHandler) {
-			s.err = fmt.Errorf("%s: %w", s.who, ErrEarlierRelease)
+			s.err = fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease)
 		} else if text == ErrNotJoined.Error() {
-			s.err = fmt.Errorf("%s: %w", s.who, ErrNotJoined)
+			s.err = fmt.Errorf("%s: %w", s.peer, ErrNotJoined)
 		} else if text != "" {
-			s.err = fmt.Errorf("%s: %s", s.who, text)
+			s.err = fmt.Errorf("%s: %s", s.peer, text)
 		}
 		if s.called {
 			s.cancel(s.err)
@@ -150,7 +150,7 @@ func (s *stream) next() {
 func (s *stream) Write(b []byte) (n int, err error) {
 	for len(b) > 0 {
 		piece := b[:min(len(b), partBytes)]
-		if err := s.say(&messages.CallPart{Bytes: append([]byte(nil), piece...)}); err != nil {
+		if err := s.sendPart(&messages.CallPart{Bytes: append([]byte(nil), piece...)}); err != nil {
 			return n, err
 		}
 		n += len(piece)
@@ -159,7 +159,7 @@ func (s *stream) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-func (s *stream) say(p *messages.CallPart) error {
+func (s *stream) sendPart(p *messages.CallPart) error {
 	select {
 	case <-s.begun:
 	case <-s.ctx.Done():
@@ -180,7 +180,7 @@ func (s *stream) finish(err error) {
 	if err != nil {
 		last.Failure = err.Error()
 	}
-	_ = s.say(last) // fails only if the peer is gone
+	_ = s.sendPart(last) // fails only if the peer is gone
 }
 
 // send sends a caller's body.

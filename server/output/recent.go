@@ -6,7 +6,7 @@ import (
 )
 
 // maxRecent is the number of bytes that a Recent keeps, enough for a few thousand lines.
-const recentMost = 512 << 10
+const maxRecent = 512 << 10
 
 // Recent keeps the most recent lines written to it, for troubleshooting.
 type Recent struct {
@@ -18,8 +18,8 @@ type Recent struct {
 func (r *Recent) Write(lines []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.text)+len(lines) > 2*recentMost {
-		r.text = append(make([]byte, 0, 2*recentMost), latest(r.text)...)
+	if len(r.text)+len(lines) > 2*maxRecent {
+		r.text = append(make([]byte, 0, 2*maxRecent), latest(r.text)...)
 	}
 	r.text = append(r.text, latest(lines)...)
 	return len(lines), nil
@@ -34,9 +34,9 @@ func (r *Recent) Lines() []byte {
 
 // latest returns at most the last maxRecent bytes of text, starting at a line boundary.
 func latest(text []byte) []byte {
-	if len(text) <= recentMost {
+	if len(text) <= maxRecent {
 		return text
 	}
-	text = text[len(text)-recentMost-1:]
+	text = text[len(text)-maxRecent-1:]
 	return text[bytes.IndexByte(text, '\n')+1:]
 }

@@ -13,8 +13,8 @@ func TestRecentKeepsTheLatestLines(t *testing.T) {
 		fmt.Fprintf(&r, "line %d of a log that is much longer than what is kept\n", last)
 	}
 	lines := bytes.Split(bytes.TrimSuffix(r.Lines(), []byte("\n")), []byte("\n"))
-	if n := len(r.Lines()); n > recentMost || n < recentMost-100 {
-		t.Errorf("%d bytes are kept, of %d", n, recentMost)
+	if n := len(r.Lines()); n > maxRecent || n < maxRecent-100 {
+		t.Errorf("%d bytes are kept, of %d", n, maxRecent)
 	}
 	for i, line := range lines {
 		if want := fmt.Sprintf("line %d of", last-len(lines)+i); !bytes.HasPrefix(line, []byte(want)) {

@@ -12,12 +12,12 @@ import (
 
 const (
 	// maxPending is the number of bytes that may be buffered before lines are dropped. It holds several seconds of a busy log.
-	waitingMost = 1 << 20
+	maxPending = 1 << 20
 	// maxWrite is the maximum number of bytes of complete lines per write. Up to this size, writes from several processes to one pipe are
 	// not interleaved.
-	writeMost = 4096
+	maxWrite = 4096
 	// retryInterval is the time between attempts if another process has made a shared output non-blocking.
-	retryPause = 10 * time.Millisecond
+	retryInterval = 10 * time.Millisecond
 )
 
 // ErrSlow is the cause reported when lines are dropped because the reader is too slow.
@@ -26,7 +26,7 @@ var ErrSlow = errors.New("the reader of this output is too slow")
 // Writer forwards lines to an output without blocking the caller.
 type Writer struct {
 	mu      sync.Mutex
-	waiting []byte
+	pending []byte
 	dropped int // lines dropped because the buffer was full; they follow all pending lines
 	next    io.WriteCloser
 	report  func(lines int, cause error) []byte
@@ -68,10 +68,10 @@ func (w *Writer) Write(lines []byte) (int, error) {
 	defer w.mu.Unlock()
 	switch {
 	case w.closed:
-	case w.dropped > 0 || len(w.waiting) >= waitingMost: // after a drop, keep dropping until the gap is reported, to preserve the order
+	case w.dropped > 0 || len(w.pending) >= maxPending: // after a drop, keep dropping until the gap is reported, to preserve the order
 		w.dropped += countLines(lines)
 	default:
-		w.waiting = append(w.waiting, lines...)
+		w.pending = append(w.pending, lines...)
 		w.wakeUp()
 	}
 	return len(lines), nil
@@ -100,7 +100,7 @@ func (w *Writer) wakeUp() {
 }
 
 // Flush waits up to timeout until all earlier lines are written or lost, and reports whether they are.
-func (w *Writer) Flush(patience time.Duration) bool {
+func (w *Writer) Flush(timeout time.Duration) bool {
 	w.mu.Lock()
 	if !w.busy && !w.hasWork() {
 		w.mu.Unlock()
@@ -109,23 +109,23 @@ func (w *Writer) Flush(patience time.Duration) bool {
 	done := make(chan struct{})
 	w.flushed = append(w.flushed, done)
 	w.mu.Unlock()
-	return await(done, patience)
+	return await(done, timeout)
 }
 
 // Close stops accepting lines, writes the pending ones and closes the output. It reports whether that finished within timeout. A hung
 // output is abandoned until the process exits.
-func (w *Writer) Close(patience time.Duration) bool {
+func (w *Writer) Close(timeout time.Duration) bool {
 	w.mu.Lock()
 	if !w.closed {
 		w.closed = true
 		close(w.wake)
 	}
 	w.mu.Unlock()
-	return await(w.ended, patience)
+	return await(w.ended, timeout)
 }
 
-func await(done <-chan struct{}, patience time.Duration) bool {
-	late := time.NewTimer(patience)
+func await(done <-chan struct{}, timeout time.Duration) bool {
+	late := time.NewTimer(timeout)
 	defer late.Stop()
 	select {
 	case <-done:
@@ -135,7 +135,7 @@ func await(done <-chan struct{}, patience time.Duration) bool {
 	}
 }
 
-func (w *Writer) hasWork() bool { return len(w.waiting) > 0 || w.dropped > 0 || w.next != nil }
+func (w *Writer) hasWork() bool { return len(w.pending) > 0 || w.dropped > 0 || w.next != nil }
 
 func (w *Writer) run() {
 	defer close(w.ended)
@@ -158,8 +158,8 @@ func (w *Writer) step() bool {
 		w.mu.Unlock()
 		return false
 	}
-	lines, dropped, next, report := w.waiting, w.dropped, w.next, w.report
-	w.waiting, w.dropped, w.next = w.spare[:0], 0, nil
+	lines, dropped, next, report := w.pending, w.dropped, w.next, w.report
+	w.pending, w.dropped, w.next = w.spare[:0], 0, nil
 	w.mu.Unlock()
 
 	if next != nil {
@@ -167,24 +167,24 @@ func (w *Writer) step() bool {
 		w.out, w.torn = next, false
 	}
 	for rest := lines; len(rest) > 0; {
-		n := wholeLines(rest, writeMost)
+		n := wholeLines(rest, maxWrite)
 		w.put(rest[:n], report)
 		rest = rest[n:]
 	}
 	w.spare = nil
-	if cap(lines) <= 2*waitingMost {
+	if cap(lines) <= 2*maxPending {
 		w.spare = lines
 	}
 	if dropped > 0 {
 		w.lose(dropped, ErrSlow)
-		w.tell(report)
+		w.reportLost(report)
 	}
 	return true
 }
 
 // put writes complete lines, preceded by a notice if earlier lines were lost.
 func (w *Writer) put(lines []byte, report func(int, error) []byte) {
-	if !w.tell(report) {
+	if !w.reportLost(report) {
 		w.lose(countLines(lines), w.cause)
 		return
 	}
@@ -199,7 +199,7 @@ func (w *Writer) lose(lines int, cause error) {
 }
 
 // reportLost writes the notice about lost lines. It returns false if that fails too.
-func (w *Writer) tell(report func(int, error) []byte) bool {
+func (w *Writer) reportLost(report func(int, error) []byte) bool {
 	if w.lost == 0 {
 		return true
 	}
@@ -233,16 +233,16 @@ func (w *Writer) writeAll(p []byte) (written int, err error) {
 		if !errors.Is(err, syscall.EAGAIN) {
 			return written, err
 		}
-		time.Sleep(retryPause)
+		time.Sleep(retryInterval)
 	}
 }
 
 // wholeLines returns the length of the leading complete lines that fit into limit bytes, but at least one line.
-func wholeLines(lines []byte, most int) int {
-	if len(lines) <= most {
+func wholeLines(lines []byte, limit int) int {
+	if len(lines) <= limit {
 		return len(lines)
 	}
-	if end := bytes.LastIndexByte(lines[:most], '\n'); end >= 0 {
+	if end := bytes.LastIndexByte(lines[:limit], '\n'); end >= 0 {
 		return end + 1
 	}
 	if end := bytes.IndexByte(lines, '\n'); end >= 0 {

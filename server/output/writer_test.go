@@ -11,7 +11,7 @@ import (
 )
 
 // testTimeout is far longer than any operation here takes.
-const patience = time.Minute
+const testTimeout = time.Minute
 
 // reader is an output that can hang and fail.
 type reader struct {
@@ -66,7 +66,7 @@ func (r *reader) got() string {
 	return r.text.String()
 }
 
-func say(t *testing.T, w *Writer, lines ...string) {
+func writeLines(t *testing.T, w *Writer, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
 		if n, err := w.Write([]byte(line + "\n")); n != len(line)+1 || err != nil {
@@ -77,7 +77,7 @@ func say(t *testing.T, w *Writer, lines ...string) {
 
 func flush(t *testing.T, w *Writer) {
 	t.Helper()
-	if !w.Flush(patience) {
+	if !w.Flush(testTimeout) {
 		t.Fatal("not all is written")
 	}
 }
@@ -86,21 +86,21 @@ func flush(t *testing.T, w *Writer) {
 // dropped ones.
 func TestHangingReader(t *testing.T) {
 	r := newReader()
-	r.hang, r.asked = make(chan struct{}), make(chan struct{}, waitingMost)
+	r.hang, r.asked = make(chan struct{}), make(chan struct{}, maxPending)
 	w := NewWriter(r)
-	say(t, w, "first")
+	writeLines(t, w, "first")
 	<-r.asked // the writer is now stuck on that line
 	if w.Flush(0) {
 		t.Error("a line that nobody has read is said to be written")
 	}
 	long := strings.Repeat("x", 1023)
-	const fit, more = waitingMost / 1024, 7
+	const fit, more = maxPending / 1024, 7
 	for range fit + more {
-		say(t, w, long)
+		writeLines(t, w, long)
 	}
 	close(r.hang)
 	flush(t, w)
-	say(t, w, "last")
+	writeLines(t, w, "last")
 	flush(t, w)
 	want := "first\n" + strings.Repeat(long+"\n", fit) + fmt.Sprintf("%d lines were dropped here: %v\n", more, ErrSlow) + "last\n"
 	if got := r.got(); got != want {
@@ -114,14 +114,14 @@ func TestFullDisk(t *testing.T) {
 	r.err = syscall.ENOSPC
 	r.makeSpace(len("one\ntw"))
 	w := NewWriter(r)
-	say(t, w, "one")
+	writeLines(t, w, "one")
 	flush(t, w)
-	say(t, w, "two")
+	writeLines(t, w, "two")
 	flush(t, w)
-	say(t, w, "three", "four")
+	writeLines(t, w, "three", "four")
 	flush(t, w)
 	r.makeSpace(-1)
-	say(t, w, "five")
+	writeLines(t, w, "five")
 	flush(t, w)
 	if want := "one\ntw\n3 lines were dropped here: " + syscall.ENOSPC.Error() + "\nfive\n"; r.got() != want {
 		t.Errorf("the file holds %q, want %q", r.got(), want)
@@ -135,7 +135,7 @@ func TestNonBlockingOutput(t *testing.T) {
 	r.makeSpace(2)
 	r.asked = make(chan struct{}, 1)
 	w := NewWriter(r)
-	say(t, w, "line")
+	writeLines(t, w, "line")
 	<-r.asked
 	<-r.asked
 	r.makeSpace(-1)
@@ -151,20 +151,20 @@ func TestNonBlockingOutput(t *testing.T) {
 
 // TestReplaceAndClose checks that each line goes to one of the two files, and that both files are closed.
 func TestReplaceAndClose(t *testing.T) {
-	before, behind := newReader(), newReader()
+	before, after := newReader(), newReader()
 	w := NewWriter(before)
-	say(t, w, "a")
+	writeLines(t, w, "a")
 	flush(t, w)
-	w.Replace(behind)
-	say(t, w, "b")
+	w.Replace(after)
+	writeLines(t, w, "b")
 	for range 2 { // the second call is a no-op
-		if !w.Close(patience) {
+		if !w.Close(testTimeout) {
 			t.Error("closing took too long")
 		}
 	}
-	say(t, w, "too late")
-	if before.got() != "a\n" || behind.got() != "b\n" || !before.closed || !behind.closed {
-		t.Errorf("came: %q, %q; closed: %v, %v", before.got(), behind.got(), before.closed, behind.closed)
+	writeLines(t, w, "too late")
+	if before.got() != "a\n" || after.got() != "b\n" || !before.closed || !after.closed {
+		t.Errorf("came: %q, %q; closed: %v, %v", before.got(), after.got(), before.closed, after.closed)
 	}
 	unused := newReader()
 	if w.Replace(unused); !unused.closed {
@@ -178,7 +178,7 @@ func TestCloseDoesNotHang(t *testing.T) {
 	r.hang = make(chan struct{})
 	defer close(r.hang)
 	w := NewWriter(r)
-	say(t, w, "line")
+	writeLines(t, w, "line")
 	if w.Close(time.Millisecond) {
 		t.Error("a line that nobody has read is said to be written")
 	}
@@ -225,10 +225,10 @@ func TestReportedCause(t *testing.T) {
 		cause = err
 		return fmt.Appendf(nil, "lost=%d\n", lines)
 	})
-	say(t, w, "gone")
+	writeLines(t, w, "gone")
 	flush(t, w)
 	r.makeSpace(-1)
-	say(t, w, "there")
+	writeLines(t, w, "there")
 	flush(t, w)
 	if r.got() != "lost=1\nthere\n" || !errors.Is(cause, syscall.EPIPE) {
 		t.Errorf("came: %q, because of %v", r.got(), cause)

@@ -39,14 +39,14 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 		return f, &Error{"name", fmt.Errorf(
 			`the pattern %q has an unclosed bracket or ends with \: use *, ? and [a-z] as wildcards, and \ to escape them`, w.Name)}
 	}
-	var least, most int
+	var minBytes, maxBytes int
 	for _, one := range []struct {
 		field, text string
 		read        func(string) error
 	}{
 		{"owner", w.Owner, func(text string) (err error) { f.Owner, err = Session(text); return err }},
-		{"least", w.Least, func(text string) (err error) { least, err = Size(text); return err }},
-		{"most", w.Most, func(text string) (err error) { most, err = Size(text); return err }},
+		{"least", w.Least, func(text string) (err error) { minBytes, err = Size(text); return err }},
+		{"most", w.Most, func(text string) (err error) { maxBytes, err = Size(text); return err }},
 		{"newer", w.Newer, func(text string) (err error) { f.ChangedAfter, err = before(now, text); return err }},
 		{"older", w.Older, func(text string) (err error) { f.ChangedBefore, err = before(now, text); return err }},
 	} {
@@ -57,10 +57,10 @@ func (w Words) Find(now time.Time) (client.Find, error) {
 			return f, &Error{one.field, err}
 		}
 	}
-	if w.Most != "" && most < least {
+	if w.Most != "" && maxBytes < minBytes {
 		return f, &Error{"most", fmt.Errorf("%s is less than the minimum size, %s", w.Most, w.Least)}
 	}
-	if f.LeastBytes, f.MostBytes = least, most; w.Most != "" && most == 0 {
+	if f.LeastBytes, f.MostBytes = minBytes, maxBytes; w.Most != "" && maxBytes == 0 {
 		f.MostBytes = -1
 	}
 	return f, nil
@@ -75,7 +75,7 @@ func Session(text string) (messages.SessionID, error) {
 	return messages.SessionID(id), nil
 }
 
-const mostSize = 2e9 // larger than any value can be
+const maxSize = 2e9 // larger than any value can be
 
 // Size parses a number of bytes, such as 200, 200k or 1.5 MB.
 func Size(text string) (int, error) {
@@ -83,7 +83,7 @@ func Size(text string) (int, error) {
 	letters := strings.ToLower(strings.TrimSpace(text[len(number):]))
 	unit, known := map[string]float64{"": 1, "k": 1e3, "m": 1e6, "g": 1e9}[strings.TrimSuffix(letters, "b")]
 	n, err := strconv.ParseFloat(number, 64)
-	if n *= unit; err != nil || !known || n < 0 || n > mostSize || n != math.Trunc(n) {
+	if n *= unit; err != nil || !known || n < 0 || n > maxSize || n != math.Trunc(n) {
 		return 0, fmt.Errorf("invalid size %q: use 0 to 2G, in bytes or with the suffix k, M or G (powers of 1000)", text)
 	}
 	return int(n), nil

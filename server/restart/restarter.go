@@ -13,17 +13,17 @@ import (
 
 // Restarter restarts the current process. It is safe for concurrent use.
 type Restarter struct {
-	program string
-	asked   chan struct{}
+	program   string
+	requested chan struct{}
 }
 
 // restartDelay gives the response time to reach the client that requested the restart.
-const restartPause = 100 * time.Millisecond
+const restartDelay = 100 * time.Millisecond
 
 // New records the binary's path as it was invoked, without resolving symbolic links, because a link may point to another version by the
 // time of the restart.
 func New() *Restarter {
-	r := &Restarter{asked: make(chan struct{}, 1)}
+	r := &Restarter{requested: make(chan struct{}, 1)}
 	own, err := os.Executable()
 	if err != nil {
 		return r
@@ -50,7 +50,7 @@ func (r *Restarter) Wanted() <-chan struct{} {
 	if r == nil {
 		return nil
 	}
-	return r.asked
+	return r.requested
 }
 
 // Ask requests a restart. It fails if there is no binary to execute.
@@ -65,9 +65,9 @@ func (r *Restarter) Ask() error {
 	case !info.Mode().IsRegular() || info.Mode()&anyExecutes == 0:
 		return fmt.Errorf("not restarted: %s is not an executable file", r.program)
 	}
-	time.AfterFunc(restartPause, func() {
+	time.AfterFunc(restartDelay, func() {
 		select {
-		case r.asked <- struct{}{}:
+		case r.requested <- struct{}{}:
 		default: // a restart is already pending
 		}
 	})
@@ -79,11 +79,11 @@ func (r *Restarter) Program() string { return r.program }
 
 // Replace re-executes the process and returns only on failure. If the new file cannot be executed on Linux, Replace calls report with
 // the error and re-executes the old binary, which the kernel keeps while it is running.
-func (r *Restarter) Replace(say func(error)) error {
+func (r *Restarter) Replace(report func(error)) error {
 	err := syscall.Exec(r.program, os.Args, os.Environ())
 	err = fmt.Errorf("restart as %s: %w", r.program, err)
 	if runtime.GOOS == "linux" {
-		say(fmt.Errorf("%w; restarting with the previous binary", err))
+		report(fmt.Errorf("%w; restarting with the previous binary", err))
 		return errors.Join(err, syscall.Exec("/proc/self/exe", os.Args, os.Environ()))
 	}
 	return err

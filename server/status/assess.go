@@ -53,7 +53,7 @@ func Assess(q Question, answers []Answer) *Report {
 	if a.follows() {
 		a.following()
 	} else if len(q.Members.Members) == 0 {
-		a.alone()
+		a.standalone()
 	} else {
 		a.ensemble()
 	}
@@ -62,7 +62,7 @@ func Assess(q Question, answers []Answer) *Report {
 			a.resources(m)
 		}
 	}
-	a.strangers()
+	a.otherServers()
 	a.backups()
 	a.conclude()
 	return a.Report
@@ -85,7 +85,7 @@ func (a *assessment) ids() (ids []messages.ServerID) {
 }
 
 // standalone assesses a standalone server.
-func (a *assessment) alone() {
+func (a *assessment) standalone() {
 	m := Member{ID: a.q.Asked, State: Unknown}
 	if answer := a.answers[a.q.Asked]; answer.Facts != nil {
 		f := answer.Facts
@@ -129,7 +129,7 @@ func (a *assessment) ensemble() {
 	a.fullFollowers()
 	a.shrunken()
 	for i := range a.Members {
-		a.aboutMember(&a.Members[i])
+		a.checkMember(&a.Members[i])
 	}
 	a.releases()
 }
@@ -174,7 +174,7 @@ func (a *assessment) findLeader() {
 // inSync reports whether a voter is in sync with the current leader. A member that does not respond is not, even if the leader has not
 // noticed yet. For a member of an earlier release, the leader's view is used. If the leader also runs an earlier release, the member
 // counts as in sync.
-func (a *assessment) inStep(id messages.ServerID) bool {
+func (a *assessment) inSync(id messages.ServerID) bool {
 	answer := a.answers[id]
 	switch {
 	case a.Leader == 0 || a.outsider(id):
@@ -205,11 +205,11 @@ func (a *assessment) quorum() {
 	voters := a.rule.Voters()
 	a.Voters = len(voters)
 	for _, id := range voters {
-		if a.inStep(id) {
+		if a.inSync(id) {
 			a.VotersInStep++
 		}
 	}
-	a.OneMoreLoss = !a.spares(a.inStep)
+	a.OneMoreLoss = !a.spares(a.inSync)
 	leads := a.answers[a.Leader]
 	met, expected, waits := a.awaitsBootstrap()
 	switch {
@@ -219,10 +219,10 @@ func (a *assessment) quorum() {
 	case a.Leader != 0 && leads.Facts == nil && !leads.Earlier:
 		a.find(LeaderSilent, Down, a.Leader, watchCommand, "the leader, server %d, does not respond (%s); writes are unavailable until it does "+
 			"or the others elect a new leader", a.Leader, leads.Problem)
-	case a.Leader != 0 && a.rule.Quorum(a.inStep):
+	case a.Leader != 0 && a.rule.Quorum(a.inSync):
 		a.Writable = a.leader == nil || !a.leader.LogFull
 		if a.OneMoreLoss && a.spares(a.rule.Votes) {
-			a.find(OneMoreLoss, Degraded, 0, a.lookAtMissing(), "one more failure would stop writes: %d of %d voters are in "+
+			a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(), "one more failure would stop writes: %d of %d voters are in "+
 				"sync", a.VotersInStep, a.Voters)
 		} else if a.Voters == 1 {
 			a.find(NoSpare, Note, 0, "troupe help deployment", "server %d is the only voter, so its failure would stop writes: use three or five "+
@@ -249,10 +249,10 @@ func (a *assessment) available(id messages.ServerID) bool {
 func (a *assessment) fullFollowers() {
 	acknowledges := func(id messages.ServerID) bool {
 		f := a.answers[id].Facts
-		return a.inStep(id) && (id == a.Leader || f == nil || !f.LogFull)
+		return a.inSync(id) && (id == a.Leader || f == nil || !f.LogFull)
 	}
 	for _, id := range a.rule.Voters() {
-		if a.inStep(id) && !acknowledges(id) {
+		if a.inSync(id) && !acknowledges(id) {
 			a.VotersInStep--
 			a.OneMoreLoss = !a.spares(acknowledges)
 			a.Writable = a.Writable && a.rule.Quorum(acknowledges)
@@ -283,21 +283,21 @@ func (a *assessment) missing() string {
 }
 
 // inspectMissing returns the command that shows the first voter that is not in sync.
-func (a *assessment) lookAtMissing() string {
+func (a *assessment) inspectMissing() string {
 	for _, id := range a.rule.Voters() {
-		if !a.inStep(id) && a.answers[id].Facts == nil {
-			return lookAt(id)
+		if !a.inSync(id) && a.answers[id].Facts == nil {
+			return inspectCommand(id)
 		}
 	}
 	for _, id := range a.rule.Voters() {
-		if !a.inStep(id) {
-			return lookAt(id)
+		if !a.inSync(id) {
+			return inspectCommand(id)
 		}
 	}
 	return watchCommand
 }
 
-func lookAt(id messages.ServerID) string { return fmt.Sprintf("troupe status %d", id) }
+func inspectCommand(id messages.ServerID) string { return fmt.Sprintf("troupe status %d", id) }
 
 // lookingFor describes how long the election has lasted.
 func (a *assessment) lookingFor() string {

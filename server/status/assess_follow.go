@@ -41,15 +41,15 @@ func (a *assessment) following() {
 		a.rule = quorum.NewMajority(a.ids())
 	}
 	a.Voters = len(a.rule.Voters())
-	inStep := map[bool]int{}
+	inSync := map[bool]int{}
 	for i := range a.Members {
 		m := &a.Members[i]
 		ok := a.followed(m, reach > 0)
 		if a.rule.Votes(m.ID) {
-			inStep[ok]++
+			inSync[ok]++
 		}
 	}
-	a.VotersInStep = inStep[true]
+	a.VotersInStep = inSync[true]
 	a.releases()
 	if has, reason := a.copied(); reach == 0 && !has {
 		a.find(NoZooKeeper, Down, 0, "troupe help migration", "no server has reached ZooKeeper yet, so clients are waiting%s", because(reason))
@@ -80,7 +80,7 @@ func (a *assessment) copied() (has bool, reason string) {
 // followed adds a finding if a server is not ready to take over, and reports whether it is ready.
 func (a *assessment) followed(m *Member, others bool) bool {
 	if m.Facts == nil {
-		a.aboutMember(m)
+		a.checkMember(m)
 		return false
 	}
 	f := m.Facts.Following
@@ -93,11 +93,11 @@ func (a *assessment) followed(m *Member, others bool) bool {
 		a.find(MemberBehind, Note, m.ID, "troupe status --watch", "%s has been copying ZooKeeper's data for %s", m.name(),
 			spanOfSeconds(f.PhaseSeconds))
 	case f.Phase == zookeeper.PhaseLooking && others:
-		a.find(MemberOut, Degraded, m.ID, lookAt(m.ID), "%s has not found a ZooKeeper leader for %s%s", m.name(), spanOfSeconds(f.PhaseSeconds),
-			because(f.Reason))
-	case f.Phase == zookeeper.PhaseFollowing && f.BehindSeconds >= int64(behindMost/time.Second):
-		a.find(MemberBehind, Degraded, m.ID, lookAt(m.ID), "%s has been lagging behind ZooKeeper for %s, currently by %d transactions", m.name(),
-			spanOfSeconds(f.BehindSeconds), f.Behind)
+		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s has not found a ZooKeeper leader for %s%s", m.name(),
+			spanOfSeconds(f.PhaseSeconds), because(f.Reason))
+	case f.Phase == zookeeper.PhaseFollowing && f.BehindSeconds >= int64(maxLag/time.Second):
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s has been lagging behind ZooKeeper for %s, currently by %d transactions",
+			m.name(), spanOfSeconds(f.BehindSeconds), f.Behind)
 	default:
 		return f.Phase == zookeeper.PhaseFollowing
 	}

@@ -49,13 +49,13 @@ func (a *assessment) exclusion(m *Member) {
 		a.find(DigestMismatch, Degraded, m.ID, bundleCommand, "%s has a different tree digest and serves no clients: %s", m.name(),
 			f.Excluded.Reason)
 	default:
-		a.find(MemberExcluded, Degraded, m.ID, lookAt(m.ID), "%s does not vote: %s", m.name(), f.Excluded.Reason)
+		a.find(MemberExcluded, Degraded, m.ID, inspectCommand(m.ID), "%s does not vote: %s", m.name(), f.Excluded.Reason)
 	}
 }
 
 // otherServers reports servers that members have refused or found to be leaders. Most of them are not members, so they would not appear
 // otherwise.
-func (a *assessment) strangers() {
+func (a *assessment) otherServers() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
 		if f == nil || a.foreign(f) { // a foreign server refuses all members, and is reported itself

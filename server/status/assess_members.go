@@ -73,7 +73,7 @@ func (m *Member) name() string {
 }
 
 // checkMember adds the findings for one member.
-func (a *assessment) aboutMember(m *Member) {
+func (a *assessment) checkMember(m *Member) {
 	switch {
 	case m.Earlier:
 		a.find(EarlierRelease, Note, m.ID, "troupe help rolling-upgrades",
@@ -83,21 +83,21 @@ func (a *assessment) aboutMember(m *Member) {
 		if m.AwaySeconds != nil && *m.AwaySeconds > 0 {
 			away = "has been unreachable for " + spanOfSeconds(*m.AwaySeconds)
 		}
-		a.find(MemberAway, Degraded, m.ID, lookAt(m.ID), "%s %s%s", m.name(), away, because(m.Problem))
+		a.find(MemberAway, Degraded, m.ID, inspectCommand(m.ID), "%s %s%s", m.name(), away, because(m.Problem))
 	case !m.Answered && m.ID != a.Leader:
-		a.find(MemberSilent, Degraded, m.ID, lookAt(m.ID), "%s does not respond%s", m.name(), because(m.Problem))
+		a.find(MemberSilent, Degraded, m.ID, inspectCommand(m.ID), "%s does not respond%s", m.name(), because(m.Problem))
 	}
-	if m.LagSeconds != nil && m.State != Away && *m.LagSeconds >= int64(behindMost/time.Second) {
-		a.find(MemberBehind, Degraded, m.ID, lookAt(m.ID), "%s is %s (%d transactions) behind the leader", m.name(),
+	if m.LagSeconds != nil && m.State != Away && *m.LagSeconds >= int64(maxLag/time.Second) {
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s is %s (%d transactions) behind the leader", m.name(),
 			spanOfSeconds(*m.LagSeconds), *m.LagZxids)
 	}
 	if m.Facts != nil {
-		a.place(m)
+		a.checkState(m)
 	}
 }
 
 // checkState compares the state of a responding member with the expected one.
-func (a *assessment) place(m *Member) {
+func (a *assessment) checkState(m *Member) {
 	f := m.Facts
 	if a.outsider(m.ID) {
 		a.exclusion(m)
@@ -116,7 +116,7 @@ func (a *assessment) place(m *Member) {
 		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, but the other servers have their own leader: "+
 			"they took over without it, or their configuration lacks followZookeeper", m.name())
 	case f.State != Leader: // findLeader has already reported a second leader
-		a.find(MemberOut, Degraded, m.ID, lookAt(m.ID), "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
+		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}
 	if m.Role == "" {

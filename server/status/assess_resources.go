@@ -43,7 +43,7 @@ func (a *assessment) sum() {
 func (a *assessment) resources(m *Member) {
 	f, name := m.Facts, m.name()
 	a.disks(f, name)
-	if l := f.Load; l.Fsyncs.P99Millis != nil && l.Fsyncs.PerSecond*l.OverSeconds >= fsyncFew {
+	if l := f.Load; l.Fsyncs.P99Millis != nil && l.Fsyncs.PerSecond*l.OverSeconds >= minFsyncs {
 		const next = "iostat -x 5 3"
 		switch p99, average := *l.Fsyncs.P99Millis, *l.Fsyncs.AverageMillis; {
 		case average >= fsyncVerySlow:
@@ -53,7 +53,7 @@ func (a *assessment) resources(m *Member) {
 			a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
 		}
 	}
-	if f.FilesAllowed > 0 && float64(f.FilesOpen) > filesMost*float64(f.FilesAllowed) {
+	if f.FilesAllowed > 0 && float64(f.FilesOpen) > maxOpenFilesRatio*float64(f.FilesAllowed) {
 		a.find(FewFiles, Degraded, f.ID, "troupe help deployment", "%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
 			name, f.FilesOpen, f.FilesAllowed)
 	}
@@ -81,7 +81,7 @@ func (a *assessment) disks(f *Facts, name string) {
 		switch hours := d.FullInHours; {
 		case hours != nil && *hours <= fullSoon:
 			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
-		case d.FreeBytes < diskLeast:
+		case d.FreeBytes < minDiskFree:
 			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, Size(d.FreeBytes))
 		case hours != nil && *hours <= fullLater:
 			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
@@ -104,9 +104,9 @@ func (a *assessment) certificate(id messages.ServerID, name string, c Certificat
 		a.find(Expires, Degraded, id, next, "%s has expired, so %s cannot establish new connections for %s: renew the "+
 			"file", c.File, name, c.UsedFor)
 	case c.Kind == Revocations: // CRLs are reissued every few days
-	case left <= endsSoon:
+	case left <= expiresSoon:
 		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
-	case left <= endsLater:
+	case left <= expiresLater:
 		a.find(Expires, Note, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	}
 }

@@ -96,7 +96,7 @@ func codes(r *Report) string {
 }
 
 // expiresIn returns a certificate that expires after the given time.
-func ends(in time.Duration, kind string) []Certificate {
+func expiresIn(in time.Duration, kind string) []Certificate {
 	return []Certificate{{UsedFor: "clients", Kind: kind, File: "/key.pem", Ends: noon.Add(in)}}
 }
 
@@ -179,13 +179,13 @@ func TestFindings(t *testing.T) {
 		{"a very slow disk", three, fsyncs(20, 600, 900), Degraded, "degraded slow_fsync 2", "600 ms"},
 		{"a disk that hung once", three, fsyncs(0.1, 2000, 2000), OK, "", ""},
 		{"few files", three, func(w *world) { w.facts(2).FilesOpen = 90 }, Degraded, "degraded few_files 2", "90 of 100"},
-		{"a certificate for a week", three, func(w *world) { w.facts(2).Certificates = ends(7*24*time.Hour, Key) }, Degraded,
+		{"a certificate for a week", three, func(w *world) { w.facts(2).Certificates = expiresIn(7*24*time.Hour, Key) }, Degraded,
 			"degraded certificate_ends 2", "/key.pem, which server 2 (zk2:2181) uses for clients, expires in 7 days"},
-		{"a certificate for weeks", three, func(w *world) { w.facts(2).Certificates = ends(29*24*time.Hour, Trust) }, OK,
+		{"a certificate for weeks", three, func(w *world) { w.facts(2).Certificates = expiresIn(29*24*time.Hour, Trust) }, OK,
 			"note certificate_ends 2", "29 days"},
-		{"a certificate for months", three, func(w *world) { w.facts(2).Certificates = ends(31*24*time.Hour, Key) }, OK, "", ""},
-		{"a list for a day", three, func(w *world) { w.facts(2).Certificates = ends(24*time.Hour, Revocations) }, OK, "", ""},
-		{"a certificate that has ended", three, func(w *world) { w.facts(2).Certificates = ends(-time.Hour, Key) }, Degraded,
+		{"a certificate for months", three, func(w *world) { w.facts(2).Certificates = expiresIn(31*24*time.Hour, Key) }, OK, "", ""},
+		{"a list for a day", three, func(w *world) { w.facts(2).Certificates = expiresIn(24*time.Hour, Revocations) }, OK, "", ""},
+		{"a certificate that has ended", three, func(w *world) { w.facts(2).Certificates = expiresIn(-time.Hour, Key) }, Degraded,
 			"degraded certificate_ends 2", "has ended"},
 		{"a good backup", three, func(w *world) { w.facts(2).Backup = Backup{true, 86400, 0, ptr(noon.Add(-26 * time.Hour))} }, OK, "", ""},
 		{"an old backup", three, func(w *world) {
@@ -251,7 +251,7 @@ func TestOneMoreLossByGroups(t *testing.T) {
 	}
 }
 
-func TestServerThatRunsAlone(t *testing.T) {
+func TestStandaloneServer(t *testing.T) {
 	f := &Facts{State: Standalone, Serving: true, Responsive: true}
 	ask := func() *Report { return Assess(Question{Now: noon}, []Answer{{Facts: f}}) }
 	if r := ask(); r.Verdict != OK || !r.Writable || len(r.Members) != 1 || codes(r) != "" {

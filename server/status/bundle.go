@@ -20,13 +20,13 @@ const (
 	// callBundle is the name of the call that returns a member's part of a support bundle as a tar stream.
 	callBundle = "status-bundle"
 	// bundleTimeout is how long the members may take for their parts.
-	bundlePatience = 30 * time.Second
+	bundleTimeout = 30 * time.Second
 	// maxBundlePart is the size limit of a member's part, in bytes. Goroutine stacks make up most of it.
-	bundleMost = 64 << 20
+	maxBundlePart = 64 << 20
 	// bundleDir is the top-level directory of a bundle, so that unpacking does not scatter files.
-	bundleFolder = "troupe-status/"
+	bundleDir = "troupe-status/"
 	// Contents is the file that lists a bundle's contents. It is written last, so a bundle without it is incomplete.
-	Contents = bundleFolder + "CONTENTS.txt"
+	Contents = bundleDir + "CONTENTS.txt"
 )
 
 // Bundle writes a support bundle: a gzipped tar archive with the report and the files of each member that responds. flush, which may be
@@ -34,7 +34,7 @@ const (
 func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) error {
 	zip := gzip.NewWriter(to)
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
-	ctx, cancel := context.WithTimeout(ctx, bundlePatience)
+	ctx, cancel := context.WithTimeout(ctx, bundleTimeout)
 	defer cancel()
 	fmt.Fprintf(&b.contents, "Created at %s by %s (%s).\n"+
 		"Passwords and keys are replaced by asterisks. The logs contain client addresses and node paths.\n\n",
@@ -69,7 +69,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 			return ctx.Err()
 		}
 	}
-	b.add(strings.TrimPrefix(Contents, bundleFolder), "", b.contents.Bytes())
+	b.add(strings.TrimPrefix(Contents, bundleDir), "", b.contents.Bytes())
 	return errors.Join(b.err, b.tar.Close(), zip.Close())
 }
 
@@ -81,14 +81,14 @@ type part struct {
 }
 
 func (c *Collector) part(ctx context.Context, id messages.ServerID) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, bundlePatience-askPatience)
+	ctx, cancel := context.WithTimeout(ctx, bundleTimeout-callTimeout)
 	defer cancel()
 	r, err := c.env.Members.Call(ctx, id, callBundle, nil, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	return io.ReadAll(io.LimitReader(r, bundleMost))
+	return io.ReadAll(io.LimitReader(r, maxBundlePart))
 }
 
 // bundle is an archive that is being written.
@@ -104,7 +104,7 @@ func (b *bundle) add(name, about string, text []byte) {
 	if about != "" {
 		fmt.Fprintf(&b.contents, "%-28s %s\n", name, about)
 	}
-	b.err = errors.Join(b.err, writeFile(b.tar, bundleFolder+name, "", b.now, text))
+	b.err = errors.Join(b.err, writeFile(b.tar, bundleDir+name, "", b.now, text))
 }
 
 func writeFile(t *tar.Writer, name, about string, at time.Time, text []byte) error {
@@ -124,9 +124,9 @@ const aboutRecord = "TROUPE.about"
 
 // member adds a member's part, even if it is incomplete.
 func (b *bundle) member(p part) {
-	folder := fmt.Sprintf("server-%d/", p.id)
+	dir := fmt.Sprintf("server-%d/", p.id)
 	if p.id == 0 {
-		folder = "server/"
+		dir = "server/"
 	}
 	files := tar.NewReader(bytes.NewReader(p.text))
 	for {
@@ -134,7 +134,7 @@ func (b *bundle) member(p part) {
 		if err == nil {
 			var text []byte
 			if text, err = io.ReadAll(files); err == nil {
-				b.add(folder+h.Name, h.PAXRecords[aboutRecord], text)
+				b.add(dir+h.Name, h.PAXRecords[aboutRecord], text)
 				continue
 			}
 		}
@@ -146,11 +146,11 @@ func (b *bundle) member(p part) {
 	if p.err == nil {
 		return
 	}
-	why := members.Problem(p.err, askPatience)
+	why := members.Problem(p.err, callTimeout)
 	if errors.Is(p.err, members.ErrEarlierRelease) {
 		why = "it runs an earlier release that does not support bundles"
 	}
-	b.add(folder+"MISSING.txt", "some files are missing: "+why, []byte(why+"\n"))
+	b.add(dir+"MISSING.txt", "some files are missing: "+why, []byte(why+"\n"))
 }
 
 // document encodes v as indented JSON.

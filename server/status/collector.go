@@ -23,11 +23,11 @@ import (
 
 const (
 	// sampleInterval is the time between samples of fast-changing values. Rates and latencies cover the last one to two loadIntervals.
-	lookEvery, loadEvery = time.Second, 10 * time.Second
+	sampleInterval, loadInterval = time.Second, 10 * time.Second
 	// callTimeout is how long the members may take to return their Facts. It is short because a user is waiting.
-	askPatience = 2 * time.Second
+	callTimeout = 2 * time.Second
 	// pipelineTimeout is the part of callTimeout that the member's own pipeline may take.
-	pipelinePatience = time.Second
+	pipelineTimeout = time.Second
 )
 
 // callFacts is the name of the call that returns a member's Facts.
@@ -79,9 +79,9 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		env.Members.Handle(callBundle, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
 			return c.writePart(ctx, answer)
 		})
-		c.answerCourse()
+		c.registerCourseCall()
 	}
-	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: lookEvery, Immediately: true, Run: c.round})
+	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})
 	return c
 }
 
@@ -106,16 +106,16 @@ func (c *Collector) Close() {
 func (c *Collector) round(context.Context) {
 	n := c.rounds
 	c.rounds++
-	c.look()
+	c.sample()
 	c.countVoters()
 	c.saveShortfall()
-	if n%int(loadEvery/lookEvery) != 0 {
+	if n%int(loadInterval/sampleInterval) != 0 {
 		return
 	}
 	if n > 0 {
 		c.markLoad()
 	}
-	c.lookAtDisks()
+	c.sampleDisks()
 }
 
 func (c *Collector) markLoad() {
@@ -127,7 +127,7 @@ func (c *Collector) markLoad() {
 }
 
 // sample records the last zxid and the replication progress.
-func (c *Collector) look() {
+func (c *Collector) sample() {
 	s, _ := c.env.Ensemble()
 	last := c.env.View().LastZxid()
 	c.mu.Lock()
@@ -135,13 +135,13 @@ func (c *Collector) look() {
 	if last != 0 {
 		c.zxid = last
 	}
-	c.follow.look(c.env.Runtime.Clock.MonoUs(), s.Following)
+	c.follow.sample(c.env.Runtime.Clock.MonoUs(), s.Following)
 	if s.State == messages.Leading && last != 0 {
-		c.trail.look(c.env.Runtime.Clock.MonoUs(), s.SinceUs, last, s.Learners)
+		c.trail.sample(c.env.Runtime.Clock.MonoUs(), s.SinceUs, last, s.Learners)
 	}
 }
 
-func (c *Collector) lookAtDisks() {
+func (c *Collector) sampleDisks() {
 	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
 	for i := range c.disks {
 		if free, err := c.disks[i].free(); err == nil {
@@ -153,12 +153,12 @@ func (c *Collector) lookAtDisks() {
 func (c *Collector) addToTrend(t *trend, minute, free int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t.look(minute, free)
+	t.sample(minute, free)
 }
 
 // Facts returns this server's Facts. It returns within about a second, even if the pipeline hangs.
 func (c *Collector) Facts(ctx context.Context) *Facts {
-	c.look()
+	c.sample()
 	env, clock := c.env, c.env.Runtime.Clock
 	host, _ := os.Hostname()
 	tree := env.Tree()
@@ -273,7 +273,7 @@ func (c *Collector) measured(f *Facts) {
 
 // watches gets the number of watches from the final stage, which all requests pass through. It returns nil if the stage does not reply.
 func (c *Collector) watches(ctx context.Context) *int64 {
-	ctx, cancel := context.WithTimeout(ctx, pipelinePatience)
+	ctx, cancel := context.WithTimeout(ctx, pipelineTimeout)
 	defer cancel()
 	found := make(chan *int64, 1)
 	go func() {
@@ -330,13 +330,13 @@ func (c *Collector) Report(ctx context.Context) *Report {
 			q.Members = c.env.Config.Ensemble.Membership
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var answers []Answer
 	for _, a := range members.AskAll[*Facts](ctx, c.env.Members, callFacts, nil) {
 		answer := Answer{ID: a.ID, Facts: a.Value}
 		if a.Err != nil {
-			answer = Answer{ID: a.ID, Earlier: errors.Is(a.Err, members.ErrEarlierRelease), Problem: members.Problem(a.Err, askPatience)}
+			answer = Answer{ID: a.ID, Earlier: errors.Is(a.Err, members.ErrEarlierRelease), Problem: members.Problem(a.Err, callTimeout)}
 			answer.RecentContact = c.recentContact(a.ID)
 		}
 		answers = append(answers, answer)
@@ -355,7 +355,7 @@ func (c *Collector) recentContact(id messages.ServerID) bool {
 
 // FactsOf returns the Facts of one member.
 func (c *Collector) FactsOf(ctx context.Context, id messages.ServerID) (*Facts, error) {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return members.Ask[*Facts](ctx, c.env.Members, id, callFacts, nil)
 }

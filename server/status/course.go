@@ -27,7 +27,7 @@ const callCourse = "load-course"
 
 func newCourse() Course {
 	return Course{
-		EverySeconds: int(loadEvery.Seconds()), Reads: []float64{}, Writes: []float64{}, ReadP99Ms: []float64{}, WriteP99Ms: []float64{},
+		EverySeconds: int(loadInterval.Seconds()), Reads: []float64{}, Writes: []float64{}, ReadP99Ms: []float64{}, WriteP99Ms: []float64{},
 	}
 }
 
@@ -79,7 +79,7 @@ func (c *Course) join(other *Course) {
 	}
 }
 
-func (c *Collector) answerCourse() {
+func (c *Collector) registerCourseCall() {
 	c.env.Members.Handle(callCourse, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		c.mu.Lock()
 		own := c.course.clone()
@@ -90,7 +90,7 @@ func (c *Collector) answerCourse() {
 
 // Course returns the combined load history of all members that respond.
 func (c *Collector) Course(ctx context.Context) *Course {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	all := newCourse()
 	for _, answer := range members.AskAll[*Course](ctx, c.env.Members, callCourse, nil) {

@@ -18,23 +18,23 @@ type Following struct {
 type followTrail struct {
 	phase    zookeeper.Phase
 	sinceUs  int64 // start of the phase, in monotonic microseconds
-	inStepUs int64
+	inSyncUs int64
 }
 
 // sample records the current state.
-func (t *followTrail) look(now int64, s *zookeeper.Status) {
+func (t *followTrail) sample(now int64, s *zookeeper.Status) {
 	if s == nil {
 		*t = followTrail{}
 		return
 	}
 	if s.Phase != t.phase {
 		t.phase, t.sinceUs = s.Phase, now
-		if t.inStepUs == 0 {
-			t.inStepUs = now
+		if t.inSyncUs == 0 {
+			t.inSyncUs = now
 		}
 	}
 	if s.Phase == zookeeper.PhaseFollowing && s.Behind() == 0 {
-		t.inStepUs = now
+		t.inSyncUs = now
 	}
 }
 
@@ -43,9 +43,9 @@ func (t *followTrail) following(now int64, s *zookeeper.Status) *Following {
 	if s == nil || s.Phase == zookeeper.PhaseTakenOver {
 		return nil
 	}
-	t.look(now, s)
+	t.sample(now, s)
 	return &Following{
 		Following: *takeover.FollowingOf(s), PhaseSeconds: (now - t.sinceUs) / time.Second.Microseconds(),
-		BehindSeconds: (now - t.inStepUs) / time.Second.Microseconds(),
+		BehindSeconds: (now - t.inSyncUs) / time.Second.Microseconds(),
 	}
 }

@@ -11,7 +11,7 @@ import (
 // trail is a leader's record of its term: when it reached each zxid, and each learner's progress when it was last connected. It is used
 // to compute how long a learner has been lagging or unreachable.
 type trail struct {
-	began    int64 // start of the term
+	started  int64 // start of the term
 	passed   []passed
 	learners map[messages.ServerID]seen
 }
@@ -31,9 +31,9 @@ type (
 const trailKept = 3600
 
 // sample records the state of a leader whose term started at the given time. A new term discards the previous one.
-func (t *trail) look(now, began int64, last messages.Zxid, learners []zab.LearnerStatus) {
-	if t.learners == nil || t.began != began {
-		*t = trail{began: began, learners: map[messages.ServerID]seen{}}
+func (t *trail) sample(now, started int64, last messages.Zxid, learners []zab.LearnerStatus) {
+	if t.learners == nil || t.started != started {
+		*t = trail{started: started, learners: map[messages.ServerID]seen{}}
 	}
 	for _, l := range learners {
 		t.learners[l.ID] = seen{now, l}

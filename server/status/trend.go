@@ -3,16 +3,16 @@ package status
 // trend tracks how fast the free space of a disk shrinks. Log files are preallocated and deleted after snapshots, so free space
 // fluctuates constantly. Only a drop below all earlier values counts as growth.
 type trend struct {
-	began  int64 // minute of the first sample
-	minute []lowest
+	started int64 // minute of the first sample
+	minute  []lowest
 }
 
 // lowest is the minimum free space within one minute.
 type lowest struct{ minute, free int64 }
 
 const (
-	trendKept  = 24 * 60 // minutes
-	trendLeast = 10      // minutes of history needed for an estimate
+	trendKept       = 24 * 60 // minutes
+	minTrendHistory = 10      // minutes of history needed for an estimate
 	// trendNoise is the amount that preallocation may take at any time without indicating real growth.
 	trendNoise = 128 << 20
 )
@@ -22,11 +22,11 @@ const (
 var trendSpans = [...]int64{60, trendKept / 2}
 
 // sample records the free space in a minute. Minutes never decrease.
-func (t *trend) look(minute, free int64) {
+func (t *trend) sample(minute, free int64) {
 	n := len(t.minute)
 	switch {
 	case n == 0:
-		t.began = minute
+		t.started = minute
 	case t.minute[n-1].minute == minute:
 		t.minute[n-1].free = min(t.minute[n-1].free, free)
 		return
@@ -42,8 +42,8 @@ func (t *trend) growth() (perHour int64, known bool) {
 		return 0, false
 	}
 	now := t.minute[len(t.minute)-1].minute
-	history := min(now-t.began, trendKept)
-	if history < trendLeast {
+	history := min(now-t.started, trendKept)
+	if history < minTrendHistory {
 		return 0, false
 	}
 	for _, span := range trendSpans {
@@ -73,5 +73,5 @@ func (t *trend) history() int64 {
 	if len(t.minute) == 0 {
 		return 0
 	}
-	return t.minute[len(t.minute)-1].minute - t.began
+	return t.minute[len(t.minute)-1].minute - t.started
 }

@@ -22,8 +22,8 @@ func TestTrend(t *testing.T) {
 	} {
 		var w trend
 		for m := range c.minutes + 1 {
-			w.look(m+7, c.free(m))
-			w.look(m+7, c.free(m)+gb) // the minimum within a minute counts
+			w.sample(m+7, c.free(m))
+			w.sample(m+7, c.free(m)+gb) // the minimum within a minute counts
 		}
 		growth, known := w.growth()
 		if !known {

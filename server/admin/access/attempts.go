@@ -7,9 +7,9 @@ import (
 
 // Failed logins are limited to a small burst, then one per interval. A thousand guesses take more than an hour and a half.
 const (
-	attemptsAtOnce   = 10
+	attemptsBurst    = 10
 	attemptsInterval = 6 * time.Second
-	attemptsKept     = 4096 // maximum number of tracked address and user pairs
+	maxTrackedUsers  = 4096 // maximum number of tracked address and user pairs
 )
 
 // attempts rate-limits failed logins per address and user, so that a script with an old password does not lock out other users at the
@@ -17,16 +17,16 @@ const (
 type attempts struct {
 	now func() int64 // monotonic time in µs
 
-	mu       sync.Mutex
-	forgiven map[string]int64 // the time at which all of a user's failures have expired
+	mu     sync.Mutex
+	expiry map[string]int64 // the time at which all of a user's failures have expired
 }
 
 // wait returns how long a user must wait before the next attempt, or 0 if the user may try now.
 func (a *attempts) wait(user string) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	left := time.Duration(a.forgiven[user]-a.now()) * time.Microsecond
-	return max(left-(attemptsAtOnce-1)*attemptsInterval, 0)
+	left := time.Duration(a.expiry[user]-a.now()) * time.Microsecond
+	return max(left-(attemptsBurst-1)*attemptsInterval, 0)
 }
 
 // failed records a failure. If too many users are tracked, all are forgotten. Forcing that costs an attacker more requests than it
@@ -35,15 +35,15 @@ func (a *attempts) failed(user string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := a.now()
-	if len(a.forgiven) >= attemptsKept {
-		for u, t := range a.forgiven {
+	if len(a.expiry) >= maxTrackedUsers {
+		for u, t := range a.expiry {
 			if t <= now {
-				delete(a.forgiven, u)
+				delete(a.expiry, u)
 			}
 		}
-		if len(a.forgiven) >= attemptsKept {
-			clear(a.forgiven)
+		if len(a.expiry) >= maxTrackedUsers {
+			clear(a.expiry)
 		}
 	}
-	a.forgiven[user] = max(a.forgiven[user], now) + attemptsInterval.Microseconds()
+	a.expiry[user] = max(a.expiry[user], now) + attemptsInterval.Microseconds()
 }

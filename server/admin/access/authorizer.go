@@ -42,7 +42,7 @@ type Authorizer struct {
 
 // New creates an Authorizer.
 func New(o Options) *Authorizer {
-	return &Authorizer{o: o, attempts: attempts{now: o.Runtime.Clock.MonoUs, forgiven: map[string]int64{}}}
+	return &Authorizer{o: o, attempts: attempts{now: o.Runtime.Clock.MonoUs, expiry: map[string]int64{}}}
 }
 
 // Rejection is the response to an unauthorized request. Text starts with ZooKeeper's wording.
@@ -117,21 +117,21 @@ func (z *Authorizer) rootACL(r *http.Request) ([]messages.ACL, bool) {
 // troupe backup save matches the word "serving" in these texts.
 func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 	acl, serving := z.rootACL(r)
-	unproved := z.role(c.IDs[:1]) // the role that the address alone grants
+	byAddress := z.role(c.IDs[:1]) // the role that the address alone grants
 	has := z.role(c.IDs)
-	if c.proved && z.ownsRoot(r, c, acl) {
+	if c.authenticated && z.ownsRoot(r, c, acl) {
 		has = Admin
 	}
 	switch {
 	case has >= need:
 		return nil
-	case !c.proved && !c.refused:
+	case !c.authenticated && !c.refused:
 		text := "Auth info is missing for the command: it requires the role " + need.String() + ", so provide a user name and password"
 		if !serving { // explain the cause to callers that normally need no credentials
 			text += ". The server is not serving, so it cannot check permissions on /: see `troupe status`"
 		}
 		return &Rejection{Status: http.StatusUnauthorized, Text: text}
-	case has > unproved: // the credentials are valid
+	case has > byAddress: // the credentials are valid
 		z.log("admin role", c).Stringer("role", has).Stringer("needed", need).Msg("rejected an HTTP request: insufficient role")
 		return &Rejection{Status: http.StatusForbidden,
 			Text: "Not authorized: this requires the role " + need.String() + ", but the caller has the role " + has.String()}

@@ -132,7 +132,7 @@ func TestCredentials(t *testing.T) {
 
 // TestOpenRootACL checks that if everyone has all permissions on /, local callers are authorized, as in ZooKeeper, and remote callers
 // are not. A made-up user proves nothing, so local callers need no credentials. A subset of the permissions is never enough.
-func TestEverybodysRoot(t *testing.T) {
+func TestOpenRootACL(t *testing.T) {
 	s := newSetup(t, nil)
 	s.root = messages.WorldACL(messages.PermAll)
 	any := []string{"Authorization", "digest any:thing"}
@@ -217,7 +217,7 @@ func TestRoles(t *testing.T) {
 func TestOpen(t *testing.T) {
 	s := newSetup(t, nil)
 	s.always = false
-	for range 2 * attemptsAtOnce {
+	for range 2 * attemptsBurst {
 		if got := s.ask(t, "10.0.0.1", "10.0.0.2", "Authorization", "Bearer x"); got != 200 {
 			t.Fatalf("an open port answers %d", got)
 		}
@@ -258,7 +258,7 @@ func TestGuessing(t *testing.T) {
 	ask := func(from, credentials string) int {
 		return s.ask(t, from, "10.0.0.2", "Authorization", basic(credentials))
 	}
-	for range attemptsAtOnce {
+	for range attemptsBurst {
 		if got := ask("10.0.0.1", "owner:guess"); got != 401 {
 			t.Fatalf("a guess is answered %d", got)
 		}
@@ -287,11 +287,11 @@ func TestGuessing(t *testing.T) {
 
 // TestAttemptsAreBounded checks that attempts with many different user names cannot exhaust memory.
 func TestAttemptsAreBounded(t *testing.T) {
-	a := attempts{now: func() int64 { return 1 }, forgiven: map[string]int64{}}
-	for i := range 3 * attemptsKept {
+	a := attempts{now: func() int64 { return 1 }, expiry: map[string]int64{}}
+	for i := range 3 * maxTrackedUsers {
 		a.failed(string(rune(i + 1000)))
 	}
-	if len(a.forgiven) > attemptsKept {
-		t.Errorf("%d are kept", len(a.forgiven))
+	if len(a.expiry) > maxTrackedUsers {
+		t.Errorf("%d are kept", len(a.expiry))
 	}
 }

@@ -19,10 +19,10 @@ type Caller struct {
 	Address string              // without a port
 	IDs     []messages.Identity // the address, followed by the authenticated identities
 
-	proved  bool // authenticated by credentials or a certificate
-	refused bool // credentials were provided but rejected
-	basic   bool // HTTP Basic authentication, as used by browsers and curl -u
-	tried   string
+	authenticated bool // authenticated by credentials or a certificate
+	refused       bool // credentials were provided but rejected
+	basic         bool // HTTP Basic authentication, as used by browsers and curl -u
+	tried         string
 }
 
 type callerKey struct{}
@@ -39,7 +39,7 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 	address := auth.PeerIdentity(peer)
 	c := Caller{Address: address.ID, IDs: []messages.Identity{address}}
 	if peer.Certificate != nil && z.o.Auth.Has(auth.SchemeX509) {
-		z.prove(&c, peer, auth.SchemeX509, nil)
+		z.authenticate(&c, peer, auth.SchemeX509, nil)
 	}
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
 	if header == "" {
@@ -61,7 +61,7 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 		return c
 	}
 	c.tried = network(c.Address) + " " + scheme + " " + user
-	z.prove(&c, peer, scheme, []byte(credentials))
+	z.authenticate(&c, peer, scheme, []byte(credentials))
 	return c
 }
 
@@ -79,13 +79,13 @@ func (z *Authorizer) remote(r *http.Request) string {
 }
 
 // authenticate adds the identities that the credentials prove to c.
-func (z *Authorizer) prove(c *Caller, peer auth.Peer, scheme string, credentials []byte) {
+func (z *Authorizer) authenticate(c *Caller, peer auth.Peer, scheme string, credentials []byte) {
 	ids, err := z.o.Auth.Authenticate(peer, nil, scheme, credentials)
 	if err != nil || len(ids) == 0 {
 		c.refused = true
 		return
 	}
-	c.proved = true
+	c.authenticated = true
 	for _, id := range ids {
 		if !slices.Contains(c.IDs, id) {
 			c.IDs = append(c.IDs, id)

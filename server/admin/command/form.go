@@ -12,7 +12,7 @@ import (
 )
 
 // alwaysAllowed is the word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
-const alwaysAnswered = "srvr"
+const alwaysAllowed = "srvr"
 
 // Operator identifies the caller of a command for the audit log.
 type Operator struct {
@@ -36,7 +36,7 @@ func AnswerWord(env *Environment, word string, argument []byte) []byte {
 func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) []byte {
 	var w bytes.Buffer
 	cmd, known := byWord[word]
-	if !known || word != alwaysAnswered && !env.Config.Admin.FourLetterAllowed(word) {
+	if !known || word != alwaysAllowed && !env.Config.Admin.FourLetterAllowed(word) {
 		fmt.Fprintf(&w, "%s is not executed because it is not in the whitelist.\n", word)
 		return w.Bytes()
 	}

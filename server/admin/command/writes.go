@@ -23,7 +23,7 @@ func (writesCommand) about() Info {
 // zxidsArgument selects specific transactions to report instead of the slowest ones.
 const (
 	zxidsArgument = "zxid"
-	mostZxids     = 100
+	maxZxids      = 100
 )
 
 type writesResult struct {
@@ -73,8 +73,8 @@ func writeReports(ways []timeline.Way) []writeReport {
 
 func parseZxids(text string) (zxids []messages.Zxid, err error) {
 	names := strings.Split(text, ",")
-	if len(names) > mostZxids {
-		return nil, fmt.Errorf("%s: got %d zxids, at most %d are allowed", zxidsArgument, len(names), mostZxids)
+	if len(names) > maxZxids {
+		return nil, fmt.Errorf("%s: got %d zxids, at most %d are allowed", zxidsArgument, len(names), maxZxids)
 	}
 	for _, name := range names {
 		z, err := strconv.ParseUint(name, 0, 64)

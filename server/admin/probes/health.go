@@ -16,9 +16,9 @@ import (
 
 const (
 	// stageTimeout is how long an actor may take to process a probe message.
-	stagePatience = 5 * time.Second
+	stageTimeout = 5 * time.Second
 	// recoveryTimeout is how long a recovery may go without progress. It allows for a large record or a temporarily slow disk.
-	recoveryPatience = 30 * time.Second
+	recoveryTimeout = 30 * time.Second
 )
 
 // Live checks whether this server is alive. While it is serving, each pipeline stage must process a probe message in time. The log
@@ -61,16 +61,16 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 
 // touch waits until an actor processes a Touch message. The actor library replies to it for every kind of actor.
 func (p *Prober) touch(pid *actor.PID) error {
-	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.patience).Result()
+	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.timeout).Result()
 	if errors.Is(err, actor.ErrTimeout) {
-		return fmt.Errorf("did not process a message within %v; see the server log", p.patience)
+		return fmt.Errorf("did not process a message within %v; see the server log", p.timeout)
 	}
 	return err
 }
 
 // roleCheck checks a server that has no pipeline.
 func (p *Prober) roleCheck() Check {
-	if p.recovering(recoveryPatience) {
+	if p.recovering(recoveryTimeout) {
 		return Check{Name: "recovery"}
 	}
 	name := engine.StandaloneActor
@@ -81,7 +81,7 @@ func (p *Prober) roleCheck() Check {
 	if errors.Is(err, actor.ErrDeadLetter) { // not spawned yet, because the admin ports open first
 		err = nil
 	}
-	if err != nil && p.recovering(recoveryPatience) {
+	if err != nil && p.recovering(recoveryTimeout) {
 		return Check{Name: "recovery"}
 	}
 	return Check{Name: name, Err: err}
@@ -97,11 +97,11 @@ func (p *Prober) recovering(within time.Duration) bool {
 }
 
 var (
-	errRecovers  = errors.New("recovering the state from disk")
-	errLooks     = errors.New("no leader has been elected: a majority of the voters must be running and able to reach each other")
-	errReads     = errors.New("no leader: serving only read-only clients")
-	errOnlyLeads = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
-	errNoRoom    = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
+	errRecovering       = errors.New("recovering the state from disk")
+	errNoLeader         = errors.New("no leader has been elected: a majority of the voters must be running and able to reach each other")
+	errReadOnly         = errors.New("no leader: serving only read-only clients")
+	errLeaderNotServing = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
+	errDiskFull         = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
 )
 
 // Ready checks whether the server would serve any client that connects now.
@@ -118,10 +118,10 @@ func (p *Prober) Ready() []Check {
 		checks = append(checks, Check{name, err})
 	}
 	if p.env.Board != nil {
-		add("quorum", v.Role == stage.RoleReadOnly, errReads)
-		add("clients", v.Role == stage.RoleLeader && !p.env.Config.Ensemble.LeaderServes, errOnlyLeads)
+		add("quorum", v.Role == stage.RoleReadOnly, errReadOnly)
+		add("clients", v.Role == stage.RoleLeader && !p.env.Config.Ensemble.LeaderServes, errLeaderNotServing)
 	}
-	add("disk", p.env.Runtime.Metrics.DiskFull.Load(), errNoRoom)
+	add("disk", p.env.Runtime.Metrics.DiskFull.Load(), errDiskFull)
 	return checks
 }
 
@@ -129,9 +129,9 @@ func (p *Prober) whyIdle() error {
 	s, member := p.env.Ensemble()
 	switch {
 	case !member, p.recovering(time.Second):
-		return errRecovers
+		return errRecovering
 	case s.State == messages.Looking:
-		return errLooks
+		return errNoLeader
 	case s.Leader == s.ID:
 		return errors.New("this server was elected leader and is waiting for a quorum to sync")
 	}

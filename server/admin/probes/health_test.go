@@ -55,7 +55,7 @@ func TestLive(t *testing.T) {
 	if checks := p.Live(); Failed(checks) || len(checks) != 3 {
 		t.Errorf("a pipeline that works: %v", checks)
 	}
-	p.patience = 20 * time.Millisecond
+	p.timeout = 20 * time.Millisecond
 	rt.System.Root.Send(view.Final, "hang")
 	// The other stages may also miss such a short timeout, but not every time.
 	for deadline := time.Now().Add(time.Minute); ; {

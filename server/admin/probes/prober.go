@@ -15,9 +15,9 @@ import (
 type Prober struct {
 	env      *command.Environment
 	started  time.Time     // includes the monotonic clock reading
-	patience time.Duration // for an actor to process a probe message
+	timeout  time.Duration // for an actor to process a probe message
 	live     shared[[]Check]
-	standing shared[standingFound]
+	standing shared[standingResult]
 }
 
 // The names of the calls between members.
@@ -30,19 +30,19 @@ const (
 
 // New creates a server's Prober and registers its handlers for calls from other members.
 func New(env *command.Environment) *Prober {
-	p := &Prober{env: env, started: time.Now(), patience: stagePatience}
+	p := &Prober{env: env, started: time.Now(), timeout: stageTimeout}
 	if env.Members == nil {
 		return p
 	}
-	answer(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
-	answer(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
-	answer(env.Members, restartCall, func(ctx context.Context, o restartOrder) (any, error) { return p.restartSelf(ctx, o) })
-	answer(env.Members, moveLeaderCall, func(ctx context.Context, m Move) (any, error) { return p.moveLeader(ctx, m) })
+	handle(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
+	handle(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
+	handle(env.Members, restartCall, func(ctx context.Context, o restartRequest) (any, error) { return p.restartSelf(ctx, o) })
+	handle(env.Members, moveLeaderCall, func(ctx context.Context, m Move) (any, error) { return p.moveLeader(ctx, m) })
 	return p
 }
 
 // handle registers a handler for the named call. The arguments and the result are JSON documents.
-func answer[A any](calls *members.Calls, name string, do func(ctx context.Context, arguments A) (any, error)) {
+func handle[A any](calls *members.Calls, name string, do func(ctx context.Context, arguments A) (any, error)) {
 	calls.Handle(name, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var arguments A
 		if len(r.Arguments) > 0 {
@@ -86,7 +86,7 @@ func (p *Prober) process() process {
 }
 
 func (p *Prober) processes(ctx context.Context) []members.Answer[process] {
-	ctx, cancel := context.WithTimeout(ctx, processPatience)
+	ctx, cancel := context.WithTimeout(ctx, processTimeout)
 	defer cancel()
 	return members.AskAll[process](ctx, p.env.Members, processCall, nil)
 }

@@ -38,7 +38,7 @@ type Planned struct {
 
 // Plan queries all members and returns the restart order.
 func (p *Prober) Plan(ctx context.Context) *Plan {
-	told := p.processes(ctx)
+	responses := p.processes(ctx)
 	s, err := p.Standing()
 	plan := &Plan{}
 	if err != nil {
@@ -46,7 +46,7 @@ func (p *Prober) Plan(ctx context.Context) *Plan {
 		s = &Standing{}
 	}
 	plan.Leader = s.Leader
-	for _, one := range told {
+	for _, one := range responses {
 		plan.Members = append(plan.Members, p.planned(one, s, err))
 	}
 	for _, m := range s.Members { // this server may have missed a reconfiguration
@@ -115,13 +115,13 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 	return nil
 }
 
-type restartOrder struct {
+type restartRequest struct {
 	Force bool `json:"force"` // restart even if that interrupts writes
 }
 
 // Restart asks a member to restart.
 func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) error {
-	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartOrder{Force: force})
+	_, err := members.Ask[process](ctx, p.env.Members, id, restartCall, restartRequest{Force: force})
 	if errors.Is(err, members.ErrEarlierRelease) {
 		return fmt.Errorf("%w: restart it manually, or use troupe roll --hook", err)
 	}
@@ -129,12 +129,12 @@ func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) 
 }
 
 // transferTimeout limits the leadership transfer that precedes a restart.
-const transferPatience = 10 * time.Second
+const transferTimeout = 10 * time.Second
 
 var errEmbedded = errors.New("this server is embedded in another application; restart that application instead")
 
 // restartSelf restarts this server. If it is the leader, it transfers leadership first.
-func (p *Prober) restartSelf(ctx context.Context, o restartOrder) (any, error) {
+func (p *Prober) restartSelf(ctx context.Context, o restartRequest) (any, error) {
 	if p.env.Restart == nil {
 		return nil, errEmbedded
 	}
@@ -170,7 +170,7 @@ func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
 	if p.env.MoveLeader == nil {
 		return m, errors.New("this server is standalone: there is no other server to transfer leadership to")
 	}
-	ctx, cancel := context.WithTimeout(ctx, transferPatience)
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	if m.From = p.env.Members.Self(); m.From == m.To {
 		return m, nil

@@ -6,11 +6,11 @@ import "sync"
 // never stale. At most one run is in progress and one is waiting, regardless of the number of callers.
 type shared[T any] struct {
 	mu   sync.Mutex
-	last *search[T]
-	next *search[T] // the run that has not started yet, or nil
+	last *flight[T]
+	next *flight[T] // the run that has not started yet, or nil
 }
 
-type search[T any] struct {
+type flight[T any] struct {
 	done   chan struct{}
 	result T
 }
@@ -19,7 +19,7 @@ func (s *shared[T]) get(find func() T) T {
 	s.mu.Lock()
 	mine := s.next
 	if mine == nil {
-		mine = &search[T]{done: make(chan struct{})}
+		mine = &flight[T]{done: make(chan struct{})}
 		go s.run(mine, s.last, find)
 		s.last, s.next = mine, mine
 	}
@@ -28,7 +28,7 @@ func (s *shared[T]) get(find func() T) T {
 	return mine.result
 }
 
-func (s *shared[T]) run(mine, before *search[T], find func() T) {
+func (s *shared[T]) run(mine, before *flight[T], find func() T) {
 	if before != nil {
 		<-before.done
 	}

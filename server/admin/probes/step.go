@@ -43,17 +43,17 @@ func (s *Standing) member(id messages.ServerID) *Member {
 }
 
 // judge applies the ensemble's quorum rule to decide which members are safe to stop.
-func judge(m messages.Membership, leader messages.ServerID, inStep map[messages.ServerID]bool) (*Standing, error) {
+func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.ServerID]bool) (*Standing, error) {
 	rule, err := quorum.RuleOf(m)
 	if err != nil {
 		return nil, err
 	}
-	s := &Standing{Leader: leader, NoQuorum: !rule.Quorum(func(id messages.ServerID) bool { return inStep[id] })}
+	s := &Standing{Leader: leader, NoQuorum: !rule.Quorum(func(id messages.ServerID) bool { return inSync[id] })}
 	for _, one := range m.Members {
-		stays := func(id messages.ServerID) bool { return id != one.ID && inStep[id] }
-		x := Member{ID: one.ID, Role: one.Role.String(), InStep: inStep[one.ID], SafeToStop: rule.Quorum(stays)}
+		stays := func(id messages.ServerID) bool { return id != one.ID && inSync[id] }
+		x := Member{ID: one.ID, Role: one.Role.String(), InStep: inSync[one.ID], SafeToStop: rule.Quorum(stays)}
 		if !x.SafeToStop {
-			x.Reason = reason(one.ID, rule, stays, inStep)
+			x.Reason = reason(one.ID, rule, stays, inSync)
 		}
 		s.Members = append(s.Members, x)
 	}
@@ -61,13 +61,13 @@ func judge(m messages.Membership, leader messages.ServerID, inStep map[messages.
 }
 
 // reason explains why a member is needed and lists the voters that are not in sync.
-func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID) bool, inStep map[messages.ServerID]bool) string {
+func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID) bool, inSync map[messages.ServerID]bool) string {
 	var left, missing []messages.ServerID
 	for _, v := range rule.Voters() {
 		switch {
 		case stays(v):
 			left = append(left, v)
-		case v != id && !inStep[v]:
+		case v != id && !inSync[v]:
 			missing = append(missing, v)
 		}
 	}
@@ -97,12 +97,12 @@ func servers(ids []messages.ServerID) string {
 
 const (
 	// syncTimeout is how long learners may take to reply to a heartbeat and acknowledge the committed transactions.
-	stepPatience = 2 * time.Second
+	syncTimeout = 2 * time.Second
 	// confirmTimeout is the timeout for the second heartbeat, which goes to learners that have just replied.
 	confirmTimeout = time.Second
 	// syncPollInterval is how often the leader's status of its learners is read. The leader refreshes it slightly more often, so a link
 	// that closed before the check is not mistaken for a responsive one.
-	stepPoll = 30 * time.Millisecond
+	syncPollInterval = 30 * time.Millisecond
 )
 
 var errNotLeading = errors.New("the server is not the leader")
@@ -116,7 +116,7 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	}
 	// A learner may have replied to the first heartbeat and gone silent while the leader waited for another learner. Also, a leader that
 	// was suspended first reads messages that were sent long ago. So only learners that also reply to a second heartbeat count.
-	s, answered, err := p.heartbeat(ctx, stepPatience, nil)
+	s, answered, err := p.heartbeat(ctx, syncTimeout, nil)
 	if err == nil {
 		s, answered, err = p.heartbeat(ctx, confirmTimeout, answered)
 	}
@@ -145,7 +145,7 @@ func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map
 	p.env.Runtime.System.Root.Send(v.Leader, &messages.SyncRequests{Items: []messages.SyncRequest{{}}})
 	deadline := time.NewTimer(timeout)
 	defer deadline.Stop()
-	poll := time.NewTicker(stepPoll)
+	poll := time.NewTicker(syncPollInterval)
 	defer poll.Stop()
 	for over := false; ; {
 		select {
@@ -162,8 +162,8 @@ func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map
 		if among != nil {
 			s.Learners = slices.DeleteFunc(slices.Clone(s.Learners), func(l zab.LearnerStatus) bool { return !among[l.ID] })
 		}
-		if inStep, all := followersInStep(s, asked, committed); all || over {
-			return s, inStep, nil
+		if inSync, all := followersInSync(s, asked, committed); all || over {
+			return s, inSync, nil
 		}
 	}
 }
@@ -174,50 +174,50 @@ func leads(s cluster.Status) bool {
 
 // followersInSync returns the leader and the learners that have replied since the check started and have everything that was committed
 // then. all reports whether that includes every connected learner.
-func followersInStep(s cluster.Status, asked int64, committed messages.Zxid) (inStep map[messages.ServerID]bool, all bool) {
-	inStep, all = map[messages.ServerID]bool{s.ID: true}, true
+func followersInSync(s cluster.Status, asked int64, committed messages.Zxid) (inSync map[messages.ServerID]bool, all bool) {
+	inSync, all = map[messages.ServerID]bool{s.ID: true}, true
 	for _, l := range s.Learners {
-		inStep[l.ID] = l.Synced && l.HeardUs >= asked && (l.Observer || l.Acked >= committed)
-		all = all && inStep[l.ID]
+		inSync[l.ID] = l.Synced && l.HeardUs >= asked && (l.Observer || l.Acked >= committed)
+		all = all && inSync[l.ID]
 	}
-	return inStep, all
+	return inSync, all
 }
 
 // Standing finds the leader and asks it for the state of all members.
 func (p *Prober) Standing() (*Standing, error) {
-	found := p.standing.get(func() standingFound {
-		ctx, cancel := context.WithTimeout(context.Background(), askPatience)
+	found := p.standing.get(func() standingResult {
+		ctx, cancel := context.WithTimeout(context.Background(), leaderTimeout)
 		defer cancel()
 		for begun := time.Now(); ; {
 			s, err := p.findStanding(ctx)
-			if err == nil || errors.As(err, &lasting{}) || time.Since(begun) > settlePatience || ctx.Err() != nil {
-				return standingFound{s, err}
+			if err == nil || errors.As(err, &permanentError{}) || time.Since(begun) > settleTimeout || ctx.Err() != nil {
+				return standingResult{s, err}
 			}
-			<-time.After(settlePause)
+			<-time.After(settleBackoff)
 		}
 	})
 	return found.s, found.err
 }
 
 // permanentError is an error that a prompt retry cannot fix. Other errors usually clear shortly after a leader change.
-type lasting struct{ error }
+type permanentError struct{ error }
 
 const (
-	settlePatience = 2 * time.Second
-	settlePause    = 50 * time.Millisecond
+	settleTimeout = 2 * time.Second
+	settleBackoff = 50 * time.Millisecond
 )
 
-type standingFound struct {
+type standingResult struct {
 	s   *Standing
 	err error
 }
 
 const (
 	// leaderTimeout is how long the leader may take to respond.
-	askPatience = stepPatience + 3*time.Second
+	leaderTimeout = syncTimeout + 3*time.Second
 	// processTimeout is how long the members may take to report on themselves. They normally respond immediately, so it only limits the
 	// wait for unreachable ones.
-	processPatience = time.Second
+	processTimeout = time.Second
 )
 
 func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
@@ -234,15 +234,15 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 			return p.askLeader(ctx, leader)
 		}
 	}
-	return nil, lasting{errors.New("no leader found: every running voter may be needed for a quorum")}
+	return nil, permanentError{errors.New("no leader found: every running voter may be needed for a quorum")}
 }
 
 func (p *Prober) askLeader(ctx context.Context, leader messages.ServerID) (*Standing, error) {
 	s, err := members.Ask[*Standing](ctx, p.env.Members, leader, standingCall, nil)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return nil, lasting{fmt.Errorf("the leader, server %d, runs an earlier release that cannot report which members are in sync: manually "+
-			"restart another member with this release and make it the leader (troupe cli move-leader ID)", leader)}
+		return nil, permanentError{fmt.Errorf("the leader, server %d, runs an earlier release that cannot report which members are in sync: "+
+			"manually restart another member with this release and make it the leader (troupe cli move-leader ID)", leader)}
 	case err != nil:
 		return nil, fmt.Errorf("failed to get the sync state of the members from the leader, server %d: %w", leader, err)
 	}

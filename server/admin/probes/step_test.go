@@ -62,21 +62,21 @@ func TestJudge(t *testing.T) {
 }
 
 // TestInSync checks that a learner counts only if it has replied since the check started and has everything that was committed then.
-func TestInStep(t *testing.T) {
+func TestInSync(t *testing.T) {
 	const asked, committed = 5000, 100
 	learner := func(id messages.ServerID, synced bool, heard int64, acked messages.Zxid) zab.LearnerStatus {
 		return zab.LearnerStatus{ID: id, Synced: synced, HeardUs: heard, Acked: acked}
 	}
 	s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1}}
 	s.Learners = []zab.LearnerStatus{learner(2, true, asked, committed), learner(3, true, asked+1, committed+1)}
-	if got, all := followersInStep(s, asked, committed); !all || !got[1] || !got[2] || !got[3] {
+	if got, all := followersInSync(s, asked, committed); !all || !got[1] || !got[2] || !got[3] {
 		t.Errorf("%v, all %v", got, all)
 	}
 	s.Learners = []zab.LearnerStatus{
 		learner(2, false, asked, committed), learner(3, true, asked-1, committed), learner(4, true, asked, committed-1),
 		{ID: 5, Synced: true, HeardUs: asked, Observer: true}, // observers send no acknowledgments
 	}
-	if got, all := followersInStep(s, asked, committed); all || got[2] || got[3] || got[4] || !got[5] {
+	if got, all := followersInSync(s, asked, committed); all || got[2] || got[3] || got[4] || !got[5] {
 		t.Errorf("%v, all %v", got, all)
 	}
 }
