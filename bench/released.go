@@ -20,9 +20,9 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// The names in this file are for programs outside of this repository.
+// The names in this file are kept for compatibility with programs outside this repository.
 
-// Types under their former names.
+// Aliases for types that are defined in subpackages.
 type (
 	// Deprecated: use failover.Break.
 	Break = failover.Break
@@ -110,7 +110,7 @@ type (
 	Window = load.Window
 )
 
-// Constants under their former names.
+// Aliases for constants that are defined in subpackages.
 const (
 	// Deprecated: use compare.BareSubject.
 	BareSubject = compare.BareSubject
@@ -184,7 +184,7 @@ const (
 	WindowMax = load.WindowMax
 )
 
-// Errors under their former names.
+// Aliases for errors that are defined in subpackages.
 var (
 	// Deprecated: use subject.ErrNoZooKeeper.
 	ErrNoZooKeeper = subject.ErrNoZooKeeper

@@ -1,9 +1,9 @@
-// Package baseline measures what this machine can do without a coordination service: how fast an echo returns, how fast a server
-// is that does the least that answers demand, and how long the disk takes to make a record durable.
+// Package baseline measures the limits of this machine without a coordination service: the speed of an echo server, the speed of a
+// "bare" server that does the minimum work needed to reply correctly, and the time the disk takes to make a record durable.
 //
-// What enters: a folder on the disk that matters, and the keyspace of a run. What leaves: addresses that a run can be pointed at,
-// and the latency of a sync.
+// The caller supplies a directory on the disk of interest and the keyspace of a run. The package returns server addresses to run a load
+// against, and the fdatasync latency.
 //
-// What always holds: both servers listen on the loopback interface only, and neither is a server for users: they believe what
-// they are sent. The generator checks their answers as it does any other's.
+// Both servers listen only on the loopback interface. They trust their input and are not meant for real use. The load generator checks
+// their replies like those of any other server.
 package baseline

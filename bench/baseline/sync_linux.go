@@ -6,8 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncQuietly makes the data of a file durable, like syncData, but without
-// telling Go's scheduler that the thread waits.
+// syncQuietly makes a file's data durable, like syncData, but does not notify the Go scheduler that the thread is blocked.
 func syncQuietly(fd int) error {
 	if _, _, errno := unix.RawSyscall(unix.SYS_FDATASYNC, uintptr(fd), 0, 0); errno != 0 {
 		return errno
@@ -15,5 +14,5 @@ func syncQuietly(fd int) error {
 	return nil
 }
 
-// syncData makes the data of a file durable, and no more than that.
+// syncData makes a file's data durable with fdatasync, which skips unneeded metadata.
 func syncData(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }

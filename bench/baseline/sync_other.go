@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData makes the file durable; fdatasync is not to be had everywhere.
+// syncData makes the file durable with fsync, because fdatasync is not available on every platform.
 func syncData(f *os.File) error { return f.Sync() }
 
 // syncQuietly makes the data of a file durable.

@@ -1,7 +1,6 @@
-// Package benchtest helps the tests of the packages beside it: a fake server that keeps nodes in memory and answers wrongly
-// when it is told to, and runs against it that fail the test when they can't be made.
+// Package benchtest provides helpers for the tests of the bench packages: a fake in-memory server that can be made to send wrong
+// replies, and functions that run a load and fail the test if the run cannot be completed.
 //
-// What enters: what the fake is to do with an answer. What leaves: its address, and what it has seen.
-//
-// What always holds: it listens on the loopback interface and ends with the test.
+// A test configures how the fake alters its replies, and can read its address and the requests it has received. The fake listens on the
+// loopback interface and stops when the test ends.
 package benchtest

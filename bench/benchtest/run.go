@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// Run runs a scenario and ends the test when that isn't possible.
+// Run runs a scenario and fails the test if the run cannot be completed.
 func Run(t *testing.T, cfg load.Config, scenario load.Scenario) *load.Result {
 	t.Helper()
 	r, err := load.Run(context.Background(), cfg, scenario)
@@ -22,7 +22,7 @@ func Run(t *testing.T, cfg load.Config, scenario load.Scenario) *load.Result {
 	return r
 }
 
-// Config is a short run against some server.
+// Config returns the configuration for a short run against the given server.
 func Config(address string) load.Config {
 	cfg := load.DefaultConfig()
 	cfg.Servers = []string{address}
@@ -32,7 +32,7 @@ func Config(address string) load.Config {
 	return cfg
 }
 
-// Nobody is an address where no server listens.
+// Nobody returns an address on which no server listens.
 func Nobody(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -43,7 +43,7 @@ func Nobody(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// EachClient listens until the test ends and deals with each connection, which is closed behind it.
+// EachClient listens until the test ends. It passes each connection to the handler and closes it afterwards.
 func EachClient(t *testing.T, deal func(c net.Conn)) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -11,14 +11,15 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// tellLeftover names the command that removes what a run has created. The run leaves it, as the next one would create it again.
+// printCleanupHint prints the command that deletes the znodes a run created. A run leaves them in place because the next run would have
+// to create them again.
 func (f *flags) tellLeftover(c *cobra.Command) {
 	if !f.quiet {
 		fmt.Fprintf(c.ErrOrStderr(), "%s stays on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleaning())
 	}
 }
 
-// cleaning is the command line that removes what this one has created.
+// cleanupCommand returns the command line that deletes the znodes this run created.
 func (f *flags) cleaning() string {
 	usual := load.DefaultConfig()
 	line := "troupe bench clean -s " + strings.Join(f.cfg.Servers, ",")

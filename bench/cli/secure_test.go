@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// TestOverTLS: scenarios run against a port that wants TLS, with values that fill many records, and connections that come and go.
+// TestOverTLS runs scenarios against a TLS port, including values that span many TLS records and connections that open and close
+// repeatedly.
 func TestOverTLS(t *testing.T) {
 	ca := certtest.New(t, "authority")
 	trust := ca.Trust()

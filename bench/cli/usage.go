@@ -1,12 +1,12 @@
 package cli
 
-// UsageError is a command line whose values make no sense; nothing was sent.
+// UsageError reports an invalid command line. No request was sent.
 type UsageError struct{ error }
 
-// Unwrap lets the cause be found.
+// Unwrap returns the underlying error.
 func (e UsageError) Unwrap() error { return e.error }
 
-// wrongUse marks an error as one of the command line; nil stays nil.
+// wrongUse wraps err in a UsageError. It returns nil if err is nil.
 func wrongUse(err error) error {
 	if err == nil {
 		return nil

@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// wayCommand has a report of its own, as it asks the servers, too.
+// latencyCommand returns the latency command. It has its own report format because it also queries the servers.
 func wayCommand() *cobra.Command {
 	f := &flags{}
 	var admin string
@@ -42,7 +42,7 @@ the client's own server and of the leader; each tells its part by a clock of its
 	c.Flags().StringVar(&admin, "admin", "", "HTTP ports of the servers: [https://]host:port[,host:port…]; without it port "+
 		adminport.DefaultPort+" of --servers")
 	for _, unused := range []string{"html", "png"} {
-		_ = c.Flags().MarkHidden(unused) // fails only for a flag that does not exist
+		_ = c.Flags().MarkHidden(unused) // fails only if the flag does not exist
 	}
 	return c
 }
@@ -85,7 +85,7 @@ func (f *flags) runWay(c *cobra.Command, admin string) error {
 	return report.Result.Err()
 }
 
-// adminPorts finds the ports that are named, or that of a server if none is.
+// adminPorts returns the admin ports listed in admin or, if it is empty, the admin port of one of the servers.
 func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminport.Port, err error) {
 	o := adminport.Options{
 		Servers: strings.Join(f.cfg.Servers, ","),

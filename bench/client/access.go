@@ -15,17 +15,17 @@ import (
 	protocol "github.com/troupekeeper/troupe/server/client"
 )
 
-// Access says how connections are secured and who logs in on them. The zero value leaves both out.
+// Access specifies the TLS settings and credentials for connections. The zero value means plaintext without authentication.
 type Access struct {
 	TLS  func(host string) *tls.Config
 	SASL sasl.Mechanism
 	Auth []protocol.Auth
 }
 
-// Open says that a connection needs nothing but the handshake of the protocol.
+// Open reports whether a connection needs only the protocol handshake, without TLS or authentication.
 func (a *Access) Open() bool { return a.TLS == nil && a.SASL == nil && len(a.Auth) == 0 }
 
-// secure shakes hands for TLS, where that is wanted. An error leaves the connection closed.
+// secure performs the TLS handshake if TLS is configured. On error it closes the connection.
 func (a *Access) secure(conn net.Conn, address string, timeout time.Duration) (net.Conn, error) {
 	if a.TLS == nil {
 		return conn, nil
@@ -40,7 +40,7 @@ func (a *Access) secure(conn net.Conn, address string, timeout time.Duration) (n
 	return protocol.Secure(context.Background(), conn, address, a.TLS(host))
 }
 
-// logIn proves who the client is, on a connection with a session.
+// logIn authenticates on a connection that already has a session.
 func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) error {
 	if a.SASL != nil {
 		if err := protocol.Prove(context.Background(), conn, address, a.SASL, timeout); err != nil {
@@ -68,8 +68,8 @@ func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) err
 	return nil
 }
 
-// Greet secures a connection that has just been opened, opens a session on it and logs in. What it returns in the place of the connection
-// carries the session. An error leaves the connection closed.
+// Greet performs the TLS handshake on a new connection, opens a session and authenticates. The caller must use the returned connection
+// instead of conn. On error the connection is closed.
 func (a *Access) Greet(conn net.Conn, address string, timeoutMS int32, timeout time.Duration) (net.Conn, wire.ConnectResponse, error) {
 	c := &Client{Access: *a}
 	c.timeoutMS = timeoutMS

@@ -1,8 +1,6 @@
-// Package client is a connection for the calls that are not measured under load: making directories, asking whether a server is
-// there, writing while servers fail.
+// Package client is a simple synchronous client for calls outside the measured load: creating parent znodes, checking whether a server
+// is up, and writing during a failover.
 //
-// What enters: an address and one call at a time. What leaves: its answer.
-//
-// What always holds: a call has ended, or its time is up, when it returns. Unlike a session of the generator, a [Client] can
-// resume its session on a new connection, also at another server.
+// A client makes one call at a time, which returns when the reply arrives or the timeout expires. Unlike a load generator session, a
+// [Client] can resume its session on a new connection, including one to another server.
 package client

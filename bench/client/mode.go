@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// Mode asks a server with the four-letter word srvr whether it leads, follows or is
-// alone ("leader", "follower", "standalone"; also "observer", "read-only").
+// Mode returns a server's mode as reported by the four-letter word srvr: "leader", "follower", "standalone", "observer" or "read-only".
 func Mode(address string, timeout time.Duration) (string, error) {
 	const answerMax = 64 << 10
 	conn, err := net.DialTimeout("tcp", address, timeout)

@@ -38,7 +38,7 @@ func (c *Client) Rmdir(path string, timeout time.Duration) error {
 	return nil
 }
 
-// children lists the names below a node; a node that is not there has none.
+// children returns the names of a node's children. It returns none if the node does not exist.
 func (c *Client) children(path string, timeout time.Duration) ([]string, error) {
 	code, answer, err := c.Call(wire.OpChildren, timeout, func(b []byte) []byte { return append(wire.AppendString(b, path), 0) })
 	switch {
@@ -57,7 +57,7 @@ func (c *Client) children(path string, timeout time.Duration) ([]string, error) 
 	return names, nil
 }
 
-// RemoveTree deletes a node with all below it, if it exists.
+// RemoveTree deletes a node and all its descendants, if it exists.
 func (c *Client) RemoveTree(path string, timeout time.Duration) error {
 	names, err := c.children(path, timeout)
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *Client) GetKey(k keyspace.Keyspace, key uint32, timeout time.Duration) 
 	return nil
 }
 
-// Sync waits until the server has applied everything that was committed before.
+// Sync waits until the server has applied all transactions committed before the call.
 func (c *Client) Sync(path string, timeout time.Duration) error {
 	code, _, err := c.Call(wire.OpSync, timeout, func(b []byte) []byte { return wire.AppendString(b, path) })
 	if err == nil && code != wire.CodeOK {

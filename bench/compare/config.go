@@ -12,41 +12,38 @@ import (
 	"github.com/troupekeeper/troupe/bench/subject"
 )
 
-// Config says how to compare two servers.
+// Config specifies how to compare servers.
 type Config struct {
-	// Subjects are the servers, in the order in which they take turns.
+	// Subjects are the servers under test, in the order in which they run.
 	Subjects []subject.Subject
-	// Rounds is how often each takes its turn.
+	// Rounds is the number of times each subject is measured.
 	Rounds int
-	// Warmup is how long each server is loaded before its measures begin; a
-	// JVM needs 15 s or more. MeasureWarmup precedes and Measure is each one.
+	// Warmup is how long each server runs under load before its measurements start; a JVM needs 15 s or more. Each measurement then warms
+	// up for MeasureWarmup and lasts for Measure.
 	Warmup, MeasureWarmup, Measure time.Duration
-	// Keys are the znodes of the measures under load.
+	// Keys are the znodes used by the measurements under load.
 	Keys keyspace.Keyspace
-	// IdleSessions is the number of idle sessions held for IdleHold; 0 leaves
-	// the measure out.
+	// IdleSessions is the number of idle sessions to hold for IdleHold. Zero skips this measurement.
 	IdleSessions int
 	IdleHold     time.Duration
-	// FillKeys is the number of znodes of the fill and the start; 0 leaves
-	// both out.
+	// FillKeys is the number of znodes for the fill and startup measurements. Zero skips both.
 	FillKeys int
-	// Ensemble is the number of servers of each subject; 0 and 1 stand for one
-	// that runs alone. Fill and start are for those alone.
+	// Ensemble is the number of servers per subject; 0 and 1 mean standalone. The fill and startup measurements require a standalone
+	// server.
 	Ensemble int
-	// Observers is the number of servers without a vote that an ensemble has besides.
+	// Observers is the number of non-voting servers added to the ensemble.
 	Observers int
-	// Watchers is the number of sessions that watch one key, and Kills how often
-	// in a round the leader of an ensemble is killed; 0 leaves either out.
+	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
+	// Zero skips the respective measurement.
 	Watchers, Kills int
-	// Dir is where the servers keep their data, each run in a folder of its
-	// own that is removed after it. LogDir gets the servers' output.
+	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
-	// Say is told what happens, a line at a time; Progress as in [Config].
+	// Say is called with each status line. Progress is the same as in [load.Config].
 	Say      func(string)
 	Progress func(load.Progress)
 }
 
-// DefaultConfig returns three rounds that take less than ten minutes.
+// DefaultConfig returns a configuration with three rounds, which take less than ten minutes.
 func DefaultConfig() Config {
 	return Config{
 		Rounds: 3, Warmup: 15 * time.Second, MeasureWarmup: time.Second, Measure: 3 * time.Second,

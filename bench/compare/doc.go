@@ -1,8 +1,8 @@
-// Package compare measures several servers in turn on the same machine, and says by how much one is better.
+// Package compare measures several servers in turn on the same machine and reports how they differ.
 //
-// What enters: the subjects, and how often and how long to measure each. What leaves: a [Comparison] with every sample, as tables
-// with the median, the lowest and the highest of all rounds, and the limit of the machine beside them.
+// The caller specifies the subjects (the servers under test), the number of rounds and the duration of each measurement. The result is
+// a [Comparison] that holds every sample. Its tables show the median, minimum and maximum over all rounds, next to the machine's limit.
 //
-// What always holds: one subject runs at a time, each with the same configuration and the same loads. A ratio pairs figures of the
-// same round, so that what changes on the machine between rounds does not count.
+// Only one subject runs at a time, and all get the same configuration and the same loads. Ratios are computed within a round, so
+// changes in the machine's speed between rounds cancel out.
 package compare

@@ -8,18 +8,18 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 )
 
-// Goal is a figure that Troupe wants to reach, and what the last subject of a comparison has made of it. Most are relative to the bare
-// server or to the first subject in the same round, so that they mean about the same on other machines.
+// Goal is a performance target for Troupe, with the result that the last subject of a comparison achieved. Most goals are relative to
+// the bare server or to the first subject in the same round, so that they mean about the same on other machines.
 type Goal struct {
-	// Measure is a row of the tables, and Unit says what of it counts.
+	// Measure names a table row. Unit describes the quantity that the goal applies to.
 	Measure, Unit string
 	Figure        figure.Figure
-	// Bound is the least that reaches the goal, or with Lower the most.
+	// Bound is the minimum value that meets the goal or, if Lower is set, the maximum.
 	Bound float64
 	Lower bool
 }
 
-// Reached tells whether the median is within the bound.
+// Reached reports whether the median is within the bound.
 func (g Goal) Reached() bool {
 	if g.Lower {
 		return g.Figure.Median <= g.Bound
@@ -30,7 +30,7 @@ func (g Goal) Reached() bool {
 // GoalsTitle is the title of the table of goals.
 const GoalsTitle = "goals"
 
-// GoalRows are the goals as text, below a heading; nil if none was measured.
+// GoalRows returns the goals as table rows, starting with a header row. It returns nil if no goal was measured.
 func (c *Comparison) GoalRows() [][]string {
 	goals := c.Goals()
 	if len(goals) == 0 {
@@ -50,7 +50,8 @@ func (c *Comparison) GoalRows() [][]string {
 	return rows
 }
 
-// Goals returns those that were measured. There are goals for one server and for three, and only in a comparison of two subjects.
+// Goals returns the goals that were measured. Goals exist only for comparisons of two subjects, either standalone or as three-member
+// ensembles.
 func (c *Comparison) Goals() []Goal {
 	var goals []Goal
 	switch {
@@ -104,10 +105,10 @@ func (g Goal) atMost(bound float64) Goal {
 	return g
 }
 
-// judged is the subject that the goals are about.
+// judged returns the subject that the goals apply to.
 func (c *Comparison) judged() string { return c.Subjects[len(c.Subjects)-1] }
 
-// shareOfBare is the subject's speed in percent of the bare server's. lower says that the measure is a time.
+// shareOfBare returns the subject's speed as a percentage of the bare server's. lower indicates that the measurement is a time.
 func (c *Comparison) shareOfBare(measure string, lower bool) Goal {
 	shares := ratios(c.values(measure, BareSubject, sampleValue), c.values(measure, c.judged(), sampleValue), lower)
 	for round := range shares {
@@ -116,7 +117,7 @@ func (c *Comparison) shareOfBare(measure string, lower bool) Goal {
 	return Goal{Measure: measure, Unit: "% of bare speed", Figure: figure.OfRounds(shares)}
 }
 
-// aboveBare is by how many microseconds the subject takes longer than the bare server.
+// aboveBare returns how many microseconds longer the subject takes than the bare server.
 func (c *Comparison) aboveBare(measure string) Goal {
 	bare, more := c.values(measure, BareSubject, sampleValue), map[int]float64{}
 	for round, us := range c.values(measure, c.judged(), sampleValue) {
@@ -127,25 +128,26 @@ func (c *Comparison) aboveBare(measure string) Goal {
 	return Goal{Measure: measure, Unit: "us above bare", Figure: figure.OfRounds(more)}
 }
 
-// times is the subject's figure divided by the first subject's. what names the figure, unless it is the row's own.
+// times returns the subject's result divided by the first subject's. what is a prefix for the unit that names the metric; it is empty
+// for the row's main metric.
 func (c *Comparison) times(measure, what string, of func(Sample) (float64, bool)) Goal {
 	column := ratios(c.values(measure, c.Subjects[0], of), c.values(measure, c.judged(), of), false)
 	return Goal{Measure: measure, Unit: what + "x " + c.Subjects[0], Figure: figure.OfRounds(column)}
 }
 
-// timesLower is how many times as fast as the first subject it is, by a measure that is a time.
+// timesLower returns the subject's speedup over the first subject, for a measurement that is a time.
 func (c *Comparison) timesLower(measure string) Goal {
 	column := ratios(c.values(measure, c.Subjects[0], sampleValue), c.values(measure, c.judged(), sampleValue), true)
 	return Goal{Measure: measure, Unit: "speed, x " + c.Subjects[0], Figure: figure.OfRounds(column)}
 }
 
-// own is the subject's figure, divided by a number.
+// own returns the subject's absolute result divided by per.
 func (c *Comparison) own(measure, unit string, per float64) Goal {
 	column := c.values(measure, c.judged(), func(s Sample) (float64, bool) { return s.Value / per, per > 0 })
 	return Goal{Measure: measure, Unit: unit, Figure: figure.OfRounds(column)}
 }
 
-// millionsFilled is how many millions of znodes the subject was filled with; 0: it wasn't.
+// millionsFilled returns how many million znodes the fill created on the subject, or 0 if there was no fill.
 func (c *Comparison) millionsFilled() float64 {
 	for _, s := range c.Samples {
 		if s.Measure == measureFill && s.Subject == c.judged() && s.Result != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// goalLines are the rows of the table of goals as it is printed, with single spaces.
+// goalLines returns the printed rows of the goals table, with runs of spaces collapsed.
 func goalLines(t *testing.T, c *Comparison) []string {
 	t.Helper()
 	var text strings.Builder
@@ -28,14 +28,14 @@ func goalLines(t *testing.T, c *Comparison) []string {
 	return lines[1:]
 }
 
-// addRounds adds a figure for each round, from the first on.
+// addRounds adds one sample per round, starting with round 1.
 func (c *Comparison) addRounds(measure, subject string, values ...float64) {
 	for i, v := range values {
 		c.Samples = append(c.Samples, Sample{Measure: measure, Subject: subject, Round: i + 1, Value: v})
 	}
 }
 
-// A goal pairs the figures of one round, knows which way is better, and is left out where nothing was measured.
+// A goal pairs results from the same round, accounts for whether higher or lower is better, and is omitted if it was not measured.
 func TestGoalsOfOneServer(t *testing.T) {
 	c := &Comparison{Subjects: []string{"A", "B"}, Rounds: 3}
 	c.addRounds(measureSets, BareSubject, 1000, 2000, 4000)

@@ -11,14 +11,14 @@ import (
 	"github.com/troupekeeper/troupe/bench/scenario"
 )
 
-// Large values, near the limit of what both subjects take by default.
+// The large-value measurements use values close to the default size limit of both subjects.
 
-// largeKeys are a few of them, so that they need no more than their own memory.
+// largeKeys returns a keyspace with only a few large values, to keep memory usage low.
 func largeKeys() keyspace.Keyspace {
 	return keyspace.Keyspace{Root: "/bench/large", Count: 16, ValueBytes: 1_000_000}
 }
 
-// largeMeasures are taken from each server that is alone.
+// largeMeasures returns the large-value measurements, which run only on standalone servers.
 func largeMeasures() []loadMeasure {
 	return []loadMeasure{
 		{name: measureLarge, scenario: scenario.Read(), window: 1, sessions: 8, value: rate},

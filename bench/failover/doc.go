@@ -1,8 +1,9 @@
-// Package failover measures outages: how long nobody, and not everybody, can write while servers fail.
+// Package failover measures write outages while servers fail: how long no client can write, and how long until all clients can write
+// again.
 //
-// What enters: the servers of an ensemble, and how many clients write to them. Killing servers is up to the caller. What leaves:
-// the time from a mark until clients can write again ([Outage]), or all outages of a period ([Report]).
+// The caller supplies the ensemble's addresses and the number of writing clients, and is responsible for killing servers. The result is
+// either the time from a mark until clients can write again ([Outage]) or all outages during a period ([Report]).
 //
-// What always holds: a client keeps its session and goes on at the next server. A lost session, or a key without its last
-// acknowledged write, is an error, however short the outage was.
+// A client that loses its connection resumes its session on the next server. A lost session or a lost acknowledged write is an error,
+// however short the outage was.
 package failover

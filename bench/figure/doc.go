@@ -1,7 +1,5 @@
-// Package figure sums up what was measured: a histogram as percentiles, rounds as a median with the lowest and the highest. It
-// also writes numbers, so that they look the same in each table, line and page.
+// Package figure computes summary statistics: percentiles of a histogram ([Latency]), and the median, minimum and maximum over several
+// rounds ([Figure]). It also formats numbers, so that they look the same in all reports.
 //
-// What enters: latencies and values. What leaves: a [Latency], a [Figure] and text.
-//
-// What always holds: names in JSON carry their unit, and a figure of nothing is told apart from 0.
+// JSON field names include their unit, and a missing result is distinct from 0.
 package figure

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Figure is the median of some rounds, with the lowest and the highest.
+// Figure holds the median, minimum and maximum of the results of several rounds.
 type Figure struct {
 	Median, Low, High float64
-	// Rounds is how many there were; 0 means that there is no figure.
+	// Rounds is the number of rounds. Zero means that there is no result.
 	Rounds int
 }
 
-// Of sorts and takes the middle; of an even number, the mean of two.
+// Of summarizes values. For an even number of values, the median is the mean of the middle two.
 func Of(values []float64) Figure {
 	n := len(values)
 	if n == 0 {
@@ -23,12 +23,12 @@ func Of(values []float64) Figure {
 	return Figure{Median: (sorted[(n-1)/2] + sorted[n/2]) / 2, Low: sorted[0], High: sorted[n-1], Rounds: n}
 }
 
-// OfRounds is the figure of a column of a table.
+// OfRounds summarizes a table column, which maps round numbers to values.
 func OfRounds(column map[int]float64) Figure {
 	return Of(slices.Collect(maps.Values(column)))
 }
 
-// String writes "median (low..high)", or "-" for nothing.
+// String returns "median (low..high)", or "-" if there is no result.
 func (f Figure) String() string {
 	switch f.Rounds {
 	case 0:
@@ -39,7 +39,7 @@ func (f Figure) String() string {
 	return fmt.Sprintf("%s (%s..%s)", Value(f.Median), Value(f.Low), Value(f.High))
 }
 
-// Times writes a ratio, as "3.45 x (3.10..3.60)".
+// Times formats the figure as a ratio, such as "3.45 x (3.10..3.60)".
 func (f Figure) Times() string {
 	switch {
 	case f.Rounds == 0:

@@ -2,7 +2,7 @@ package figure
 
 import "fmt"
 
-// Value writes three significant digits or all digits before the point.
+// Value formats v with three significant digits, or with all its integer digits if there are more.
 func Value(v float64) string {
 	switch {
 	case v >= 1000:
@@ -15,7 +15,7 @@ func Value(v float64) string {
 	return fmt.Sprintf("%.2f", v)
 }
 
-// US writes microseconds in the unit that suits them.
+// US formats a duration given in microseconds, using a suitable unit.
 func US(us float64) string {
 	switch {
 	case us >= 1e6:
@@ -26,7 +26,7 @@ func US(us float64) string {
 	return Value(us) + " us"
 }
 
-// Count writes 1234567 as "1,234,567".
+// Count formats 1234567 as "1,234,567".
 func Count(v float64) string {
 	s := fmt.Sprintf("%.0f", v)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {

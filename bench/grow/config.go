@@ -12,27 +12,25 @@ import (
 	"github.com/troupekeeper/troupe/bench/subject"
 )
 
-// Config says what grows, and how far.
+// Config specifies which curves to measure and their maximum sizes.
 type Config struct {
-	// Subjects are the servers, in the order in which they take turns.
+	// Subjects are the servers under test, in the order in which they run.
 	Subjects []subject.Subject
-	// Largest is the last point of each curve, by the names of [Curves].
-	// Points are the powers of ten below it, and itself. A curve that is
-	// missing or 0 is left out.
+	// Largest maps the names of [Curves] to their last point. A curve is measured at the powers of ten below that value and at the value
+	// itself. A curve that is missing or 0 is skipped.
 	Largest map[string]int
-	// Warmup precedes each measure under load and Measure is its length.
+	// Each measurement under load warms up for Warmup and lasts for Measure.
 	Warmup, Measure time.Duration
-	// Patience is how long each point may take; a subject that needs longer
-	// ends its curve there. 0 waits for ever.
+	// Patience is the timeout for each point. If a subject exceeds it, its curve ends there. Zero means no timeout.
 	Patience time.Duration
-	// Dir is where the servers keep their data, LogDir gets their output.
+	// Dir holds the servers' data. LogDir receives their output.
 	Dir, LogDir string
-	// Say is told what happens, a line at a time; Progress as in [Config].
+	// Say is called with each status line. Progress is the same as in [load.Config].
 	Say      func(string)
 	Progress func(load.Progress)
 }
 
-// DefaultConfig has all curves up to their usual sizes.
+// DefaultConfig returns a configuration with all curves at their default sizes.
 func DefaultConfig() Config {
 	cfg := Config{
 		Largest: make(map[string]int), Warmup: 500 * time.Millisecond, Measure: 2 * time.Second, Patience: 3 * time.Minute,
@@ -68,6 +66,6 @@ func (c Config) Validate() error {
 	if known != len(c.Largest) {
 		return fmt.Errorf("curves %v: some are not known", c.Largest)
 	}
-	// Otherwise it would only turn out then that the generator can't follow.
+	// Check the open file limit now, so that the run does not fail later at its largest point.
 	return socket.EnoughFiles(c.Largest["connections"])
 }

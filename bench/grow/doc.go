@@ -1,7 +1,9 @@
-// Package grow measures what an operation costs as something grows: connections, znodes, values, children, watches, servers.
+// Package grow measures how the cost of operations scales with the number of connections, znodes, children, watches and servers, and
+// with the value size.
 //
-// What enters: the subjects, and how far each curve goes. What leaves: the figures of each point.
+// The caller specifies the subjects (the servers under test) and the maximum size for each curve, and receives the results for each
+// point.
 //
-// What always holds: a curve changes one thing and leaves all else alone, so a server that scales draws flat lines. Who can't
-// follow ends its own curve, with a note, and no other.
+// Each curve varies one parameter and keeps the others fixed, so a server that scales well produces flat lines. If a subject fails or
+// times out, only its current curve ends, and a note records why.
 package grow

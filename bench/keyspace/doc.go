@@ -1,8 +1,8 @@
-// Package keyspace says which znodes a run uses, what they hold and how often each is used.
+// Package keyspace defines which znodes a run uses, what they contain and how often each is accessed.
 //
-// What enters: a [Keyspace] with a root, a number of keys and the size of their values, and a [Distribution]. What leaves:
-// paths, values and drawn keys.
+// A [Keyspace] specifies a root path, the number of keys and the value size, and generates paths and values. A [Distribution] picks
+// keys at random.
 //
-// What always holds: a value names its key and the write that made it, and all its other bytes follow from that write. So an
-// answer that is stale, torn or mixed up shows without a table of what was written last. Nothing here knows the protocol.
+// Each value identifies its key and the write that produced it, and its remaining bytes are derived from that write. A stale, torn or
+// misdirected reply can therefore be detected without a table of the latest writes. The package is independent of the wire protocol.
 package keyspace

@@ -1,14 +1,14 @@
 package keyspace
 
-// Random is a small, fast generator of random numbers (not for secrets).
+// Random is a small, fast pseudo-random number generator. It is not cryptographically secure.
 type Random struct{ state uint64 }
 
-// NewRandom returns a generator; equal seeds give equal numbers.
+// NewRandom returns a generator. The same seed always produces the same sequence.
 func NewRandom(seed uint64) *Random {
 	return &Random{state: xorshift(seed*0x9E3779B97F4A7C15 + 1)}
 }
 
-// Fraction returns a number from 0 to 1, exclusive.
+// Fraction returns a number in [0, 1).
 func (r *Random) Fraction() float64 {
 	r.state = xorshift(r.state)
 	return float64(r.state>>11) / (1 << 53)
@@ -20,7 +20,7 @@ func (r *Random) Below(n int) uint32 {
 	return uint32((r.state >> 32) * uint64(n) >> 32)
 }
 
-// xorshift is a step of a small random generator; x must not be 0.
+// xorshift advances the xorshift generator by one step. x must not be 0.
 func xorshift(x uint64) uint64 {
 	x ^= x << 13
 	x ^= x >> 7

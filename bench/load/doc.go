@@ -1,19 +1,19 @@
-// Package load is the load generator: it opens sessions with servers that speak ZooKeeper's client protocol, sends what a
-// scenario says, checks every answer and measures how long it took.
+// Package load is the load generator. It opens sessions with servers that speak ZooKeeper's client protocol, sends the requests of a
+// scenario, checks every reply and measures its latency.
 //
-// What enters: a [Config] (which servers, how many sessions, how many requests outstanding on each, how long) and a [Scenario]
-// (what each session sends). What leaves: a [Result] with throughput, latency percentiles, errors, the generator's own CPU and,
-// for servers whose process ids are given, their CPU and memory.
+// A run takes a [Config] (servers, number of sessions, outstanding requests per session, duration) and a [Scenario] (the requests that
+// each session sends). It returns a [Result] with throughput, latency percentiles, errors, the generator's own CPU usage and, if
+// process IDs are given, the servers' CPU and memory usage.
 //
-// What always holds:
-//   - An answer is counted only after it was checked: it carries the xid of the oldest outstanding request, its zxid does not go
-//     back, its error code is the one expected, and its data has the length and the content that was written. A server that
-//     answers wrongly fails the run; it is never just fast.
-//   - Every request is accounted for: answered, refused with an error code, or lost with its connection or at the end of the run.
-//   - The generator is cheap, because it usually shares the machine with the server: a loop is one goroutine with one poller and
-//     non-blocking sockets, a read call takes in all frames that arrived, and the requests that the answers give room for leave in
-//     one write call. A request allocates nothing.
+// Invariants:
 //
-// The driver leads the loops through a run and each loop drives its own sessions, so a request and its answer pass nothing that
-// is shared.
+//   - A reply is counted only after it is checked: it must have the xid of the oldest outstanding request, a zxid that does not
+//     decrease, the expected error code, and data of the length and content that were written. A wrong reply fails the run, so a broken
+//     server never looks fast.
+//   - Every request is accounted for: it succeeds, fails with an error code, or is lost with its connection or at the end of the run.
+//   - The generator uses little CPU, because it usually shares the machine with the server. Each event loop is one goroutine with one
+//     poller and non-blocking sockets. One read call receives all frames that have arrived, and one write call sends the requests that
+//     replace them. Requests do not allocate.
+//
+// The driver moves the loops through the phases of a run. Each loop owns its sessions, so requests and replies touch no shared state.
 package load

@@ -15,18 +15,16 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// DryRun drives a load without a server, for tests of loads: nothing that its
-// sessions send is written, and the test says what was answered.
+// DryRun runs a load without a server, for testing loads. Requests are never written to a socket, and the test supplies the replies.
 type DryRun struct {
-	// Load is the load under test, started on all Sessions.
+	// Load is the load under test. It has been started on all Sessions.
 	Load     Load
 	Sessions []*Session
 	loop     *loop
-	peers    []int // the other ends of the sessions' sockets
+	peers    []int // the peer ends of the sessions' socket pairs
 }
 
-// NewDryRun starts a scenario's load with one request outstanding on each of so
-// many sessions. Close it in any case.
+// NewDryRun starts a scenario's load on the given number of sessions, with a window of one request each. The caller must call Close.
 func NewDryRun(scenario Scenario, sessions int) (*DryRun, error) {
 	cfg := DefaultConfig()
 	part := Part{Loops: 1, Window: 1, Keys: 1, Random: keyspace.NewRandom(1), Keyspace: cfg.Keys}
@@ -53,8 +51,8 @@ func NewDryRun(scenario Scenario, sessions int) (*DryRun, error) {
 	return d, nil
 }
 
-// Answer answers a request of a session a millisecond later, and drops all that
-// the session has outstanding. The record is what [Session.Answer] returns.
+// Answer advances the clock by a millisecond, discards the session's outstanding requests and delivers a reply to the load.
+// [Session.Answer] returns record during that call.
 func (d *DryRun) Answer(session int, op wire.Op, key uint32, code int32, record []byte) {
 	s := d.Sessions[session]
 	s.out, s.record = nil, record
@@ -63,7 +61,7 @@ func (d *DryRun) Answer(session int, op wire.Op, key uint32, code int32, record 
 	d.Load.Answered(s, op, key, code)
 }
 
-// Tick tells the load that it is so late, and that no session waits for an answer.
+// Tick discards all outstanding requests and calls the load's Tick with the given time.
 func (d *DryRun) Tick(now time.Duration) {
 	for _, s := range d.Sessions {
 		s.out = nil
@@ -72,7 +70,7 @@ func (d *DryRun) Tick(now time.Duration) {
 	d.Load.Tick(now, d.Sessions)
 }
 
-// Wrong counts the answers that the load found wrong, and says why in order.
+// Wrong returns the number of replies that the load reported as wrong, and the sorted error messages.
 func (d *DryRun) Wrong() (count int64, why []string) {
 	for message := range d.loop.rec.messages {
 		why = append(why, message)
@@ -81,7 +79,7 @@ func (d *DryRun) Wrong() (count int64, why []string) {
 	return d.loop.rec.wrong, why
 }
 
-// Lost counts the sessions that the load has given up.
+// Lost returns the number of sessions that the load has abandoned.
 func (d *DryRun) Lost() int64 { return d.loop.rec.lost }
 
 // Close closes the sockets.

@@ -7,13 +7,14 @@ import (
 	"time"
 )
 
-// What becomes due after sendDue has looked must not wait for a socket, unless only an answer can make room for it.
+// A request that becomes due after sendDue has run must not wait for socket activity, unless the windows are full and only a reply can
+// free a slot.
 func TestLoopWaitsNoLongerThanUntilTheNextRequestIsDue(t *testing.T) {
 	t.Parallel()
 	const limit = time.Hour
 	for _, c := range []struct {
 		name  string
-		due   time.Duration // from now
+		due   time.Duration // relative to now
 		stuck bool
 		quota int64
 		want  func(time.Duration) bool

@@ -13,7 +13,7 @@ import (
 
 var errUnasked = errors.New("an answer came that no request asked for")
 
-// receive takes in what has arrived and handles each complete frame.
+// receive reads the available data and handles each complete frame.
 func (l *loop) receive(s *Session) (more bool, err error) {
 	buf := l.input
 	kept := len(s.partial)
@@ -68,8 +68,8 @@ func (l *loop) receive(s *Session) (more bool, err error) {
 	}
 }
 
-// keep stores the input that ends within a frame of need bytes. A frame too
-// large for the loop's buffer is collected in place, in one of its own size.
+// keep saves a partial frame whose full size is need bytes. A frame that is too large for the loop's buffer is accumulated in place, in
+// a dedicated buffer of that size.
 func (s *Session) keep(rest []byte, need int) {
 	s.need = need
 	switch {

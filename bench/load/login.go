@@ -14,24 +14,24 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// Connections that are secured, or on which somebody logs in, take several round trips until they are open. Goroutines see to these; the
-// loop takes the connection over then, and is woken for it by a pipe.
+// Connections that use TLS or authentication need several round trips to open. A goroutine performs those, then hands the connection to
+// the loop and wakes it through a pipe.
 
-// login is a session that a goroutine has opened, or has not.
+// login is the outcome of a goroutine's attempt to open a session.
 type login struct {
 	session  *Session
 	raw      *socket.Conn
-	conn     net.Conn // raw, or TLS over it
+	conn     net.Conn // raw itself, or a TLS connection on top of it
 	greeting wire.ConnectResponse
 	err      error
 }
 
-// logins are those of one loop.
+// logins tracks the logins of one loop.
 type logins struct {
 	ready    chan login
 	underWay int
 	running  sync.WaitGroup
-	wake     [2]int // ends of the pipe: to read and to write
+	wake     [2]int // read and write ends of the wake-up pipe
 }
 
 func newLogins(poll *socket.Poller) (*logins, error) {
@@ -49,7 +49,7 @@ func newLogins(poll *socket.Poller) (*logins, error) {
 	return w, err
 }
 
-// openSecured starts to open a session on a connection that needs more than the handshake of the protocol.
+// openSecured starts opening a session on a connection that needs TLS or authentication.
 func (l *loop) openSecured(s *Session) error {
 	fd, err := socket.Dial(s.addr)
 	if err != nil {
@@ -63,12 +63,12 @@ func (l *loop) openSecured(s *Session) error {
 		g := login{session: s, raw: socket.NewConn(fd, s.addr)}
 		g.conn, g.greeting, g.err = access.Greet(g.raw, s.server, timeout, wait)
 		done <- g
-		_, _ = unix.Write(wake, []byte{0}) // a full pipe wakes as well
+		_, _ = unix.Write(wake, []byte{0}) // if the pipe is full, the loop wakes anyway
 	})
 	return nil
 }
 
-// takeLogins goes on with the sessions that goroutines have opened.
+// takeLogins adopts the sessions that goroutines have opened.
 func (l *loop) takeLogins() {
 	var woken [openingMax]byte
 	_, _ = unix.Read(l.logins.wake[0], woken[:])
@@ -88,7 +88,7 @@ func (l *loop) takeLogins() {
 func (l *loop) takeLogin(g login) error {
 	s := g.session
 	if g.err != nil {
-		return g.err // its connection is closed
+		return g.err // the connection is already closed
 	}
 	if s.state != stateLoggingIn { // the run has ended
 		return g.conn.Close()
@@ -106,7 +106,7 @@ func (l *loop) takeLogin(g login) error {
 	return s.flush()
 }
 
-// end waits for the goroutines, without holding anybody up, and closes what they open in vain.
+// end waits for the login goroutines in the background and closes any connections that they still open.
 func (w *logins) end() {
 	if w == nil {
 		return

@@ -8,16 +8,16 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// outstanding is a request whose answer has not come yet.
+// outstanding is a request that has not received its reply yet.
 type outstanding struct {
 	sent time.Duration
 	xid  int32
 	key  uint32
 	op   wire.Op
-	own  bool // the loop's, not the load's
+	own  bool // sent by the loop itself rather than by the load
 }
 
-// queue is a first-in first-out ring of outstanding requests that grows.
+// queue is a growable FIFO ring buffer of outstanding requests.
 type queue struct {
 	ring       []outstanding
 	head, size int
@@ -35,7 +35,7 @@ func (q *queue) push(o outstanding) {
 	q.size++
 }
 
-// pop removes the oldest; the queue must not be empty.
+// pop removes and returns the oldest request. The queue must not be empty.
 func (q *queue) pop() outstanding {
 	o := q.ring[q.head]
 	q.head = (q.head + 1) & (len(q.ring) - 1)
@@ -43,7 +43,7 @@ func (q *queue) pop() outstanding {
 	return o
 }
 
-// oldest returns the oldest without removing it.
+// oldest returns the oldest request without removing it.
 func (q *queue) oldest() (outstanding, bool) {
 	if q.size == 0 {
 		return outstanding{}, false
@@ -51,7 +51,7 @@ func (q *queue) oldest() (outstanding, bool) {
 	return q.ring[q.head], true
 }
 
-// newest is the last one that was pushed; the queue must not be empty.
+// newest returns the most recently pushed request. The queue must not be empty.
 func (q *queue) newest() *outstanding { return &q.ring[(q.head+q.size-1)&(len(q.ring)-1)] }
 
 func (q *queue) clear() { q.head, q.size = 0, 0 }

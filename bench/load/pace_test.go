@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// A server that pauses delays requests that were due meanwhile, and their
-// latency says so though they could not be sent.
+// When the server pauses, the latency of requests that became due during the pause includes the delay, even though they could not be
+// sent.
 func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 	const pause = 300 * time.Millisecond
 	f := benchtest.StartFake(t, nil)
@@ -35,8 +35,8 @@ func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 	f.Mu.Unlock()
 	cfg.SkipPrepare, cfg.Rate, cfg.Window, cfg.Sessions, cfg.Requests = true, 1000, 1, 1, 300
 	r := benchtest.Run(t, cfg, scenario.Read())
-	// In a closed loop one answer of 300 would be late; here all that were due
-	// in the pause are, on average by half of it.
+	// In a closed loop only one of the 300 replies would be late. Here every request due during the pause is late, by half the pause on
+	// average.
 	if got := r.Of(wire.OpGet); r.Err() != nil || got.P50US < 50_000 {
 		t.Errorf("median %v us, want more than 50,000; %v", got.P50US, r.Err())
 	}

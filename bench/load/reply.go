@@ -4,16 +4,16 @@ package load
 
 import "time"
 
-// Reply is what a load may know of the answer that it is just told of.
+// Reply describes the reply that is being delivered to a load.
 type Reply struct {
-	// Zxid is that of the write, or of the state that a read has seen.
+	// Zxid is the zxid of the write, or of the state that a read observed.
 	Zxid    int64
 	Latency time.Duration
-	// Measured says that it counts: the warm-up is over.
+	// Measured is true if the reply counts toward the results, that is, after the warm-up.
 	Measured bool
 }
 
-// Reply tells of the last answer.
+// Reply returns information about the most recent reply.
 func (s *Session) Reply() Reply {
 	return Reply{Zxid: s.zxid, Latency: s.took, Measured: s.loop.rec.active}
 }

@@ -12,12 +12,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 )
 
-// WriteText writes results as a table, one row for each kind of request, with
-// the errors below it.
+// WriteText writes results as a table with one row per request type, followed by notes and errors.
 func WriteText(w io.Writer, results []*Result) error { return WriteTextWithin(w, results, 0) }
 
-// WriteTextWithin leaves out the columns that a terminal of this width has no
-// room for; 0 is any width.
+// WriteTextWithin is like WriteText, but omits columns that do not fit in width. A width of 0 means unlimited.
 func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	heading := []string{
 		"scenario", "op", "sessions", "window", "ops/s", "p50 us", "p99 us", "p99.9 us", "max us",
@@ -62,8 +60,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	return nil
 }
 
-// Notes tells, in lines, what the table has no column for: what opening sessions took,
-// memory per session, and everything that went wrong.
+// Notes returns lines of text for results that have no column in the table: session setup time, memory per session and all errors.
 func (r *Result) Notes() string {
 	var b strings.Builder
 	if r.Interrupted {
@@ -86,7 +83,7 @@ func (r *Result) Notes() string {
 	if r.Rate > 0 {
 		fmt.Fprintf(&b, "%s: open loop of %s/s, latencies count from when each request was due\n", r.Scenario, figure.Value(r.Rate))
 	}
-	if float64(r.Unsent) > r.Rate/10 { // what a tenth of a second brings may be chance
+	if float64(r.Unsent) > r.Rate/10 { // a backlog of up to 100 ms can be chance
 		fmt.Fprintf(&b, "%s: %s requests were due and not sent at the end: the rate is more than was answered\n",
 			r.Scenario, figure.Count(float64(r.Unsent)))
 	}
@@ -99,7 +96,7 @@ func (r *Result) Notes() string {
 	return b.String()
 }
 
-// formatForeign shows the CPU of other programs, in cores.
+// formatForeign formats the CPU usage of other processes, in cores.
 func formatForeign(cores float64) string {
 	if cores < 0 {
 		return "-"

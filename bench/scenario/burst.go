@@ -9,9 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// Burst has each session get as many random keys at once as its window allows,
-// and again when all are answered. It times the first answer: a server that
-// prepares all of them before it sends one keeps its clients waiting.
+// Burst makes each session send a full window of gets for random keys, wait for all replies, and repeat. It times the first reply of
+// each burst, which exposes a server that prepares all replies before it sends any.
 func Burst() load.Scenario {
 	return load.Scenario{Name: "burst", Title: "many gets at once, first answer", Prepare: Prepare, Load: func(p load.Part) load.Load {
 		return &burst{part: p, sent: make(map[*load.Session]time.Duration)}
@@ -21,10 +20,10 @@ func Burst() load.Scenario {
 type burst struct {
 	load.Quiet
 	part load.Part
-	sent map[*load.Session]time.Duration // when each began to wait for its first answer
+	sent map[*load.Session]time.Duration // when each session started waiting for its first reply
 }
 
-// Start asks for all.
+// Start sends a burst of gets.
 func (b *burst) Start(s *load.Session) {
 	b.sent[s] = s.Now()
 	for range b.part.Window {
@@ -32,7 +31,7 @@ func (b *burst) Start(s *load.Session) {
 	}
 }
 
-// Answered times the first answer, and asks again after the last.
+// Answered records the latency of the first reply and starts a new burst after the last one.
 func (b *burst) Answered(s *load.Session, _ wire.Op, _ uint32, _ int32) {
 	if sent, first := b.sent[s]; first {
 		s.Record(wire.OpFirst, s.Now()-sent)

@@ -14,7 +14,7 @@ func TestBurstTimesTheFirstAnswerOfEach(t *testing.T) {
 	cfg.Sessions, cfg.Window, cfg.Requests = 3, 7, 700
 	r := benchtest.Run(t, cfg, Burst())
 	gets, first := r.Of(wire.OpGet), r.Of(wire.OpFirst)
-	// The measured time may begin and end within each session's burst.
+	// The measurement may start and end in the middle of each session's burst.
 	if r.Err() != nil || first.Count < 1 || gets.Count < 7*(first.Count-3) || gets.Count > 7*(first.Count+3) {
 		t.Errorf("%d gets, %d first answers; %v %+v", gets.Count, first.Count, r.Err(), r.Messages)
 	}

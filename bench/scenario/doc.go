@@ -1,9 +1,9 @@
-// Package scenario has the ready-made scenarios: steady loads on keys, nodes that come and go, watches, and the recipes lock,
-// queue and barrier. It also brings a server's tree into the state that they need, and cleans up.
+// Package scenario provides the built-in scenarios: steady loads on keys, creating and deleting nodes, watches, and the lock, queue and
+// barrier recipes. It also creates the znodes that they need and cleans up afterwards.
 //
-// What enters: what shapes a scenario, such as the share of reads. What leaves: a load.Scenario.
+// Each constructor takes the scenario's parameters, such as the percentage of reads, and returns a load.Scenario. Scenarios use only
+// the public API of package load, so each can serve as an example for a new one.
 //
-// What always holds: a scenario uses only what package load offers to any program, so each is an example for a new one. A recipe
-// checks answers by what the generator has sent and read. That can be behind the server, never ahead of it, so no recipe takes a
-// right answer for a wrong one.
+// A recipe checks replies against what the generator has sent and received. That view can lag behind the server but is never ahead of
+// it, so a recipe never reports a correct reply as wrong.
 package scenario

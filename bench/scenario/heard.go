@@ -7,8 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// WriteHeard is Write for who wants to hear of each reply to a write that counts. begin is called when the server's tree is prepared;
-// loops call hear at the same time.
+// WriteHeard is like Write, but calls onReply for each successful write after the warm-up. It calls begin once the keys are prepared.
+// Several loops may call onReply concurrently.
 func WriteHeard(begin func(), hear func(load.Reply)) load.Scenario {
 	s := Write()
 	s.Load = func(p load.Part) load.Load {
@@ -25,7 +25,7 @@ type heard struct {
 	hear func(load.Reply)
 }
 
-// Answered passes the reply on.
+// Answered passes a measured reply to onReply and then to the window.
 func (h *heard) Answered(s *load.Session, op wire.Op, key uint32, code int32) {
 	if r := s.Reply(); r.Measured && code == wire.CodeOK {
 		h.hear(r)

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// FillFrom creates the keys from one on.
+// FillFrom is like Fill, but creates only the keys numbered first and above.
 func FillFrom(first uint32) load.Scenario {
 	s := Fill()
 	s.Total = func(cfg load.Config) int64 { return int64(cfg.Keys.Count) - int64(first) }
@@ -21,15 +21,14 @@ func FillFrom(first uint32) load.Scenario {
 	return s
 }
 
-// each is a load that sends one request for each key of its share, in order.
+// each is a load that sends one request for each key in its part of the keyspace, in order.
 type each struct {
 	*load.Window
 	next, step, end uint32
 	expected        int32
 }
 
-// newEach returns a load that calls send once for each key; a refusal with the
-// code expected is no error.
+// newEach returns a load that calls send once for each key. Replies with the error code expected do not count as errors.
 func newEach(p load.Part, expected int32, send func(*load.Session, uint32)) *each {
 	e := &each{next: uint32(p.Loop), step: uint32(p.Loops), end: uint32(p.Keys), expected: expected}
 	e.Window = load.NewWindow(p.Window, func(s *load.Session) {
@@ -41,13 +40,13 @@ func newEach(p load.Part, expected int32, send func(*load.Session, uint32)) *eac
 	return e
 }
 
-// Done reports that each key had its request.
+// Done reports whether a request was sent for every key.
 func (e *each) Done() bool { return e.next >= e.end }
 
-// Expected accepts the one code that was named.
+// Expected reports whether code is the error code passed to newEach.
 func (e *each) Expected(_ wire.Op, code int32) bool { return code == e.expected && code != wire.CodeOK }
 
-// Fill creates every key of the keyspace once. None may exist yet.
+// Fill creates every key of the keyspace once. The keys must not exist yet.
 func Fill() load.Scenario {
 	dirs := func(_ context.Context, cfg load.Config) error { return MakeDirs(cfg) }
 	total := func(cfg load.Config) int64 { return int64(cfg.Keys.Count) }
@@ -63,7 +62,7 @@ func createMissing() load.Scenario {
 	}}
 }
 
-// setAll gives every key a value of this run's size.
+// setAll sets every key to a value of the configured size.
 func setAll() load.Scenario {
 	return load.Scenario{Name: "prepare", Load: func(p load.Part) load.Load {
 		return newEach(p, wire.CodeOK, (*load.Session).Set)

@@ -12,10 +12,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// What the recipes have in common: a parent that is empty at the start, and
-// sessions that are given up when an event doesn't come.
+// This file has the code that the recipes share: creating an empty parent node, and abandoning sessions whose watch event does not
+// arrive.
 
-// recipe makes a scenario of a load that has a node of its own, empty at first.
+// recipe returns a scenario for a load that works under its own parent node, which starts out empty.
 func recipe(name, title string, start func(load.Part, string) load.Load) load.Scenario {
 	parent := func(k keyspace.Keyspace) string { return k.Root + "/" + name }
 	return load.Scenario{
@@ -52,8 +52,8 @@ func recipe(name, title string, start func(load.Part, string) load.Load) load.Sc
 	}
 }
 
-// stalled gives up the sessions that wait for an event which should have come:
-// nothing has moved for as long as an answer may take.
+// stalled abandons the sessions that are waiting for a watch event if the recipe has made no progress for longer than the reply
+// timeout.
 func stalled(now, moved time.Duration, sessions []*load.Session) {
 	if len(sessions) == 0 || now-moved <= sessions[0].ReplyTimeout() {
 		return

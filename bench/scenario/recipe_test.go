@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// rig is a recipe whose requests the test answers.
+// rig runs a recipe whose replies are supplied by the test.
 type rig struct{ *load.DryRun }
 
 func newRig(t *testing.T, scenario load.Scenario, sessions int) rig {
@@ -25,13 +25,12 @@ func newRig(t *testing.T, scenario load.Scenario, sessions int) rig {
 	return rig{d}
 }
 
-// answer answers a request of a session, whatever it has outstanding.
+// answer delivers a reply to a session, regardless of its outstanding requests.
 func (r rig) answer(session int, tag uint32, code int32, record []byte) {
 	r.Answer(session, wire.OpRecipe, tag, code, record)
 }
 
-// wants says how many wrong answers there must be so far, and what the last
-// kind of them is called.
+// wants checks the number of wrong replies so far, and that their error messages include text.
 func (r rig) wants(t *testing.T, wrong int64, text string) {
 	t.Helper()
 	if count, why := r.Wrong(); count != wrong || !strings.Contains(strings.Join(why, "\n"), text) {
@@ -45,11 +44,11 @@ func TestLockNoticesWhoJumpsTheLine(t *testing.T) {
 	r.answer(0, lockCreate, wire.CodeOK, wire.AppendString(nil, parent+"lock-0000000001"))
 	r.answer(1, lockCreate, wire.CodeOK, wire.AppendString(nil, parent+"lock-0000000002"))
 	r.answer(0, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000001", "lock-0000000002"))
-	r.answer(1, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000002")) // the first has given up
+	r.answer(1, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000002")) // the first session has released the lock
 	r.wants(t, 0, "")
 	r.answer(0, lockCreate, wire.CodeOK, wire.AppendString(nil, parent+"lock-0000000003"))
 	r.answer(1, lockCreate, wire.CodeOK, wire.AppendString(nil, parent+"lock-0000000004"))
-	r.answer(1, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000004")) // the first has not
+	r.answer(1, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000004")) // the first session has not released it
 	r.wants(t, 1, errTwoHolders.Error())
 	r.answer(0, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000004"))
 	r.wants(t, 2, "does not see its own node")
@@ -63,12 +62,12 @@ func TestQueueNoticesItemsTakenTwice(t *testing.T) {
 	r.answer(0, queuePut, wire.CodeOK, wire.AppendString(nil, item))
 	r.answer(1, 7|queueDelete, wire.CodeOK, nil)
 	r.wants(t, 0, "")
-	r.answer(3, 7|queueDelete, wire.CodeNoNode, nil) // another was faster
+	r.answer(3, 7|queueDelete, wire.CodeNoNode, nil) // another session was faster
 	r.wants(t, 0, "")
-	r.answer(3, 8|queueDelete, wire.CodeOK, nil) // its put is not acknowledged yet
+	r.answer(3, 8|queueDelete, wire.CodeOK, nil) // the item's creation is not acknowledged yet
 	r.answer(1, 8|queueDelete, wire.CodeOK, nil)
 	r.wants(t, 1, errTakenTwice.Error())
-	r.Tick(time.Hour) // and never was
+	r.Tick(time.Hour) // and it is never acknowledged
 	r.wants(t, 2, errTakenTwice.Error())
 	r.answer(1, 9, wire.CodeOK, []byte("rubbish"))
 	r.wants(t, 3, "item 9 of the queue")
@@ -92,8 +91,7 @@ func TestBarrierNoticesWhoGetsThrough(t *testing.T) {
 	}
 }
 
-// Sessions that wait for an event which does not come are given up, so that the
-// run ends and says so.
+// Sessions that wait for an event that never arrives are abandoned, so that the run ends and reports the failure.
 func TestRecipesNoticeAStall(t *testing.T) {
 	for _, scenario := range []load.Scenario{Lock(), Queue(), Barrier()} {
 		r := newRig(t, scenario, 2)

@@ -9,21 +9,20 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// WatchEach leaves a watch on each key, and then, if it is to fire them, sets
-// each key and waits for all events.
+// WatchEach sets a watch on each key. If fire is true, it then writes each key and waits for all events.
 func WatchEach(fire bool) load.Scenario {
 	return load.Scenario{Name: "watches", Title: "a watch on every key", Load: func(p load.Part) load.Load {
 		return &watchLoad{part: p, fire: fire}
 	}}
 }
 
-// watchLoad goes over the keys once to watch and once to set.
+// watchLoad makes one pass over the keys to watch them and one to write them.
 type watchLoad struct {
 	load.Quiet
 	part          load.Part
 	fire          bool
 	next, watched int
-	set           int // of the keys
+	set           int // number of keys written
 	told          int
 	began         time.Duration
 }
@@ -35,7 +34,7 @@ func (w *watchLoad) Start(s *load.Session) {
 	}
 }
 
-// send watches the next key, or sets one when all are watched.
+// send watches the next key or, once all keys are watched, writes the next key.
 func (w *watchLoad) send(s *load.Session) {
 	switch {
 	case w.next < w.part.Keys:
@@ -50,8 +49,8 @@ func (w *watchLoad) send(s *load.Session) {
 	}
 }
 
-// Answered goes on. The session whose watch was the last begins to set, with
-// its window; the others have nothing more to do.
+// Answered sends the next request. The session that registered the last watch performs all the writes, using its window; the other
+// sessions send nothing more.
 func (w *watchLoad) Answered(s *load.Session, op wire.Op, _ uint32, code int32) {
 	if op == wire.OpWatch && code == wire.CodeOK {
 		if w.watched++; w.watched == w.part.Keys {
@@ -62,14 +61,14 @@ func (w *watchLoad) Answered(s *load.Session, op wire.Op, _ uint32, code int32) 
 	w.send(s)
 }
 
-// Event counts, and times the last one since the first set.
+// Event counts watch events and records the time from the first write to the last event.
 func (w *watchLoad) Event(s *load.Session, _ uint32) {
 	if w.told++; w.told == w.part.Keys {
 		s.Record(wire.OpLastEvent, s.Now()-w.began)
 	}
 }
 
-// Done reports that everything was watched, and told if it was to be.
+// Done reports whether all keys are watched and, if fire is set, all events have arrived.
 func (w *watchLoad) Done() bool {
 	return w.watched == w.part.Keys && (!w.fire || w.told == w.part.Keys)
 }

@@ -1,6 +1,4 @@
-// Package screen fits what is printed to the width of a terminal: lines are cut, tables lose columns.
+// Package screen fits output to the width of a terminal so that it does not wrap: long lines are truncated and tables drop columns.
 //
-// What enters: text, and how wide it may be; 0 is any width, as for a file. What leaves: text that doesn't wrap.
-//
-// What always holds: what goes to a file or into a pipe is whole.
+// A width of 0 means unlimited. Output to a file or a pipe is never shortened.
 package screen

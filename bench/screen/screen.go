@@ -9,16 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What is taken for a terminal that doesn't tell its size.
+// The size assumed for a terminal that does not report one.
 const usualWidth, usualHeight = 80, 24
 
-// Width is how many columns a terminal has now, 0 if out is none.
+// Width returns the current number of columns of the terminal, or 0 if out is not a terminal.
 func Width(out io.Writer) int {
 	width, _ := Size(out)
 	return width
 }
 
-// Size is how many columns and rows a terminal has now, 0 if out is none.
+// Size returns the current number of columns and rows of the terminal, or zeros if out is not a terminal.
 func Size(out io.Writer) (width, height int) {
 	f, ok := out.(interface{ Fd() uintptr })
 	if !ok || !isatty.IsTerminal(f.Fd()) {
@@ -31,7 +31,7 @@ func Size(out io.Writer) (width, height int) {
 	return int(size.Col), int(size.Row)
 }
 
-// Cut ends a line before the last column of width: a terminal may wrap once that is written.
+// Cut truncates line to width-1 characters, because a terminal may wrap when its last column is written.
 func Cut(line string, width int) string {
 	if width <= 0 {
 		return line

@@ -21,7 +21,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// TestTable: the least important columns go first, and only as many as must.
+// TestTable checks that the least important columns are dropped first, and only as many as necessary.
 func TestTable(t *testing.T) {
 	heading := []string{"name", "rate", "max", "foreign"}
 	table := Table{

@@ -9,18 +9,18 @@ import (
 	"unicode/utf8"
 )
 
-// columnGap is the space before each column.
+// columnGap is the number of spaces before each column.
 const columnGap = 2
 
-// Table is text in columns, aligned to the right.
+// Table is a text table with right-aligned columns.
 type Table struct {
-	// Rows are the heading and what is below it, all of the same length.
+	// Rows holds the header row followed by the data rows. All rows have the same length.
 	Rows [][]string
-	// Spare are the numbers of the columns that a narrow terminal can do without, the least important one first.
+	// Spare lists the indexes of the columns that may be dropped on a narrow terminal, least important first.
 	Spare []int
 }
 
-// Write writes the table without the spare columns that the width has no room for.
+// Write writes the table, dropping spare columns until it fits in width.
 func (t Table) Write(w io.Writer, width int) error {
 	var widths []int
 	total := 0
@@ -53,7 +53,7 @@ func (t Table) Write(w io.Writer, width int) error {
 	return err
 }
 
-// Columns turns the names of columns into their numbers, in the order of the names.
+// Columns returns the indexes of the named columns, in the order of names.
 func Columns(heading []string, names ...string) []int {
 	var numbers []int
 	for _, name := range names {

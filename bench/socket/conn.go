@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Conn is a socket for code that is written for a net.Conn, as that of TLS is. At first it waits, on any goroutine. After Share a poller
-// does that: a Read without anything to read returns ErrAgain, and what is written waits for Flush.
+// Conn adapts a socket to net.Conn, for crypto/tls and similar code. Initially its calls block and it can be used on any goroutine.
+// After Share, a poller does the waiting: Read returns ErrAgain if no data is available, and writes are buffered until Flush.
 type Conn struct {
 	fd       int
 	addr     *net.TCPAddr
@@ -23,19 +23,19 @@ type Conn struct {
 	out      []byte
 }
 
-// NewConn takes over what Dial has returned.
+// NewConn takes ownership of a socket returned by Dial.
 func NewConn(fd int, addr *net.TCPAddr) *Conn { return &Conn{fd: fd, addr: addr} }
 
-// FD is the socket.
+// FD returns the socket's file descriptor.
 func (c *Conn) FD() int { return c.fd }
 
-// Share leaves the waiting to a poller.
+// Share switches the connection to non-blocking operation under a poller.
 func (c *Conn) Share() { c.shared = true }
 
-// Drained says that the last Read has found nothing: the next one waits for the poller.
+// Drained reports whether the last Read found no data, in which case the caller should wait for the poller.
 func (c *Conn) Drained() bool { return c.drained }
 
-// notReady is ErrAgain in the form that tells TLS to go on later.
+// notReady wraps ErrAgain as a temporary error, so that crypto/tls allows the call to be retried.
 type notReady struct{}
 
 func (notReady) Error() string   { return ErrAgain.Error() }
@@ -83,7 +83,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 	}
 }
 
-// Flush writes what there is room for, and says whether something is left.
+// Flush writes as much buffered data as the socket accepts and reports whether any remains.
 func (c *Conn) Flush() (left bool, err error) {
 	n, err := Write(c.fd, c.out)
 	if errors.Is(err, ErrAgain) {
@@ -101,7 +101,7 @@ func (c *Conn) wait(event int16) error {
 		}
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(c.fd), Events: event}}, int(left/time.Millisecond)+1)
 		if n > 0 {
-			return nil // also of an error, which the next call tells
+			return nil // poll also signals errors; the next call returns them
 		}
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			return err
@@ -112,20 +112,20 @@ func (c *Conn) wait(event int16) error {
 // Close implements net.Conn.
 func (c *Conn) Close() error { return unix.Close(c.fd) }
 
-// LocalAddr implements net.Conn. Nobody asks.
+// LocalAddr implements net.Conn. No caller needs it, so it returns an empty address.
 func (c *Conn) LocalAddr() net.Addr { return &net.TCPAddr{} }
 
 // RemoteAddr implements net.Conn.
 func (c *Conn) RemoteAddr() net.Addr { return c.addr }
 
-// SetDeadline bounds how long calls wait, which they must not do without one.
+// SetDeadline limits how long calls block. Without a deadline, a call that would block fails immediately.
 func (c *Conn) SetDeadline(t time.Time) error {
 	c.deadline = t
 	return nil
 }
 
-// SetReadDeadline is SetDeadline.
+// SetReadDeadline is the same as SetDeadline.
 func (c *Conn) SetReadDeadline(t time.Time) error { return c.SetDeadline(t) }
 
-// SetWriteDeadline is SetDeadline.
+// SetWriteDeadline is the same as SetDeadline.
 func (c *Conn) SetWriteDeadline(t time.Time) error { return c.SetDeadline(t) }

@@ -1,8 +1,6 @@
-// Package socket waits for many sockets on one thread, reads and writes them without blocking, and tells when this process may
-// not have so many.
+// Package socket polls many sockets on one thread, reads and writes them without blocking, and checks that the open file limit allows
+// enough of them.
 //
-// What enters: addresses, sockets and bytes. What leaves: which sockets are ready, and bytes.
-//
-// What always holds: no call waits but [Poller.Wait], and that one only as long as it is told. On Linux no call tells Go's
-// scheduler that the thread is in the kernel, so whoever waits in a loop first calls [AddProcessors].
+// Only [Poller.Wait] blocks, and only up to its timeout. On Linux the system calls bypass the Go scheduler, so a goroutine that polls
+// in a loop must first call [AddProcessors].
 package socket

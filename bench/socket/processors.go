@@ -7,12 +7,11 @@ import (
 	"sync"
 )
 
-// processors makes changes of the number of Go's processors exclusive, so that
-// runs at the same time add up.
+// processors serializes changes to GOMAXPROCS, so that the adjustments of concurrent runs add up.
 var processors sync.Mutex
 
-// AddProcessors gives Go more processors, or fewer if n is negative. A thread
-// that waits in a [Poller] keeps one for itself.
+// AddProcessors raises GOMAXPROCS by n, or lowers it if n is negative. A thread that waits in a [Poller] keeps one of the scheduler's
+// Ps occupied.
 func AddProcessors(n int) {
 	processors.Lock()
 	defer processors.Unlock()

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A process that may not have so many sockets must not blame a server for it.
+// A low open file limit must be reported as such, not as a server failure.
 func TestTooManyConnectionsForThisProcess(t *testing.T) {
 	if err := EnoughFiles(1); err != nil {
 		t.Error(err)

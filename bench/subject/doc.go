@@ -1,8 +1,8 @@
-// Package subject starts and stops the servers that are measured, as processes of their own: one that runs alone, or an ensemble.
+// Package subject starts and stops the servers under test as separate processes, either standalone or as an ensemble.
 //
-// What enters: a [Subject], which knows how to configure and start one server, and a [Layout]. What leaves: addresses for clients,
-// process ids, and which server leads.
+// The caller supplies a [Subject], which configures and starts one server, and a [Layout]. The package provides the client addresses,
+// the process IDs and the current leader.
 //
-// What always holds: each subject gets the same configuration file, fresh folders, and ports of the loopback interface. A server
-// that ends while somebody waits for it ends the waiting, with an error that names its output.
+// Every subject gets the same configuration file, fresh directories and loopback ports. If a server exits while the caller is waiting
+// for it, the wait fails with an error that names the server's log file.
 package subject

@@ -37,7 +37,7 @@ func TestProcessStops(t *testing.T) {
 	}
 }
 
-// A server that dies while it is waited for must not be waited for any longer.
+// Waiting for a server stops as soon as the server exits.
 func TestTimeStartNoticesADeadServer(t *testing.T) {
 	cfg := load.DefaultConfig()
 	cfg.Servers = []string{benchtest.Nobody(t)}

@@ -12,7 +12,7 @@ import (
 func TestLeader(t *testing.T) {
 	for _, c := range []struct {
 		modes []string
-		want  string // number of the leader, or a part of the error
+		want  string // the leader's index, or a substring of the error
 	}{
 		{[]string{"follower", "leader", "follower"}, "1"},
 		{[]string{"follower", "follower", "follower"}, "no server leads"},
@@ -45,7 +45,7 @@ func TestLeader(t *testing.T) {
 	}
 }
 
-// sayMode answers each connection as srvr does.
+// serveMode responds to each connection as srvr does.
 func sayMode(l net.Listener, mode string) {
 	for {
 		c, err := l.Accept()

@@ -12,15 +12,14 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// FirstRead waits until the server answers a get of the key, and returns how
-// long that took. Refused connections and sessions are tried again at once;
-// they are what a server that is starting up answers.
+// FirstRead waits until a get of the key succeeds and returns how long that took. Refused connections and sessions are normal while a
+// server starts, so they are retried immediately.
 func FirstRead(ctx context.Context, cfg load.Config, key uint32, limit time.Duration) (time.Duration, error) {
 	const retry = 2 * time.Millisecond
 	began := time.Now()
 	ticker := time.NewTicker(retry)
 	defer ticker.Stop()
-	var why error // of the last attempt that had the time to find out
+	var why error // error of the last attempt that the time limit did not cut short
 	for {
 		err := readOnce(cfg, key, limit-time.Since(began))
 		if err == nil {
@@ -41,10 +40,9 @@ func FirstRead(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 	}
 }
 
-// readOnce makes one attempt on a connection of its own.
+// readOnce makes one attempt on a new connection.
 func readOnce(cfg load.Config, key uint32, limit time.Duration) error {
-	// A server may accept connections long before it serves them, and then
-	// serve only those that came later.
+	// A server may accept connections long before it starts serving, and then serve only the connections that arrive later.
 	const attempt = 2 * time.Second
 	limit = max(time.Millisecond, min(limit, attempt))
 	c := &client.Client{Access: cfg.Access}

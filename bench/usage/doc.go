@@ -1,7 +1,7 @@
-// Package usage reads what processes and the machine have used: CPU time, and resident memory.
+// Package usage reads the CPU time and resident memory of processes and of the machine.
 //
-// What enters: process ids. What leaves: sums since the processes began; who wants the usage of a time reads twice.
+// CPU times are totals since the process started. To measure an interval, read twice and subtract.
 //
-// What always holds: what a system can't tell is an error or said to be unknown, never 0. Only Linux tells the usage of other
-// processes.
+// A value that the operating system does not provide is reported as an error or as unknown, never as 0. The usage of other processes is
+// available only on Linux.
 package usage

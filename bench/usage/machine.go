@@ -4,7 +4,7 @@ package usage
 
 import "runtime"
 
-// MachineInfo says where a comparison ran.
+// MachineInfo describes the machine on which a comparison ran.
 type MachineInfo struct {
 	OS         string `json:"os"`
 	Arch       string `json:"arch"`
@@ -15,7 +15,7 @@ type MachineInfo struct {
 	Go         string `json:"go"`
 }
 
-// ThisMachine describes this machine as far as the system tells.
+// ThisMachine describes this machine. Fields that the operating system does not provide are left empty.
 func ThisMachine() MachineInfo {
 	m := MachineInfo{OS: runtime.GOOS, Arch: runtime.GOARCH, Processors: runtime.NumCPU(), Go: runtime.Version()}
 	m.Model, m.Kernel, m.MemoryMiB = systemInfo()

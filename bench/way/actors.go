@@ -7,16 +7,16 @@ import (
 	"slices"
 )
 
-// Names in a server's answers.
+// Names used in the admin server's responses.
 const (
-	syncActor = "sync" // writes the log, and waits for its fsyncs
-	ownLoop   = "own"  // of each actor of a kind
+	syncActor = "sync" // the actor that writes the log and waits for fsyncs
+	ownLoop   = "own"  // the loop name of an actor that runs on a dedicated loop
 )
 
-// partNames are the parts of a write's way, in their order.
+// partNames lists the stages of a write in order.
 var partNames = []string{"prep", "propose", "log", "fsync", "commit", "apply", "reply"}
 
-// between is what a server's actors have done between two answers.
+// between returns the work that a server's actors did between two samples.
 func between(before, after turns) Server {
 	s := Server{Writes: after.Writes - before.Writes}
 	each := func(us int64) float64 { return float64(us) / float64(max(s.Writes, 1)) }
@@ -39,7 +39,8 @@ func between(before, after turns) Server {
 	return s
 }
 
-// fullFirst finds the loop with the most work for each write. The busiest actor comes first, and gives its loop the name.
+// busiestLoop returns the loop with the most work per write, which is the first to saturate. actors must be sorted busiest first, so
+// that each loop is labeled with its busiest actor.
 func fullFirst(actors []Actor) (first Loop) {
 	var loops []Loop
 	for _, a := range actors {

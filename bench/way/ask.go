@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// stages is how one server tells the way of a write.
+// stages is one server's latency breakdown of a write.
 type stages struct {
 	Zxid  string           `json:"zxid"`
 	Whole bool             `json:"whole"`
@@ -20,7 +20,7 @@ type stages struct {
 	Parts map[string]int64 `json:"parts_us"`
 }
 
-// turns is what a server's actors have done so far.
+// actorStats holds the cumulative counters of a server's actors.
 type turns struct {
 	Writes int64 `json:"writes"`
 	Fsync  int64 `json:"fsync_us"`
@@ -32,14 +32,14 @@ type turns struct {
 	} `json:"actors"`
 }
 
-// answerLimit is how long a server may take. It has the answers in memory.
+// requestTimeout limits each admin request. The server responds from memory.
 const answerLimit = 10 * time.Second
 
 func ask(ctx context.Context, p *adminport.Port, path string, query url.Values, document any) error {
 	return askWithin(ctx, answerLimit, p, path, query, document)
 }
 
-// askWithin gets a document. A port that hangs holds nobody up for longer than the limit.
+// getWithin fetches a JSON document. It fails if the server does not respond within limit.
 func askWithin(ctx context.Context, limit time.Duration, p *adminport.Port, path string, query url.Values, document any) error {
 	limited, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s doesn't answer within %v", p, limit))
 	defer stop()

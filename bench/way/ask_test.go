@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// A server that accepts questions and never answers ends the asking all the same, and is named.
+// A request to a server that accepts it but never responds times out, and the error names the server.
 func TestPortThatHangs(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()

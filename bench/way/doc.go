@@ -1,7 +1,7 @@
-// Package way finds out where a server's time for a write goes: it writes, and asks the servers' HTTP ports meanwhile for the ways of the
-// median write and of the slowest ones, and for what each of their actors has done.
+// Package way produces a latency breakdown of writes. It runs a write load while polling the servers' admin ports for the stage timings
+// of the median write and the slowest writes, and for the busy time of each actor. The result is a Report.
 //
-// What comes in: the load and the ports. What goes out: a Report. What always holds: the parts of a write that its own server knows and
-// the rest, which is the network's and the generator's, add up to the latency that the generator has measured. Servers' clocks aren't
-// compared, so what another server has done for a write stands by itself.
+// The stage timings on the client's own server, plus a remainder attributed to the network and the generator, add up to the latency
+// that the generator measured. Clocks of different servers are never compared, so another server's timings for the same write are shown
+// separately.
 package way

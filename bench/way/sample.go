@@ -14,25 +14,25 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// A server remembers the ways of some thousand batches. So it is asked for a few of them all the time: for the slowest, and for some
-// around the median.
+// A server keeps the timings of only a few thousand batches. The sampler therefore polls it continuously for a few writes: the slowest
+// ones and some around the median.
 const (
 	askEvery    = 100 * time.Millisecond
 	askSlowest  = 5
 	askMedian   = 15
-	keepMedians = 1000 // of those around the median, the newest
+	keepMedians = 1000 // the most recent samples around the median are kept
 )
 
-// sampler collects writes while they are answered, and their ways.
+// sampler collects the replies to writes and fetches the stage timings of some of them.
 type sampler struct {
 	ports []*adminport.Port
 
 	mu    sync.Mutex
-	heard []load.Reply // since the servers were asked
+	heard []load.Reply // received since the last poll
 
 	medians []Write
-	slowest []Write // the slowest first
-	failed  error   // why a port gave no answer
+	slowest []Write // slowest first
+	failed  error   // the last error from an admin port
 }
 
 func (s *sampler) hear(r load.Reply) {
@@ -41,7 +41,8 @@ func (s *sampler) hear(r load.Reply) {
 	s.mu.Unlock()
 }
 
-// follow asks until ctx is done, and then once more. The end of a run cuts no question short: what was heard before it would be lost.
+// run polls until ctx is done, and then once more. The end of a run does not cancel a request in flight, because the replies that it
+// covers would be lost.
 func (s *sampler) follow(ctx context.Context) {
 	asking := context.WithoutCancel(ctx)
 	ticker := time.NewTicker(askEvery)
@@ -85,7 +86,7 @@ func (s *sampler) ask(ctx context.Context) {
 	s.medians = s.medians[max(0, len(s.medians)-keepMedians):]
 }
 
-// ways asks all servers for what they know of some writes.
+// fetchTimings queries all servers for the stage timings of the given writes.
 func (s *sampler) ways(ctx context.Context, asked []load.Reply) []Write {
 	writes, zxids := make([]Write, len(asked)), make([]string, len(asked))
 	for i, r := range asked {
@@ -112,7 +113,7 @@ func (s *sampler) ways(ctx context.Context, asked []load.Reply) []Write {
 	return writes
 }
 
-// median is the known write whose latency is nearest to a value.
+// median returns the sampled write whose latency is closest to us microseconds.
 func (s *sampler) median(us float64) (nearest *Write) {
 	all := slices.Concat(s.medians, s.slowest)
 	off := func(w *Write) float64 { return max(us-float64(w.LatencyUS), float64(w.LatencyUS)-us) }

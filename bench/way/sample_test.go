@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// A run that ends while a server is being asked keeps what was heard before.
+// A run that ends during an admin request keeps the replies that it had already recorded.
 func TestEndOfARunCutsNoQuestionShort(t *testing.T) {
 	t.Parallel()
 	ctx, end := context.WithCancel(t.Context())

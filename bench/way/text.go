@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 )
 
-// WriteText writes the report for a person whose terminal is that wide; 0 is any width.
+// WriteText writes the report as text for a terminal of the given width. A width of 0 means unlimited.
 func (r *Report) WriteText(w io.Writer, width int) error {
 	if err := load.WriteTextWithin(w, []*load.Result{r.Result}, width); err != nil {
 		return err
@@ -32,7 +32,7 @@ func (r *Report) WriteText(w io.Writer, width int) error {
 	return nil
 }
 
-// ways has a column for each write, and a row for each part of its way.
+// stageTable returns a table with a column for each write and a row for each stage.
 func (r *Report) ways() screen.Table {
 	writes := slices.Concat([]Write{r.Median}, r.Slowest)
 	heading := []string{"", "median"}
@@ -61,7 +61,8 @@ func (r *Report) ways() screen.Table {
 	return t
 }
 
-// elsewhere adds what a server has done for writes of other servers' clients. By which clock that was nobody can tell.
+// addRemoteStages adds a server's timings for writes that clients sent to another server. They come from a different clock, so they
+// cannot be aligned with the other rows.
 func (r *Report) elsewhere(s Server, row func(name string, value func(*Write) string)) {
 	of := func(w *Write) *Stages {
 		i := slices.IndexFunc(w.Servers, func(at Stages) bool { return at.Admin == s.Admin && !at.Own })
@@ -74,7 +75,7 @@ func (r *Report) elsewhere(s Server, row func(name string, value func(*Write) st
 		return
 	}
 	row(s.name(), func(*Write) string { return "" })
-	for _, part := range partNames[1 : len(partNames)-1] { // it has neither read the request nor replied
+	for _, part := range partNames[1 : len(partNames)-1] { // this server neither read the request nor sent the reply
 		row(part, func(w *Write) string {
 			if at := of(w); at != nil {
 				return figure.Count(float64(at.PartsUS[part]))
@@ -92,7 +93,7 @@ func (s *Server) name() string {
 	return address
 }
 
-// writeText tells what the actors of a server have done.
+// writeText writes the busy time of a server's actors.
 func (s *Server) writeText(w io.Writer, width int) error {
 	if _, err := fmt.Fprintf(w, "\nWork for a write, %s:\n", s.name()); err != nil {
 		return err
@@ -118,5 +119,5 @@ func (s *Server) writeText(w io.Writer, width int) error {
 	return err
 }
 
-// leastShown leaves out actors that hardly do anything.
+// minShown is the busy time per write, in microseconds, below which an actor is omitted.
 const leastShown = 0.01

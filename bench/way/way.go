@@ -15,31 +15,32 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// Report is where the time of writes has gone. Times are microseconds.
+// Report is the latency breakdown of a run. Times are in microseconds.
 type Report struct {
 	Result  *load.Result `json:"result"`
-	Median  Write        `json:"median"`  // the known one nearest to the median latency
-	Slowest []Write      `json:"slowest"` // the slowest first
+	Median  Write        `json:"median"`  // the sampled write closest to the median latency
+	Slowest []Write      `json:"slowest"` // slowest first
 	Servers []Server     `json:"servers"`
 }
 
-// Write is one write as the generator and the servers have seen it.
+// Write holds the timings of one write, as measured by the generator and by the servers.
 type Write struct {
 	Zxid      string   `json:"zxid"`
 	LatencyUS int64    `json:"latency_us"`
-	RestUS    int64    `json:"rest_us"` // what its own server knows nothing of: network and generator
+	RestUS    int64    `json:"rest_us"` // time outside the client's server: network and generator
 	Servers   []Stages `json:"servers"`
 }
 
-// Stages is what one server has done for a write.
+// Stages holds one server's stage timings for a write.
 type Stages struct {
-	Admin   string           `json:"admin"` // the server's HTTP port
-	Own     bool             `json:"own"`   // the client was connected to it
+	Admin   string           `json:"admin"` // the server's admin address
+	Own     bool             `json:"own"`   // the client was connected to this server
 	TotalUS int64            `json:"total_us"`
 	PartsUS map[string]int64 `json:"parts_us"`
 }
 
-// own is the server that has answered; nil: it wasn't asked, or knows nothing of the write any more.
+// own returns the timings from the server that replied to the client. It returns nil if that server was not queried or no longer has
+// them.
 func (w *Write) own() *Stages {
 	if i := slices.IndexFunc(w.Servers, func(s Stages) bool { return s.Own }); i >= 0 {
 		return &w.Servers[i]
@@ -47,25 +48,25 @@ func (w *Write) own() *Stages {
 	return nil
 }
 
-// Server is what the actors of one server have done for the load.
+// Server holds the work that one server's actors did during the run.
 type Server struct {
 	Admin   string  `json:"admin"`
 	Leader  bool    `json:"leader"`
-	Writes  int64   `json:"writes"`             // that it has applied meanwhile
-	FsyncUS float64 `json:"fsync_us_per_write"` // for which its log has waited
-	Actors  []Actor `json:"actors"`             // the busiest first
+	Writes  int64   `json:"writes"`             // writes applied during the run
+	FsyncUS float64 `json:"fsync_us_per_write"` // time that the log spent waiting for fsyncs
+	Actors  []Actor `json:"actors"`             // busiest first
 	First   Loop    `json:"full_first"`
 }
 
-// Actor is a kind of actor. An fsync is no work of the one that waits for it.
+// Actor holds the busy time of one kind of actor. Time spent waiting for an fsync is excluded.
 type Actor struct {
 	Name       string  `json:"actor"`
 	Loop       string  `json:"loop"`
 	USPerWrite float64 `json:"us_per_write"`
-	loops      int     // that share this
+	loops      int     // number of loops that share this work
 }
 
-// Loop is one that would be always busy at a rate of writes; Actor takes most of it.
+// Loop describes an actor loop that would saturate at PerSecond writes per second. Actor is its busiest actor.
 type Loop struct {
 	Actor      string  `json:"actor"`
 	Name       string  `json:"loop"`
@@ -73,11 +74,11 @@ type Loop struct {
 	PerSecond  float64 `json:"writes_per_second"`
 }
 
-// Run writes as cfg says, and asks the servers' ports. The error is for what made the report impossible.
+// Run runs the write load that cfg specifies while polling the admin ports. It returns an error only if no report could be produced.
 func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report, error) {
 	s := &sampler{ports: ports}
 	before := make([]turns, len(ports))
-	for i, port := range ports { // before anything is written: is it a server that can tell?
+	for i, port := range ports { // check that each server provides timings before writing anything
 		var err error
 		if before[i], err = askTurns(ctx, port); err != nil {
 			return nil, err

@@ -20,7 +20,7 @@ func turnsOf(t *testing.T, text string) (s turns) {
 	return s
 }
 
-// What shares a loop adds up, connections share several, and waiting for the disk is no work.
+// Actors that share a loop add up, the connections' time is divided among their loops, and waiting for the disk does not count as work.
 func TestLoopThatIsFullFirst(t *testing.T) {
 	before := turnsOf(t, `{"writes": 100, "fsync_us": 1000, "actors": [{"actor": "prep", "loop": "stages", "loops": 1, "busy_us": 500}]}`)
 	after := turnsOf(t, `{"writes": 200, "fsync_us": 9000, "actors": [
@@ -38,7 +38,7 @@ func TestLoopThatIsFullFirst(t *testing.T) {
 	}
 }
 
-// On a narrow terminal the median and the slowest write stay.
+// On a narrow terminal the columns of the median write and the slowest write are kept.
 func TestTextOnANarrowTerminal(t *testing.T) {
 	parts := map[string]int64{"prep": 10, "propose": 1, "log": 20, "fsync": 4000, "commit": 5, "apply": 6, "reply": 7}
 	write := func(latency int64) Write {

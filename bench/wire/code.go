@@ -2,7 +2,7 @@ package wire
 
 import "fmt"
 
-// Error codes of the protocol that the generator has to tell apart.
+// Protocol error codes that the generator needs to distinguish.
 const (
 	CodeOK             = 0
 	CodeNoNode         = -101
@@ -10,7 +10,7 @@ const (
 	CodeSessionExpired = -112
 )
 
-// codeNames names the codes that a load can provoke.
+// codeNames maps the error codes that a load can cause to their names.
 var codeNames = map[int32]string{
 	-1: "SystemError", -2: "RuntimeInconsistency", -4: "ConnectionLoss", -5: "MarshallingError",
 	-6: "Unimplemented", -7: "OperationTimeout", -8: "BadArguments", -101: "NoNode", -102: "NoAuth",
@@ -19,7 +19,7 @@ var codeNames = map[int32]string{
 	-127: "ThrottledOp",
 }
 
-// CodeName returns "NoNode (-101)" and the like.
+// CodeName returns the name and number of an error code, such as "NoNode (-101)".
 func CodeName(code int32) string {
 	if name, ok := codeNames[code]; ok {
 		return fmt.Sprintf("%s (%d)", name, code)

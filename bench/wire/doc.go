@@ -1,10 +1,7 @@
-// Package wire has the part of ZooKeeper's client protocol that the generator speaks: the frames of its requests, the checks of
-// their answers, and what it means when a session can't be opened.
+// Package wire implements the part of ZooKeeper's client protocol that the generator uses: it encodes requests, checks replies and
+// diagnoses why a session could not be opened.
 //
-// What enters: a kind of request and the bytes that have arrived. What leaves: frames, and answers that are told to be right or
-// wrong.
-//
-// What always holds: these frames are written here and not with messages/jute, because the generator must also check a server
-// that shares its bugs with that package. Each check knows what was asked for, which a general decoder does not. A length that a
-// server announces is compared with a limit before anybody waits for so many bytes.
+// It deliberately does not use messages/jute, because the generator must be able to check a server that has the same bugs as that
+// package. Each check also knows the request, which a general decoder does not. Frame lengths are checked against a limit before the
+// frame is read.
 package wire

@@ -2,7 +2,7 @@ package wire
 
 import "fmt"
 
-// Types of a watch event: what has happened to the node.
+// Watch event types.
 const (
 	EventCreated         = 1
 	EventDeleted         = 2
@@ -10,10 +10,10 @@ const (
 	EventChildrenChanged = 4
 )
 
-// EventStateConnected is the state of the session in an event about a node.
+// EventStateConnected is the session state in a node event.
 const EventStateConnected = 3
 
-// ParseEvent splits the record of a watch event.
+// ParseEvent decodes the record of a watch event.
 func ParseEvent(record []byte) (kind, state int32, path []byte, err error) {
 	const fixed = 4 + 4 + 4
 	if len(record) < fixed || len(record) != fixed+int(be.Uint32(record[8:])) {

@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	// XidPing is what a server puts into the answer of every ping.
+	// XidPing is the xid of every reply to a ping.
 	XidPing = -2
-	// XidWatch marks a watch event, which no request asked for.
+	// XidWatch is the xid of a watch event, which is not a reply to any request.
 	XidWatch = -1
-	// ReplyHeaderBytes is xid, zxid and error code.
+	// ReplyHeaderBytes is the size of a reply header: xid, zxid and error code.
 	ReplyHeaderBytes = 16
 	// StatBytes is the fixed length of a Stat record.
 	StatBytes = 68
-	// StatDataLengthOffset is where a Stat holds the length of the data.
+	// StatDataLengthOffset is the offset of the data length in a Stat.
 	StatDataLengthOffset = 52
-	// StatChildrenOffset is where it holds the number of children.
+	// StatChildrenOffset is the offset of the number of children in a Stat.
 	StatChildrenOffset = 56
-	// frameBytesMax bounds what a server may announce. It is far above any
-	// server's own limit, so a larger length means that the stream is garbage.
+	// frameBytesMax is the maximum accepted frame length. It is far above any server's own limit, so a larger length means that the stream
+	// is corrupt.
 	frameBytesMax = 64 << 20
 	// passwordBytes is the length of a session's password.
 	passwordBytes = 16
@@ -28,8 +28,8 @@ const (
 
 var be = binary.BigEndian
 
-// BeginFrame appends room for the length and a request header. The caller
-// appends the record and calls EndFrame with the offset returned.
+// BeginFrame appends a placeholder for the length, and a request header. The caller appends the record and calls EndFrame with the
+// returned offset.
 func BeginFrame(b []byte, xid int32, op Op) (frame []byte, start int) {
 	start = len(b)
 	b = append(b, 0, 0, 0, 0)
@@ -38,13 +38,13 @@ func BeginFrame(b []byte, xid int32, op Op) (frame []byte, start int) {
 	return b, start
 }
 
-// EndFrame writes the length of the frame that began at start.
+// EndFrame fills in the length of the frame at offset start.
 func EndFrame(b []byte, start int) []byte {
 	be.PutUint32(b[start:], uint32(len(b)-start-4))
 	return b
 }
 
-// OpenACL is the encoded list with one entry: anyone may do anything.
+// OpenACL is the encoded ACL that grants all permissions to world:anyone.
 var OpenACL = func() []byte {
 	b := be.AppendUint32(nil, 1)
 	b = be.AppendUint32(b, 31)
@@ -52,20 +52,20 @@ var OpenACL = func() []byte {
 	return AppendString(b, "anyone")
 }()
 
-// AppendString appends a length and the text.
+// AppendString appends a length-prefixed string.
 func AppendString(b []byte, s string) []byte {
 	b = be.AppendUint32(b, uint32(len(s)))
 	return append(b, s...)
 }
 
-// ReplyHeader is the part that every answer has.
+// ReplyHeader is the header of every reply.
 type ReplyHeader struct {
 	Xid  int32
 	Zxid int64
 	Code int32
 }
 
-// ParseReplyHeader splits an answer into header and record.
+// ParseReplyHeader splits a reply into its header and its record.
 func ParseReplyHeader(body []byte) (ReplyHeader, []byte, error) {
 	if len(body) < ReplyHeaderBytes {
 		return ReplyHeader{}, nil, fmt.Errorf("answer has %d bytes, want at least %d", len(body), ReplyHeaderBytes)
@@ -77,7 +77,7 @@ func ParseReplyHeader(body []byte) (ReplyHeader, []byte, error) {
 	}, body[ReplyHeaderBytes:], nil
 }
 
-// ReadFrame waits for one frame and returns its body, in buf if that has room.
+// ReadFrame reads one frame and returns its body, reusing buf if it is large enough.
 func ReadFrame(r io.Reader, buf []byte) ([]byte, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -95,9 +95,8 @@ func ReadFrame(r io.Reader, buf []byte) ([]byte, error) {
 	return buf, err
 }
 
-// NextFrame returns the first complete frame's body in b and the rest. When the
-// frame is not complete, need is the number of bytes it takes in all (4 when
-// even its length is missing).
+// NextFrame returns the body of the first frame in b and the remaining bytes. If the frame is incomplete, need is its total size, or 4
+// if the length prefix itself is incomplete.
 func NextFrame(b []byte) (body, rest []byte, need int, err error) {
 	if len(b) < 4 {
 		return nil, b, 4, nil
@@ -113,7 +112,7 @@ func NextFrame(b []byte) (body, rest []byte, need int, err error) {
 	return b[4:end], b[end:], 0, nil
 }
 
-// AppendMultiHeader appends what precedes each operation of a multi, and ends it.
+// AppendMultiHeader appends the header that precedes each operation of a multi or, if done is true, terminates the multi.
 func AppendMultiHeader(b []byte, code int32, done bool) []byte {
 	b = be.AppendUint32(b, uint32(code))
 	if done {

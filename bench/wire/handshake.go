@@ -5,42 +5,40 @@ import (
 	"fmt"
 )
 
-// ErrWrongAnswer says that a server broke the protocol or told something untrue.
+// ErrWrongAnswer indicates that a server violated the protocol or returned incorrect data.
 var ErrWrongAnswer = errors.New("wrong answer")
 
-// ErrRefusedSession is the server's way to say that a session has expired.
+// ErrRefusedSession indicates that the server refused the session, which is how it reports that a session has expired.
 var ErrRefusedSession = errors.New("the server refused the session")
 
-// AppendConnectRequest appends the frame that asks for a new session. The timeout is
-// in milliseconds.
+// AppendConnectRequest appends the frame that requests a new session. The timeout is in milliseconds.
 func AppendConnectRequest(b []byte, timeoutMS int32) []byte {
 	return AppendReconnectRequest(b, timeoutMS, 0, ConnectResponse{})
 }
 
-// AppendReconnectRequest appends the frame that asks for an earlier session on a new
-// connection. A server that has not seen the zxid yet has to refuse it.
+// AppendReconnectRequest appends the frame that resumes a session on a new connection. A server that has not seen zxid yet must refuse
+// it.
 func AppendReconnectRequest(b []byte, timeoutMS int32, zxid int64, session ConnectResponse) []byte {
 	start := len(b)
 	b = append(b, 0, 0, 0, 0)
 	b = be.AppendUint32(b, 0) // protocol version
 	b = be.AppendUint64(b, uint64(zxid))
 	b = be.AppendUint32(b, uint32(timeoutMS))
-	b = be.AppendUint64(b, uint64(session.SessionID)) // 0 for a new one
+	b = be.AppendUint64(b, uint64(session.SessionID)) // 0 for a new session
 	b = be.AppendUint32(b, passwordBytes)
 	b = append(b, session.password[:]...)
-	b = append(b, 0) // not for a read-only server
+	b = append(b, 0) // do not accept a read-only server
 	return EndFrame(b, start)
 }
 
-// ConnectResponse is what the generator needs of the answer to the handshake.
+// ConnectResponse holds the fields of the handshake reply that the generator needs.
 type ConnectResponse struct {
 	TimeoutMS int32
 	SessionID int64
 	password  [passwordBytes]byte
 }
 
-// ParseConnectResponse reads the answer to the handshake. A timeout of 0 is the
-// server's way to refuse a session.
+// ParseConnectResponse decodes the handshake reply. A timeout of 0 means that the server refused the session.
 func ParseConnectResponse(body []byte) (ConnectResponse, error) {
 	const fixed = 4 + 4 + 8 + 4
 	if len(body) < fixed {
@@ -54,8 +52,7 @@ func ParseConnectResponse(body []byte) (ConnectResponse, error) {
 	return c, nil
 }
 
-// Greeting is the frame with which a server that keeps no sessions answers the
-// handshake.
+// Greeting returns a fixed handshake reply, for servers that do not track sessions.
 func Greeting() []byte {
 	b := be.AppendUint32(nil, 4+4+8+4+passwordBytes+1)
 	b = be.AppendUint32(b, 0)

@@ -2,15 +2,13 @@ package wire
 
 import "fmt"
 
-// Op is a kind of request that the generator sends and accounts for.
+// Op is a type of request or event that the generator measures.
 type Op uint8
 
-// The kinds of request. OpConnect stands for the handshake that opens a
-// session; OpEcho is a frame for an echo server, which returns it unchanged;
-// OpWatch is a get that leaves a watch, OpEvent the event that this fires and
-// OpLastEvent the last of those that one write fired; OpFirst the first of the
-// answers to many requests sent at once; OpRecipe is any request of
-// a recipe, and the kinds after it are what recipes time.
+// The operation types. OpConnect is the handshake that opens a session. OpEcho is a frame that an echo server returns unchanged.
+// OpWatch is a get that sets a watch, OpEvent is the resulting event, and OpLastEvent is the last of the events that one write
+// triggered. OpFirst is the first reply to a burst of requests. OpRecipe is any request sent by a recipe. OpHandOver, OpTake and
+// OpBarrier are intervals that the recipes time.
 const (
 	OpGet Op = iota
 	OpSet
@@ -34,11 +32,11 @@ const (
 	OpBarrier
 	OpFirst
 
-	OpCount // how many kinds there are
+	OpCount // the number of operation types
 )
 
-// opNames and opCodes are indexed by Op. The codes are the protocol's opcodes;
-// OpConnect has none, since the handshake has no request header, nor have events.
+// opNames and opCodes are indexed by Op. The codes are the protocol's opcodes. Events have no opcode, and neither does OpConnect,
+// because the handshake has no request header.
 var (
 	opNames = [OpCount]string{"get", "set", "create", "delete", "ping", "connect", "close", "echo", "sync", "watch", "event", "last event",
 		"exists", "list", "multi", "create sequential", "request", "hand-over", "take", "barrier", "first answer"}
@@ -53,11 +51,10 @@ func (o Op) String() string {
 	return opNames[o]
 }
 
-// Code is the protocol's opcode, 0 for what has none.
+// Code returns the protocol opcode, or 0 if the operation has none.
 func (o Op) Code() int32 { return opCodes[o] }
 
-// Answered says that this kind stands for an answer, and not for an event or for
-// what a load times by itself.
+// Answered reports whether the operation represents a reply, as opposed to a watch event or an interval that a load times itself.
 func (o Op) Answered() bool {
 	switch o {
 	case OpEvent, OpLastEvent, OpHandOver, OpTake, OpBarrier, OpFirst:

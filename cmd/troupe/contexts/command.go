@@ -34,7 +34,7 @@ const example = `  troupe context add prod --server zk1:2281,zk2:2281,zk3:2281 -
   troupe context
   troupe context use --none`
 
-// New makes the command.
+// New returns the `troupe context` command.
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "context", Short: "Names for ensembles: list, choose and change them", Long: long, Example: example, Args: cobra.NoArgs,
@@ -46,10 +46,10 @@ func New() *cobra.Command {
 	return c
 }
 
-// access finds the contexts for a command that connects to nobody.
+// access returns connection flags that are used only to read and change contexts, not to connect.
 func access() *connect.Flags { return connect.Add(pflag.NewFlagSet("", pflag.ContinueOnError), nil) }
 
-// row is a context in the list.
+// row is one entry of the context list.
 type row struct {
 	Name      string `json:"name"`
 	Current   bool   `json:"current"`
@@ -130,7 +130,7 @@ func table(out io.Writer, rows []row) error {
 		}
 		fmt.Fprintf(w, "%s %s\t%s\t%s\n", mark, messages.Printable(r.Name), messages.Printable(r.Server), strings.Join(about, ", "))
 	}
-	_ = w.Flush() // a Builder takes everything
+	_ = w.Flush() // writing to a strings.Builder cannot fail
 	for line := range strings.Lines(text.String()) {
 		if _, err := fmt.Fprintln(out, strings.TrimRight(line, " \n")); err != nil {
 			return err
@@ -139,7 +139,7 @@ func table(out io.Writer, rows []row) error {
 	return nil
 }
 
-// oneName takes the name of a context that is there, and proposes those to the shell.
+// oneName adds shell completion of existing context names to a command that takes one name.
 func oneName(c *cobra.Command) *cobra.Command {
 	c.ValidArgsFunction = func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
@@ -241,7 +241,7 @@ func editCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f := access()
 		return f.Change(func(t *profile.Text) error {
-			draft, err := os.CreateTemp("", "troupe-contexts-*") // readable by its owner alone
+			draft, err := os.CreateTemp("", "troupe-contexts-*") // readable only by its owner
 			if err != nil {
 				return err
 			}

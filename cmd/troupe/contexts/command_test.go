@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestContextCommand goes through what a person does with contexts, and looks at all that is printed.
+// TestContextCommand runs a typical sequence of context commands and checks all their output.
 func TestContextCommand(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	for _, name := range []string{"TROUPE_CONTEXT", "TROUPE_PROFILE", "TROUPE_SERVER"} {

@@ -1,3 +1,3 @@
-// Package contexts is the command `troupe context`: it lists, chooses and changes the names that a person has given ensembles. All other
-// commands find them by server/connect. It never prints a password.
+// Package contexts implements `troupe context`, which lists, selects and edits named connection settings for ensembles. All other
+// commands read contexts through server/connect. The command never prints a password.
 package contexts

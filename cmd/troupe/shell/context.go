@@ -28,10 +28,10 @@ func (s *Shell) contextCommand() *commands.Command {
 	}
 }
 
-// contextRow is a context in the list.
+// contextRow is one entry of the context list.
 type contextRow struct {
 	Name string `json:"name"`
-	Here bool   `json:"here"` // the session is with it
+	Here bool   `json:"here"` // the session is in this context
 }
 
 func (s *Shell) listContexts(env *commands.Env) error {
@@ -55,7 +55,8 @@ func (s *Shell) listContexts(env *commands.Env) error {
 	})
 }
 
-// other finds the way to another context. ask allows questions for passwords, for which the terminal must be as it was.
+// other returns the connection settings of another context. If ask is true it may prompt for passwords, so the terminal's original mode
+// is restored meanwhile.
 func (s *Shell) other(name string, ask bool) (*connect.Connection, error) {
 	if s.opts.Other == nil {
 		return nil, errors.New("no contexts are known here")
@@ -67,7 +68,7 @@ func (s *Shell) other(name string, ask bool) (*connect.Connection, error) {
 	return s.opts.Other(name, ask)
 }
 
-// enter opens a session in another context. The old one stays if that fails.
+// enter opens a session in another context. If that fails, the old session stays open.
 func (s *Shell) enter(ctx context.Context, name string) error {
 	to, err := s.other(name, true)
 	if err != nil {
@@ -96,13 +97,13 @@ func (s *Shell) enter(ctx context.Context, name string) error {
 	return nil
 }
 
-// leaves tells whether a connection string leads to none of the servers of the context: then its name would be a lie.
+// leaves reports whether servers includes none of the context's servers, in which case the context's name no longer applies.
 func (s *Shell) leaves(servers []string) bool {
 	own, _, err := client.ParseServers(s.opts.Servers)
 	return err != nil || !slices.ContainsFunc(servers, func(server string) bool { return slices.Contains(own, server) })
 }
 
-// beforeWrite hears of each request that changes something.
+// beforeWrite is called before each write request.
 func (s *Shell) beforeWrite(op messages.OpCode) error {
 	if err := s.opts.Context.BeforeWrite(op); err != nil {
 		return err
@@ -111,13 +112,13 @@ func (s *Shell) beforeWrite(op messages.OpCode) error {
 	return nil
 }
 
-// tellWhere says after a change in which context it was made, if that isn't plain from the prompt or from the command itself.
+// tellWhere prints the context in which a change was made, unless the prompt or the command line already shows it.
 func (s *Shell) tellWhere() {
 	of := s.opts.Context
 	if !s.changed.Swap(false) || s.interactive || s.opts.Quiet || s.told || of.Name == "" || !of.Current && !s.opts.Terminal {
 		return
 	}
-	s.told = true // a script says it once
+	s.told = true // print it only once per script
 	which := ""
 	if of.Current {
 		which = ", the current context"
@@ -126,7 +127,7 @@ func (s *Shell) tellWhere() {
 	fmt.Fprintf(s.opts.Err, "  in %s%s\n", messages.Printable(of.Name), which)
 }
 
-// newHTTP makes the client for the servers' commands over HTTP.
+// newHTTP returns the HTTP client for admin requests.
 func (s *Shell) newHTTP() *http.Client {
 	return s.opts.Context.Guard(connect.NewHTTP(s.opts.TLS, s.credentials), nil)
 }

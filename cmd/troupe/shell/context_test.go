@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// known are contexts of one server, as a person has them.
+// known returns a set of contexts for one server.
 func known(addr string) (first connect.Context, other func(string, bool) (*connect.Connection, error)) {
 	all := map[string]connect.Connection{
 		"prod": {Servers: addr, Context: connect.Context{Name: "prod", Protected: true}},
@@ -26,7 +26,7 @@ func known(addr string) (first connect.Context, other func(string, bool) (*conne
 	}
 }
 
-// TestPromptTellsWhere: after each command a person sees in which ensemble and at which node the next one will act.
+// TestPromptShowsContextAndPath checks that the prompt always shows the ensemble and the node that the next command will act on.
 func TestPromptTellsWhere(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	first, other := known(addr)
@@ -57,7 +57,7 @@ func TestPromptTellsWhere(t *testing.T) {
 		{"cd test:/", "test /> ", ""},
 		{"context look", "look (readonly) /> ", ""},
 		{"set test c", "look (readonly) /> ", "Nothing was changed: the context look is for reading only"},
-		{"connect " + addr + "/test", "look (readonly) /> ", ""}, // the same ensemble, which still isn't to be changed
+		{"connect " + addr + "/test", "look (readonly) /> ", ""}, // the same ensemble, so it is still read-only
 		{"set x c", "look (readonly) /> ", "Nothing was changed"},
 		{"close", "look (CLOSED) /> ", ""},
 	} {
@@ -73,7 +73,7 @@ func TestPromptTellsWhere(t *testing.T) {
 	}
 }
 
-// TestNothingRunsAtTheWrongPlace: of pasted lines those behind a cd that fails are dropped.
+// TestFailedCdDropsPastedLines checks that pasted lines after a failed cd are not run.
 func TestNothingRunsAtTheWrongPlace(t *testing.T) {
 	out := &output{}
 	s := New(Options{Servers: shelltest.StartServer(t), Out: out, Err: out})
@@ -94,7 +94,7 @@ func TestNothingRunsAtTheWrongPlace(t *testing.T) {
 	}
 }
 
-// TestChangesTellTheContext: who changes something in a context that the command doesn't name hears of it, once in a script.
+// TestChangesReportContext checks that a change in an implicitly selected context prints the context's name, once per script.
 func TestChangesTellTheContext(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	current := connect.Context{Name: "prod", Current: true}
@@ -119,7 +119,7 @@ func TestChangesTellTheContext(t *testing.T) {
 	}
 }
 
-// TestOtherEnsembles: a command reaches nodes of another context, whose protection counts there.
+// TestOtherEnsembles checks that a command can reach nodes in another context, and that the other context's protection applies.
 func TestOtherEnsembles(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	_, other := known(addr)

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// silence is how long a server may take to answer before the shell looks whether its port speaks HTTP. Such a port waits for the rest of
-// what it takes for a request, where one for clients answers at once.
+// httpProbeDelay is how long the shell waits for a server's reply before it checks whether the port speaks HTTP. An HTTP server keeps
+// waiting for the rest of what it takes to be a request, whereas a client port replies immediately.
 const silence = 500 * time.Millisecond
 
-// allSpeakHTTP tells whether each of the servers answers a request of HTTP.
+// allSpeakHTTP reports whether every server responds to an HTTP request.
 func allSpeakHTTP(ctx context.Context, servers []string) bool {
 	for _, address := range servers {
 		if !speaksHTTP(ctx, address) {

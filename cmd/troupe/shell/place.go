@@ -9,9 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// place is the node that relative paths begin at. Only a person at the prompt has one: a script whose cd failed would go on elsewhere.
+// place is the current node, against which relative paths are resolved. Only an interactive shell has one, because a script whose cd
+// failed would continue at the wrong node.
 type place struct {
-	dir, before string // "": the root
+	dir, before string // "" means the root
 }
 
 func (p place) String() string {

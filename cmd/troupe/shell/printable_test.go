@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 )
 
-// TestOthersTextOnTerminal: what somebody else has written into nodes acts on no terminal, reaches programs as it is, and stays on the
-// line of its path. The script begins with a byte order mark, as editors on Windows write it.
+// TestUntrustedTextOnTerminal checks that node contents cannot control a terminal, reach pipes unchanged, and never split a path across
+// lines. The script starts with a byte order mark, as Windows editors write it.
 func TestOthersTextOnTerminal(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	script := "\ufeffcreate /a\u202e\u2028b 'user\x1b[2K\u009b1Aok\r\x07'\n" + "get /a\u202e\u2028b\n" + "ls -R /a\u202e\u2028b\n" +
@@ -37,7 +37,7 @@ func TestOthersTextOnTerminal(t *testing.T) {
 	}
 }
 
-// TestLostOutputIsAnError: a result that is redirected to a full disk must not pass for one that was written.
+// TestLostOutputIsAnError checks that a command fails if its output cannot be written, for example to a full disk.
 func TestLostOutputIsAnError(t *testing.T) {
 	var complaints strings.Builder
 	s := New(Options{Servers: shelltest.StartServer(t), Out: fullDisk{}, Err: &complaints})

@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// morePrompt asks for the rest of a command whose quote is open.
+// morePrompt is the continuation prompt for a command with an open quote.
 const morePrompt = "...> "
 
-// prompt tells where a command would act: in a context by its name, in its colour, else as zkCli does, with the server. The place and
-// whatever is wrong with the connection stand behind that.
+// prompt returns a prompt that shows where commands will act: the context's name in its color or, without a context, the server address
+// as in zkCli. It also shows any connection problem and the current node.
 func (s *Shell) prompt() terminal.Prompt {
 	state := s.state()
 	of := s.opts.Context
@@ -50,7 +50,7 @@ func (s *Shell) prompt() terminal.Prompt {
 
 const connected = "CONNECTED"
 
-// state is that of the session, in zkCli's words.
+// state returns the session state, using zkCli's names.
 func (s *Shell) state() string {
 	if s.client == nil {
 		return "CLOSED"

@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	// completeWait is how long a completion may ask the server: a person waits for it with a finger on the key.
+	// completionTimeout limits how long completion waits for the server, because the user is waiting too.
 	completeWait = time.Second
-	// mostProposed is how many of a node's children are proposed. The server is never asked for all of a million.
+	// maxProposals is the maximum number of children offered as completions, so that a huge child list is never fetched in full.
 	mostProposed = 100
 )
 
-// proposal is a word that the person may have begun.
+// proposal is a completion candidate.
 type proposal struct {
 	text   string
 	about  string
-	goesOn bool // more may follow within the word: there is something below a node, or in a folder
+	goesOn bool // the word can continue: the node has children, or the file is a directory
 }
 
-// proposals are what fits the beginning of a word.
+// proposals holds the candidates that match a prefix.
 type proposals struct {
 	list []proposal
-	more string // a sentence about what the list leaves out; "" if it is complete
+	more string // a sentence about omitted candidates; "" if the list is complete
 }
 
 func plainProposals(texts []string) (p proposals) {
@@ -42,11 +42,11 @@ func plainProposals(texts []string) (p proposals) {
 	return p
 }
 
-// propose finds what a word may become that begins so and stands behind the others of a command, the verb first.
+// propose returns the completions of word, given the preceding words of the command, starting with its name.
 func (s *Shell) propose(ctx context.Context, words []commands.Word, word string) proposals {
 	p := s.possible(ctx, words, word)
 	p.list = slices.DeleteFunc(p.list, func(one proposal) bool {
-		// A line editor writes the proposal as it is: what it can't show is left for the person to type.
+		// The line editor inserts candidates verbatim, so those with unprintable characters are omitted.
 		return !strings.HasPrefix(one.text, word) || messages.Printable(one.text) != one.text
 	})
 	return p
@@ -91,7 +91,7 @@ func (s *Shell) possible(ctx context.Context, words []commands.Word, word string
 	return p
 }
 
-// paths proposes the children of the node whose path is already there.
+// paths returns the children of the node whose path has been typed so far.
 func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	name, path := commands.SplitPlace(word)
 	if !s.interactive && !strings.HasPrefix(path, "/") {
@@ -137,15 +137,15 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	return p
 }
 
-// outliers finds children behind a page that have less in common than those on it, so that what all have in common is right without
-// reading them all.
+// outliers finds children after the page that share a shorter prefix than those on it, so that the common prefix of all matches is
+// correct without reading them all.
 func outliers(ctx context.Context, c *client.Client, parent, prefix string, page []client.Child) (found []client.Child) {
 	if len(page) == 0 {
 		return nil
 	}
 	common := commonStart(page[0].Name, page[len(page)-1].Name)
 	for len(common) > len(prefix) {
-		const last = "\U0010ffff" // no name has it: behind all that begin in the same way
+		const last = "\U0010ffff" // not valid in names, so it sorts after every name with this prefix
 		behind, err := c.ChildrenPage(ctx, parent, client.PageOptions{Prefix: prefix, After: common + last, Limit: 1})
 		if err != nil || len(behind.Children) == 0 {
 			break
@@ -164,7 +164,7 @@ func commonStart(a, b string) string {
 	return strings.ToValidUTF8(a[:i], "")
 }
 
-// files proposes what is in a folder of this machine. sign stands in front of the name.
+// files returns the entries of a local directory. sign is prepended to each name.
 func files(sign, word string) (p proposals) {
 	folder, begun := filepath.Split(word)
 	entries, err := os.ReadDir(cmp.Or(folder, "."))
@@ -184,23 +184,23 @@ func files(sign, word string) (p proposals) {
 	return p
 }
 
-// Proposal is a word that a shell may put into the command line.
+// Proposal is a completion candidate for the user's shell.
 type Proposal struct {
 	Text, About string
-	GoesOn      bool // it isn't the end of the word
+	GoesOn      bool // the word can continue after Text
 }
 
 const (
-	// briefSession is the timeout of a session that only completes a word, should its end not reach the server.
+	// completionSessionTimeout is the timeout of a completion session, in case its close request does not reach the server.
 	briefSession = 4 * time.Second
-	// briefClose is how long its end may take.
+	// completionCloseTimeout limits how long closing that session may take.
 	briefClose = 500 * time.Millisecond
-	// briefReply is the largest answer that a completion takes, in bytes: a server without pages sends all names at once.
+	// completionMaxReply is the maximum reply size for completion, in bytes. A server without paging sends all names at once.
 	briefReply = 8 << 20
 )
 
-// Propose finds what the last of a command's words may become, for the command line `troupe cli`. A path comes from the server, if that
-// answers in time; nobody hears of errors. more is a sentence about what the list leaves out.
+// Propose returns the completions of the last word of a `troupe cli` command line. Paths come from the server, if it replies in time.
+// Errors are ignored. more is a sentence about omitted candidates.
 func Propose(ctx context.Context, o Options, arguments []string, word string) (list []Proposal, more string) {
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
@@ -213,7 +213,7 @@ func Propose(ctx context.Context, o Options, arguments []string, word string) (l
 	}
 	found := s.propose(ctx, words, word)
 	if len(found.list) == 1 && found.list[0].text == word && found.list[0].goesOn && s.wantsPath(words, word) {
-		found = s.propose(ctx, words, word+"/") // a second Tab goes below the node
+		found = s.propose(ctx, words, word+"/") // a second Tab descends into the node
 	}
 	for _, p := range found.list {
 		list = append(list, Proposal{p.text, p.about, p.goesOn})
@@ -246,5 +246,5 @@ func connectBriefly(ctx context.Context, o Options) *client.Client {
 func endBriefly(c *client.Client) {
 	ctx, cancel := context.WithTimeout(context.Background(), briefClose)
 	defer cancel()
-	_ = c.CloseSession(ctx) // it ends with its timeout, too
+	_ = c.CloseSession(ctx) // otherwise the session expires
 }

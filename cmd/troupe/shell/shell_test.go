@@ -21,7 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// single carries out one command as `troupe cli WORDS` does, and returns what it prints, errors too.
+// single runs one command as `troupe cli WORDS` does, and returns its exit code and its combined output.
 func single(t *testing.T, o Options, words ...string) (int, string) {
 	t.Helper()
 	out := &output{}
@@ -30,7 +30,8 @@ func single(t *testing.T, o Options, words ...string) (int, string) {
 	return code, out.take()
 }
 
-// TestValuesFromOutside: a value comes from a file or standard input to the byte, and there is a way to store the signs that say so.
+// TestValuesFromOutside checks that values from a file or standard input are stored byte for byte, and that "-" and "@" can be stored
+// literally.
 func TestValuesFromOutside(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	binary := strings.Repeat("\x00\xff\r\n", 50_000) + "end"
@@ -61,7 +62,7 @@ func TestValuesFromOutside(t *testing.T) {
 	if code != 1 || !strings.Contains(out, "@@nowhere is the text itself") {
 		t.Errorf("a missing file: exit code %d, %s", code, out)
 	}
-	// Standard input has the script, and quotes make a word plain text.
+	// Here standard input holds the script, and quoted words are literal.
 	printed := &output{}
 	s := New(Options{Servers: addr, Out: printed, Err: printed})
 	if s.Script(t.Context(), strings.NewReader("set /x -\nget /x\nset /x '@y'\nget /x\n")); printed.take() != "-\n@y\n" {
@@ -69,7 +70,7 @@ func TestValuesFromOutside(t *testing.T) {
 	}
 }
 
-// TestResultsHaveEachForm: whatever the command, programs get documents from it, also where it has nothing to tell people.
+// TestResultsHaveEachForm checks that every command prints a document in the structured formats, even if it prints nothing as text.
 func TestResultsHaveEachForm(t *testing.T) {
 	out := &output{}
 	s := New(Options{Servers: shelltest.StartServer(t), Out: out, Err: io.Discard})
@@ -126,7 +127,7 @@ func TestQuietPrintsNamesAlone(t *testing.T) {
 	}
 }
 
-// TestListGoesOnPastUnreadable: ls -R prints what may be read, names the rest, and fails.
+// TestListContinuesPastUnreadable checks that ls -R prints the readable nodes, reports the others, and fails.
 func TestListGoesOnPastUnreadable(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	for _, line := range []string{"create /a", "create /a/closed x digest:ann:x=:r", "create /a/open", "create /a/open/below"} {
@@ -152,7 +153,7 @@ func TestCredentialsOfSingleCommands(t *testing.T) {
 	}
 }
 
-// TestVerbsThatNeedNoServer: help, and what is wrong with the words, come without a connection.
+// TestVerbsThatNeedNoServer checks that help and usage errors do not require a connection.
 func TestVerbsThatNeedNoServer(t *testing.T) {
 	for _, c := range []struct {
 		line string
@@ -168,7 +169,7 @@ func TestVerbsThatNeedNoServer(t *testing.T) {
 	}
 }
 
-// TestPortOfHTTP: a port that waits for the rest of an HTTP request is found out.
+// TestDetectsHTTPPort checks that the shell recognizes a port that waits for the rest of an HTTP request.
 func TestPortOfHTTP(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
@@ -178,7 +179,7 @@ func TestPortOfHTTP(t *testing.T) {
 	}
 }
 
-// TestSingleWatchStays: addWatch as the only command prints events until it is stopped.
+// TestSingleWatchStays checks that addWatch, run as a single command, prints events until it is stopped.
 func TestSingleWatchStays(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	single(t, Options{Servers: addr}, "create", "/w")
@@ -189,7 +190,7 @@ func TestSingleWatchStays(t *testing.T) {
 		s := New(Options{Servers: addr, Output: commands.JSON, Out: out, Err: io.Discard})
 		ended <- s.OneShot(ctx, []string{"addWatch", "/w"})
 	}()
-	// The watch is there at some time: until then changes go unheard.
+	// The watch is set asynchronously, so keep changing the node until an event arrives.
 	var event struct{ Event, Path string }
 	heard := make(chan error, 1)
 	go func() { heard <- json.NewDecoder(events).Decode(&event) }()
@@ -210,12 +211,12 @@ func TestSingleWatchStays(t *testing.T) {
 	}
 }
 
-// proxy stands before a server and can shut it off.
+// proxy forwards connections to a server and can block them.
 type proxy struct {
 	net.Listener
 	server string
 	shut   atomic.Bool
-	drop   atomic.Bool // the next thing that a client sends costs the connection
+	drop   atomic.Bool // close the connection when the client next sends data
 	conns  chan net.Conn
 }
 
@@ -230,7 +231,7 @@ func newProxy(t *testing.T, server string) *proxy {
 	return g
 }
 
-// pass copies until one of the two ends.
+// pass copies until EOF or an error.
 func pass(to io.Writer, from io.Reader) { _, _ = io.Copy(to, from) }
 
 func (g *proxy) serve() {
@@ -250,7 +251,7 @@ func (g *proxy) serve() {
 	}
 }
 
-// proxiedWriter takes what a client sends.
+// proxiedWriter forwards the data that a client sends.
 type proxiedWriter struct {
 	*proxy
 	server io.Writer
@@ -263,7 +264,7 @@ func (w proxiedWriter) Write(p []byte) (int, error) {
 	return w.server.Write(p)
 }
 
-// TestReadSurvivesConnection: at the prompt a read is asked again when its connection breaks; a write is not.
+// TestReadSurvivesConnection checks that the interactive shell retries a read after a connection loss, but not a write.
 func TestReadSurvivesConnection(t *testing.T) {
 	g := newProxy(t, shelltest.StartServer(t))
 	out := &output{}
@@ -287,7 +288,7 @@ func TestReadSurvivesConnection(t *testing.T) {
 	}
 }
 
-// TestExpiredSessionIsRenewed: a person at the prompt gets a new session with the same credentials, and is told.
+// TestExpiredSessionIsRenewed checks that the interactive shell opens a new session with the same credentials and notifies the user.
 func TestExpiredSessionIsRenewed(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	g := newProxy(t, addr)
@@ -324,7 +325,7 @@ func TestExpiredSessionIsRenewed(t *testing.T) {
 	}
 }
 
-// TestHistoryHidesPasswords: what presents a credential is listed without it, also where it is misspelt, and can be done again.
+// TestHistoryHidesPasswords checks that history masks credentials, even in misspelled commands, and that redo still works.
 func TestHistoryHidesPasswords(t *testing.T) {
 	for _, form := range []commands.Form{commands.Text, commands.JSON} {
 		var out strings.Builder

@@ -10,13 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// changedACL is a node that has another ACL than the one that it is to get.
+// changedACL is a node whose ACL differs from the one to be set.
 type changedACL struct {
 	Path string            `json:"path"`
-	ACL  []permissionsJSON `json:"acl"` // that it has
+	ACL  []permissionsJSON `json:"acl"` // the current ACL
 }
 
-// setACLBelow gives a node and all below it the same ACL. Nodes that can't be changed are named, and don't keep the others from it.
+// setACLBelow sets the same ACL on a node and all its descendants. Nodes that cannot be changed are reported and do not stop the others
+// from being changed.
 func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL, version int32) error {
 	progress := terminal.NewProgress(env.Progress)
 	defer progress.Done()
@@ -50,7 +51,7 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 	}
 	nodes := int(r.Nodes + r.Denied)
 	if out {
-		nodes = max(nodes, manyNodes+1) // a person is asked about few, too
+		nodes = max(nodes, manyNodes+1) // prompt even if only a few nodes change
 	}
 	if err := env.Consent(Change{Place: path, Doing: doing, Nodes: nodes, Forced: a.has("f")}); err != nil {
 		return err
@@ -84,7 +85,7 @@ func (env *Env) applyACL(
 	return errors.Join(lost, left.err("as before"))
 }
 
-// aclLine is an ACL as setAcl takes it.
+// aclLine formats an ACL in the syntax that setAcl accepts.
 func aclLine(acl []messages.ACL) string {
 	text := ""
 	for i, a := range acl {

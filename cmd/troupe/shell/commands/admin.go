@@ -21,28 +21,28 @@ import (
 )
 
 const (
-	// DefaultAdmin is where a server's commands over HTTP are unless its configuration says otherwise.
+	// DefaultAdmin is the default address of the admin server.
 	DefaultAdmin     = "127.0.0.1:" + defaultAdminPort
 	defaultAdminPort = "8080"
 
-	adminPatience    = 30 * time.Second // a leader takes its time to hand over
-	adminSearch      = 3 * time.Second  // for one server, when several may be the right one
+	adminPatience    = 30 * time.Second // a leadership transfer can take a while
+	adminSearch      = 3 * time.Second  // per server, when several candidates are probed
 	adminAnswerLimit = 1 << 20
 )
 
-// errNoAdmin tells that a server's HTTP commands are not where they were looked for.
+// errNoAdmin indicates that the server's admin server was not found at the expected address.
 var errNoAdmin = errors.New("no HTTP commands of this server")
 
-// errAdminRejects tells that they are there, but not for who asks.
+// errAdminRejects indicates that the admin server was found but rejected the caller.
 var errAdminRejects = errors.New("the request is rejected")
 
-// admin is where a server's HTTP commands are.
+// admin is a client for one admin server.
 type admin struct {
 	base string
 	http *http.Client
 }
 
-// http gives what HTTP commands are asked by.
+// http returns the HTTP client for admin requests.
 func (env *Env) http() *http.Client {
 	if env.HTTP == nil {
 		return connect.NewHTTP(nil, func() []client.Auth { return nil })
@@ -50,8 +50,8 @@ func (env *Env) http() *http.Client {
 	return env.HTTP
 }
 
-// findAdmin gives the HTTP commands that --admin names, or else those of the servers that the session is with: they are looked for at the
-// same hosts, at the port that servers take by default. leads asks for the server that leads.
+// findAdmin returns the admin server that --admin specifies. Without that flag, it probes the default admin port on the hosts of the
+// session's servers. If leads is true, the probe accepts only the leader.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if env.Admin != "" {
 		base, err := adminURL(env.Admin)
@@ -70,15 +70,15 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 		if err == nil {
 			return found, nil
 		}
-		if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several may share a host
+		if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several servers may share a host
 			failed = append(failed, err)
 		}
 	}
 	return admin{}, errors.Join(failed...)
 }
 
-// adminOf finds the HTTP commands of the server with that address for clients. On a host with several servers the port may belong to
-// another one.
+// adminOf finds the admin server that belongs to the given client address. If a host runs several servers, the admin port may belong to
+// a different one.
 func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -116,7 +116,7 @@ func (a admin) leads(ctx context.Context) error {
 	return nil
 }
 
-// ask runs a command and reads its answer. An error that the server tells is the error.
+// ask runs an admin command and decodes the response into answer. If the response contains an error, ask returns it.
 func (a admin) ask(ctx context.Context, method, name string, arguments url.Values, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, adminPatience)
 	defer cancel()
@@ -130,7 +130,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		var inner *url.Error // it repeats the address
+		var inner *url.Error // its message would repeat the address
 		if errors.As(err, &inner) {
 			err = inner.Err
 		}
@@ -156,7 +156,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	return json.Unmarshal(body, answer)
 }
 
-// adminURL completes [https://]host:port[/path] to the address of the commands; the path is the server's admin.commandURL.
+// adminURL expands [https://]host:port[/path] to the base URL of the admin commands. The path is the server's admin.commandURL.
 func adminURL(text string) (string, error) {
 	scheme, rest := "http://", strings.TrimPrefix(text, "http://")
 	if secure, ok := strings.CutPrefix(text, "https://"); ok {

@@ -10,56 +10,56 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Command is one verb.
+// Command is a shell command.
 type Command struct {
 	Name    string
-	Usage   string // the arguments, as zkCli prints them; see Argument
-	About   string // what it does, a sentence
+	Usage   string // the arguments in zkCli's notation; see Argument
+	About   string // a one-sentence description
 	Example string
 	Options []Option
-	Least   int  // positional arguments needed
-	Most    int  // positional arguments taken
-	Here    bool // at the prompt it is about the place where the person is, if no path is given
-	Local   bool // it needs no session
-	Stays   bool // as a command of its own it goes on until Ctrl-C, because its result is the events to come
-	Trouble int  // the exit code of a failure; 0 means 1
+	Least   int  // minimum number of positional arguments
+	Most    int  // maximum number of positional arguments
+	Here    bool // at the prompt, the path defaults to the current node
+	Local   bool // the command needs no session
+	Stays   bool // when run as a single command, it keeps printing events until Ctrl-C
+	Trouble int  // the exit code on failure; 0 means 1
 	Run     func(ctx context.Context, env *Env, a Arguments) error
 }
 
-// Env is what a command works with.
+// Env is the environment in which a command runs.
 type Env struct {
-	Client   *client.Client // the session; nil if there is none, which only a local command meets
-	Chroot   string         // of the session
-	Admin    string         // host:port[/path] of a server's HTTP commands; "" looks for them at Servers
-	HTTP     *http.Client   // for those; nil: one without credentials
-	Secure   bool           // the session is over TLS
+	Client   *client.Client // the session; can be nil only for a Local command
+	Chroot   string         // the session's chroot
+	Admin    string         // host:port[/path] of an admin server; if empty, the hosts in Servers are probed
+	HTTP     *http.Client   // for admin requests; if nil, a client without credentials is used
+	Secure   bool           // the session uses TLS
 	Servers  string         // host:port[,host:port…][/chroot]
-	Out      io.Writer      // for results
-	Progress io.Writer      // for the progress of long work; nil if no person looks
-	Output   Form           // of results; "" is Text
-	Columns  int            // of the terminal that shows the results; 0: they go elsewhere
-	Quiet    bool           // print names and paths alone, one a line
-	In       io.Reader      // what the data - means; nil where standard input has the commands
-	// Contexts are the ensembles that have names.
+	Out      io.Writer      // receives results
+	Progress io.Writer      // receives progress updates; nil if not interactive
+	Output   Form           // the output format; "" means Text
+	Columns  int            // the terminal width; 0 if the output is not a terminal
+	Quiet    bool           // print only names and paths, one per line
+	In       io.Reader      // the source for the data argument "-"; nil if commands are read from standard input
+	// Contexts gives access to the named contexts.
 	Contexts Contexts
-	// Confirm asks a person for consent; nil if there is nobody to ask. Consent knows when that is needed.
+	// Confirm asks the user a yes/no question. It is nil if not interactive. Consent decides when to call it.
 	Confirm func(question string) bool
-	// Answer lets a person type a line; nil if there is nobody.
+	// Answer prompts the user for a line of text. It is nil if not interactive.
 	Answer func(question string) string
-	// Ask gets a password from a person, without showing it; nil if there is nobody to ask.
+	// Ask prompts the user for a password without echoing it. It is nil if not interactive.
 	Ask func(question string) (string, error)
-	// Edit lets the person change a file; nil if there is nobody.
+	// Edit opens a file in the user's editor. It is nil if not interactive.
 	Edit func(file string) error
-	// Events sends events to the command instead of the screen until the function that it gives back is called.
+	// Events redirects watch events from the screen to take, until end is called.
 	Events func(take func(client.Event)) (end func())
-	// Pager takes text that may be longer than the screen, with its colours; nil if Out is no terminal.
+	// Pager returns a writer for colored text that may be longer than the screen. It is nil if Out is not a terminal.
 	Pager func() io.WriteCloser
-	// Flush shows what has been printed, for commands that go on for long.
+	// Flush flushes buffered output. Long-running commands call it.
 	Flush func() error
-	// Warn tells what is no result, beside the output; nil drops it.
+	// Warn prints a message separately from the results. If it is nil, warnings are discarded.
 	Warn func(text string)
 
-	adminPort string // where HTTP commands are looked for at Servers; "" means the usual port
+	adminPort string // the admin port to probe on the hosts in Servers; "" means the default
 }
 
 func (env *Env) printf(format string, args ...any) { fmt.Fprintf(env.Out, format, args...) }
@@ -70,7 +70,7 @@ func (env *Env) warn(text string) {
 	}
 }
 
-// All makes the commands that ask servers.
+// All returns the commands that send requests to servers.
 func All() []*Command {
 	return []*Command{
 		createCommand(), setCommand(), deleteCommand(), deleteAllCommand(),
@@ -84,7 +84,7 @@ func All() []*Command {
 	}
 }
 
-// Line is the usage with the name in front.
+// Line returns the command's name followed by its usage.
 func (c *Command) Line() string {
 	if c.Usage == "" {
 		return c.Name
@@ -92,23 +92,23 @@ func (c *Command) Line() string {
 	return c.Name + " " + c.Usage
 }
 
-// What the names of arguments in Usage end in, if a shell can help to write them.
+// Suffixes of the argument names in Usage that the shell can complete.
 const (
-	PathArgument = "path" // of a node: at the prompt it may begin at the place where the person is
+	PathArgument = "path" // a node path; at the prompt it may be relative to the current node
 	FileArgument = "file"
-	DataArgument = "data" // @FILE may stand in its place
+	DataArgument = "data" // may also be given as @FILE
 	FormArgument = "form" // one of Forms
 )
 
-// Argument is the name that Usage has for the positional argument with an index, "" if there is none.
+// Argument returns the name in Usage of the positional argument at index, or "" if there is none.
 func (c *Command) Argument(index int) string {
-	usage, _, _ := strings.Cut(c.Usage, "#") // a remark
+	usage, _, _ := strings.Cut(c.Usage, "#") // drop a trailing comment
 	depth, option := 0, false
 	for _, word := range strings.Fields(usage) {
 		name := strings.Trim(word, "[]")
 		switch {
 		case strings.HasPrefix(name, "-"):
-			option = true // what follows it in the same brackets, or else the next word, is its value
+			option = true // its value is the rest of the brackets or, outside brackets, the next word
 		case option && depth == 0:
 			option = false
 		case !option && index == 0:
@@ -123,10 +123,10 @@ func (c *Command) Argument(index int) string {
 	return ""
 }
 
-// usageError tells how a command is to be written.
+// usageError reports invalid arguments along with the command's usage.
 type usageError struct {
 	cmd    *Command
-	reason string // what is wrong, or "" when something is missing
+	reason string // the problem, or "" if an argument is missing
 }
 
 func (e *usageError) Error() string {
@@ -136,7 +136,7 @@ func (e *usageError) Error() string {
 	return e.reason + "\nusage: " + e.cmd.Line()
 }
 
-// Misuse is the error of words that the command doesn't take.
+// Misuse returns a usage error for arguments that the command does not accept.
 func (a Arguments) Misuse(format string, args ...any) error {
 	return &usageError{a.cmd, fmt.Sprintf(format, args...)}
 }

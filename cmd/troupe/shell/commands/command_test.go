@@ -16,7 +16,7 @@ func find(name string) *Command {
 	panic("no command " + name)
 }
 
-// run carries out a line without quotes.
+// run executes a command line that contains no quotes.
 func run(ctx context.Context, env *Env, line string) error {
 	words := strings.Fields(line)
 	cmd := find(words[0])
@@ -28,7 +28,7 @@ func run(ctx context.Context, env *Env, line string) error {
 	return cmd.Run(ctx, env, args)
 }
 
-// TestCommandsAreDescribed: the help has something to say about each command.
+// TestCommandsAreDescribed checks that every command has help text.
 func TestCommandsAreDescribed(t *testing.T) {
 	seen := map[string]bool{}
 	for _, c := range All() {
@@ -39,7 +39,7 @@ func TestCommandsAreDescribed(t *testing.T) {
 	}
 }
 
-// TestPathsAtPlace: at the prompt a path may begin where the person is, wherever it stands among the arguments.
+// TestPathsAtPlace checks that relative paths are resolved against the current node, in any argument position.
 func TestPathsAtPlace(t *testing.T) {
 	for line, want := range map[string]string{
 		"get x": "/a/b/x", "get -s x/y": "/a/b/x/y", "get /x": "/x", "get .": "/a/b", "get ..": "/a", "get ../../..": "/",

@@ -60,7 +60,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	denied := named{env: env}
 	reading, named := from, false
 	reading.Denied = func(path string) {
-		if !named { // it is read twice
+		if !named { // the source is read twice
 			denied.denied(path)
 		}
 	}
@@ -90,16 +90,16 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	return errors.Join(env.Show(r, func() { env.printf("%s: %s\n", messages.OneLine(a.rest[1]), describeApplied(&r)) }), err, missing)
 }
 
-// movedTree is what a move has done.
+// movedTree is the result of a move.
 type movedTree struct {
 	Path  string `json:"path"`
 	To    string `json:"to"`
 	Nodes int64  `json:"nodes"`
 }
 
-// move copies and deletes. Until the copy has all that there is, nothing is deleted.
+// move copies the subtree and then deletes the source. Nothing is deleted until the copy is complete.
 func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from subtree.Place) error {
-	if p.Changed > 0 { // with -skip they would stay, and the data of the source had no copy
+	if p.Changed > 0 { // -skip would keep these nodes, so the source's data would not be copied
 		return fmt.Errorf("Nothing was moved: %s at %s already and %s, as %s. copy -skip adds the others and deletes nothing",
 			are(p.Changed, "node"), t.place, plural(p.Changed, "differs", "differ"), strings.Join(p.Examples, ", "))
 	}
@@ -123,7 +123,8 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	}
 	here, _ := SplitPlace(source)
 	if there, _ := SplitPlace(place); here != there {
-		change.Place, change.Forced, change.Deletes = place, true, false // it has been asked, but for the name of a protected context
+		// already confirmed; prompt again only if the target context is protected
+		change.Place, change.Forced, change.Deletes = place, true, false
 		if err := env.Consent(change); err != nil {
 			return err
 		}

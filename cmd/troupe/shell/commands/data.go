@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// dataForms says in the help of a command how its data can be given.
+// dataForms is the help text that explains how to pass data to a command.
 const dataForms = ". The data may be @FILE, or - for standard input; -- in front, or quotes within the shell, make either plain text"
 
-// dataMax is more than any server takes in one request, in bytes.
+// dataMax is the maximum data size in bytes. It is larger than any server accepts in one request.
 const dataMax = 64 << 20
 
-// data is the value at place i: @file is what that file has, - what comes from standard input, and @@ stands for one @. Words that
-// were quoted or follow "--" mean themselves.
+// data returns the data argument at index i. @file reads a file, - reads standard input, and a leading @@ stands for one @. Words that
+// were quoted or that follow "--" are taken literally.
 func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	word := a.rest[i]
 	name, isFile := strings.CutPrefix(word, "@")
@@ -39,7 +39,7 @@ func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	return []byte(word), nil
 }
 
-// readData reads to the end, or until ctx ends: a person may have stopped typing.
+// readData reads until EOF or until ctx is done, since the input may be a terminal that never reaches EOF.
 func readData(ctx context.Context, in io.Reader, name string) ([]byte, error) {
 	type result struct {
 		data []byte

@@ -59,7 +59,7 @@ func runDelete(ctx context.Context, env *Env, a Arguments) error {
 	return env.Done(deletedJSON{a.rest[0], 1})
 }
 
-// deleteBelow tells what there is before it deletes it.
+// deleteBelow measures a subtree, asks for confirmation if necessary, and deletes it.
 func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) error {
 	progress := terminal.NewProgress(env.Progress)
 	defer progress.Done()
@@ -95,10 +95,10 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 	})
 }
 
-// measuredTree prints the sums as a table, not who holds the ephemerals.
+// measuredTree is the result of a dry run. As a table it shows the totals but not the owners of ephemeral nodes.
 type measuredTree struct {
 	*subtree.Measured
-	Watches *int `json:"watches"` // on the node itself; null: nobody tells
+	Watches *int `json:"watches"` // watches on the node itself; null if unknown
 }
 
 func (m measuredTree) watched() string {
@@ -130,7 +130,7 @@ func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of i
 	return int64(n), nil
 }
 
-// deleteSaved deletes only what a file has.
+// deleteSaved exports the subtree to a file and deletes only the nodes that the file contains.
 func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, progress *terminal.Progress) (int64, error) {
 	r, err := env.export(ctx, p, file)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// manyNodes is how many nodes a person is not asked about.
+// manyNodes is the maximum number of nodes that a command changes without asking for confirmation.
 const manyNodes = 100
 
 func deleteAllCommand() *Command {

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestDeleteAllInBatches deletes a tree in many requests.
+// TestDeleteAllInBatches deletes a tree that needs many requests.
 func TestDeleteAllInBatches(t *testing.T) {
 	ctx := context.Background()
 	c, err := client.Connect(ctx, client.Options{Servers: []string{shelltest.StartServer(t)}})

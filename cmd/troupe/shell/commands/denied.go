@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Denied tells which right a refused operation needs, and who the session has proved to be; "" for other errors.
+// Denied explains a permission error: which permission the operation needs, and the session's identities. It returns "" for other
+// errors.
 func Denied(ctx context.Context, c *client.Client, err error) string {
 	var failed *client.Error
 	if !errors.Is(err, messages.ErrNoAuth) || !errors.As(err, &failed) {
@@ -35,7 +36,7 @@ func Denied(ctx context.Context, c *client.Client, err error) string {
 	return text + "; this session is " + strings.Join(names, ", ")
 }
 
-// neededRight is the letter and name of the right that an operation needs, and the node whose ACL has to give it.
+// neededRight returns the letter and name of the permission that an operation needs, and the node whose ACL must grant it.
 func neededRight(op messages.OpCode, path string) (right, node string) {
 	switch op {
 	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Exit codes of diff, as diff(1) has them.
+// Exit codes of diff, the same as those of diff(1).
 const (
 	diffFound   = 1
 	diffTrouble = 2
@@ -37,10 +37,10 @@ func diffCommand() *Command {
 	}
 }
 
-// value is data of a node or a file; nil is a node without data.
+// value is the data of a node or a file. It is nil for a node with null data.
 type value []byte
 
-// valueJSON is text where it is text, and base64 otherwise.
+// valueJSON holds a value as a string if it is valid UTF-8, and as base64 otherwise.
 type valueJSON struct {
 	Data   *string `json:"data"`
 	Base64 string  `json:"dataBase64,omitempty"`
@@ -57,12 +57,12 @@ func (v value) document() *valueJSON {
 	return &valueJSON{Base64: base64.StdEncoding.EncodeToString(v)}
 }
 
-// comparedJSON is what diff tells of two values.
+// comparedJSON is the result of comparing two values.
 type comparedJSON struct {
 	A    string `json:"a"`
 	B    string `json:"b"`
 	Same bool   `json:"same"`
-	Diff string `json:"diff,omitempty"` // for people: a unified diff, or what sets binary data apart
+	Diff string `json:"diff,omitempty"` // a unified diff, or a description of how binary data differs
 }
 
 func runDiff(ctx context.Context, env *Env, a Arguments) error {
@@ -92,7 +92,7 @@ func runDiff(ctx context.Context, env *Env, a Arguments) error {
 	return err
 }
 
-// readValue reads one side: a node, or a file behind an @.
+// readValue reads one side of the comparison: a node, or a file if the argument starts with @.
 func (env *Env) readValue(ctx context.Context, a Arguments, i int) (value, error) {
 	if name, isFile := strings.CutPrefix(a.rest[i], "@"); isFile {
 		data, err := os.ReadFile(name)
@@ -107,11 +107,11 @@ func (env *Env) readValue(ctx context.Context, a Arguments, i int) (value, error
 	return data, err
 }
 
-// difference is that of two values.
+// difference is a pair of values to compare.
 type difference struct {
 	nameA, nameB string
 	a, b         value
-	meaning      bool // JSON counts by what it means
+	meaning      bool // compare JSON semantically
 }
 
 func (d *difference) same() bool {
@@ -122,7 +122,7 @@ func (d *difference) same() bool {
 	return ok && a == b
 }
 
-// documents gives both values as JSON of one form, if that is wanted and they are JSON.
+// documents returns both values as canonical JSON. ok is false unless semantic comparison is on and both are JSON.
 func (d *difference) documents() (a, b string, ok bool) {
 	if !d.meaning {
 		return "", "", false
@@ -132,7 +132,7 @@ func (d *difference) documents() (a, b string, ok bool) {
 	return a, b, okA && okB
 }
 
-// text shows how the values differ.
+// text describes how the values differ.
 func (d *difference) text() string {
 	nameA, nameB := messages.Printable(d.nameA), messages.Printable(d.nameB)
 	if a, b, ok := d.documents(); ok {
@@ -160,7 +160,7 @@ func emptiness(v value) string {
 
 func isText(v value) bool { return utf8.Valid(v) && bytes.IndexByte(v, 0) < 0 }
 
-// diff prints a unified diff with colours.
+// diff prints a unified diff in color.
 func (p *page) diff(text string) error {
 	for line := range strings.Lines(text) {
 		s := plain

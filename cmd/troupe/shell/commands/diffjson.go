@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// sameForm gives equal text for JSON of equal meaning: names in order, a value a line, numbers without zeros that say nothing.
+// canonicalJSON formats JSON so that equivalent documents are identical: sorted keys, one value per line, and numbers without
+// insignificant zeros.
 func sameForm(data []byte) (string, bool) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
@@ -43,7 +44,7 @@ func plainNumbers(v any) any {
 	return v
 }
 
-// numberDigits is how many digits a number may have to be brought into the usual form; others stay as they are.
+// numberDigits is the maximum length of a number that is normalized. Longer numbers are left unchanged.
 const numberDigits = 40
 
 func plainNumber(n json.Number) json.Number {

@@ -13,17 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// Kinds of differences between two subtrees, as a letter says them to people.
+// Kinds of difference between two subtrees. Text output shows them as -, + and ~.
 const (
 	onlyA   = "removed"
 	onlyB   = "added"
 	differs = "changed"
 )
 
-// differentJSON is a node in which two subtrees differ.
+// differentJSON describes a node that differs between two subtrees.
 type differentJSON struct {
 	Change string     `json:"change"`
-	Path   string     `json:"path"` // where the node is: on the side a, but for an added one
+	Path   string     `json:"path"` // the path on side a or, for an added node, on side b
 	ACL    bool       `json:"acl,omitempty"`
 	A      *valueJSON `json:"a,omitempty"` // with -u
 	B      *valueJSON `json:"b,omitempty"`
@@ -37,10 +37,10 @@ func (d differentJSON) Rows() any {
 	}{d.Change, d.Path}
 }
 
-// side is one of two subtrees.
+// side is one of the two subtrees being compared.
 type side struct {
 	source subtree.Source
-	top    string // the place that was given, for paths that one can use
+	top    string // the root as the user wrote it, so that printed paths can be reused
 }
 
 func (s *side) place(path string) string {
@@ -50,14 +50,14 @@ func (s *side) place(path string) string {
 	return strings.TrimSuffix(s.top, "/") + "/" + path
 }
 
-// known is what is kept of a node of the side a.
+// nodeFingerprint is the information kept about each node of side a.
 type known struct {
-	sum  [sha256.Size]byte // of the data, or of what they mean, or of that and the ACL
+	sum  [sha256.Size]byte // hash of the data, or of its canonical JSON
 	acl  [sha256.Size]byte
 	data value // with -u
 }
 
-// comparison finds the differences of two subtrees. It keeps a sum for each node of the first.
+// comparison finds the differences between two subtrees. It keeps a hash of each node of the first.
 type comparison struct {
 	values, meaning, acl bool
 	nodes                map[string]known
@@ -65,9 +65,9 @@ type comparison struct {
 	different            []different
 }
 
-// different is a node in which the sides differ.
+// different is a node that differs between the two sides.
 type different struct {
-	path string // below the tops
+	path string // relative to the roots
 	differentJSON
 	values *difference // with -u
 }
@@ -91,7 +91,7 @@ func (env *Env) diffTrees(ctx context.Context, a Arguments) error {
 		if failed != nil && ctx.Err() == nil {
 			return failed
 		}
-		if s.progress.Done(); p.terminal { // a pager may have the screen
+		if s.progress.Done(); p.terminal { // a pager may be using the screen
 			s.hush()
 		}
 		slices.SortFunc(c.different, func(a, b different) int { return strings.Compare(a.path, b.path) })
@@ -113,7 +113,7 @@ func (c *comparison) verdict(ctx context.Context, s *survey, err error) error {
 	}
 	err = s.end(ctx, err, sum)
 	switch {
-	case errors.As(err, new(Status)): // it has been said that some nodes couldn't be read
+	case errors.As(err, new(Status)): // the unreadable nodes have already been reported
 		return Status(diffTrouble)
 	case err == nil && len(c.found) > 0:
 		return Status(diffFound)
@@ -121,7 +121,7 @@ func (c *comparison) verdict(ctx context.Context, s *survey, err error) error {
 	return err
 }
 
-// openSide finds one side: a node with all below it, or an export.
+// openSide opens one side of the comparison: a subtree or an export file.
 func (env *Env) openSide(ctx context.Context, text string, s *survey, seen *int, to *side) (end func(), err error) {
 	if name, isFile := strings.CutPrefix(text, "@"); isFile {
 		f, end, err := env.openExport(ctx, name)
@@ -180,7 +180,7 @@ func (c *comparison) run(ctx context.Context, a, b *side) error {
 func (c *comparison) know(n *subtree.Node) known {
 	k := known{sum: sha256.Sum256(append([]byte{1}, n.Data...))}
 	if n.Data == nil {
-		k.sum = sha256.Sum256(nil) // none is something else than empty data
+		k.sum = sha256.Sum256(nil) // null data differs from empty data
 	}
 	if c.meaning {
 		if text, ok := sameForm(n.Data); ok {
@@ -196,7 +196,7 @@ func (c *comparison) know(n *subtree.Node) known {
 	return k
 }
 
-// add notes a difference. A side that lacks the node has nil.
+// add records a difference. was or now is nil if the node is missing on that side.
 func (c *comparison) add(change, path string, was, now *known, a, b *side) {
 	c.found[change]++
 	d := different{path: path, differentJSON: differentJSON{Change: change, Path: a.place(path)}}
@@ -216,7 +216,7 @@ func (c *comparison) add(change, path string, was, now *known, a, b *side) {
 	c.different = append(c.different, d)
 }
 
-// different prints a difference: a line for a node, and how the data differ if there are values.
+// different prints a line for a differing node, followed by a diff of its data if the values were kept.
 func (p *page) different(d *different) error {
 	sign, s := "~", place
 	switch d.Change {

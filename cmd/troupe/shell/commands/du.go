@@ -32,11 +32,11 @@ func duCommand() *Command {
 	}
 }
 
-// usageJSON is what a subtree takes, and how much more than a backup has of it.
+// usageJSON holds the size of a subtree and, optionally, its growth since a backup.
 type usageJSON struct {
 	Path     string `json:"path"`
-	Nodes    int64  `json:"nodes"` // with itself
-	Bytes    int64  `json:"bytes"` // of their values
+	Nodes    int64  `json:"nodes"` // including the subtree's root
+	Bytes    int64  `json:"bytes"` // total size of the values
 	Children int    `json:"children"`
 
 	Grown *grownJSON `json:"grown,omitempty"`
@@ -50,12 +50,12 @@ type grownJSON struct {
 
 type duJSON struct {
 	usageJSON
-	Denied  int         `json:"denied,omitempty"` // subtrees that may not be read, and aren't counted
+	Denied  int         `json:"denied,omitempty"` // subtrees that were not counted because permission was denied
 	Largest []usageJSON `json:"largest"`
 	Widest  []usageJSON `json:"widest"`
 }
 
-// Rows implements Tabular: a node is there once.
+// Rows implements Tabular. Each node appears once.
 func (d duJSON) Rows() any {
 	rows := append([]usageJSON{d.usageJSON}, d.Largest...)
 	for _, u := range d.Widest {
@@ -68,9 +68,9 @@ func (d duJSON) Rows() any {
 
 const (
 	duShown = 10
-	// duListed is how many subtrees are looked at for those shown. What has grown much is large, and so among them.
+	// duListed is how many subtrees are fetched as candidates for display. A subtree that has grown a lot is large, so it is among them.
 	duListed = 1000
-	// A subtree most of which lies below one node isn't shown: that node stands for it.
+	// duDominantShare is the share of a subtree's bytes above which a single descendant is shown instead of the subtree.
 	duMostShare = 0.9
 )
 
@@ -126,14 +126,14 @@ func newUsageJSON(u client.Usage) usageJSON {
 	return usageJSON{Path: u.Path, Nodes: u.Nodes, Bytes: u.Bytes, Children: u.Children}
 }
 
-// passedOn tells whether most of a subtree lies in one below it that is in the list, too.
+// dominatedByDescendant reports whether most of u's bytes are in one of its subtrees that is also in the list.
 func passedOn(u client.Usage, list []client.Usage) bool {
 	return slices.ContainsFunc(list, func(other client.Usage) bool {
 		return other.Children > 0 && strings.HasPrefix(other.Path, u.Path+"/") && float64(other.Bytes) > duMostShare*float64(u.Bytes)
 	})
 }
 
-// against compares with a backup, and puts what has grown most first. The backup has the paths of the server.
+// against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
 func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
 	then, _, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) {
 		p.Show("%s of the backup's %s read", humanSize(done), humanSize(total))
@@ -148,7 +148,8 @@ func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
 			all = append(all, &list[i])
 		}
 	}
-	slices.SortStableFunc(all, func(a, b *usageJSON) int { return cmp.Compare(len(b.Path), len(a.Path)) }) // what is below first
+	// descendants before their ancestors
+	slices.SortStableFunc(all, func(a, b *usageJSON) int { return cmp.Compare(len(b.Path), len(a.Path)) })
 	for _, u := range all {
 		u.Grown = &grownJSON{u.Nodes, u.Bytes, u.Children}
 		if n, ok := then.LookupString(cmp.Or(strings.TrimSuffix(chroot+u.Path, "/"), messages.RootPath)); ok {
@@ -164,7 +165,7 @@ func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
 	return nil
 }
 
-// measureTree counts a subtree, with what is known of parts of it.
+// measureTree returns the size of a subtree, reusing the sizes in known.
 func measureTree(n tree.Node, known map[tree.Node]grownJSON) grownJSON {
 	if sum, ok := known[n]; ok {
 		return sum
@@ -177,7 +178,7 @@ func measureTree(n tree.Node, known map[tree.Node]grownJSON) grownJSON {
 	return sum
 }
 
-// printUsage prints two lists, each with its title above the paths.
+// printUsage prints two tables. The header of each path column serves as the table's title.
 func (env *Env) printUsage(d *duJSON, exact bool) {
 	size, signed := humanSize, func(n int64) string { return fmt.Sprintf("%+d", n) }
 	if exact {
@@ -221,7 +222,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 	env.printTree(&yaml.Node{Kind: yaml.SequenceNode, Content: widest})
 }
 
-// number reads an option that is a number above 0.
+// number returns the value of an option that must be a positive integer, or fallback if it is not set.
 func (a Arguments) number(name string, usual int) (int, error) {
 	if !a.has(name) {
 		return usual, nil

@@ -14,8 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestUsage: the sums are those of the subtrees, /a has no part in /ab, and what has grown most since a backup comes first. The backup has
-// the paths of the server, also where the session has its root elsewhere.
+// TestUsage checks that totals cover whole subtrees, that /ab does not count toward /a, and that the largest growth since a backup
+// comes first. The backup has the server's full paths, even if the session uses a chroot.
 func TestUsage(t *testing.T) {
 	c, err := client.Connect(t.Context(), client.Options{Servers: []string{shelltest.StartServer(t)}})
 	if err != nil {
@@ -25,7 +25,7 @@ func TestUsage(t *testing.T) {
 	then := tree.New()
 	for _, n := range []struct {
 		path      string
-		then, now int // bytes; -1: the node isn't there
+		then, now int // size in bytes; -1 if the node does not exist
 	}{{"/s", 0, 0}, {"/s/a", 5, 5}, {"/s/a/x", 10, 2048}, {"/s/a/y", -1, 1}, {"/s/ab", 2000, 2000}, {"/s/gone", 7, -1}} {
 		if n.now >= 0 {
 			if _, err := c.Create(t.Context(), n.path, make([]byte, n.now), client.Persistent); err != nil {

@@ -20,7 +20,7 @@ func editCommand() *Command {
 	}
 }
 
-// runEdit leaves the file behind if its text could not be stored: it is somebody's work.
+// runEdit keeps the temporary file if its contents could not be saved, so that the user's edits are not lost.
 func runEdit(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
 	if err := checkPath(path); err != nil {
@@ -41,12 +41,12 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 		os.Remove(file)
 		return fmt.Errorf("the editor failed, and nothing was stored: %w", err)
 	}
-	ctx = context.WithoutCancel(ctx) // Ctrl-C is a key of some editors, and reaches this process as well
+	ctx = context.WithoutCancel(ctx) // some editors use Ctrl-C as a key, and this process also receives the signal
 	after, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	if !bytes.HasSuffix(before, []byte("\n")) { // editors end the last line
+	if !bytes.HasSuffix(before, []byte("\n")) { // editors add a final newline
 		after = bytes.TrimSuffix(after, []byte("\n"))
 	}
 	if bytes.Equal(before, after) {
@@ -68,7 +68,7 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 	return env.showChanged(path, stored, false)
 }
 
-// isDocument tells of JSON that somebody means to be JSON: a number or a word is so by chance.
+// isDocument reports whether data is a JSON object or array. A bare number or word may be valid JSON only by accident.
 func isDocument(data []byte) bool {
 	text := bytes.TrimSpace(data)
 	return len(text) > 0 && (text[0] == '{' || text[0] == '[') && json.Valid(text)

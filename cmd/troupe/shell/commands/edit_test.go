@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestEdit: what the editor leaves is stored if that harms nobody's work, and is kept in its file otherwise.
+// TestEdit checks that edits are saved if that is safe, and are otherwise kept in the temporary file.
 func TestEdit(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	c, err := client.Connect(t.Context(), client.Options{Servers: []string{shelltest.StartServer(t)}})
@@ -26,7 +26,7 @@ func TestEdit(t *testing.T) {
 	for _, tc := range []struct {
 		before, written, after string
 		meanwhile              bool
-		want                   string // of the error
+		want                   string // a substring of the error
 	}{
 		{`{"a":1}`, "{\"a\":2}\n", `{"a":2}`, false, ""},
 		{`{"a":1}`, `{"a":2`, `{"a":1}`, false, "the data was JSON"},
@@ -62,7 +62,7 @@ func TestEdit(t *testing.T) {
 	}
 }
 
-// printer is a writer that passes on what is printed, if somebody wants it.
+// printer is a writer that sends each write to a channel, unless the channel is nil.
 type printer chan string
 
 func (p printer) Write(text []byte) (int, error) {
@@ -72,7 +72,7 @@ func (p printer) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// TestWatch: each change is printed with the new value, and the watch is gone afterwards.
+// TestWatch checks that each change is printed with the new value and that the watch is removed afterwards.
 func TestWatch(t *testing.T) {
 	lines := make(chan string, 100)
 	var take func(client.Event)

@@ -48,7 +48,7 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 	return err
 }
 
-// export saves a subtree in a file, or prints it if the name is "". The file gets its name when it is whole.
+// export saves a subtree to a file, or prints it if file is "". The file appears under its name only once it is complete.
 func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtree.Exported, error) {
 	progress := terminal.NewProgress(env.Progress)
 	defer progress.Done()
@@ -68,7 +68,8 @@ func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtr
 	return r, err
 }
 
-// writeWhole lets f write to a file that nobody else can read, as values may be secrets, and that has its name only if all went well.
+// writeAtomically calls f to write a temporary file, and renames the file to name only on success. The file is readable only by its
+// owner, because values may contain secrets.
 func writeWhole(name string, out io.Writer, f func(io.Writer) error) error {
 	if name == "" {
 		return f(out)
@@ -84,7 +85,7 @@ func writeWhole(name string, out io.Writer, f func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name()) // does nothing once it has its name
+	defer os.Remove(temp.Name()) // has no effect after the rename
 	err = f(temp)
 	if err == nil {
 		err = temp.Sync()

@@ -32,7 +32,7 @@ func findCommand() *Command {
 	}
 }
 
-// foundJSON is a node that was found.
+// foundJSON is a node that matched the search.
 type foundJSON struct {
 	Path string    `json:"path"`
 	Type string    `json:"type"`
@@ -87,48 +87,48 @@ func runFind(ctx context.Context, env *Env, a Arguments) error {
 	return s.end(ctx, err, func() string { return fmt.Sprintf("%d found", found) })
 }
 
-// survey is what a command that visits many nodes tells beside its result: how far it is, and what it could not read.
+// survey reports the progress of a command that visits many nodes, and the nodes that it could not read.
 type survey struct {
 	env      *Env
 	progress *terminal.Progress
-	what     string // "nodes looked at"
+	what     string // such as "nodes scanned"
 	show     func() error
 	shown    time.Time
 	lost     error
-	pending  bool // there are results that show hasn't brought out
+	pending  bool // there are results that show has not flushed yet
 	seen     int
 	denied   deniedPaths
 	hushed   bool
 }
 
-// How often results that came one by one are shown, where a full buffer doesn't do it sooner.
+// flushInterval is how often streamed results are flushed, unless the buffer fills up sooner.
 const showEvery = 200 * time.Millisecond
 
-// survey begins one. show, which may be nil, is called now and then to bring out what was found so far.
+// survey starts a survey. If show is not nil, it is called periodically to flush the results so far.
 func (env *Env) survey(what string, show func() error) *survey {
 	return &survey{env: env, progress: terminal.NewProgress(env.Progress), what: what, show: show}
 }
 
-// options has a walk report to the survey.
+// options returns o with callbacks that report to the survey.
 func (s *survey) options(o client.WalkOptions) client.WalkOptions {
 	o.Denied, o.Progress = s.deny, s.step
 	return o
 }
 
-// result makes room for a line that the command is about to print, and fails if an earlier one could not be written.
+// result clears the progress line before the command prints a result. It returns an error if an earlier result could not be written.
 func (s *survey) result() error {
 	s.progress.Done()
 	s.pending = true
 	return s.lost
 }
 
-// hush leaves the screen to the result from now on. What there is to say comes at the end.
+// mute stops progress output and warnings, so that only results reach the screen. Problems are then reported by end.
 func (s *survey) hush() {
 	s.progress.Done()
 	s.progress, s.hushed = terminal.NewProgress(nil), true
 }
 
-// deny warns of a node that may not be read. Of very many, end tells the number.
+// deny warns about a node that cannot be read. Beyond maxDeniedShown nodes, end reports only their number.
 func (s *survey) deny(path string) {
 	if s.denied.add(path); len(s.denied.paths) <= deniedShown && !s.hushed {
 		s.progress.Done()
@@ -149,7 +149,8 @@ func (s *survey) step(seen int) {
 
 func (s *survey) done() { s.progress.Done() }
 
-// end gives the error of a command: that of the walk, in which case result tells what is known, or that of nodes that were left out.
+// end returns the command's error: the walk's error, or else an error about the nodes that were skipped. If the walk was interrupted,
+// result describes the partial results.
 func (s *survey) end(ctx context.Context, err error, result func() string) error {
 	s.progress.Done()
 	switch left := len(s.denied.paths) - deniedShown; {

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestAdminIsThatOfTheNamedServer: without --admin the HTTP commands are looked for at the hosts of --server, and those of another server
-// on the same host are not asked for anything.
+// TestAdminIsThatOfTheNamedServer checks that without --admin the hosts of --server are probed, and that no command is sent to the
+// admin server of another server on the same host.
 func TestAdminIsThatOfTheNamedServer(t *testing.T) {
 	asked := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -44,7 +44,8 @@ func TestAdminIsThatOfTheNamedServer(t *testing.T) {
 	}
 }
 
-// TestHardQuotaWarning: setquota says when a hard limit will hold nobody back, and asks only the HTTP commands that were named.
+// TestHardQuotaWarning checks that setquota warns if a hard limit will not be enforced, and queries an admin server only if one was
+// specified.
 func TestHardQuotaWarning(t *testing.T) {
 	enforced := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

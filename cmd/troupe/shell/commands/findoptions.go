@@ -14,15 +14,15 @@ import (
 	"github.com/troupekeeper/troupe/server/query"
 )
 
-// search is what find looks for: what the server can tell, and what is left to decide here.
+// search holds the criteria of find: those that the server evaluates, and those that are checked locally.
 type search struct {
 	client.Find
-	least, most int      // bytes of the value
-	types       []string // nil: any
-	depth       int      // below the root; -1: any
+	least, most int      // bounds on the value size
+	types       []string // nil matches any type
+	depth       int      // maximum depth below the root; -1 means unlimited
 }
 
-// The types of nodes.
+// Node types.
 const (
 	typePersistent = "persistent"
 	typeEphemeral  = "ephemeral"
@@ -32,7 +32,7 @@ const (
 
 var nodeTypes = []string{typePersistent, typeEphemeral, typeContainer, typeTTL}
 
-// typeOf tells a container and a node with a TTL only where the server does; elsewhere they pass for persistent.
+// typeOf returns a node's type. Container and TTL nodes appear as persistent if the server does not report them.
 func typeOf(n *client.Walked) string {
 	switch {
 	case n.Stat.EphemeralOwner != 0 || n.Owner.IsEphemeral():
@@ -45,7 +45,7 @@ func typeOf(n *client.Walked) string {
 	return typePersistent
 }
 
-// fits decides what the server has left open.
+// matches checks the criteria that the server does not evaluate.
 func (s *search) fits(root string, n *client.Walked) (bool, error) {
 	if n.Creates < 0 && (slices.Contains(s.types, typeContainer) || slices.Contains(s.types, typeTTL)) {
 		return false, errors.New("this server doesn't tell containers and TTL nodes from others: -type can only be persistent or ephemeral")
@@ -55,7 +55,7 @@ func (s *search) fits(root string, n *client.Walked) (bool, error) {
 		(s.depth < 0 || depthBelow(root, n.Path) <= s.depth), nil
 }
 
-// depthBelow is how many levels a node lies below another one.
+// depthBelow returns how many levels node is below root.
 func depthBelow(root, node string) int {
 	if node == root {
 		return 0
@@ -91,19 +91,19 @@ func readSearch(a Arguments, now time.Time) (*search, error) {
 	s.Ephemeral = len(s.types) == 1 && s.types[0] == typeEphemeral
 	s.LeastBytes = s.least
 	if s.most < math.MaxInt32 {
-		s.MostBytes = s.most // 0 has no meaning there: fits does it
+		s.MostBytes = s.most // the server treats 0 as unset, so matches handles that case
 	}
 	return s, nil
 }
 
-// readName takes a pattern for the whole name, as find(1) has it.
+// readName parses a pattern that must match the whole name, as in find(1).
 func (s *search) readName(text string) error {
 	text = strings.ReplaceAll(text, "[!", "[^")
 	if _, err := path.Match(text, ""); err != nil || text == "" {
 		return errors.New("not a pattern: a [ needs its ], and a \\ something behind it")
 	}
 	if s.Name = text; !strings.ContainsAny(text, `*?[\`) {
-		s.Name = `\` + text // else a part of a name would do
+		s.Name = `\` + text // otherwise the server would match substrings
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (s *search) readOwner(text string) (err error) {
 	return err
 }
 
-// measure reads a number with a sign, + for more and - for less, and a unit.
+// parseQuantity parses a number with an optional sign (+ for more, - for less) and a unit.
 func measure(text string, units map[string]int64) (sign byte, n, unit int64, err error) {
 	if text != "" && (text[0] == '+' || text[0] == '-') {
 		sign, text = text[0], text[1:]
@@ -140,7 +140,7 @@ func measure(text string, units map[string]int64) (sign byte, n, unit int64, err
 
 var sizeUnits = map[string]int64{"": 1, "c": 1, "b": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
 
-// readSize takes a size without a sign as find(1) does: rounded up to its unit.
+// readSize parses a size. As in find(1), a size without a sign matches values that round up to it in the given unit.
 func (s *search) readSize(text string) error {
 	sign, n, unit, err := measure(text, sizeUnits)
 	bytes := func(n int64) int { return int(min(n, math.MaxInt32)) }
@@ -163,7 +163,7 @@ var ageUnits = map[string]int64{
 	"": dayMillis, "s": 1000, "m": 60 * 1000, "min": 60 * 1000, "h": 60 * 60 * 1000, "d": dayMillis, "w": 7 * dayMillis,
 }
 
-// readAge takes an age without a sign as find(1) does: so many whole units, and not one more.
+// readAge parses an age. As in find(1), an age without a sign matches at least n units and less than n+1.
 func (s *search) readAge(text string, now time.Time) error {
 	sign, n, unit, err := measure(text, ageUnits)
 	if err != nil || n*unit > now.UnixMilli() {

@@ -30,7 +30,7 @@ func runWatch(ctx context.Context, env *Env, a Arguments) error {
 	}
 	var events client.EventQueue
 	defer env.Events(events.Push)()
-	// The watch comes before the first look, so that no change lies between them.
+	// Set the watch before the first read, so that no change is missed in between.
 	if err := env.Client.AddWatch(ctx, path, mode); err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func runWatch(ctx context.Context, env *Env, a Arguments) error {
 		}
 		switch {
 		case ctx.Err() != nil:
-			return nil // Ctrl-C is how a person ends it
+			return nil // Ctrl-C is the normal way to stop
 		case env.Client.Err() != nil:
 			return fmt.Errorf("%w: %w", ErrNotConnected, env.Client.Err())
 		case err != nil && !errors.Is(err, client.ErrConnectionLoss):
@@ -64,16 +64,16 @@ func runWatch(ctx context.Context, env *Env, a Arguments) error {
 	}
 }
 
-// unwatch takes the watch back, for a shell that goes on. Older servers know no kind but any.
+// unwatch removes the watch, because the shell may keep running. Older servers support only the watcher type Any.
 func (env *Env) unwatch(path string, kind messages.WatcherType) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if err := env.Client.RemoveWatches(ctx, path, kind, true); err != nil {
-		_ = env.Client.RemoveWatches(ctx, path, messages.WatcherAny, true) // else it stays until the session ends
+		_ = env.Client.RemoveWatches(ctx, path, messages.WatcherAny, true) // if this fails, the watch remains until the session ends
 	}
 }
 
-// changeJSON is a node as a change has left it.
+// changeJSON is the state of a node after a change.
 type changeJSON struct {
 	Event string `json:"event,omitempty"`
 	dataJSON
@@ -96,7 +96,7 @@ func (c changeJSON) Rows() any {
 	return r
 }
 
-// showChange prints what an event leaves at its node, a line each. An event without a type is the first look.
+// showChange prints one line with the state of the event's node. An event without a type stands for the initial read.
 func (env *Env) showChange(ctx context.Context, changes *List, e client.Event) error {
 	switch e.Type {
 	case client.EventSession:

@@ -71,7 +71,7 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 	return errors.Join(env.Show(r, func() { env.printf("%s: %s\n", messages.OneLine(path), describeApplied(&r)) }), err)
 }
 
-// openExport opens a file, or keeps what standard input has in one, as it is read several times.
+// openExport opens an export file. Standard input is first copied to a temporary file, because the export is read several times.
 func (env *Env) openExport(ctx context.Context, name string) (f *subtree.File, end func(), err error) {
 	end = func() {}
 	shown := name

@@ -57,7 +57,7 @@ func newChildrenJSON(path string, names []string, stat messages.Stat, withStat b
 	return r
 }
 
-// listBelow prints all nodes that can be read, and fails if one could not.
+// listBelow prints all readable nodes of a subtree. It returns an error if any node could not be read.
 func (env *Env) listBelow(ctx context.Context, path string, watch bool) error {
 	read := env.Client.ChildNames
 	if watch {
@@ -93,10 +93,10 @@ func (env *Env) listBelow(ctx context.Context, path string, watch bool) error {
 	return denied.err()
 }
 
-// deniedShown is how many nodes that may not be read are named.
+// maxDeniedShown is the maximum number of unreadable nodes that are listed by name.
 const deniedShown = 20
 
-// deniedPaths collects the nodes whose children may not be read, from several goroutines.
+// deniedPaths collects the nodes whose children could not be read for lack of permission. add is safe for concurrent use.
 type deniedPaths struct {
 	mu    sync.Mutex
 	paths []string
@@ -108,7 +108,7 @@ func (d *deniedPaths) add(path string) {
 	d.mu.Unlock()
 }
 
-// err names the nodes, a line each, in the words that one alone would get; of very many only the first.
+// err returns an error with the usual permission message for each node, one per line, up to maxDeniedShown.
 func (d *deniedPaths) err() error {
 	if len(d.paths) == 0 {
 		return nil

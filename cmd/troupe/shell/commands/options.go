@@ -11,20 +11,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Option is a switch, or takes a value.
+// Option is a command option: either a switch or an option with a value.
 type Option struct {
 	Name  string
-	Value string // what the value is called in the help, "" for a switch
+	Value string // the name of the value in the help; "" for a switch
 	About string
 }
 
 // Word is one word of a command.
 type Word struct {
 	Text   string
-	Quoted bool // it stood in quotes: as data it means itself
+	Quoted bool // the word was quoted, so as data it is taken literally
 }
 
-// Words makes words of a process's arguments, from which its own shell has taken the quotes.
+// Words converts process arguments to words. The user's shell has already removed any quotes.
 func Words(arguments []string) []Word {
 	words := make([]Word, len(arguments))
 	for i, text := range arguments {
@@ -33,13 +33,13 @@ func Words(arguments []string) []Word {
 	return words
 }
 
-// Arguments are the words behind a verb, taken apart.
+// Arguments holds the parsed arguments of a command.
 type Arguments struct {
 	cmd   *Command
 	set   map[string][]string
 	rest  []string
-	form  Form   // "" if no option tells
-	exact []bool // of rest: as data the word means itself
+	form  Form   // "" if no option sets the format
+	exact []bool // for each element of rest, whether it is literal data
 }
 
 func (a *Arguments) add(text string, exact bool) {
@@ -47,8 +47,8 @@ func (a *Arguments) add(text string, exact bool) {
 	a.exact = append(a.exact, exact)
 }
 
-// ParseAt is Parse for a person at the node dir: paths that don't begin with a slash begin there, and . and .. have their usual meaning.
-// A path in another context stays as it is.
+// ParseAt is like Parse, but resolves relative paths, including . and .., against the current node dir. Paths in another context are
+// left unchanged.
 func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 	a, err := c.Parse(words)
 	var wrong *usageError
@@ -64,7 +64,7 @@ func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 	return a, err
 }
 
-// Next names what the word behind some of the command's words is: the value of an option, or an argument as Argument calls it.
+// Next returns the name of the word that follows words: an option's value, or a positional argument as named by Argument.
 func (c *Command) Next(words []Word) string {
 	if last := len(words) - 1; last >= 0 && strings.HasPrefix(words[last].Text, "-") {
 		name := strings.TrimLeft(words[last].Text, "-")
@@ -74,17 +74,17 @@ func (c *Command) Next(words []Word) string {
 		}
 		if o != nil && o.Value != "" {
 			if o.Name == FileArgument {
-				return FileArgument // its value is a path to zkCli
+				return FileArgument // zkCli's usage calls this value "path"
 			}
 			return o.Value
 		}
 	}
-	a, _ := c.Parse(words) // something may still be missing
+	a, _ := c.Parse(words) // the arguments may still be incomplete
 	return c.Argument(len(a.rest))
 }
 
-// IsPath tells whether an argument with that name in Usage is a path. Where a file will do as well, as in @file|path, that begins with @;
-// where something else will, as in path|session, a path begins with a slash or a dot.
+// IsPath reports whether text is a node path, given the argument's name in Usage. For @file|path, text is a file if it starts with @.
+// For other alternatives, such as path|session, text is a path only if it starts with a slash or a dot.
 func IsPath(name, text string) bool {
 	path, other := false, false
 	for one := range strings.SplitSeq(name, "|") {
@@ -100,23 +100,23 @@ func IsPath(name, text string) bool {
 	return path && (!other || text != "" && (text[0] == '/' || text[0] == '.'))
 }
 
-// AbsolutePath completes a path that begins at the node dir.
+// AbsolutePath resolves a relative path against the node dir.
 func AbsolutePath(dir, text string) string {
 	if text == "" || text[0] == '/' {
 		return text
 	}
 	whole := path.Join(dir, text)
 	if strings.HasSuffix(text, "/") && whole != messages.RootPath {
-		whole += "/" // the name of a sequential node may be its number alone
+		whole += "/" // a sequential node's name may consist of only its number
 	}
 	return whole
 }
 
-// ErrHelp is the error of words that ask how the command is used.
+// ErrHelp is returned when the arguments request the command's help.
 var ErrHelp = errors.New("help")
 
-// Parse takes words apart as zkCli does: options anywhere, with one dash or two, switches of one letter together
-// (-sw), a negative number is no option, and what follows "--" neither.
+// Parse parses arguments as zkCli does. Options may appear anywhere, with one or two dashes, and single-letter switches may be combined
+// (-sw). Negative numbers and words after "--" are not options.
 func (c *Command) Parse(words []Word) (Arguments, error) {
 	a := Arguments{cmd: c, set: map[string][]string{}}
 	for i := 0; i < len(words); i++ {
@@ -151,7 +151,7 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 		case isNumber(word):
 			a.add(word, true)
 		case word == "-h", word == "-help", word == "--help":
-			rest, _ := c.Parse(words[i+1:]) // they may say in which form
+			rest, _ := c.Parse(words[i+1:]) // the remaining words may set the output format
 			_ = a.readForm()
 			a.form = cmp.Or(rest.form, a.form)
 			return a, ErrHelp
@@ -171,7 +171,7 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 	return a, nil
 }
 
-// readForm takes the form from the common options, but for those that the command has for something else.
+// readForm sets the output format from the common options, unless the command defines an option of the same name.
 func (a *Arguments) readForm() error {
 	if a.has("json") && a.cmd.option("json") == nil {
 		a.form = JSON
@@ -186,15 +186,15 @@ func (a *Arguments) readForm() error {
 	return nil
 }
 
-// Form is how the command's result is to be printed: as its options say, or else as usual.
+// Form returns the output format that the options select, or usual if they select none.
 func (a Arguments) Form(usual Form) Form { return cmp.Or(a.form, usual) }
 
-// commonOptions stand behind every verb.
+// commonOptions are accepted by every command.
 var commonOptions = []Option{
 	{"o", "form", "print the result as " + strings.Join(Forms, ", ")}, {"output", "form", ""}, {"json", "", ""},
 }
 
-// AllOptions are the command's own and those that each has, without other names for one.
+// AllOptions returns the command's own options and the common ones, without aliases.
 func (c *Command) AllOptions() []Option {
 	list := slices.Clone(c.Options)
 	for _, o := range commonOptions {
@@ -223,7 +223,7 @@ func (c *Command) option(name string) *Option {
 	return nil
 }
 
-// bundle takes letters that are all switches.
+// bundle parses combined single-letter switches. It returns false unless every letter is a switch.
 func (c *Command) bundle(letters string, a *Arguments) bool {
 	for _, l := range letters {
 		if opt := c.option(string(l)); opt == nil || opt.Value != "" {
@@ -241,13 +241,13 @@ func isNumber(word string) bool {
 	return err == nil
 }
 
-// Watches tells whether the command also sets a watch.
+// Watches reports whether the command also sets a watch.
 func (a Arguments) Watches() bool { return a.has("w") }
 
-// has tells whether a switch or option was given.
+// has reports whether a switch or option was given.
 func (a Arguments) has(name string) bool { return len(a.set[name]) > 0 }
 
-// value is the last value given for an option.
+// value returns the last value given for an option.
 func (a Arguments) value(name string) string {
 	if v := a.set[name]; len(v) > 0 {
 		return v[len(v)-1]
@@ -255,7 +255,7 @@ func (a Arguments) value(name string) string {
 	return ""
 }
 
-// version reads the option -v; without it -1, which fits every version.
+// version returns the value of -v. The default is -1, which matches any version.
 func (a Arguments) version() (int32, error) {
 	if !a.has("v") {
 		return -1, nil
@@ -267,7 +267,7 @@ func (a Arguments) version() (int32, error) {
 	return int32(n), nil
 }
 
-// Word is the positional argument with that index, or "".
+// Word returns the positional argument at index i, or "" if there is none.
 func (a Arguments) Word(i int) string {
 	if i < len(a.rest) {
 		return a.rest[i]

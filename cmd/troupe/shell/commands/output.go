@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// Form is how results are printed.
+// Form is an output format.
 type Form string
 
-// The forms.
+// The output formats.
 const (
-	Text  Form = "text"  // for people: zkCli's where it has the verb
-	Table Form = "table" // columns with blanks between them
-	JSON  Form = "json"  // a document a line
-	YAML  Form = "yaml"  // documents, each behind a line ---
+	Text  Form = "text"  // human-readable; the same as zkCli for commands that it has
+	Table Form = "table" // columns separated by spaces
+	JSON  Form = "json"  // one document per line
+	YAML  Form = "yaml"  // documents, each preceded by a --- line
 )
 
-// Forms are all of them.
+// Forms lists all output formats.
 var Forms = []string{string(Text), string(Table), string(JSON), string(YAML)}
 
 // String implements pflag.Value.
@@ -36,17 +36,18 @@ func (f *Form) Set(text string) error {
 // Type implements pflag.Value.
 func (f *Form) Type() string { return "form" }
 
-// ForPeople tells that results are text, among which other lines may stand.
+// ForPeople reports whether the format is human-readable text, which may be mixed with other lines.
 func (f Form) ForPeople() bool { return f == "" || f == Text }
 
-// Tabular is a document that has other columns as a table than as JSON: times and sizes for people, or the rows of a list in it.
+// Tabular is implemented by documents whose table form differs from their JSON form, for example to show readable times and sizes, or
+// the rows of a nested list.
 type Tabular interface {
-	// Rows gives a slice of structs, whose JSON names are the columns, or a struct, whose fields are printed a line each.
+	// Rows returns either a slice of structs, whose JSON names become the columns, or a struct, whose fields are printed one per line.
 	Rows() any
 }
 
-// Show prints a result in the form that was asked for. The document is a struct, map or slice with JSON names, the same for JSON, YAML
-// and tables. text prints it for people; without one they get the table.
+// Show prints a result in the selected format. document is a struct, map or slice with JSON names, and is used for JSON, YAML and
+// tables. text prints the human-readable form; if it is nil, the table is printed instead.
 func (env *Env) Show(document any, text func()) error {
 	switch {
 	case env.Output == JSON:
@@ -60,28 +61,28 @@ func (env *Env) Show(document any, text func()) error {
 	return nil
 }
 
-// Done tells programs what a verb has done that has nothing to tell people.
+// Done prints the result of a command that has no output in text format.
 func (env *Env) Done(document any) error { return env.Show(document, func() {}) }
 
-// List prints results that come one after the other: a line of JSON each, or one YAML sequence, or one table.
+// List prints a stream of results: as one JSON line each, as one YAML sequence, or as one table.
 type List struct {
 	env   *Env
 	any   bool
-	held  []any     // rows of the table whose widths are still open
-	since time.Time // the first of them came
-	table *table    // with the widths that those rows have needed
+	held  []any     // table rows buffered until the column widths are known
+	since time.Time // when the first buffered row arrived
+	table *table    // has the column widths computed from the buffered rows
 }
 
-// How many rows of a List decide the widths of its columns, and for how long they may keep a person waiting.
+// A List buffers up to heldRows rows, for at most heldTime, to determine its column widths.
 const (
 	heldRows = 200
 	heldTime = 500 * time.Millisecond
 )
 
-// List begins a list of results.
+// List starts a list of results.
 func (env *Env) List() *List { return &List{env: env} }
 
-// Add prints one more; see Show. Without text the list is a table for people, too.
+// Add prints one more result; see Show. If text is nil, the text format is also a table.
 func (l *List) Add(document any, text func()) error {
 	env, first := l.env, !l.any
 	l.any = true
@@ -103,7 +104,7 @@ func (l *List) Add(document any, text func()) error {
 	return env.Show(document, text)
 }
 
-// Tick prints what has waited long enough. Who adds rows seldom calls it now and then.
+// Tick prints the buffered rows that have waited long enough. A caller that adds rows rarely should call it periodically.
 func (l *List) Tick() error {
 	if len(l.held) == 0 || l.table == nil && time.Since(l.since) < heldTime {
 		return nil
@@ -111,7 +112,7 @@ func (l *List) Tick() error {
 	return l.Flush()
 }
 
-// End prints what is left.
+// End prints the remaining rows and finishes the list.
 func (l *List) End() error {
 	if !l.any && l.env.Output == YAML {
 		l.env.printf("--- []\n")
@@ -119,7 +120,7 @@ func (l *List) End() error {
 	return l.Flush()
 }
 
-// Flush prints what is there.
+// Flush prints the buffered rows.
 func (l *List) Flush() error {
 	if len(l.held) == 0 {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestYAMLSaysWhatJSONSays: whatever others have written into nodes, YAML is read as the same text.
+// TestYAMLSaysWhatJSONSays checks that YAML output decodes to the same text as JSON output, for any node contents.
 func TestYAMLSaysWhatJSONSays(t *testing.T) {
 	check := func(t interface{ Fatalf(string, ...any) }, text string) {
 		type document struct {
@@ -58,7 +58,7 @@ type rowExample struct {
 	Value any    `json:"value"`
 }
 
-// TestTables: columns keep their number and a row its line whatever the cells hold, and only a terminal cuts them.
+// TestTables checks that cell contents never add columns or lines, and that cells are truncated only on a terminal.
 func TestTables(t *testing.T) {
 	rows := []rowExample{{"/a b", 5, "x\ny\tz"}, {"/" + strings.Repeat("long", 5), 12000, nil}, {"/日本", 7, ""}}
 	for _, c := range []struct {

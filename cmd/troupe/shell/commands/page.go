@@ -9,17 +9,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// page is text for people that may be longer than their screen. A terminal gets it with colours and through a pager.
+// page writes human-readable text that may be longer than the screen. On a terminal it uses colors and a pager.
 type page struct {
 	out      io.Writer
-	terminal bool // which would obey control characters
+	terminal bool // the output is a terminal, so control characters must be escaped
 	colored  bool
 }
 
-// style is how a terminal shows some text.
+// style is an ANSI text attribute.
 type style string
 
-// The styles, by the terminal's own colours.
+// The styles, which use the terminal's own palette.
 const (
 	plain   style = ""
 	faint   style = "2"
@@ -29,7 +29,7 @@ const (
 	place   style = "36"
 )
 
-// page has f write a page. To leave the pager before its end is no error.
+// page calls f to write a page. Quitting the pager early is not an error.
 func (env *Env) page(f func(p *page) error) error {
 	if env.Pager == nil {
 		return f(&page{out: env.Out})
@@ -45,7 +45,7 @@ func (env *Env) page(f func(p *page) error) error {
 	return err
 }
 
-// print writes text that others may have written.
+// print writes untrusted text, escaping control characters on a terminal.
 func (p *page) print(s style, text string) error {
 	if p.terminal {
 		text = messages.PrintableLines(text)

@@ -9,18 +9,18 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// Contexts is how commands know ensembles by their names.
+// Contexts gives commands access to ensembles by context name.
 type Contexts struct {
-	Own connect.Context // of the session
-	// Open opens a session in another one; end closes it. nil where only the own one is known.
+	Own connect.Context // the context of the current session
+	// Open opens a session in another context, and end closes it. Open is nil if only the current context is available.
 	Open func(ctx context.Context, name string) (c *client.Client, of connect.Context, end func(), err error)
-	// Sure lists those for which the caller has said in advance that changes are meant.
+	// Sure lists the contexts in which the user has confirmed changes in advance.
 	Sure []string
 
 	opened []connect.Context
 }
 
-// SplitPlace takes a path apart that may be in another context: "prod:/app" is /app in prod. Without a context name is "".
+// SplitPlace splits a path with an optional context prefix: "prod:/app" is /app in the context prod. Without a prefix, name is "".
 func SplitPlace(place string) (name, path string) {
 	name, path, found := strings.Cut(place, ":/")
 	if !found || name == "" || strings.Contains(name, "/") {
@@ -29,11 +29,11 @@ func SplitPlace(place string) (name, path string) {
 	return name, "/" + path
 }
 
-// CheckPath finds what is wrong with a path, before a server is asked.
+// CheckPath validates a path locally, before it is sent to a server.
 func CheckPath(path string) error { return checkPath(path) }
 
-// Open gives a session with which the node at a place can be reached, and its path there. A place is a path, or one in another context as
-// "prod:/app". done ends what was opened for it.
+// Open returns a session that can reach place, and the node's path in that session. place is a path with an optional context prefix,
+// such as "prod:/app". done closes any session that Open created.
 func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path string, done func(), err error) {
 	name, path := SplitPlace(place)
 	if err := checkPath(path); err != nil {
@@ -53,18 +53,18 @@ func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path 
 	return c, path, done, nil
 }
 
-// Change is what a command is about to do.
+// Change describes a change that a command is about to make.
 type Change struct {
-	Place   string // one of the nodes, in the form of Open, which was called with it before if it's in another context
-	Doing   string // "delete 120 nodes at and below /app"
-	Nodes   int    // how many are deleted or changed
-	Deletes bool   // some of them are deleted
-	Forced  bool   // the command was told not to ask; a protected context asks all the same
+	Place   string // one of the affected nodes, as passed to Open; Open must have been called if it is in another context
+	Doing   string // such as "delete 120 nodes at and below /app"
+	Nodes   int    // the number of nodes to delete or change
+	Deletes bool   // at least one node is deleted
+	Forced  bool   // the user passed -f; a protected context still prompts
 }
 
-// Consent makes sure that a change is meant, and fails if it isn't: then nothing may be changed. In a protected context a person has to
-// type its name before anything is deleted or several nodes are changed, and a script has to name it beforehand. Elsewhere a person is
-// asked about very many nodes.
+// Consent asks for confirmation if a change needs it. If it returns an error, the caller must not change anything. In a protected
+// context, deleting any node or changing several requires the user to type the context's name, or a script to pass it in advance. In
+// other contexts, an interactive user is asked before more than manyNodes nodes are changed.
 func (env *Env) Consent(c Change) error {
 	of := env.Contexts.Own
 	if name, _ := SplitPlace(c.Place); name != "" {
@@ -79,7 +79,7 @@ func (env *Env) Consent(c Change) error {
 	return connect.ErrUnchanged
 }
 
-// find gives a context that was opened. One that wasn't counts as protected: nothing is known about it.
+// find returns a context that was opened earlier. An unknown context is treated as protected.
 func (c *Contexts) find(name string) connect.Context {
 	for _, of := range c.opened {
 		if of.Name == name {

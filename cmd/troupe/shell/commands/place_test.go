@@ -22,7 +22,7 @@ func TestSplitPlace(t *testing.T) {
 	}
 }
 
-// TestConsent: who is asked what, and what an answer leads to.
+// TestConsent checks when the user is prompted, with which question, and the effect of the answer.
 func TestConsent(t *testing.T) {
 	prod, test := connect.Context{Name: "prod", Protected: true}, connect.Context{Name: "test"}
 	for _, c := range []struct {
@@ -30,8 +30,8 @@ func TestConsent(t *testing.T) {
 		own    connect.Context
 		sure   string
 		change Change
-		answer string // "-": nobody is there
-		asked  string // a part of the question
+		answer string // "-" means not interactive
+		asked  string // a substring of the question
 		ok     bool
 	}{
 		{"one node", test, "", Change{Place: "/a", Deletes: true, Nodes: 1}, "n", "", true},

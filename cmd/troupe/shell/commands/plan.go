@@ -10,13 +10,13 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// The verbs that change many nodes share these options, and tell in the same way what they are about to do, have done and have left.
+// Commands that change many nodes share these options, and the helpers in this file that report planned, completed and skipped changes.
 var (
 	dryRunOption = Option{"dry-run", "", "show what would happen, and change nothing"}
 	forceOption  = Option{"f", "", "don't ask"}
 )
 
-// counted is a number with its noun: 1 node, 2 nodes.
+// counted formats a number with its noun, such as "1 node" or "2 nodes".
 func counted(n int64, noun string) string {
 	switch {
 	case n == 1:
@@ -28,10 +28,10 @@ func counted(n int64, noun string) string {
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// mostNamed is how many single nodes a person is told about.
+// maxReported is the maximum number of nodes that are reported individually.
 const mostNamed = 20
 
-// named tells people of nodes that something is wrong with, as they come, and counts them.
+// nodeReporter warns about each node that has a problem, and counts those nodes.
 type named struct {
 	env   *Env
 	count int64
@@ -45,10 +45,10 @@ func (n *named) add(path, why string) {
 	}
 }
 
-// denied is add for nodes that the user may not read.
+// denied reports a node that the user has no permission to read.
 func (n *named) denied(path string) { n.add(path, "it can't be read; neither can what is below it") }
 
-// left is add for nodes that stay as they are.
+// left reports a node that was left unchanged.
 func (n *named) left(path string, err error) {
 	var code messages.ErrCode
 	switch {
@@ -67,7 +67,7 @@ func (n *named) left(path string, err error) {
 	}
 }
 
-// err is nil if there were none, so that scripts find out.
+// err returns an error if any node was reported, so that scripts can detect the problem.
 func (n *named) err(text string) error {
 	if n.count == 0 {
 		return nil
@@ -75,7 +75,7 @@ func (n *named) err(text string) error {
 	return fmt.Errorf("%s %s", are(n.count, "node"), text)
 }
 
-// are is counted with the verb behind it.
+// are is like counted, but appends "is" or "are".
 func are(n int64, noun string) string { return counted(n, noun) + plural(n, " is", " are") }
 
 func plural(n int64, one, many string) string {
@@ -85,7 +85,7 @@ func plural(n int64, one, many string) string {
 	return many
 }
 
-// listChange lists one node of a preview, as diff does: + is made, ~ is changed, - is deleted.
+// listChange prints one node of a preview in the style of diff: + is created, ~ is changed and - is deleted.
 func (env *Env) listChange(l *List, c subtree.Change) error {
 	return l.Add(c, func() {
 		sign := map[subtree.ChangeKind]string{subtree.Add: "+", subtree.Modify: "~", subtree.Delete: "-"}[c.Kind]
@@ -100,7 +100,7 @@ func (env *Env) listChange(l *List, c subtree.Change) error {
 	})
 }
 
-// summary is what is in a list for people, without the parts that are 0.
+// summary joins the parts with commas, omitting those whose count is 0.
 func summary(parts ...string) string {
 	var some []string
 	for _, p := range parts {
@@ -114,12 +114,12 @@ func summary(parts ...string) string {
 	return strings.Join(some, ", ")
 }
 
-// interrupted says how far a verb has come, and how it goes on.
+// interrupted adds a line to err that describes how far the command got and how to resume it.
 func interrupted(err error, format string, args ...any) error {
 	return fmt.Errorf("%w\n%s", &explained{err}, fmt.Sprintf(format, args...))
 }
 
-// describeMeasured tells what is at and below a path.
+// describeMeasured describes the size of a subtree.
 func describeMeasured(m *subtree.Measured) string {
 	text := counted(m.Nodes, "node") + " with " + status.Size(m.Bytes)
 	if m.Ephemerals > 0 {
@@ -128,7 +128,8 @@ func describeMeasured(m *subtree.Measured) string {
 	return text
 }
 
-// askedFor is how many nodes a person is asked about: where sessions lose nodes about few, too.
+// consentCount returns the node count to pass to Consent. If sessions would lose ephemeral nodes, the count is raised so that the user
+// is always prompted.
 func askedFor(nodes, ephemerals int64) int {
 	if ephemerals > 0 {
 		nodes = max(nodes, manyNodes+1)
@@ -136,7 +137,7 @@ func askedFor(nodes, ephemerals int64) int {
 	return int(nodes)
 }
 
-// describeHeld tells of the ephemerals of living sessions.
+// describeHeld describes the ephemeral nodes of live sessions.
 func describeHeld(m *subtree.Measured) string {
 	if m.Ephemerals == 0 {
 		return "no ephemerals"

@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// portAnswerLimit is the longest document that askPort takes, in bytes.
+// maxPortResponse is the maximum response size that callPath reads, in bytes.
 const portAnswerLimit = 16 << 20
 
-// askPort asks the HTTP port of a server for what isn't one of its commands. path begins with a slash.
+// callPath sends a request to an admin server route other than the admin commands. path starts with a slash.
 func (a admin) askPort(ctx context.Context, method, path string, parameters url.Values, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, adminPatience)
 	defer cancel()
@@ -29,7 +29,7 @@ func (a admin) askPort(ctx context.Context, method, path string, parameters url.
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		var inner *url.Error // it repeats the address
+		var inner *url.Error // its message would repeat the address
 		if errors.As(err, &inner) {
 			err = inner.Err
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// hand types commands and keeps what they print.
+// cliHarness runs commands and captures their output.
 type hand struct {
 	t   *testing.T
 	env *Env
@@ -35,7 +35,7 @@ func newHand(t *testing.T) *hand {
 	return h
 }
 
-// types carries out a command, whose output and error have to contain want.
+// expect runs a command and checks that its output or error contains want.
 func (h *hand) types(command, want string) {
 	h.t.Helper()
 	h.out.Reset()
@@ -49,7 +49,7 @@ func (h *hand) types(command, want string) {
 	}
 }
 
-// TestExportAndImport brings back what was deleted, over a pipe, too, and asks what to do about nodes that differ.
+// TestExportAndImport restores deleted nodes from a file and from a pipe, and checks the handling of nodes that differ.
 func TestExportAndImport(t *testing.T) {
 	h, file := newHand(t), filepath.Join(t.TempDir(), "a.jsonl")
 	for _, command := range []string{"create /a one", "create /a/b two", "create /a/secret three world:anyone:cdwa", "create /ab"} {
@@ -83,7 +83,8 @@ func TestExportAndImport(t *testing.T) {
 	h.types("ls /ab", "[a]")
 }
 
-// TestMoveOntoOthers deletes nothing that the new place has in another form, and doesn't advise to delete what was there before.
+// TestMoveOntoExistingNodes checks that move deletes nothing if target nodes differ, and does not suggest deleting nodes that existed
+// before.
 func TestMoveOntoOthers(t *testing.T) {
 	h := newHand(t)
 	for _, command := range []string{"create /a", "create /a/x mine", "create /a/y", "create /b", "create /b/x theirs", "create /b/own"} {
@@ -96,7 +97,7 @@ func TestMoveOntoOthers(t *testing.T) {
 	h.types("ls -R /b", "/b\n/b/own\n/b/x\n/b/y\n")
 }
 
-// TestExportLeavesNoHalf leaves the file of before when it is interrupted, and nothing else.
+// TestInterruptedExportLeavesNoPartialFile checks that an interrupted export keeps the previous file and leaves no other files.
 func TestExportLeavesNoHalf(t *testing.T) {
 	h, dir := newHand(t), t.TempDir()
 	file := filepath.Join(dir, "a.jsonl")
@@ -116,7 +117,8 @@ func TestExportLeavesNoHalf(t *testing.T) {
 	}
 }
 
-// TestQuestions asks a person about live ephemerals however few they are, and does nothing without consent.
+// TestConfirmationPrompts checks that the user is prompted about live ephemeral nodes, however few, and that nothing changes without
+// confirmation.
 func TestQuestions(t *testing.T) {
 	h := newHand(t)
 	question, answer := "", false
@@ -151,7 +153,7 @@ func TestQuestions(t *testing.T) {
 	h.types("ls -R /moved", "/moved\n/moved/b\n")
 }
 
-// TestWatchesBeforeDeleting asks the HTTP commands of servers who watches a node, by the path that the servers know.
+// TestWatchesBeforeDeleting checks that a dry run queries the admin server for a node's watches, using the server-side path.
 func TestWatchesBeforeDeleting(t *testing.T) {
 	h := newHand(t)
 	h.types("create /a", "Created")

@@ -17,12 +17,12 @@ import (
 
 const (
 	columnGap    = "  "
-	narrowColumn = 8   // cells are not cut below this width
-	shortName    = 4   // names are not cut below this width
-	emptyCell    = "-" // so that the columns behind it keep their number
+	narrowColumn = 8   // cells are not truncated below this width
+	shortName    = 4   // headers are not truncated below this width
+	emptyCell    = "-" // a placeholder that keeps the field numbers of later columns stable
 )
 
-// table prints rows in columns, with a name above each. It has no lines, so that awk and cut can read it.
+// table prints rows in columns with a header. It has no borders, so that awk and cut can parse it.
 type table struct {
 	columns []column
 }
@@ -31,11 +31,11 @@ type column struct {
 	name    string
 	width   int
 	values  int  // the width of the widest value
-	numbers bool // they stand at the right
-	most    int  // where a terminal has no room for more; 0: no limit
+	numbers bool // the column is numeric and right-aligned
+	most    int  // the width at which values are truncated on a terminal; 0 means no limit
 }
 
-// rowsOf asks documents for what they are in a table.
+// rowsOf returns the table form of each document.
 func rowsOf(documents []any) []any {
 	rows := make([]any, len(documents))
 	for i, d := range documents {
@@ -72,8 +72,8 @@ func (env *Env) printTree(tree *yaml.Node) {
 	t.rows(env.Out, rows)
 }
 
-// rowsIn finds the rows of a document: its elements, those of the only list that it has beside plain fields, or a row for each field.
-// The list may have a name.
+// rowsIn returns the rows of a document. If the document is a list, or has only scalar fields and one list, the rows are that list's
+// elements, and name is the list's field name. Otherwise each field is a row.
 func rowsIn(tree *yaml.Node) (rows *yaml.Node, name string) {
 	if tree.Kind != yaml.MappingNode {
 		return tree, ""
@@ -117,7 +117,8 @@ type field struct {
 	value *yaml.Node
 }
 
-// fieldsOf lists the plain values of a tree: of {"a":{"b":1},"c":[2,3]} they are a.b, c and c. The times of a Stat are for people.
+// fieldsOf flattens a tree into its scalar values: {"a":{"b":1},"c":[2,3]} has the fields a.b, c and c. The times of a Stat are
+// formatted as dates.
 func fieldsOf(tree *yaml.Node, name string) []field {
 	if tree.Kind == yaml.ScalarNode {
 		if ms, err := strconv.ParseInt(tree.Value, 10, 64); err == nil && (strings.HasSuffix(name, "ctime") || strings.HasSuffix(name, "mtime")) {
@@ -141,10 +142,10 @@ func fieldsOf(tree *yaml.Node, name string) []field {
 	return list
 }
 
-// measured is a number with a sign or a unit.
+// numberPattern matches a number with an optional sign and unit.
 var measured = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?[KMGT]?$`)
 
-// cells gives the text of a row's columns by name; of several values for one they stand with commas between them.
+// cells returns a row's values by column name. Multiple values for one column are joined with commas.
 func cells(row *yaml.Node) (names []string, values map[string]string, numbers map[string]bool) {
 	values, numbers = map[string]string{}, map[string]bool{}
 	for _, f := range fieldsOf(row, "") {
@@ -163,7 +164,8 @@ func cells(row *yaml.Node) (names []string, values map[string]string, numbers ma
 	return names, values, numbers
 }
 
-// newTable takes names and widths from the rows, and fits them into the columns of a terminal; 0 is no terminal.
+// newTable derives the column names and widths from the rows and fits them to termWidth. A termWidth of 0 means that the output is not
+// a terminal.
 func newTable(rows *yaml.Node, room int) *table {
 	t := &table{}
 	for _, row := range rows.Content {
@@ -178,7 +180,7 @@ func newTable(rows *yaml.Node, room int) *table {
 	return t
 }
 
-// measure makes the columns as wide as the rows that follow need them, and as there is room.
+// measure widens the columns for additional rows, within termWidth.
 func (t *table) measure(rows *yaml.Node, room int) {
 	for _, row := range rows.Content {
 		_, values, numbers := cells(row)
@@ -195,8 +197,8 @@ func (t *table) measure(rows *yaml.Node, room int) {
 	}
 }
 
-// fit takes from names that are longer than their values, as a session's id or an address is of use only whole, and then from the widest
-// column until all have room, or none can give more.
+// fit narrows columns until the table fits or no column can shrink further. It first shortens headers that are wider than their values,
+// because a truncated session ID or address is useless, and then the widest column.
 func (t *table) fit(room int) {
 	total := -len(columnGap)
 	for _, c := range t.columns {
@@ -225,7 +227,7 @@ func (t *table) fit(room int) {
 	}
 }
 
-// spare is how much a column can give without its values being cut.
+// spare returns how much a column can shrink without truncating its values.
 func (c *column) spare() int { return c.width - max(c.values, shortName) }
 
 func (t *table) header(w io.Writer) {

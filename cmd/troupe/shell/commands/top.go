@@ -29,7 +29,7 @@ func topCommand() *Command {
 }
 
 const (
-	// topEvery is the time between two pictures, topFirst that between two looks where there is one picture: rates need two.
+	// topInterval is the refresh interval. topFirstInterval is the delay before the first output, because rates need two samples.
 	topEvery, topFirst = 2 * time.Second, time.Second
 	topRows            = 20
 	eraseScreen        = "\x1b[H\x1b[2J"
@@ -71,12 +71,12 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	return nil
 }
 
-// left waits for the next picture, and tells whether the person wants none.
+// waitOrQuit waits until the next refresh is due and reports whether the user has quit.
 func left(ctx context.Context, keys io.Reader, wait time.Duration) bool {
 	soon, ok := keys.(interface{ ReadSoon(p []byte) (int, error) })
 	end := time.After(wait)
 	for key := make([]byte, 1); ; {
-		if ok { // it waits for a tenth of a second
+		if ok { // ReadSoon blocks for up to 100 ms
 			if n, _ := soon.ReadSoon(key); n > 0 && (key[0] == 'q' || key[0] == 'Q') {
 				return true
 			}
@@ -91,7 +91,7 @@ func left(ctx context.Context, keys io.Reader, wait time.Duration) bool {
 	}
 }
 
-// clientsJSON has the clients, or groups of them, as rows.
+// clientsJSON is a client list whose table rows are clients or groups of clients.
 type clientsJSON struct{ clients.List }
 
 type clientRow struct {
@@ -148,7 +148,7 @@ func latencyText(us int64) string {
 	return fmt.Sprintf("%.1f ms", float64(us)/1000)
 }
 
-// showClients prints the clients that a query gives.
+// showClients prints the clients that match a query.
 func (env *Env) showClients(ctx context.Context, server admin, query url.Values) error {
 	var l clientsJSON
 	if err := server.askPort(ctx, http.MethodGet, "/sessions", query, &l.List); err != nil {

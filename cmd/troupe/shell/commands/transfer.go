@@ -12,21 +12,21 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// transfer brings nodes to a place, for import, copy and move: first it looks what is there, then it asks, then it writes.
+// transfer writes a subtree to a target for import, copy and move. It compares the two, asks for confirmation, and then writes.
 type transfer struct {
 	env      *Env
 	a        Arguments
 	source   subtree.Source
 	to       subtree.Place
-	place    string // of to, as it was typed
+	place    string // the target as the user typed it
 	progress *terminal.Progress
 	moves    bool
 }
 
-// aclOption helps those who may not use, or are not shown, the ACLs of the source.
+// aclOption is for users who cannot use or cannot see the source's ACLs.
 var aclOption = Option{"acl", "acl", "give all new nodes this ACL, not those of the source"}
 
-// withACL makes the option -acl count.
+// withACL applies the -acl option to the source.
 func (t *transfer) withACL() error {
 	if !t.a.has("acl") {
 		return nil
@@ -36,7 +36,7 @@ func (t *transfer) withACL() error {
 	return err
 }
 
-// hintACL is a text about the option -acl for verbs that have it.
+// hintACL returns text if the command has the -acl option, and "" otherwise.
 func (t *transfer) hintACL(text string) string {
 	if t.a.cmd.option("acl") == nil {
 		return ""
@@ -44,7 +44,7 @@ func (t *transfer) hintACL(text string) string {
 	return text
 }
 
-// compare finds out what would change. With -dry-run it prints that.
+// compare computes the changes. With -dry-run it also prints them.
 func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 	if err := t.withACL(); err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 	return p, t.env.tell("nothing was changed; to do: " + t.describe(p))
 }
 
-// tell prints a line for people, which is no part of results in other forms.
+// printNote prints a line in text format. In other formats it becomes a warning, so that it does not mix with the results.
 func (env *Env) tell(text string) error {
 	if !env.Output.ForPeople() {
 		env.warn(text)
@@ -87,7 +87,7 @@ func (env *Env) tell(text string) error {
 	return err
 }
 
-// parts counts what a plan does with the options that were given.
+// parts returns how many nodes a plan adds, changes and deletes with the given options.
 func (t *transfer) parts(p *subtree.Plan) (added, changed, deleted int64) {
 	if t.a.has("overwrite") || t.a.has("dry-run") && !t.a.has("skip") {
 		changed = p.Changed
@@ -115,7 +115,7 @@ func (t *transfer) describe(p *subtree.Plan) string {
 
 const newCounters = "versions and times begin anew, as only who may do everything can set them"
 
-// mayBegin makes sure that what differs is meant to be changed.
+// checkConflicts returns an error if existing nodes differ and no option specifies how to handle them.
 func (t *transfer) mayBegin(p *subtree.Plan) error {
 	if p.Changed == 0 || t.a.has("skip") || t.a.has("overwrite") {
 		return nil
@@ -132,7 +132,7 @@ func (t *transfer) consent(p *subtree.Plan) error {
 	})
 }
 
-// apply writes. Nodes that stay as they are because others have changed them are an error at the end.
+// apply writes the changes. If nodes were skipped because another client changed them, it returns an error at the end.
 func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied, error) {
 	added, changed, deleted := t.parts(p)
 	total := added + changed + deleted

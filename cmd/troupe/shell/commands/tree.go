@@ -26,15 +26,15 @@ func treeCommand() *Command {
 }
 
 const (
-	treeChildren = 100 // that are shown of each node
-	treeAhead    = 16  // requests on their way at the same time
+	treeChildren = 100 // default number of children shown per node
+	treeAhead    = 16  // maximum number of requests in flight
 )
 
-// leafJSON is a node of the tree, a line each.
+// leafJSON is the JSON line for one node of the tree.
 type leafJSON struct {
 	Path   string    `json:"path"`
-	Hidden int       `json:"hidden,omitempty"` // children that are left out
-	Denied bool      `json:"denied,omitempty"` // its children may not be read
+	Hidden int       `json:"hidden,omitempty"` // number of children not shown
+	Denied bool      `json:"denied,omitempty"` // no permission to list its children
 	Stat   *statJSON `json:"stat"`
 }
 
@@ -49,26 +49,26 @@ func (l leafJSON) Rows() any {
 	}{l.Stat.DataLength, l.Stat.NumChildren, l.Stat.DataVersion, l.Stat.MTime, l.Path}
 }
 
-// drawing is a tree as it is drawn.
+// drawing holds the state of a tree while it is printed.
 type drawing struct {
 	ctx          context.Context
 	c            *client.Client
 	survey       *survey
-	depth, most  int // 0: any depth
+	depth, most  int // a depth of 0 means unlimited
 	sizes, marks bool
 	slots        chan struct{}
 	leaf         func(n *branch, indent, line string) error
-	rest         func(indent, line string) error // stands for the children of a node that are left out
+	rest         func(indent, line string) error // prints the placeholder line for omitted children
 	nodes        int
-	hidden       int // children of nodes that have more than most
+	hidden       int // number of children omitted because of maxChildren
 }
 
-// branch is a node whose children are on their way, if it has some.
+// branch is a node whose children, if it has any, are being fetched.
 type branch struct {
 	path, name string
 	stat       messages.Stat
 	owner      messages.Owner
-	below      chan struct{} // closed once page or err are there; nil: nobody asked
+	below      chan struct{} // closed when page or err is set; nil if the children were not requested
 	page       *client.Page
 	err        error
 }
@@ -88,7 +88,7 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 	}
 	defer done()
 	ctx, stop := context.WithCancel(ctx)
-	defer stop() // the requests ahead, if the person leaves the pager
+	defer stop() // cancels prefetches if the user quits the pager
 	s := env.survey("nodes", nil)
 	defer s.done()
 	d := &drawing{
@@ -107,7 +107,7 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 		err = d.draw(root)
 		return s.end(ctx, errors.Join(err, list.End()), d.sum)
 	}
-	if env.Pager != nil { // the screen is for the tree alone
+	if env.Pager != nil { // keep progress and warnings off the screen
 		s.hush()
 	}
 	err = env.page(func(p *page) error {
@@ -140,7 +140,7 @@ func (d *drawing) draw(root string) error {
 	return d.visit(n, 0, "", "")
 }
 
-// ask begins to read a node's children, unless they aren't shown.
+// prefetch starts reading a node's children, unless they will not be shown.
 func (d *drawing) ask(n *branch, level int) {
 	if n.stat.NumChildren == 0 || d.depth > 0 && level >= d.depth {
 		return
@@ -158,7 +158,7 @@ func (d *drawing) ask(n *branch, level int) {
 	}()
 }
 
-// read takes the first children of a node, in several pages if many are wanted.
+// read returns the first maxChildren children of a node, using several pages if necessary.
 func (d *drawing) read(path string) (*client.Page, error) {
 	page, err := d.c.ChildrenPage(d.ctx, path, client.PageOptions{Limit: min(d.most, client.MostPage)})
 	for err == nil && page.More && len(page.Children) < d.most {
@@ -174,7 +174,7 @@ func (d *drawing) read(path string) (*client.Page, error) {
 	return page, err
 }
 
-// visit draws a node behind first, and what is below it behind rest.
+// visit prints a node with the prefix first, and its descendants with the prefix rest.
 func (d *drawing) visit(n *branch, level int, first, rest string) error {
 	if n.below != nil {
 		<-n.below
@@ -236,7 +236,7 @@ func (d *drawing) describe(n *branch) string {
 	return line
 }
 
-// grouped writes a number with a comma between thousands.
+// grouped formats a number with thousands separators.
 func grouped(n int) string {
 	digits := strconv.Itoa(n)
 	var b strings.Builder

@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// watchesOf counts the watches of all clients that see what happens to a node. Only servers know that: it is nil where their HTTP commands
-// weren't named, or don't tell.
+// watchesOf returns the number of watches, from all clients, that cover a node. Only the servers know this, so it returns nil if no
+// admin server was specified or if it gives no complete answer.
 func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	name, path := SplitPlace(place)
 	if env.Admin == "" || name != "" {
@@ -27,7 +27,7 @@ func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	server.base = at.String()
 	var answer struct {
 		Total   *int  `json:"total"`
-		Missing []any `json:"missing"` // members that haven't answered
+		Missing []any `json:"missing"` // members that did not respond
 	}
 	path = env.Client.ServerPath(path)
 	err = server.ask(ctx, http.MethodGet, "watchers", url.Values{"path": {path}}, &answer)

@@ -39,7 +39,7 @@ func runWho(ctx context.Context, env *Env, a Arguments) error {
 	return env.whoLine(ctx, server, a.rest[0], a.has("end"))
 }
 
-// whoLine tells who is in line for a node.
+// whoLine prints the holders and waiters of the lock at path.
 func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool) error {
 	if err := checkPath(path); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 	return fmt.Errorf("%s: %d sessions hold it. Name the one to end: who %v -end", path, len(holders), holders[0].Session)
 }
 
-// serverPath is a path of the session as others see it.
+// serverPath returns the server-side path of a path, including the session's chroot.
 func (env *Env) serverPath(path string) string {
 	if env.Chroot == "" || env.Chroot == "/" {
 		return path
@@ -75,7 +75,7 @@ func (env *Env) serverPath(path string) string {
 	return strings.TrimSuffix(env.Chroot+path, "/")
 }
 
-// lineJSON has the places as rows.
+// lineJSON is a lock's wait queue, with one table row per position.
 type lineJSON struct{ clients.Line }
 
 type placeRow struct {
@@ -128,7 +128,7 @@ func (env *Env) printLine(l lineJSON) {
 	_ = env.printTable(l)
 }
 
-// whoSession tells what a session has.
+// whoSession prints a session's details, ephemeral nodes and watches.
 func (env *Env) whoSession(ctx context.Context, server admin, id string, end bool) error {
 	if end {
 		return env.endSession(ctx, server, id)
@@ -155,7 +155,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 	})
 }
 
-// endSession ends a session once a person has seen what goes with it.
+// endSession shows the consequences of ending a session, asks for confirmation and ends it.
 func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	at := "/sessions/" + url.PathEscape(id)
 	var l clients.Legacy
@@ -196,7 +196,7 @@ func (env *Env) warnMissing(missing []clients.Missing) {
 	}
 }
 
-// clientText says where a client is, and who it is.
+// clientText returns a client's address and identities.
 func clientText(c *clients.Client) string {
 	switch {
 	case c.Address != "":
@@ -216,7 +216,7 @@ func leftText(c *clients.Client) string {
 
 func sinceMs(ms int64) string { return spanMs(time.Now().UnixMilli() - ms) }
 
-// spanMs is a length of time in its largest unit.
+// spanMs formats a duration in milliseconds using a single suitable unit.
 func spanMs(ms int64) string {
 	d := time.Duration(ms) * time.Millisecond
 	switch {

@@ -21,7 +21,7 @@ const (
 		{"path":"/app/lock","recipe":"lock","to":[{"name":"b-lock-0000000002","session":"0x18"}]}],"missing":[]}`
 )
 
-// TestWho asks for a path as the servers know it, and ends the session of a lock's holder only after a yes.
+// TestWho checks that who queries the server-side path, and ends the lock holder's session only after confirmation.
 func TestWho(t *testing.T) {
 	var asked []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -62,7 +62,7 @@ func TestWho(t *testing.T) {
 	h.types("who -end", "-end needs to know whose session ends")
 }
 
-// TestTop keeps what names a session and its client whole in a terminal of 80 columns.
+// TestTop checks that session IDs and client addresses are not truncated on an 80-column terminal.
 func TestTop(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/sessions" || r.URL.Query().Get("by") != "ephemerals" {
@@ -85,7 +85,7 @@ func TestTop(t *testing.T) {
 	}
 }
 
-// TestNoClientsThere says what a server lacks that has HTTP commands but not these.
+// TestSessionRoutesUnsupported checks the error for an admin server that lacks the session and lock routes.
 func TestNoClientsThere(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()

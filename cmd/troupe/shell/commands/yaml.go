@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// treeOf gives what JSON makes of a value, with its names and their order.
+// treeOf converts a value to a YAML tree through its JSON encoding, which preserves the field names and their order.
 func treeOf(value any) (*yaml.Node, error) {
 	var text bytes.Buffer
 	if err := PrintJSON(&text, value); err != nil {
@@ -34,7 +34,7 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 		if n.Kind, n.Tag = yaml.SequenceNode, "!!seq"; v == '{' {
 			n.Kind, n.Tag = yaml.MappingNode, "!!map"
 		}
-		for i := 0; d.More(); i++ { // names are values of their own here, as they are in YAML
+		for i := 0; d.More(); i++ { // keys are separate nodes, as in yaml.Node
 			inner, err := readTree(d)
 			if err != nil {
 				return nil, err
@@ -66,8 +66,8 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 	return n, nil
 }
 
-// readsAsBlock tells whether lines can stand as they are: what begins or ends with blanks, or has characters that YAML doesn't take, needs
-// quotes.
+// readsAsBlock reports whether text can be written as a literal block. Text with leading or trailing whitespace, or with characters
+// that YAML does not allow, must be quoted.
 func readsAsBlock(text string) bool {
 	for line := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
 		if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "\t") || strings.HasSuffix(line, " ") {
@@ -77,7 +77,7 @@ func readsAsBlock(text string) bool {
 	return text[0] != ' ' && messages.PrintableLines(text) == text
 }
 
-// printYAML prints a document, or a part of one that goes on.
+// printYAML prints a document or, if part is true, a continuation of the current document.
 func printYAML(w io.Writer, value any, part bool) error {
 	tree, err := treeOf(value)
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package shelltest starts what tests of the shell and of its commands talk to: a server in the test's own process, on a
-// free port of the loopback interface, that writes no file and stops with the test.
+// Package shelltest starts an in-process server for tests of the shell and its commands. The server listens on a free loopback port,
+// writes no files and stops when the test ends.
 package shelltest

@@ -8,8 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// StartServer starts a server in this process, with a disk in memory, and returns its address for clients. The server stops
-// with the test.
+// StartServer starts an in-process server with an in-memory disk and returns its client address. The server stops when the test ends.
 func StartServer(t *testing.T) string {
 	t.Helper()
 	conf, _, err := config.Load("", nil, map[string]string{

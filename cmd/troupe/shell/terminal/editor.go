@@ -11,56 +11,56 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ErrInterrupted tells that Ctrl-C dropped what was being typed.
+// ErrInterrupted indicates that the user discarded the current line with Ctrl-C.
 var ErrInterrupted = errors.New("interrupted")
 
-// The terminal marks pasted text while it is told to, so that a line end in it enters nothing.
+// These sequences turn bracketed paste mode on and off. In that mode, a newline in pasted text does not submit the line.
 const markPastes, dontMarkPastes = "\x1b[?2004h", "\x1b[?2004l"
 
-// Completer proposes ends for the word at a place in the line, counted in characters.
+// Completer returns completions for the word at pos, which is an offset into line in characters.
 type Completer func(line string, pos int) Completion
 
-// Completion is what a word may become. The new line is Head, one of Words and Tail.
+// Completion holds the candidates for a word. The completed line is Head, one of Words, and Tail.
 type Completion struct {
 	Head  string
-	Words []string // a slash at the end only invites to go on
+	Words []string // a trailing slash indicates that the word can continue
 	Tail  string
-	More  string // a sentence about what Words leaves out, for who wants to see the list
+	More  string // a sentence about omitted candidates, shown below the list
 }
 
-// keyboard is a terminal that gives single keys.
+// keyboard is a terminal that delivers individual key presses.
 type keyboard interface {
 	source
-	Columns() int // 0 if it doesn't know
-	// Typing makes Ctrl-C a key; before and after it is a signal, which stops a running command.
+	Columns() int // 0 if unknown
+	// While Typing is on, Ctrl-C is read as a key. Otherwise it sends a signal, which stops the running command.
 	Typing(on bool)
 	Close()
 }
 
-// Editor reads lines from the terminal that is the process's standard input and output. Its history outlives the process.
+// Editor reads lines from the terminal on standard input and output. Its history is saved across runs.
 type Editor struct {
 	screen   *Screen
-	keyboard keyboard // nil on terminals that can't move the cursor
+	keyboard keyboard // nil on terminals that cannot move the cursor
 	keys     keyReader
 	complete Completer
 	history  history
 
 	prompt   Prompt
-	width    int // of the terminal when the line was drawn last, and where the cursor was left, in columns
+	width    int // the terminal width at the last redraw; cursor is the cursor's column then
 	cursor   int
 	line     input
-	draft    string // what was typed before the history was looked through
-	place    int    // in the history; its length for the line being typed
+	draft    string // the line as typed before the user started browsing the history
+	place    int    // index into the history; its length for the line being typed
 	searched *search
-	tabs     int // how often Tab was pressed just now
-	// slashed: Tab has put a slash behind a word, in case more is to follow. It goes again if the word ends there; what comes in its
-	// place is the quote that the word began with.
+	tabs     int // number of consecutive Tab presses
+	// slashed is true if Tab has appended a slash to a word. If the word ends there, the slash is removed and replaced with quote, the
+	// quote character that opened the word, if any.
 	slashed bool
 	quote   string
 }
 
-// NewEditor takes hold of the terminal until Close. The history is read from the file of that name; "" keeps none. A history
-// that can't be read or written is no reason to stop: warnings gets a line about it. complete may be nil.
+// NewEditor takes control of the terminal until Close. It loads the history from file; "" disables saving. A failure to save the
+// history is not fatal and is reported to warnings. complete may be nil.
 func NewEditor(screen *Screen, file string, warnings io.Writer, complete Completer) *Editor {
 	return newEditor(screen, openKeyboard(), file, warnings, complete)
 }
@@ -72,14 +72,14 @@ func newEditor(screen *Screen, k keyboard, file string, warnings io.Writer, comp
 	return e
 }
 
-// Close gives the terminal back.
+// Close restores the terminal's original mode.
 func (e *Editor) Close() {
 	if e.keyboard != nil {
 		e.keyboard.Close()
 	}
 }
 
-// Reopen takes hold of the terminal again after Close.
+// Reopen takes control of the terminal again after Close.
 func (e *Editor) Reopen() {
 	if e.keyboard != nil {
 		e.keyboard = openKeyboard()
@@ -90,8 +90,8 @@ func (e *Editor) Reopen() {
 // Remember adds a line to the history and its file.
 func (e *Editor) Remember(text string) { e.history.add(text) }
 
-// Ask shows the prompt and returns what the person enters. Pasted text may have line ends. Ctrl-C gives ErrInterrupted, Ctrl-D on
-// an empty line io.EOF.
+// Ask shows the prompt and returns the line that the user enters. Pasted text may contain newlines. Ask returns ErrInterrupted on
+// Ctrl-C, and io.EOF on Ctrl-D at an empty line.
 func (e *Editor) Ask(prompt Prompt) (string, error) {
 	if e.keyboard == nil {
 		return e.screen.askPlainly(os.Stdin, prompt.String())
@@ -131,7 +131,7 @@ func (e *Editor) Ask(prompt Prompt) (string, error) {
 	}
 }
 
-// Answer asks a question, without completion. What is typed stands behind its last line. Ctrl-C answers nothing.
+// Answer asks a question, using its last line as the prompt and without completion. It returns "" on Ctrl-C.
 func (e *Editor) Answer(question string) string {
 	question = messages.PrintableLines(question)
 	last := strings.LastIndexByte(question, '\n') + 1
@@ -146,10 +146,10 @@ func (e *Editor) Answer(question string) string {
 	return answer
 }
 
-// errEntered is the end of a line that is to be carried out.
+// errEntered signals that the user has submitted the line.
 var errEntered = errors.New("entered")
 
-// press does what a key means.
+// press handles a key.
 func (e *Editor) press(k key) error {
 	if k != tab {
 		e.tabs = 0
@@ -196,8 +196,8 @@ func (e *Editor) press(k key) error {
 	return nil
 }
 
-// browse puts the next entry of the history that begins with what was typed in the place of the line. Behind the newest one comes what
-// was typed.
+// browse replaces the line with the next history entry that starts with the typed text. Moving past the newest entry restores the typed
+// text.
 func (e *Editor) browse(step int) {
 	entries := e.history.entries
 	if e.place == len(entries) {
@@ -224,10 +224,10 @@ func (e *Editor) columns() int {
 	return 80
 }
 
-// draw shows the line. The last column stays free: some terminals begin a new line there.
+// draw redraws the line. The last column stays empty, because some terminals wrap when it is written.
 func (e *Editor) draw() {
 	columns := e.columns()
-	if columns < e.width { // the terminal has wrapped the row that was there
+	if columns < e.width { // the terminal has shrunk and wrapped the previous row
 		e.screen.Unwrap(e.cursor / columns)
 	}
 	prompt, room := e.beside()
@@ -237,7 +237,7 @@ func (e *Editor) draw() {
 	e.screen.Draw(prompt + line)
 }
 
-// beside gives what stands in front of the line, and how many columns are left for that.
+// visiblePrompt returns the prompt to display and the number of columns left for the line.
 func (e *Editor) beside() (prompt string, room int) {
 	columns := e.columns()
 	shown, _ := e.prompt.fit(columns)
@@ -250,7 +250,7 @@ func (e *Editor) beside() (prompt string, room int) {
 	return shown.colored(), room
 }
 
-// leave ends the line. One that was not wholly to be seen is shown once more with its line ends, for who reads on later.
+// leave finishes the line. If it was not fully visible, it is printed again in full, with its newlines, for the scrollback.
 func (e *Editor) leave(sign string) {
 	const longest = 4000
 	e.searched = nil

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// typist is a keyboard on which chunks of keys are typed, one after the other.
+// fakeKeyboard delivers a fixed sequence of key chunks.
 type typist struct {
 	chunks  []string
 	columns int
@@ -32,7 +32,7 @@ func (k *typist) Columns() int                 { return k.columns }
 func (k *typist) Typing(bool)                  {}
 func (k *typist) Close()                       {}
 
-// typed types the chunks and returns the lines that they enter; ^C stands for a dropped one.
+// typed types the chunks and returns the submitted lines. A discarded line is returned as ^C.
 func typed(columns int, complete Completer, chunks ...string) (lines []string, screen string) {
 	var out strings.Builder
 	e := newEditor(NewScreen(&out, true), &typist{chunks, columns}, "", io.Discard, complete)
@@ -75,14 +75,14 @@ func TestEditorKeys(t *testing.T) {
 	}
 }
 
-// TestEditorEscape: an escape character alone is a key that does nothing, and takes no letter with it.
+// TestEditorEscape checks that a lone Escape does nothing and does not swallow the next letter.
 func TestEditorEscape(t *testing.T) {
 	if lines, _ := typed(80, nil, "a\x1b", "get\r", "\x1b[", "A\r"); fmt.Sprintf("%q", lines) != `["aget" "[A"]` {
 		t.Errorf("entered %q", lines)
 	}
 }
 
-// TestEditorPaste: line ends in pasted text enter nothing, and tabs complete nothing.
+// TestEditorPaste checks that newlines in pasted text do not submit the line and that tabs do not trigger completion.
 func TestEditorPaste(t *testing.T) {
 	lines, screen := typed(80, nil, "set /a '\x1b[200~{\r\n\t1\r", "}\x1b[20", "1~'", "\r")
 	if fmt.Sprintf("%q", lines) != `["set /a '{\n\t1\n}'"]` {
@@ -93,7 +93,8 @@ func TestEditorPaste(t *testing.T) {
 	}
 }
 
-// TestEditorManyProposals: the question whether to list them takes one key at most, and no key there enters the line.
+// TestEditorManyProposals checks that the question about listing all candidates consumes at most one key, and that no key there submits
+// the line.
 func TestEditorManyProposals(t *testing.T) {
 	complete := func(line string, pos int) Completion {
 		var all []string
@@ -122,7 +123,7 @@ func TestEditorManyProposals(t *testing.T) {
 	}
 }
 
-// TestEditorSlash: a slash that Tab has put behind a word is no part of it unless more follows.
+// TestEditorSlash checks that a slash appended by Tab is removed unless the word continues.
 func TestEditorSlash(t *testing.T) {
 	complete := func(line string, pos int) Completion {
 		if strings.Contains(line, `"`) {
@@ -140,7 +141,7 @@ func TestEditorSlash(t *testing.T) {
 	}
 }
 
-// TestLongLineIsSeenAroundCursor: what is drawn fits the terminal and holds the cursor's place.
+// TestLongLineIsSeenAroundCursor checks that the visible part of a long line fits the terminal and includes the cursor.
 func TestLongLineIsSeenAroundCursor(t *testing.T) {
 	in := input{text: []rune("0123456789abcdefghij\n日本"), at: 23}
 	for _, c := range []struct {
@@ -156,7 +157,8 @@ func TestLongLineIsSeenAroundCursor(t *testing.T) {
 	}
 }
 
-// TestHistoryOutlivesEditor: each line is in the file at once, two shells keep both, and the file is its owner's alone.
+// TestHistoryOutlivesEditor checks that each line is saved immediately, that two shells keep each other's entries, and that only the
+// owner can read the file.
 func TestHistoryOutlivesEditor(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state", "history")
 	var warnings strings.Builder
@@ -178,7 +180,7 @@ func TestHistoryOutlivesEditor(t *testing.T) {
 	}
 }
 
-// TestHistoryStaysShort: a file that has grown long loses its oldest lines.
+// TestHistoryStaysShort checks that the oldest lines are dropped from a long history file.
 func TestHistoryStaysShort(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(file, []byte(strings.Repeat("old\n", 2*historyLines)+"new\n"), 0o600); err != nil {
@@ -191,7 +193,7 @@ func TestHistoryStaysShort(t *testing.T) {
 	}
 }
 
-// TestNarrowerWhileTyping: of the rows that the terminal has made of one, none is left behind.
+// TestNarrowerWhileTyping checks that all wrapped rows are cleared after the terminal shrinks.
 func TestNarrowerWhileTyping(t *testing.T) {
 	var out strings.Builder
 	k := &typist{columns: 80}

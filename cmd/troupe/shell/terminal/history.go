@@ -12,28 +12,28 @@ import (
 
 const (
 	historyLines = 1000
-	// historyLineMax is the longest entry that the file takes, in bytes: it is there for commands and not for data.
+	// historyLineMax is the maximum size of a saved entry, in bytes. The history is for commands, not for data.
 	historyLineMax = 4000
-	// lineEnd stands in the file for a line end within an entry. No text that is typed or pasted has this character.
+	// lineEnd represents a newline within an entry in the file. Typed or pasted text never contains this character.
 	lineEnd = "\x1e"
 )
 
-// history is what was entered, the oldest first. Each entry is in the file at once, behind those of other shells.
+// history holds the entered lines, oldest first. Each entry is appended to the file immediately, after those of other shells.
 type history struct {
-	file     string // "" keeps none
+	file     string // "" disables saving
 	warnings io.Writer
 	entries  []string
 	warned   bool
 }
 
-// load reads the file and shortens it when it has grown long.
+// load reads the file and truncates it if it has grown too long.
 func (h *history) load() {
 	if h.file == "" {
 		return
 	}
 	data, err := os.ReadFile(h.file)
 	if err != nil {
-		return // there is none yet, or none to be had: no reason not to start
+		return // a missing or unreadable history must not prevent startup
 	}
 	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
 	recent := lines[max(0, len(lines)-historyLines):]
@@ -47,7 +47,7 @@ func (h *history) load() {
 	}
 }
 
-// add remembers an entry unless it repeats the last one.
+// add records an entry unless it repeats the previous one.
 func (h *history) add(text string) {
 	if n := len(h.entries); n > 0 && h.entries[n-1] == text {
 		return
@@ -78,9 +78,9 @@ func appendLine(file, line string) error {
 	return errors.Join(err, f.Close())
 }
 
-// replaceFile writes a file beside the old one and renames it, so that a crash leaves one or the other.
+// replaceFile writes a temporary file and renames it, so that a crash leaves either the old or the new contents.
 func replaceFile(file, text string) error {
-	f, err := os.CreateTemp(filepath.Dir(file), "history-*") // readable by its owner alone
+	f, err := os.CreateTemp(filepath.Dir(file), "history-*") // readable only by its owner
 	if err != nil {
 		return err
 	}

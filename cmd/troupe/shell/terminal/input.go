@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// input is a line that is being typed, with the cursor in front of text[at].
+// input is the line being edited. The cursor is before text[at].
 type input struct {
 	text []rune
 	at   int
-	cut  []rune // what was cut last
+	cut  []rune // the most recently cut text
 }
 
 func (in *input) set(text string) {
@@ -27,7 +27,7 @@ func (in *input) insert(text []rune) {
 	in.at += len(text)
 }
 
-// remove takes the text between the cursor and another place away and gives it back.
+// remove deletes and returns the text between the cursor and position to.
 func (in *input) remove(to int) []rune {
 	from, to := min(in.at, to), max(in.at, to)
 	gone := slices.Clone(in.text[from:to])
@@ -36,8 +36,8 @@ func (in *input) remove(to int) []rune {
 	return gone
 }
 
-// left is the place one character before the cursor, right the one behind it. An accent that is a character of its own belongs to
-// the letter in front of it.
+// left returns the position one character before the cursor, and right the position one character after it. A combining accent counts
+// as part of the preceding letter.
 func (in *input) left() int {
 	at := in.at
 	for at > 0 {
@@ -62,7 +62,7 @@ func joins(r rune) bool {
 	return r > unicode.MaxASCII && unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf)
 }
 
-// wordLeft is the beginning of the word before the cursor, wordRight the end of the one behind it.
+// wordLeft returns the start of the word before the cursor, and wordRight the end of the word after it.
 func (in *input) wordLeft() int {
 	at := in.at
 	for at > 0 && unicode.IsSpace(in.text[at-1]) {
@@ -85,7 +85,7 @@ func (in *input) wordRight() int {
 	return at
 }
 
-// edit does what a key means within the line, and tells whether it means something there.
+// edit applies an editing key to the line and reports whether the key was recognized.
 func (in *input) edit(k key) bool {
 	switch k {
 	case keyLeft, ctrlB:
@@ -125,7 +125,7 @@ func (in *input) edit(k key) bool {
 	return true
 }
 
-// swap exchanges the two characters around the cursor, or the last two at the end.
+// swap transposes the two characters around the cursor, or the last two if the cursor is at the end.
 func (in *input) swap() {
 	if at := min(in.at, len(in.text)-1); at > 0 {
 		in.text[at-1], in.text[at] = in.text[at], in.text[at-1]
@@ -133,10 +133,11 @@ func (in *input) swap() {
 	}
 }
 
-// view draws as much of the line around the cursor as fits into so many columns, and ends with the cursor in its place.
+// view renders the part of the line around the cursor that fits in the given number of columns, followed by backspaces that position
+// the cursor.
 func (in *input) view(columns int) string {
 	var behind strings.Builder
-	width := 0 // of what stands behind the cursor
+	width := 0 // width of the text after the cursor
 	for _, r := range in.text[in.at:] {
 		glyph, w := cell(r)
 		if width+w > columns/3 && !in.fits(columns) {
@@ -158,7 +159,7 @@ func (in *input) view(columns int) string {
 	return strings.Join(before, "") + behind.String() + strings.Repeat("\b", width)
 }
 
-// fits tells whether the whole line has room in so many columns.
+// fits reports whether the whole line fits in the given number of columns.
 func (in *input) fits(columns int) bool {
 	for _, r := range in.text {
 		_, w := cell(r)
@@ -169,8 +170,8 @@ func (in *input) fits(columns int) bool {
 	return true
 }
 
-// cell is what stands for a character on the terminal, and how many columns it takes. Line ends and tabs, which only pasted text
-// has, are signs, so that a line stays a line.
+// cell returns the text that displays a character, and its width in columns. Newlines and tabs, which occur only in pasted text, are
+// shown as symbols so that the line stays on one row.
 func cell(r rune) (string, int) {
 	switch r {
 	case '\n':

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestKeyboard reads keys from a real terminal, which is as before in the end.
+// TestKeyboard reads keys from a real terminal and checks that its mode is restored afterwards.
 func TestKeyboard(t *testing.T) {
 	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
 	if err != nil {

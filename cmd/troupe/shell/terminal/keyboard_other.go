@@ -4,8 +4,8 @@ package terminal
 
 import "io"
 
-// openKeyboard finds none here: the terminal's own editing has to do.
+// openKeyboard returns nil on this platform, so the terminal's own line editing is used.
 func openKeyboard() keyboard { return nil }
 
-// Keys finds none here.
+// Keys returns a nil reader, because this platform does not support reading single keys.
 func Keys() (keys io.Reader, restore func()) { return nil, func() {} }

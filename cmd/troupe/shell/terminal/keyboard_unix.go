@@ -10,15 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminalKeys is the terminal at standard input. While it is open, keys are neither echoed nor kept until the end of a line: what is typed
-// while a command runs appears at the next prompt.
+// terminalKeys is the terminal on standard input. While it is open, echo and line buffering are off, so keys typed during a command
+// appear at the next prompt.
 type terminalKeys struct {
 	before, now unix.Termios
-	ends        chan os.Signal // that end the process
+	ends        chan os.Signal // signals that terminate the process
 }
 
-// Keys has single keys arrive at standard input as they are pressed, until restore. Signals work as before, and it is the caller who gives
-// the terminal back when one ends the process. Without a terminal keys is nil.
+// Keys makes standard input deliver each key as it is pressed, until restore is called. Signals work as usual, and the caller must
+// restore the terminal if a signal terminates the process. keys is nil if standard input is not a terminal.
 func Keys() (keys io.Reader, restore func()) {
 	k := takeTerminal()
 	if k == nil {
@@ -27,7 +27,7 @@ func Keys() (keys io.Reader, restore func()) {
 	return k, func() { k.set(&k.before) }
 }
 
-// openKeyboard returns nil if standard input is no terminal, or one that can't move its cursor.
+// openKeyboard returns nil if standard input is not a terminal, or is one that cannot move its cursor.
 func openKeyboard() keyboard {
 	k := takeTerminal()
 	if k == nil {
@@ -52,19 +52,19 @@ func takeTerminal() *terminalKeys {
 	return k
 }
 
-// giveBack leaves the terminal as it was to who uses it next, if a signal ends the process.
+// restoreOnSignal restores the terminal's original mode before a signal terminates the process.
 func (k *terminalKeys) giveBack() {
 	end, ok := <-k.ends
 	if !ok {
 		return
 	}
 	k.set(&k.before)
-	_, _ = os.Stdin.WriteString(dontMarkPastes) // the terminal, which may be gone
+	_, _ = os.Stdin.WriteString(dontMarkPastes) // writes to the terminal, which may be gone
 	signal.Reset(end)
 	_ = unix.Kill(os.Getpid(), end.(unix.Signal))
 }
 
-// set leaves the terminal as it is if it refuses: it is gone then, which the next read tells.
+// set changes the terminal mode. An error means that the terminal is gone, which the next read reports.
 func (k *terminalKeys) set(mode *unix.Termios) {
 	_ = unix.IoctlSetTermios(int(os.Stdin.Fd()), setMode, mode)
 }
@@ -72,7 +72,7 @@ func (k *terminalKeys) set(mode *unix.Termios) {
 // Read implements source.
 func (k *terminalKeys) Read(p []byte) (int, error) { return os.Stdin.Read(p) }
 
-// ReadSoon implements source. The terminal itself waits a tenth of a second.
+// ReadSoon implements source. The terminal driver waits for up to 100 ms.
 func (k *terminalKeys) ReadSoon(p []byte) (int, error) {
 	soon := k.now
 	soon.Cc[unix.VMIN], soon.Cc[unix.VTIME] = 0, 1
@@ -80,7 +80,7 @@ func (k *terminalKeys) ReadSoon(p []byte) (int, error) {
 	defer k.set(&k.now)
 	n, err := unix.Read(int(os.Stdin.Fd()), p)
 	if err != nil {
-		return 0, nil // an interrupted read has read nothing, and the next one tells of worse
+		return 0, nil // an interrupted read returns no data, and the next read reports any other error
 	}
 	return n, nil
 }

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// key is a character, a control character as it comes from the terminal, or one of the names below.
+// key is a character, a control character as sent by the terminal, or one of the constants below.
 type key rune
 
 const (
@@ -34,7 +34,7 @@ const (
 	pasteBegin, pasteEnd = "[200~", "\x1b[201~"
 )
 
-// sequences are what terminals send behind an escape character.
+// sequences maps escape sequences, without the leading escape character, to keys.
 var sequences = map[string]key{
 	"[A": keyUp, "[B": keyDown, "[C": keyRight, "[D": keyLeft, "[H": keyHome, "[F": keyEnd,
 	"OA": keyUp, "OB": keyDown, "OC": keyRight, "OD": keyLeft, "OH": keyHome, "OF": keyEnd,
@@ -42,25 +42,25 @@ var sequences = map[string]key{
 	"[1;5C": keyWordRight, "[1;5D": keyWordLeft, "[1;3C": keyWordRight, "[1;3D": keyWordLeft, "Oc": keyWordRight, "Od": keyWordLeft,
 }
 
-// altKeys are characters typed with the Alt key.
+// altKeys maps characters typed with the Alt key to editing keys.
 var altKeys = map[byte]key{'b': keyWordLeft, 'f': keyWordRight, 'd': keyDeleteWord, byte(backspace): keyCutWord, byte(ctrlH): keyCutWord}
 
-// source is the terminal's keyboard.
+// source provides the terminal's input.
 type source interface {
 	Read(p []byte) (int, error)
-	// ReadSoon reads what comes within a moment, 0 bytes if nothing does. An escape character alone is the Escape key, and the
-	// beginning of another key's sequence if more follows at once.
+	// ReadSoon reads the input that arrives within a short timeout, and returns 0 bytes if there is none. This distinguishes the Escape
+	// key from the start of an escape sequence, whose remaining bytes follow immediately.
 	ReadSoon(p []byte) (int, error)
 }
 
-// keyReader makes keys of bytes.
+// keyReader decodes bytes into keys.
 type keyReader struct {
 	in     source
-	buf    []byte // read and not used
+	buf    []byte // bytes read but not yet decoded
 	pasted string
 }
 
-// waiting tells whether there are more keys that have been typed already.
+// waiting reports whether more keys are already buffered.
 func (k *keyReader) waiting() bool { return len(k.buf) > 0 }
 
 func (k *keyReader) next() (key, error) {
@@ -109,7 +109,7 @@ func (k *keyReader) escape() (key, error) {
 	return keyEscape, nil
 }
 
-// sequence takes a sequence to its last character, which is the first that is neither a digit nor a sign.
+// sequence reads an escape sequence up to its final character, which is the first that is neither a digit nor punctuation.
 func (k *keyReader) sequence() (key, error) {
 	end := 2
 	for {
@@ -123,12 +123,12 @@ func (k *keyReader) sequence() (key, error) {
 		if err != nil {
 			return 0, err
 		}
-		if n == 0 { // typed by hand
+		if n == 0 { // a lone Escape that the user typed
 			k.buf = k.buf[1:]
 			return keyEscape, nil
 		}
 	}
-	if k.buf[end] < ' ' { // broken off by another key
+	if k.buf[end] < ' ' { // another key interrupted the sequence
 		k.buf = k.buf[end:]
 		return keyUnknown, nil
 	}
@@ -143,7 +143,7 @@ func (k *keyReader) sequence() (key, error) {
 	return keyUnknown, nil
 }
 
-// paste takes text that the terminal marks as pasted. Should its end not come, Ctrl-C is the way out.
+// paste reads bracketed paste text. If the end marker never arrives, Ctrl-C aborts.
 func (k *keyReader) paste() (key, error) {
 	from := 0
 	for {

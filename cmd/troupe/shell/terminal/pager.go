@@ -11,23 +11,24 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// ErrPagerLeft is the error of text for a pager that the person has already left.
+// ErrPagerLeft is returned when writing to a pager that the user has already quit.
 var ErrPagerLeft = errors.New("the pager was left")
 
-// Pager shows text at the terminal that is standard output. What is longer than the screen goes to the program that $PAGER names, as git
-// has it: less without the variable, and nothing between if that is cat or empty. Control characters reach the terminal as they are.
+// Pager shows text on the terminal on standard output. Text that is longer than the screen goes to $PAGER. As in git, the default is
+// less, and "cat" or an empty value disables paging. Control characters are passed through unchanged.
 type Pager struct {
 	screen        *Screen
-	columns, rows int // of the terminal
+	columns, rows int // the terminal size
 	before, after func()
-	held          bytes.Buffer // as long as it fits
-	height        int          // rows that it takes
+	held          bytes.Buffer // text buffered while it still fits on the screen
+	height        int          // number of rows that the text needs
 	program       *exec.Cmd
-	in            io.WriteCloser // of the program; nil: the text goes to the screen
-	through       bool           // whatever comes goes to the screen
+	in            io.WriteCloser // the pager's standard input; nil if the pager is not running
+	through       bool           // write directly to the screen
 }
 
-// NewPager makes one. The terminal is given to the program between before and after. Without a person who types there is no program.
+// NewPager returns a Pager. It calls before and after around the time that the pager process uses the terminal. If typing is false, the
+// shell is not interactive and no pager process is started.
 func NewPager(screen *Screen, typing bool, before, after func()) *Pager {
 	return &Pager{
 		screen: screen, columns: max(Columns(), 1), rows: Rows(), before: before, after: after, through: !typing || pagerName() == "",
@@ -57,7 +58,7 @@ func (p *Pager) Write(text []byte) (int, error) {
 	if p.through {
 		return len(text), p.release()
 	}
-	if p.height < p.rows { // the prompt needs a row, too
+	if p.height < p.rows { // leave a row for the prompt
 		return len(text), nil
 	}
 	if err := p.start(); err != nil {
@@ -78,10 +79,10 @@ func (p *Pager) release() error {
 }
 
 func (p *Pager) start() error {
-	c := exec.Command("sh", "-c", "exec "+pagerName()) // the variable may hold options, too
+	c := exec.Command("sh", "-c", "exec "+pagerName()) // $PAGER may include options
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
 	c.Env = os.Environ()
-	for _, usual := range []string{"LESS=FRX", "LV=-c"} { // colours pass, and what was read stays on the screen
+	for _, usual := range []string{"LESS=FRX", "LV=-c"} { // pass colors through and keep the text on the screen after exit
 		if name, _, _ := bytes.Cut([]byte(usual), []byte("=")); os.Getenv(string(name)) == "" {
 			c.Env = append(c.Env, usual)
 		}
@@ -102,13 +103,13 @@ func (p *Pager) start() error {
 	return nil
 }
 
-// Close shows what is left, and waits until the person leaves the pager.
+// Close shows any remaining text and waits until the user quits the pager.
 func (p *Pager) Close() error {
 	if p.in == nil {
 		return p.release()
 	}
 	p.in.Close()
-	_ = p.program.Wait() // how a pager ends says nothing about the text
+	_ = p.program.Wait() // the pager's exit status is irrelevant
 	p.after()
 	return nil
 }

@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// TestPager: long text goes to the program of $PAGER, which gets the terminal for itself, and short text stands among the results.
+// TestPager checks that long text goes to $PAGER, which gets exclusive use of the terminal, and that short text is printed directly.
 func TestPager(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "paged")
 	for _, c := range []struct {
 		pager, text string
 		typing      bool
-		screen      string // what the results show
+		screen      string // expected direct output
 		paged       string
 	}{
 		{"cat >'" + file + "'", "a\nb\n", true, "a\nb\n", ""},
@@ -45,7 +45,7 @@ func TestPager(t *testing.T) {
 	t.Setenv("PAGER", "true")
 	p := NewPager(NewScreen(&strings.Builder{}, true), true, func() {}, func() {})
 	var err error
-	for err == nil { // the pipe takes some of it
+	for err == nil { // the pipe buffers some of the text
 		_, err = p.Write([]byte(strings.Repeat("x", 1000) + "\n"))
 	}
 	if p.Close(); !errors.Is(err, ErrPagerLeft) {

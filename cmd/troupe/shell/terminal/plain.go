@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// askPlainly reads a line that the terminal itself lets the person edit. At Ctrl-C the terminal drops what was typed; the signal that
-// comes with it only asks for a new prompt.
+// readPlainLine reads a line using the terminal's own line editing. On Ctrl-C the terminal discards the typed text, so the signal only
+// needs to print a new prompt.
 func (s *Screen) askPlainly(in io.Reader, prompt string) (string, error) {
 	interrupts, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(interrupts, os.Interrupt)
@@ -26,7 +26,7 @@ func (s *Screen) askPlainly(in io.Reader, prompt string) (string, error) {
 	defer signal.Stop(interrupts)
 	s.control(prompt)
 	var line strings.Builder
-	var one [1]byte // what stands behind the line belongs to the next one
+	var one [1]byte // read byte by byte, so that the next line is not consumed
 	for {
 		n, err := in.Read(one[:])
 		switch {
@@ -35,7 +35,7 @@ func (s *Screen) askPlainly(in io.Reader, prompt string) (string, error) {
 		case n == 1:
 			line.WriteByte(one[0])
 		case err != nil:
-			return "", err // a line that was not entered is dropped
+			return "", err // an unfinished line is discarded
 		}
 	}
 }

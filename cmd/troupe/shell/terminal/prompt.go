@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// roomToType is what a prompt leaves of the terminal's width, in columns; of a narrow one it leaves half.
+	// minInputWidth is the number of columns that a prompt leaves for typing. On a narrow terminal it leaves half the width.
 	roomToType  = 20
 	shortPrompt = "> "
-	// leastOfPart is how much is left of a part that gives way, in columns.
+	// minPartWidth is the minimum width of a shortened prompt part, in columns.
 	leastOfPart = 8
 	cutMark     = "…"
 )
 
-// Prompt is what stands in front of a line that is being typed.
+// Prompt is the text shown before the line being edited.
 type Prompt []Part
 
 // Part is a piece of a prompt. It has no control characters.
 type Part struct {
 	Text  string
-	Color string // one of the names that Color knows; "" for the terminal's own
-	// GivesWay lets the beginning of the text go where the terminal is narrow.
+	Color string // a color name that the function Color accepts; "" for the default color
+	// GivesWay allows the start of the text to be cut off on a narrow terminal.
 	GivesWay bool
 }
 
-// String is the prompt without colours.
+// String returns the prompt without colors.
 func (p Prompt) String() string {
 	var b strings.Builder
 	for _, part := range p {
@@ -36,14 +36,14 @@ func (p Prompt) String() string {
 	return b.String()
 }
 
-// fit shortens the prompt for a terminal of so many columns. ok tells that it leaves room for the line beside it.
+// fit shortens the prompt for a terminal of the given width. ok reports whether enough space remains for typing on the same row.
 func (p Prompt) fit(columns int) (short Prompt, ok bool) {
 	room := max(columns-roomToType, columns/2)
 	short = p.cut(room)
 	return short, runewidth.StringWidth(short.String()) <= room
 }
 
-// cut shortens what gives way until the prompt has room in so many columns, as far as that is possible.
+// cut shortens the parts that allow it until the prompt fits in room columns, or cannot shrink further.
 func (p Prompt) cut(room int) Prompt {
 	short := slices.Clone(p)
 	over := runewidth.StringWidth(p.String()) - room
@@ -58,12 +58,12 @@ func (p Prompt) cut(room int) Prompt {
 	return short
 }
 
-// lastColumns is the end of a text that has room in so many columns, with a mark in front.
+// lastColumns returns the end of text that fits in the given number of columns, prefixed with cutMark.
 func lastColumns(text string, columns int) string {
 	return runewidth.TruncateLeft(text, runewidth.StringWidth(text)-columns+1, cutMark)
 }
 
-// colored is the prompt as the terminal gets it.
+// colored returns the prompt with color escape sequences.
 func (p Prompt) colored() string {
 	var b strings.Builder
 	for _, part := range p {
@@ -76,7 +76,7 @@ var colors = map[string]string{
 	"red": "31", "green": "32", "yellow": "33", "blue": "34", "magenta": "35", "cyan": "36", "white": "37",
 }
 
-// Color lets a terminal show a text in a colour, in bold type; the text stays as it is if the colour has no name here.
+// Color wraps text in the escape sequences for bold type in the named color. If the name is unknown, it returns text unchanged.
 func Color(text, name string) string {
 	code, ok := colors[name]
 	if !ok {

@@ -7,7 +7,7 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// TestPromptGivesWay: the place gives way before the name, and half of a narrow terminal stays free.
+// TestPromptShortening checks that the path is shortened before the context name, and that half of a narrow terminal stays free.
 func TestPromptGivesWay(t *testing.T) {
 	p := func(name, place string) Prompt {
 		return Prompt{{Text: name, Color: "red"}, {Text: " "}, {Text: place, GivesWay: true}, {Text: "> "}}

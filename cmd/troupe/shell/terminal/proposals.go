@@ -7,10 +7,10 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// manyProposals is how many proposals are shown without a question.
+// manyProposals is the maximum number of candidates that are listed without asking.
 const manyProposals = 100
 
-// completeWord puts in what all proposals have in common. A second Tab lists them.
+// completeWord inserts the common prefix of all candidates. A second Tab lists them.
 func (e *Editor) completeWord() error {
 	if e.complete == nil {
 		return nil
@@ -45,8 +45,8 @@ func (e *Editor) completeWord() error {
 	return nil
 }
 
-// askForAll asks whether a long list is to be shown. Only the next key can be the answer. Any key but y and n counts for the line as
-// if there had been no question, except for those that end a line: nobody wants to enter it there.
+// askForAll asks whether to show a long list and reads one key. Any key other than an answer is applied to the line as if there had
+// been no question, except that keys that would submit the line only dismiss the question.
 func (e *Editor) askForAll(n int) (bool, error) {
 	e.draw()
 	e.screen.Leave("")
@@ -80,7 +80,7 @@ func commonBeginning(words []string) string {
 	return string(common)
 }
 
-// inColumns lists words in as many columns as fit, downwards first.
+// inColumns lays out words in as many columns as fit, filling each column from top to bottom.
 func inColumns(words []string, width int) string {
 	widest := 0
 	for _, word := range words {

@@ -9,32 +9,31 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// screenBuffer is how much output may wait before it is written, in bytes.
+// screenBuffer is the number of bytes of output that are buffered before they are written.
 const screenBuffer = 32 << 10
 
-// Screen collects what commands print and writes whole lines, so that an event, which comes when it likes, stands
-// between lines.
+// Screen buffers command output and writes whole lines, so that an asynchronous event always appears between lines.
 type Screen struct {
-	escape    bool // set before it is used: out is a terminal
+	escape    bool // out is a terminal; set before first use
 	mu        sync.Mutex
 	out       io.Writer
-	person    io.Writer // where rows are drawn: out, or where that is no terminal another one
+	person    io.Writer // receives prompts: out or, if that is not a terminal, another writer
 	buf       []byte
-	row       string // that the line editor has drawn last
-	prompting bool   // that row is there, with the cursor in it
-	err       error  // of the first write that failed since Flush told of one
+	row       string // the row that the line editor drew last
+	prompting bool   // that row is on the screen and has the cursor
+	err       error  // the first write error since the last Flush
 }
 
-// NewScreen makes a Screen that writes to out. If that is a terminal, it gets the control characters among what is printed, which
-// others have written into nodes, as escapes; only line ends and tabs count there. Else all passes as it is.
+// NewScreen returns a Screen that writes to out. If out is a terminal, control characters other than newlines and tabs are escaped,
+// because node contents are untrusted. Otherwise the output is unchanged.
 func NewScreen(out io.Writer, isTerminal bool) *Screen {
 	return &Screen{out: out, person: out, escape: isTerminal}
 }
 
-// PromptAt lets prompts and what is typed appear somewhere else than the results.
+// PromptAt sends prompts and typed text to w instead of the results writer.
 func (s *Screen) PromptAt(w io.Writer) { s.person = w }
 
-// put writes what others may have written.
+// put writes untrusted text.
 func (s *Screen) put(text string) {
 	if s.escape {
 		text = messages.PrintableLines(text)
@@ -58,7 +57,7 @@ func (s *Screen) Write(p []byte) (int, error) {
 	return len(p), s.err
 }
 
-// Flush writes all that waits, and tells if something since the last time could not be written.
+// Flush writes all buffered output and returns the first write error since the previous Flush.
 func (s *Screen) Flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,7 +74,7 @@ func (s *Screen) flush() {
 	}
 }
 
-// writeStyled writes text with signs that the terminal shall obey, behind all that was printed before.
+// writeStyled flushes earlier output and writes text without escaping its control sequences.
 func (s *Screen) writeStyled(text string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,8 +85,8 @@ func (s *Screen) writeStyled(text string) error {
 	return s.err
 }
 
-// Interrupt writes text, which ends with a line end, from outside of the running command: behind what that has
-// printed, or in place of the prompt, which is drawn anew below. The error is that of the first write that failed.
+// Interrupt writes text, which must end with a newline, from outside the running command. The text follows the command's output so far
+// or replaces the prompt, which is then redrawn below it. Interrupt returns the first write error.
 func (s *Screen) Interrupt(text string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,10 +101,10 @@ func (s *Screen) Interrupt(text string) error {
 	return s.err
 }
 
-// emptyRow clears the row of the cursor.
+// emptyRow clears the cursor's row.
 const emptyRow = "\r\x1b[K"
 
-// Draw shows a row, which has no line end, in the place of the one that was drawn before.
+// Draw replaces the previously drawn row. row must not contain a newline.
 func (s *Screen) Draw(row string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,8 +112,8 @@ func (s *Screen) Draw(row string) {
 	_, _ = io.WriteString(s.person, emptyRow+row)
 }
 
-// Unwrap clears the row that was drawn, after the terminal has become narrower and made several of it: the cursor is so many rows below the
-// first one.
+// Unwrap clears the drawn row after the terminal has shrunk and wrapped it. rows is how far the cursor is below the first of the
+// wrapped rows.
 func (s *Screen) Unwrap(rows int) {
 	up := ""
 	if rows > 0 {
@@ -123,7 +122,7 @@ func (s *Screen) Unwrap(rows int) {
 	s.control(up + "\r\x1b[J")
 }
 
-// Leave writes a sign behind the row and ends it: what follows stands below.
+// Leave appends sign to the row and moves to the next line.
 func (s *Screen) Leave(sign string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,7 +130,7 @@ func (s *Screen) Leave(sign string) {
 	_, _ = io.WriteString(s.person, sign+"\n")
 }
 
-// control writes what is no result: signs that the terminal obeys, and questions.
+// control writes text that is not a result: terminal control sequences and questions.
 func (s *Screen) control(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,12 +2,12 @@ package terminal
 
 import "strings"
 
-// search is a look for an entry of the history, begun with Ctrl-R.
+// search is a history search started with Ctrl-R.
 type search struct {
 	pattern string
-	before  string // the line that the search began with
-	place   int    // of the entry that is shown
-	missed  bool   // no entry has the pattern
+	before  string // the line before the search started
+	place   int    // index of the entry shown
+	missed  bool   // no entry matches the pattern
 }
 
 func (s *search) prompt() string {
@@ -17,8 +17,8 @@ func (s *search) prompt() string {
 	return "(reverse-i-search)`" + s.pattern + "': "
 }
 
-// seek does what a key means while searching, and tells whether it means something there. Any other key ends the search and counts
-// for the line that was found.
+// seek handles a key during a search and reports whether it was consumed. Any other key ends the search and applies to the line that
+// was found.
 func (e *Editor) seek(k key) bool {
 	s := e.searched
 	switch {
@@ -46,7 +46,7 @@ func (e *Editor) seek(k key) bool {
 	return true
 }
 
-// find shows the newest entry before a place that has the pattern.
+// find shows the newest matching entry whose index is less than before.
 func (e *Editor) find(before int) {
 	s := e.searched
 	if s.pattern == "" {

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/term"
 )
 
-// Columns is how wide the terminal at standard output is, or 0 if that is none.
+// Columns returns the width of the terminal on standard output, or 0 if it is not a terminal.
 func Columns() int {
 	width, _, err := term.GetSize(int(os.Stdout.Fd()))
 	if err != nil {
@@ -15,7 +15,7 @@ func Columns() int {
 	return width
 }
 
-// Rows is how high it is.
+// Rows returns the height of the terminal on standard output, or 0 if it is not a terminal.
 func Rows() int {
 	_, height, err := term.GetSize(int(os.Stdout.Fd()))
 	if err != nil {
