@@ -77,7 +77,7 @@ func (b *BareServer) answer(c *bareConn, body []byte) error {
 	switch code {
 	case wire.OpGet.Code():
 		if len(record) != 1 {
-			return fmt.Errorf("%w: get with %d bytes more", errBareRequest, len(record))
+			return fmt.Errorf("%w: get request has %d bytes after the path", errBareRequest, len(record))
 		}
 		b.get(c, xid, key, record[0] != 0)
 	case wire.OpCreate.Code(): // of a key that nobody will ask for

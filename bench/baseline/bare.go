@@ -61,7 +61,7 @@ const (
 	bareWait = 10 * time.Millisecond
 )
 
-var errBareRequest = errors.New("the bare server knows no such request")
+var errBareRequest = errors.New("the bare server does not support this request")
 
 // StartBare starts a bare server on a free port of the loopback interface. Every
 // key has a value already. The folder gets the file that sets are written to,

@@ -21,7 +21,7 @@ type bareDisk struct {
 func newBareDisk(dir string) (*bareDisk, error) {
 	f, err := os.CreateTemp(dir, "bare-*")
 	if err != nil {
-		return nil, fmt.Errorf("make a file for sets: %w", err)
+		return nil, fmt.Errorf("create the bare server's log file: %w", err)
 	}
 	d := &bareDisk{file: f, fd: int(f.Fd())}
 	if _, err = f.Write(make([]byte, syncFileBytes)); err == nil {
@@ -29,7 +29,7 @@ func newBareDisk(dir string) (*bareDisk, error) {
 	}
 	if err != nil {
 		d.close()
-		return nil, fmt.Errorf("prepare the file for sets: %w", err)
+		return nil, fmt.Errorf("preallocate the bare server's log file: %w", err)
 	}
 	return d, nil
 }
@@ -45,13 +45,13 @@ func (d *bareDisk) commit() error {
 	for rest := d.batch; len(rest) > 0; {
 		n := min(len(rest), syncFileBytes-d.offset)
 		if _, err := d.file.WriteAt(rest[:n], int64(d.offset)); err != nil {
-			return fmt.Errorf("write sets: %w", err)
+			return fmt.Errorf("write the bare server's log file: %w", err)
 		}
 		rest, d.offset = rest[n:], (d.offset+n)%syncFileBytes
 	}
 	d.batch = d.batch[:0]
 	if err := syncQuietly(d.fd); err != nil {
-		return fmt.Errorf("sync sets: %w", err)
+		return fmt.Errorf("sync the bare server's log file: %w", err)
 	}
 	return nil
 }

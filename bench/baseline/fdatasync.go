@@ -39,12 +39,12 @@ func TimeSyncGrowing(ctx context.Context, dir string, duration time.Duration) (f
 func timeSyncs(ctx context.Context, dir string, duration time.Duration, prepared int64) (figure.Latency, error) {
 	f, err := os.CreateTemp(dir, "fdatasync-*")
 	if err != nil {
-		return figure.Latency{}, fmt.Errorf("make a file to sync: %w", err)
+		return figure.Latency{}, fmt.Errorf("create the file for the fdatasync benchmark: %w", err)
 	}
 	defer os.Remove(f.Name())
 	l, err := timeSync(ctx, f, duration, prepared)
 	if err := errors.Join(err, f.Close()); err != nil {
-		return figure.Latency{}, fmt.Errorf("time the sync of %s: %w", f.Name(), err)
+		return figure.Latency{}, fmt.Errorf("measure fdatasync on %s: %w", f.Name(), err)
 	}
 	return l, nil
 }

@@ -89,7 +89,7 @@ var fonts = sync.OnceValue(func() [2]*opentype.Font {
 	for i, data := range [][]byte{goregular.TTF, gobold.TTF} {
 		f, err := opentype.Parse(data)
 		if err != nil {
-			panic(fmt.Sprintf("chart: the font that comes with the program is broken: %v", err))
+			panic(fmt.Sprintf("chart: cannot parse the embedded font: %v", err))
 		}
 		all[i] = f
 	}

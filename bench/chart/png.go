@@ -34,7 +34,7 @@ func WritePNG(w io.Writer, columns int, drawings ...Drawing) error {
 		d.Draw(c)
 	}
 	if err := png.Encode(w, c.img); err != nil {
-		return fmt.Errorf("write the picture: %w", err)
+		return fmt.Errorf("write PNG: %w", err)
 	}
 	return nil
 }

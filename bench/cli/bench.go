@@ -39,13 +39,12 @@ type flags struct {
 func New() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "bench",
-		Short: "Load a server that speaks ZooKeeper's protocol, check its answers and measure them",
-		Long: `Load a server that speaks ZooKeeper's protocol, check its answers and measure them.
-
-Every answer is checked: order, error code, length and content. A server that
-answers wrongly fails the run, and the exit code is not 0. Ctrl-C ends a run
-early with the results so far. Give --pid to see what the server itself uses.
-On a narrow terminal the table leaves columns out; --json has all figures.`,
+		Short: "Benchmark a ZooKeeper-compatible server and verify its replies",
+		Long: `Benchmark any server that speaks ZooKeeper's protocol and verify its replies.
+Every reply is checked for order, error code, length and content. A wrong reply
+fails the run with a non-zero exit code. Ctrl-C stops a run early and prints the
+results so far. Pass --pid to also measure the server's CPU and memory usage.
+On a narrow terminal the table omits some columns; --json has all results.`,
 		Example: `  troupe bench read -c 8 -w 32
   troupe bench lone --servers 127.0.0.1:2181
   troupe bench fill --keys 1000000 --pid $(pidof troupe)
@@ -55,13 +54,13 @@ On a narrow terminal the table leaves columns out; --json has all figures.`,
 		steadyCommand("read", "Get random keys", scenario.Read()),
 		steadyCommand("write", "Set random keys", scenario.Write()),
 		mixedCommand(), bigCommand(),
-		steadyCommand("prod-mix", "What many programs do with one service: mostly reads, and some of everything else", scenario.ProdMix()),
+		steadyCommand("prod-mix", "Simulate a production workload: mostly reads, with some of every other operation", scenario.ProdMix()),
 		createCommand(), multiCommand(),
 		steadyCommand("list", "List the children of random nodes", scenario.List()),
-		recipeCommand("lock", "Hand a lock over between sessions", 50, scenario.Lock()),
-		recipeCommand("queue", "Put items into a queue and take them", 8, scenario.Queue()),
+		recipeCommand("lock", "Pass a lock from session to session", 50, scenario.Lock()),
+		recipeCommand("queue", "Add items to a queue and consume them", 8, scenario.Queue()),
 		recipeCommand("barrier", "Enter and leave a double barrier", 50, scenario.Barrier()),
-		steadyCommand("churn", "Open sessions and close each at once", scenario.Churn()),
+		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
 		idleCommand(), stormCommand(), failoverCommand(), fillCommand(), loneCommand(),
 		wayCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
 	)
@@ -72,39 +71,39 @@ On a narrow terminal the table leaves columns out; --json has all figures.`,
 func (f *flags) bind(c *cobra.Command) {
 	f.cfg = load.DefaultConfig()
 	set := c.Flags()
-	set.StringVarP(&f.servers, "servers", "s", strings.Join(f.cfg.Servers, ","), "host:port of each server, separated by commas")
+	set.StringVarP(&f.servers, "servers", "s", strings.Join(f.cfg.Servers, ","), "comma-separated host:port of the servers")
 	f.access = connect.Add(set, map[string]string{"server": "servers"})
 	f.access.Named = true
 	f.access.Complete(c)
-	set.StringVar(&f.cfg.Keys.Root, "root", f.cfg.Keys.Root, "znode below which everything is created")
+	set.StringVar(&f.cfg.Keys.Root, "root", f.cfg.Keys.Root, "znode under which all keys are created")
 	set.IntVar(&f.cfg.Keys.Count, "keys", f.cfg.Keys.Count, "number of keys")
-	set.IntVar(&f.cfg.Keys.ValueBytes, "size", f.cfg.Keys.ValueBytes, "bytes of each value")
-	set.DurationVar(&f.cfg.SessionTimeout, "session-timeout", f.cfg.SessionTimeout, "session timeout to ask for")
-	set.DurationVar(&f.cfg.ReplyTimeout, "reply-timeout", f.cfg.ReplyTimeout, "longest time to wait for an answer")
-	set.IntSliceVar(&f.cfg.ServerPIDs, "pid", nil, "process ids of the servers on this machine, to measure what they use")
-	set.StringVar(&f.json, "json", "", "write the results as JSON to this file, - for standard output instead of the table")
-	set.StringVar(&f.html, "html", "", "write a page with the results and charts to this file")
-	set.StringVar(&f.png, "png", "", "write the charts as a picture to this file")
-	set.BoolVarP(&f.quiet, "quiet", "q", false, "no progress line")
+	set.IntVar(&f.cfg.Keys.ValueBytes, "size", f.cfg.Keys.ValueBytes, "size of each value in bytes")
+	set.DurationVar(&f.cfg.SessionTimeout, "session-timeout", f.cfg.SessionTimeout, "session timeout to request")
+	set.DurationVar(&f.cfg.ReplyTimeout, "reply-timeout", f.cfg.ReplyTimeout, "maximum time to wait for a reply")
+	set.IntSliceVar(&f.cfg.ServerPIDs, "pid", nil, "process IDs of the servers on this machine, to measure their CPU and memory usage")
+	set.StringVar(&f.json, "json", "", "write the results as JSON to this file; - prints JSON instead of the table")
+	set.StringVar(&f.html, "html", "", "write an HTML report with results and charts to this file")
+	set.StringVar(&f.png, "png", "", "write the charts as a PNG image to this file")
+	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 }
 
 // bindLoad adds the flags that shape the load.
 func (f *flags) bindLoad(c *cobra.Command) {
 	set := c.Flags()
-	set.IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "connections, each with a session")
-	set.IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "requests outstanding on each connection")
-	set.IntVar(&f.cfg.Threads, "threads", f.cfg.Threads, "threads of the generator")
-	set.Float64Var(&f.cfg.Rate, "rate", 0, "operations due a second, as an open loop; 0 for a closed one")
-	set.StringVar(&f.cfg.Distribution.Name, "dist", "uniform", "how often each key is used: uniform or zipf")
-	set.Float64Var(&f.cfg.Distribution.Exponent, "zipf", 0.99, "exponent of the distribution zipf")
+	set.IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
+	set.IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
+	set.IntVar(&f.cfg.Threads, "threads", f.cfg.Threads, "number of load generator threads")
+	set.Float64Var(&f.cfg.Rate, "rate", 0, "operations per second for an open loop; 0 runs a closed loop")
+	set.StringVar(&f.cfg.Distribution.Name, "dist", "uniform", "key distribution: uniform or zipf")
+	set.Float64Var(&f.cfg.Distribution.Exponent, "zipf", 0.99, "exponent of the zipf distribution")
 	f.bindTime(c)
 }
 
 // bindTime adds the flags of a run that ends by time.
 func (f *flags) bindTime(c *cobra.Command) {
-	c.Flags().DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "time with the same load before measuring")
-	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "time measured")
-	c.Flags().Int64VarP(&f.cfg.Requests, "requests", "n", 0, "requests to measure, instead of a duration and without a warm-up")
+	c.Flags().DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before measuring")
+	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "how long to measure")
+	c.Flags().Int64VarP(&f.cfg.Requests, "requests", "n", 0, "number of requests to measure, instead of a duration and without a warm-up")
 }
 
 // runAll runs scenarios one after the other and reports on them together.

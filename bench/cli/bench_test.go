@@ -62,7 +62,7 @@ func TestLeftover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err, out)
 	}
-	_, line, found := strings.Cut(out, "/of/mine stays on the server; to remove it: troupe bench ")
+	_, line, found := strings.Cut(out, "/of/mine remains on the server; to remove it: troupe bench ")
 	if !found {
 		t.Fatalf("nothing is said of what stays: %s", out)
 	}
@@ -82,21 +82,21 @@ func TestLeftover(t *testing.T) {
 func TestWrongValuesNameTheRange(t *testing.T) {
 	ensemble := []string{"compare", "--only", "troupe", "--troupe", "true", "-o", t.TempDir(), "--ensemble"}
 	for want, arguments := range map[string][]string{
-		"ensemble of 2: want 3 to":      append(ensemble[:len(ensemble):len(ensemble)], "2"),
-		"keys to fill 5: want 0":        append(ensemble[:len(ensemble):len(ensemble)], "3", "--fill", "5"),
-		"window 0: want 1 to":           {"read", "-w", "0"},
-		"share of reads 101: want 0 to": {"mixed", "--reads", "101"},
-		"rate -1: want 0.001":           {"read", "--rate", "-1"},
-		"sessions 1: want at least 2":   {"lock", "-c", "1"},
-		"kind \"odd\": want plain":      {"create", "--kind", "odd"},
-		"sets 0 in a transaction":       {"multi", "--sets", "0"},
-		"distribution \"odd\": want":    {"list", "--dist", "odd"},
-		"servers 99: want 1 to 9":       {"grow", "--only", "troupe", "--troupe", "true", "--servers", "99"},
-		"want host:port":                {"read", "-s", "nonsense"},
-		"want zookeeper or troupe":      {"compare", "--only", "etcd"},
-		"key 5: want 0 to 4":            {"start", "--keys", "5", "--key", "5", "--", "false"},
-		"find the program to compare":   {"compare", "--only", "troupe", "--troupe", "/does/not/exist"},
-		"value size -1: want 0 to":      {"clean", "--size", "-1"},
+		"ensemble size 2: must be 3 to":         append(ensemble[:len(ensemble):len(ensemble)], "2"),
+		"keys to fill 5: must be 0":             append(ensemble[:len(ensemble):len(ensemble)], "3", "--fill", "5"),
+		"window 0: must be 1 to":                {"read", "-w", "0"},
+		"percentage of reads 101: must be 0 to": {"mixed", "--reads", "101"},
+		"rate -1: must be 0.001":                {"read", "--rate", "-1"},
+		"requires at least 2 sessions":          {"lock", "-c", "1"},
+		"kind \"odd\": must be plain":           {"create", "--kind", "odd"},
+		"sets per transaction 0: must be":       {"multi", "--sets", "0"},
+		"distribution \"odd\": must be":         {"list", "--dist", "odd"},
+		"servers 99: must be 1 to 9":            {"grow", "--only", "troupe", "--troupe", "true", "--servers", "99"},
+		"must be host:port":                     {"read", "-s", "nonsense"},
+		"must be zookeeper or troupe":           {"compare", "--only", "etcd"},
+		"key 5: must be 0 to 4":                 {"start", "--keys", "5", "--key", "5", "--", "false"},
+		"find the binary to measure":            {"compare", "--only", "troupe", "--troupe", "/does/not/exist"},
+		"value size -1: must be 0 to":           {"clean", "--size", "-1"},
 	} {
 		if out, err := execute(arguments...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want %q\n%s", arguments, err, want, out)

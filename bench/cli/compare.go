@@ -37,17 +37,14 @@ type compareFlags struct {
 func compareCommand() *cobra.Command {
 	f := &compareFlags{cfg: compare.DefaultConfig()}
 	c := &cobra.Command{
-		Use: "compare", Short: "Measure Debian's ZooKeeper and Troupe in turn on this machine", Args: cobra.NoArgs,
-		Long: `Measure Debian's ZooKeeper and Troupe in turn on this machine, A B A B, one server at
-a time, with the same configuration file, and print ratios with their spread.
-
-ZooKeeper is installed with apt-get when it is missing and this is run as root.
-With --ensemble 3 each is an ensemble of three servers on this machine, with clients at
-all of them; fill and start are left out, and the leader is killed a few times.
-
-With --both one server is compared first, then an ensemble.
-
-Raw results, the table, a page, a picture and the servers' logs are written into a folder.`,
+		Use: "compare", Short: "Compare Troupe with Debian's ZooKeeper on this machine", Args: cobra.NoArgs,
+		Long: `Compare Troupe with Debian's ZooKeeper on this machine. The two take turns (A B A B), run
+one at a time and use the same configuration file. The report shows ratios and their spread.
+If ZooKeeper is missing and the command runs as root, it is installed with apt-get.
+With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
+The fill and startup measurements are then skipped, and the leader is killed a few times.
+With --both, standalone servers are compared first, then ensembles.
+The raw results, the table, an HTML report, a PNG image and the server logs go to --out.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
@@ -56,18 +53,18 @@ Raw results, the table, a page, a picture and the servers' logs are written into
 	}
 	set := c.Flags()
 	f.bindSubjects(set)
-	set.IntVar(&f.cfg.Rounds, "rounds", f.cfg.Rounds, "how often each server takes its turn")
-	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "load before the measures of a turn; a JVM needs it")
-	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "time of each measure")
-	set.IntVar(&f.cfg.IdleSessions, "idle", f.cfg.IdleSessions, "idle sessions to hold, 0 for none")
-	set.DurationVar(&f.cfg.IdleHold, "idle-hold", f.cfg.IdleHold, "how long to hold them")
-	set.IntVar(&f.cfg.FillKeys, "fill", f.cfg.FillKeys, "znodes to fill and to start with, 0 for none")
-	set.IntVar(&f.cfg.Ensemble, "ensemble", 0, "servers of each, 3 or more; 0 for one that runs alone")
-	set.BoolVar(&f.both, "both", false, "measure one server of each, then an ensemble of each, for one page")
-	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "sessions that watch one key, 0 for none")
-	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "ensembles: how often a round kills the leader, 0 for never")
-	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "folder for the servers' data, best on the disk that matters")
-	set.StringVarP(&f.out, "out", "o", "bench-compare", "folder for the raw results, the table and the servers' logs")
+	set.IntVar(&f.cfg.Rounds, "rounds", f.cfg.Rounds, "number of rounds; each server runs once per round")
+	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to warm up each server before its measurements; a JVM needs this")
+	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
+	set.IntVar(&f.cfg.IdleSessions, "idle", f.cfg.IdleSessions, "number of idle sessions to hold; 0 skips this measurement")
+	set.DurationVar(&f.cfg.IdleHold, "idle-hold", f.cfg.IdleHold, "how long to hold the idle sessions")
+	set.IntVar(&f.cfg.FillKeys, "fill", f.cfg.FillKeys, "number of znodes for the fill and startup measurements; 0 skips them")
+	set.IntVar(&f.cfg.Ensemble, "ensemble", 0, "ensemble size, 3 or more; 0 for standalone servers")
+	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
+	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
+	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
+	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
+	set.StringVarP(&f.out, "out", "o", "bench-compare", "directory for the raw results, the table and the server logs")
 	return c
 }
 
@@ -77,11 +74,11 @@ func (f *compareFlags) bindSubjects(set *pflag.FlagSet) {
 	if err != nil {
 		self = "troupe"
 	}
-	set.StringVar(&f.troupe, "troupe", self, "troupe program to compare")
-	set.StringSliceVar(&f.arguments, "troupe-arg", nil, "further arguments for troupe serve")
-	set.StringVar(&f.only, "only", "", "measure only zookeeper or only troupe")
-	set.BoolVar(&f.noInstall, "no-install", false, "do not install a missing ZooKeeper")
-	set.BoolVarP(&f.quiet, "quiet", "q", false, "no progress line")
+	set.StringVar(&f.troupe, "troupe", self, "troupe binary to measure")
+	set.StringSliceVar(&f.arguments, "troupe-arg", nil, "additional arguments for troupe serve")
+	set.StringVar(&f.only, "only", "", "measure only one server: zookeeper or troupe")
+	set.BoolVar(&f.noInstall, "no-install", false, "do not install ZooKeeper if it is missing")
+	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 }
 
 // ensembleWarmup is how long ensembles are loaded first, unless a flag says
@@ -123,7 +120,7 @@ func (f *compareFlags) run(c *cobra.Command) error {
 		return failed
 	}
 	if failed != nil && ctx.Err() != nil {
-		failed = errors.New("interrupted; the table holds what was measured until then")
+		failed = errors.New("interrupted; the table contains the results so far")
 	}
 	return errors.Join(f.report(c, comparisons), failed)
 }
@@ -145,11 +142,11 @@ func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, st
 // folder makes the folder for the results and returns its full path.
 func (f *compareFlags) folder() (string, error) {
 	if err := os.MkdirAll(f.out, 0o755); err != nil {
-		return "", fmt.Errorf("make the folder for the results: %w", err)
+		return "", fmt.Errorf("create the results directory: %w", err)
 	}
 	path, err := filepath.Abs(f.out)
 	if err != nil {
-		return "", fmt.Errorf("find the folder for the results: %w", err)
+		return "", fmt.Errorf("resolve the results directory: %w", err)
 	}
 	return path, nil
 }
@@ -181,7 +178,7 @@ func (f *compareFlags) compare(ctx context.Context) ([]*compare.Comparison, erro
 func (f *compareFlags) subjects() error {
 	only := strings.ToLower(f.only)
 	if only != "" && only != "troupe" && only != "zookeeper" {
-		return wrongUse(fmt.Errorf("--only %q: want zookeeper or troupe", f.only))
+		return wrongUse(fmt.Errorf("invalid --only %q: must be zookeeper or troupe", f.only))
 	}
 	if only != "troupe" {
 		peer, err := subject.ZooKeeper()

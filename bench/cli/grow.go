@@ -24,13 +24,12 @@ type growFlags struct {
 func growCommand() *cobra.Command {
 	f := &growFlags{cfg: grow.DefaultConfig(), largest: make(map[string]*int)}
 	c := &cobra.Command{
-		Use: "grow", Short: "Measure how cost grows with connections, znodes, values, children, watches and servers", Args: cobra.NoArgs,
-		Long: `Measure what operations cost as something grows: connections, znodes, the size of values,
-children of one node, watches, servers of an ensemble. Each curve is measured at the powers of ten up to
-its largest point, on fresh servers of ZooKeeper and Troupe in turn; 0 leaves a curve out.
-
-The raw data, a page and a picture with a chart for each curve go into a folder. Ctrl-C ends it early
-with the results so far.`,
+		Use: "grow", Short: "Measure how performance scales with connections, znodes, values, children, watches and servers", Args: cobra.NoArgs,
+		Long: `Measure how the cost of operations scales with the number of connections, znodes, children of one
+node, watches and ensemble members, and with the value size. Each curve is measured at powers of ten up to
+the maximum that its flag sets; 0 skips the curve. ZooKeeper and Troupe take turns, each on fresh servers.
+The raw data, an HTML report and a PNG image with a chart per curve go to --out. Ctrl-C stops the run
+early and saves the results so far.`,
 		Example: `  troupe bench grow --troupe ./troupe
   troupe bench grow --only troupe --connections 10000 --znodes 10000000 --children 1000000 --watches 1000000 --servers 7`,
 	}
@@ -40,15 +39,16 @@ with the results so far.`,
 	}
 	set := c.Flags()
 	for _, curve := range grow.Curves() {
-		f.largest[curve.Name] = set.Int(curve.Name, curve.Usual, "largest number of "+curve.Title)
+		f.largest[curve.Name] = set.Int(curve.Name, curve.Usual, "maximum number of "+curve.Title)
 	}
-	set.Lookup("value").Usage = "largest size of a value, in bytes"
+	set.Lookup("value").Usage = "maximum value size in bytes"
 	f.find.bindSubjects(set)
-	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "load before each measure")
-	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "time of each measure")
-	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "time that a point may take until the curve ends there, 0 for any")
-	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "folder for the servers' data, best on the disk that matters")
-	set.StringVarP(&f.find.out, "out", "o", "bench-grow", "folder for the raw data, the page, the picture and the servers' logs")
+	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement")
+	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
+	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "time limit per point; the curve ends at a point that exceeds it (0 for no "+
+		"limit)")
+	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
+	set.StringVarP(&f.find.out, "out", "o", "bench-grow", "directory for the raw data, the HTML report, the PNG image and the server logs")
 	return c
 }
 
@@ -76,12 +76,13 @@ func (f *growFlags) run(c *cobra.Command) error {
 		return failed
 	}
 	if failed != nil && ctx.Err() != nil {
-		failed = errors.New("interrupted; the folder holds what was measured until then")
+		failed = errors.New("interrupted; the output directory contains the results so far")
 	}
 	in := func(name string) string { return filepath.Join(f.find.out, name) }
 	err = errors.Join(writeJSON(c.OutOrStdout(), in("growth.json"), growth), page.OfGrowth(growth).Save(in("growth.html"), in("growth.png")))
 	if err == nil {
-		fmt.Fprintf(c.OutOrStdout(), "%d figures; see %s, growth.png and growth.json beside it\n", len(growth.Points), in("growth.html"))
+		fmt.Fprintf(c.OutOrStdout(), "%d results; see %s, and growth.png and growth.json in the same "+
+			"directory\n", len(growth.Points), in("growth.html"))
 	}
 	return errors.Join(err, failed)
 }

@@ -15,7 +15,7 @@ import (
 // to create them again.
 func (f *flags) tellLeftover(c *cobra.Command) {
 	if !f.quiet {
-		fmt.Fprintf(c.ErrOrStderr(), "%s stays on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleaning())
+		fmt.Fprintf(c.ErrOrStderr(), "%s remains on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleaning())
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 func New() *cobra.Command {
 	return &cobra.Command{
 		Use:   "bench",
-		Short: "Load a server that speaks ZooKeeper's protocol (on Unix systems only)",
+		Short: "Benchmark a ZooKeeper-compatible server (Unix only)",
 		RunE: func(*cobra.Command, []string) error {
-			return errors.New("the load generator needs a Unix system: Linux for all figures, others without those of the server")
+			return errors.New("the load generator requires a Unix system; measuring the server's CPU and memory requires Linux")
 		},
 	}
 }

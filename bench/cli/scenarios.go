@@ -62,9 +62,9 @@ func mixedCommand() *cobra.Command {
 
 func createCommand() *cobra.Command {
 	var kind string
-	return shapedCommand("create", "Create new keys and delete each after it",
+	return shapedCommand("create", "Create new keys and delete each one afterwards",
 		func(set *pflag.FlagSet) {
-			set.StringVar(&kind, "kind", "plain", "plain, sequential, ephemeral or ephemeral-sequential")
+			set.StringVar(&kind, "kind", "plain", "node type: plain, sequential, ephemeral or ephemeral-sequential")
 		},
 		func() (load.Scenario, error) {
 			parsed, err := wire.ParseCreateKind(kind)
@@ -75,7 +75,7 @@ func createCommand() *cobra.Command {
 func multiCommand() *cobra.Command {
 	var sets int
 	return shapedCommand("multi", "Set several keys in each transaction",
-		func(set *pflag.FlagSet) { set.IntVar(&sets, "sets", 10, "sets in a transaction") },
+		func(set *pflag.FlagSet) { set.IntVar(&sets, "sets", 10, "number of sets per transaction") },
 		func() (load.Scenario, error) { return scenario.Multi(sets) })
 }
 
@@ -83,7 +83,7 @@ func multiCommand() *cobra.Command {
 func bigCommand() *cobra.Command {
 	f := &flags{}
 	var reads int
-	c := &cobra.Command{Use: "big", Short: "Get and set big values, 256 KiB unless --size says otherwise", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "big", Short: "Get and set large values (256 KiB by default)", Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		scenario, err := scenario.Mixed(reads)
 		if err != nil {
@@ -107,9 +107,9 @@ func recipeCommand(use, short string, sessions int, scenario load.Scenario) *cob
 	c := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario) }
 	f.bind(c)
-	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", sessions, "connections, each with a session")
+	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", sessions, "number of connections, each with its own session")
 	if use == "queue" {
-		c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "requests outstanding on each connection")
+		c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
 	}
 	f.bindTime(c)
 	return c
@@ -130,7 +130,7 @@ func idleCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario.Idle()) }
 	f.bind(c)
 	f.cfg.Sessions, f.cfg.Warmup = 5000, 0
-	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "sessions to hold")
+	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of sessions to hold")
 	f.bindTime(c)
 	return c
 }
@@ -139,16 +139,17 @@ func stormCommand() *cobra.Command {
 	f := &flags{}
 	watchers := 1000
 	c := &cobra.Command{
-		Use: "storm", Short: "Set one key that many sessions watch, until the last one knows", Args: cobra.NoArgs,
-		Long: `Set one key that many sessions watch, and time each event and the last one of each
-set. Watchers read again and renew their watch at once; when all have, the next set follows.`,
+		Use: "storm", Short: "Set a key that many sessions watch and time the notifications", Args: cobra.NoArgs,
+		Long: `Set a key that many sessions watch, and measure the latency of each watch event and of the last
+event of each set. Watchers immediately read the key again to renew their watch. The next set
+starts when all of them have done so.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f.cfg.Sessions = watchers + 1
 		return f.runAll(c, scenario.Storm())
 	}
 	f.bind(c)
-	c.Flags().IntVar(&watchers, "watchers", watchers, "sessions that watch")
+	c.Flags().IntVar(&watchers, "watchers", watchers, "number of watching sessions")
 	f.bindTime(c)
 	return c
 }
@@ -158,10 +159,10 @@ func failoverCommand() *cobra.Command {
 	f := &flags{}
 	clients, threshold := 0, 50*time.Millisecond
 	c := &cobra.Command{
-		Use: "failover", Short: "Write all the time and report outages; killing servers is up to you", Args: cobra.NoArgs,
-		Long: `Have clients write every 5 ms and report how long any of them, and all of them, could not,
-while you kill and restart servers. Clients resume their sessions at the next server of the list. A
-lost session, or a znode without its last acknowledged write, fails the run.`,
+		Use: "failover", Short: "Write continuously and report outages while you kill servers", Args: cobra.NoArgs,
+		Long: `Each client writes every 5 ms while you kill and restart servers. For each outage, the report shows
+how long no client could write and how long it took until all could write again. Clients resume their
+sessions on the next server in the list. The run fails if a session or an acknowledged write is lost.`,
 		Example: "  troupe bench failover -s 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 -d 2m --html failover.html",
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -188,9 +189,9 @@ lost session, or a znode without its last acknowledged write, fails the run.`,
 	}
 	f.bind(c)
 	f.cfg.Duration = time.Minute
-	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "time to watch")
-	c.Flags().IntVarP(&clients, "clients", "c", 0, "clients that write; 0 for one at each server, and at least 3")
-	c.Flags().DurationVar(&threshold, "longer-than", threshold, "shortest gap between a client's writes that is an outage")
+	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "how long to run")
+	c.Flags().IntVarP(&clients, "clients", "c", 0, "number of writing clients; 0 means one per server, and at least 3")
+	c.Flags().DurationVar(&threshold, "longer-than", threshold, "minimum gap between a client's writes that counts as an outage")
 	return c
 }
 
@@ -212,20 +213,20 @@ func (f *flags) writeFailOver(w io.Writer, report *failover.Report) error {
 func fillCommand() *cobra.Command {
 	f := &flags{}
 	c := &cobra.Command{
-		Use: "fill", Short: "Create every key once, as fast as the server takes them", Args: cobra.NoArgs,
-		Long: "Create every key once, as fast as the server takes them. None may exist yet; `troupe bench clean` removes them.",
+		Use: "fill", Short: "Create every key once, as fast as possible", Args: cobra.NoArgs,
+		Long: "Create every key once, as fast as possible. The keys must not exist yet; `troupe bench clean` removes them.",
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario.Fill()) }
 	f.bind(c)
 	f.cfg.Window, f.cfg.Warmup, f.cfg.Duration = 64, 0, 0
-	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "connections, each with a session")
-	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "requests outstanding on each connection")
+	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
+	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
 	return c
 }
 
 func loneCommand() *cobra.Command {
 	f := &flags{}
-	c := &cobra.Command{Use: "lone", Short: "Latency of a single client that waits for each answer", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "lone", Short: "Measure the latency of a single client that waits for each reply", Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return f.runAll(c, scenario.Read(), scenario.Write())
 	}
@@ -238,7 +239,7 @@ func loneCommand() *cobra.Command {
 func echoCommand() *cobra.Command {
 	f := &flags{}
 	c := &cobra.Command{
-		Use: "echo", Short: "The ceiling: frames returned by an echo server inside this process", Args: cobra.NoArgs,
+		Use: "echo", Short: "Measure this machine's upper limit with an in-process echo server", Args: cobra.NoArgs,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		server, err := baseline.StartEcho()
@@ -260,7 +261,7 @@ func echoCommand() *cobra.Command {
 
 func cleanCommand() *cobra.Command {
 	f := &flags{}
-	c := &cobra.Command{Use: "clean", Short: "Delete the keys that other scenarios left", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "clean", Short: "Delete the keys that other scenarios created", Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
@@ -293,7 +294,7 @@ func startCommand() *cobra.Command {
 	var limit time.Duration
 	var logPath string
 	c := &cobra.Command{
-		Use: "start [flags] -- COMMAND [ARGUMENT...]", Short: "Time from starting a server to the first successful read",
+		Use: "start [flags] -- COMMAND [ARGUMENT...]", Short: "Measure the time from starting a server to the first successful read",
 		Example: "  troupe bench start --keys 1000000 --key 999999 -- troupe serve zoo.cfg", Args: cobra.MinimumNArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, argv []string) error {
@@ -304,7 +305,7 @@ func startCommand() *cobra.Command {
 			return err
 		}
 		if int(key) >= f.cfg.Keys.Count {
-			return wrongUse(fmt.Errorf("key %d: want 0 to %d", key, f.cfg.Keys.Count-1))
+			return wrongUse(fmt.Errorf("invalid key %d: must be 0 to %d", key, f.cfg.Keys.Count-1))
 		}
 		s, err := timeStart(ctx, f.cfg, key, limit, argv, logPath)
 		if err != nil {
@@ -322,8 +323,8 @@ func startCommand() *cobra.Command {
 		return nil
 	}
 	f.bind(c)
-	c.Flags().Uint32Var(&key, "key", 0, "number of the key to read")
-	c.Flags().DurationVar(&limit, "limit", 5*time.Minute, "longest time to wait for the read")
+	c.Flags().Uint32Var(&key, "key", 0, "index of the key to read")
+	c.Flags().DurationVar(&limit, "limit", 5*time.Minute, "maximum time to wait for the read")
 	c.Flags().StringVar(&logPath, "log", os.DevNull, "file for the server's output")
 	return c
 }

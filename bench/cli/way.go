@@ -25,21 +25,20 @@ func wayCommand() *cobra.Command {
 	f := &flags{}
 	var admin string
 	c := &cobra.Command{
-		Use: "way", Short: "Where a write waits in the server, and which actor is full first", Args: cobra.NoArgs,
-		Long: `Set random keys, and ask the server's HTTP port meanwhile where the median write and the
-slowest ones have waited, and how long each kind of actor works for a write.
-
-Without other flags one client waits for each answer. In an ensemble name the HTTP ports of
-the client's own server and of the leader; each tells its part by a clock of its own.`,
-		Example: `  troupe bench way
-  troupe bench way -c 8 -w 32
-  troupe bench way -s zk2:2181 --admin zk1:8080,zk2:8080`,
+		Use: "way", Short: "Break down write latency by stage and find the busiest actor", Args: cobra.NoArgs,
+		Long: `Set random keys while polling the server's admin port. The report shows where the median
+write and the slowest writes spent their time, and each kind of actor's busy time per write.
+By default a single client waits for each reply. For an ensemble, pass the admin ports of
+the client's server and of the leader. Each server times its own part with its own clock.`,
+		Example: `  troupe bench latency
+  troupe bench latency -c 8 -w 32
+  troupe bench latency -s zk2:2181 --admin zk1:8080,zk2:8080`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runWay(c, admin) }
 	f.bind(c)
 	f.bindLoad(c)
 	setDefault(c, "sessions", 1)
-	c.Flags().StringVar(&admin, "admin", "", "HTTP ports of the servers: [https://]host:port[,host:port…]; without it port "+
+	c.Flags().StringVar(&admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; defaults to port "+
 		adminport.DefaultPort+" of --servers")
 	for _, unused := range []string{"html", "png"} {
 		_ = c.Flags().MarkHidden(unused) // fails only if the flag does not exist
@@ -59,7 +58,7 @@ func (f *flags) runWay(c *cobra.Command, admin string) error {
 		return err
 	}
 	if f.html != "" || f.png != "" {
-		return wrongUse(errors.New("way: --html and --png don't show the way of a write; --json has all of it"))
+		return wrongUse(errors.New("the latency breakdown does not support --html or --png; use --json for the full results"))
 	}
 	ports, err := f.adminPorts(ctx, admin)
 	if err != nil {
@@ -93,7 +92,7 @@ func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminpor
 	}
 	for _, o.Admin = range strings.Split(admin, ",") {
 		if o.Admin == "" && admin != "" {
-			return nil, wrongUse(fmt.Errorf("--admin %q: a port is missing between the commas", admin))
+			return nil, wrongUse(fmt.Errorf("invalid --admin %q: the list contains an empty address", admin))
 		}
 		if err := o.Check(); err != nil {
 			return nil, wrongUse(err)

@@ -57,9 +57,9 @@ func TestWay(t *testing.T) {
 func TestWayRejects(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"--admin 127.0.0.1":                   "expected host:port",
-		"--admin 127.0.0.1:8080,":             "a port is missing between the commas",
-		"--admin 127.0.0.1:1 --html way.html": "--json has all of it",
-		"-c 0":                                "sessions 0: want 1",
+		"--admin 127.0.0.1:8080,":             "the list contains an empty address",
+		"--admin 127.0.0.1:1 --html way.html": "use --json for the full results",
+		"-c 0":                                "sessions 0: must be 1",
 	} {
 		_, err := execute(append([]string{"way"}, strings.Fields(arguments)...)...)
 		var usage UsageError

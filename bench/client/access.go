@@ -59,10 +59,10 @@ func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) err
 		}
 		body, err := wire.ReadFrame(conn, nil)
 		if err != nil {
-			return fmt.Errorf("answer to a %s credential: %w", credential.Scheme, err)
+			return fmt.Errorf("read the reply to the %s credentials: %w", credential.Scheme, err)
 		}
 		if h, _, err := wire.ParseReplyHeader(body); err != nil || h.Code != wire.CodeOK {
-			return errors.Join(fmt.Errorf("%s refuses the %s credential", address, credential.Scheme), err)
+			return errors.Join(fmt.Errorf("%s rejected the %s credentials", address, credential.Scheme), err)
 		}
 	}
 	return nil

@@ -98,7 +98,7 @@ func (c *Client) greet(timeout time.Duration) error {
 		return err
 	}
 	if c.session.SessionID != 0 && session.SessionID != c.session.SessionID {
-		return fmt.Errorf("asked for session %#x, got %#x", c.session.SessionID, session.SessionID)
+		return fmt.Errorf("requested session %#x, got %#x", c.session.SessionID, session.SessionID)
 	}
 	c.session = session
 	return nil
@@ -161,14 +161,14 @@ func (c *Client) Call(op wire.Op, timeout time.Duration, record func([]byte) []b
 	}
 	body, err := c.frame()
 	if err != nil {
-		return 0, nil, fmt.Errorf("answer to %s: %w", op, err)
+		return 0, nil, fmt.Errorf("read the reply to %s: %w", op, err)
 	}
 	h, answer, err := wire.ParseReplyHeader(body)
 	if err != nil {
-		return 0, nil, fmt.Errorf("answer to %s: %w", op, err)
+		return 0, nil, fmt.Errorf("parse the reply to %s: %w", op, err)
 	}
 	if h.Xid != c.xid {
-		return 0, nil, fmt.Errorf("%w: answer to %s has xid %d, want %d", wire.ErrWrongAnswer, op, h.Xid, c.xid)
+		return 0, nil, fmt.Errorf("%w: reply to %s has xid %d, want %d", wire.ErrWrongAnswer, op, h.Xid, c.xid)
 	}
 	c.zxid = max(c.zxid, h.Zxid)
 	return h.Code, answer, nil

@@ -24,7 +24,7 @@ func Mode(address string, timeout time.Duration) (string, error) {
 		answer, err = io.ReadAll(io.LimitReader(conn, answerMax))
 	}
 	if err != nil {
-		return "", fmt.Errorf("ask %s for its mode: %w", address, err)
+		return "", fmt.Errorf("query the mode of %s: %w", address, err)
 	}
 	for line := range strings.Lines(string(answer)) {
 		if mode, ok := strings.CutPrefix(line, "Mode: "); ok {
@@ -32,5 +32,5 @@ func Mode(address string, timeout time.Duration) (string, error) {
 		}
 	}
 	first, _, _ := strings.Cut(string(answer), "\n")
-	return "", fmt.Errorf("%s tells no mode, but %q", address, first)
+	return "", fmt.Errorf("%s did not report its mode; its response starts with %q", address, first)
 }

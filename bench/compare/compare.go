@@ -94,7 +94,7 @@ func (c *comparer) all(ctx context.Context) error {
 		return err
 	}
 	for _, s := range c.cfg.Subjects {
-		c.cfg.Say(fmt.Sprintf("fill with %d znodes and start again: %s", c.cfg.FillKeys, s.Name))
+		c.cfg.Say(fmt.Sprintf("fill with %d znodes and restart: %s", c.cfg.FillKeys, s.Name))
 		if err := c.fillAndStart(ctx, s); err != nil {
 			return fmt.Errorf("fill, %s: %w", s.Name, err)
 		}
@@ -168,7 +168,7 @@ func (c *comparer) idle(ctx context.Context, s subject.Subject, cfg load.Config,
 		return err
 	}
 	if r.Server == nil {
-		return fmt.Errorf("the usage of the server is unknown: %v", r.Messages)
+		return fmt.Errorf("cannot read the server's CPU and memory usage: %v", r.Messages)
 	}
 	growth := float64(r.Server.RSSAfter-r.Server.RSSBefore) / 1024 / float64(c.cfg.IdleSessions)
 	c.add(measureIdleMemory, s.Name, round, growth, nil)

@@ -57,25 +57,25 @@ func DefaultConfig() Config {
 func (c Config) Validate() error {
 	switch {
 	case len(c.Subjects) == 0:
-		return errors.New("subjects: want at least one server")
+		return errors.New("at least one server to measure is required")
 	case c.Rounds < 0 || c.Rounds > 100:
-		return fmt.Errorf("rounds %d: want 0 to 100", c.Rounds)
+		return fmt.Errorf("invalid number of rounds %d: must be 0 to 100", c.Rounds)
 	case c.Measure < 100*time.Millisecond:
-		return fmt.Errorf("measured time %v: want 100ms or more", c.Measure)
+		return fmt.Errorf("invalid measurement duration %v: must be at least 100ms", c.Measure)
 	case c.IdleSessions < 0 || c.IdleSessions > load.SessionsMax:
-		return fmt.Errorf("idle sessions %d: want 0 to %d", c.IdleSessions, load.SessionsMax)
+		return fmt.Errorf("invalid number of idle sessions %d: must be 0 to %d", c.IdleSessions, load.SessionsMax)
 	case c.FillKeys < 0 || c.FillKeys > keyspace.KeysMax:
-		return fmt.Errorf("keys to fill %d: want 0 to %d", c.FillKeys, keyspace.KeysMax)
+		return fmt.Errorf("invalid number of keys to fill %d: must be 0 to %d", c.FillKeys, keyspace.KeysMax)
 	case c.Ensemble < 0 || c.Ensemble == 2 || c.Ensemble > subject.EnsembleMax:
-		return fmt.Errorf("ensemble of %d: want 3 to %d servers, or 0 for one alone", c.Ensemble, subject.EnsembleMax)
+		return fmt.Errorf("invalid ensemble size %d: must be 3 to %d, or 0 for standalone", c.Ensemble, subject.EnsembleMax)
 	case c.Ensemble > 1 && c.FillKeys > 0:
-		return fmt.Errorf("keys to fill %d: want 0 for an ensemble of %d", c.FillKeys, c.Ensemble)
+		return fmt.Errorf("invalid number of keys to fill %d: must be 0 for an ensemble of %d", c.FillKeys, c.Ensemble)
 	case c.Observers < 0 || c.Observers > subject.EnsembleMax || c.Observers > 0 && c.Ensemble < 3:
-		return fmt.Errorf("observers %d: want 0 to %d, of an ensemble", c.Observers, subject.EnsembleMax)
+		return fmt.Errorf("invalid number of observers %d: must be 0 to %d, and observers require an ensemble", c.Observers, subject.EnsembleMax)
 	case c.Watchers < 0 || c.Watchers >= load.SessionsMax:
-		return fmt.Errorf("watchers %d: want 0 to %d", c.Watchers, load.SessionsMax-1)
+		return fmt.Errorf("invalid number of watchers %d: must be 0 to %d", c.Watchers, load.SessionsMax-1)
 	case c.Kills < 0 || c.Kills > 100:
-		return fmt.Errorf("kills %d: want 0 to 100", c.Kills)
+		return fmt.Errorf("invalid number of kills %d: must be 0 to 100", c.Kills)
 	}
 	return c.Keys.Validate()
 }

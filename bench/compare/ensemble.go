@@ -71,7 +71,7 @@ func (c *comparer) again(ctx context.Context, what string, try func() error) err
 	if err == nil || !c.several() || ctx.Err() != nil || errors.Is(err, wire.ErrWrongAnswer) {
 		return err
 	}
-	c.out.Notes = append(c.out.Notes, fmt.Sprintf("%s was done again: %v", what, err))
+	c.out.Notes = append(c.out.Notes, fmt.Sprintf("%s was retried: %v", what, err))
 	c.cfg.Say("  " + c.out.Notes[len(c.out.Notes)-1])
 	return try()
 }
@@ -132,7 +132,7 @@ func (c *comparer) outages(ctx context.Context, servers *subject.Servers, round 
 	for kill := 1; kill <= c.cfg.Kills && err == nil; kill++ {
 		var times failover.Times
 		if times, err = c.outage(ctx, servers, o); err != nil {
-			err = fmt.Errorf("kill %d of the leader: %w", kill, err)
+			err = fmt.Errorf("leader kill %d: %w", kill, err)
 		}
 		first = append(first, float64(times.Any)/float64(time.Millisecond))
 		all = append(all, float64(times.All)/float64(time.Millisecond))

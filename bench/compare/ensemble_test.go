@@ -149,7 +149,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 			t.Errorf("%s: %v", m, v)
 		}
 	}
-	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "get w32 c8 was done again") {
+	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "get w32 c8 was retried") {
 		t.Errorf("notes %q", c.Notes)
 	}
 	var b strings.Builder
@@ -195,14 +195,14 @@ func TestEnsembleThatDoesNotStart(t *testing.T) {
 
 func TestConfigErrorsNameTheRange(t *testing.T) {
 	for want, change := range map[string]func(*Config){
-		"ensemble of 2: want 3 to 9":        func(c *Config) { c.Ensemble = 2 },
-		"ensemble of 10: want 3 to 9":       func(c *Config) { c.Ensemble = 10 },
-		"fill 1000000: want 0 for an":       func(c *Config) { c.Ensemble = 3 },
-		"watchers -1: want 0 to":            func(c *Config) { c.Watchers = -1 },
-		"kills 101: want 0 to 100":          func(c *Config) { c.Kills = 101 },
-		"measured time 1ms: want 100ms":     func(c *Config) { c.Measure = time.Millisecond },
-		"subjects: want at least one":       func(c *Config) { c.Subjects = nil },
-		"idle sessions -1: want 0 to 10000": func(c *Config) { c.IdleSessions = -1 },
+		"ensemble size 2: must be 3 to 9":      func(c *Config) { c.Ensemble = 2 },
+		"ensemble size 10: must be 3 to 9":     func(c *Config) { c.Ensemble = 10 },
+		"fill 1000000: must be 0 for an":       func(c *Config) { c.Ensemble = 3 },
+		"watchers -1: must be 0 to":            func(c *Config) { c.Watchers = -1 },
+		"kills 101: must be 0 to 100":          func(c *Config) { c.Kills = 101 },
+		"duration 1ms: must be at least 100ms": func(c *Config) { c.Measure = time.Millisecond },
+		"at least one server":                  func(c *Config) { c.Subjects = nil },
+		"idle sessions -1: must be 0 to 10000": func(c *Config) { c.IdleSessions = -1 },
 	} {
 		cfg := DefaultConfig()
 		cfg.Subjects = []subject.Subject{{}}

@@ -165,17 +165,17 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 // Lead says, a line each, when and where this was measured, what the subjects
 // are, what the disk takes, and what went otherwise than planned.
 func (c *Comparison) Lead() []string {
-	lines := []string{fmt.Sprintf("%s, %d processors (%s), %d MiB, %s %s, %s; %d rounds", c.Began, c.Machine.Processors, c.Machine.Model,
+	lines := []string{fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s; %d rounds", c.Began, c.Machine.Processors, c.Machine.Model,
 		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, c.Rounds)}
 	for _, s := range c.Subjects {
 		lines = append(lines, s+": "+c.Versions[s])
 	}
 	if c.Ensemble > 0 {
 		lines = append(lines, fmt.Sprintf(
-			"ensembles of %d, all on this machine: CPU and memory are sums; a lone client is at a follower", c.Ensemble))
+			"ensembles of %d, all on this machine; CPU and memory are totals; a single client connects to a follower", c.Ensemble))
 	}
 	for _, disk := range []struct{ measure, what string }{
-		{measureSync, "fdatasync of 1 KiB in a preallocated file"}, {measureSyncGrowing, "the same in a file that grows"},
+		{measureSync, "fdatasync of 1 KiB in a preallocated file"}, {measureSyncGrowing, "fdatasync of 1 KiB in a growing file"},
 	} {
 		if column := c.values(disk.measure, DiskSubject, sampleValue); len(column) > 0 {
 			lines = append(lines, fmt.Sprintf("%s, us: median %s, 99th percentile %s", disk.what,

@@ -26,10 +26,10 @@ const reportInterval = 250 * time.Millisecond
 // write.
 func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Duration) (*Report, error) {
 	if threshold < 2*outageBeat {
-		return nil, fmt.Errorf("threshold %v: want at least %v, twice the time between writes", threshold, 2*outageBeat)
+		return nil, fmt.Errorf("invalid outage threshold %v: must be at least %v, twice the interval between writes", threshold, 2*outageBeat)
 	}
 	if cfg.Duration <= 0 {
-		return nil, errors.New("duration 0: want more")
+		return nil, errors.New("the duration must be greater than 0")
 	}
 	cfg.Keys.Count = max(clients, 1)
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)

@@ -62,7 +62,7 @@ func Start(cfg load.Config, clients int) (*Outage, error) {
 		return nil, err
 	}
 	if clients < 1 || clients > cfg.Keys.Count {
-		return nil, fmt.Errorf("clients %d: want 1 to %d, a key for each", clients, cfg.Keys.Count)
+		return nil, fmt.Errorf("invalid number of clients %d: must be 1 to %d, because each needs its own key", clients, cfg.Keys.Count)
 	}
 	// A value must have room for its number.
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)
@@ -157,7 +157,7 @@ func (o *Outage) troubles() error {
 			able++
 		}
 	}
-	all := fmt.Errorf("%d of %d could", able, len(o.took))
+	all := fmt.Errorf("%d of %d clients could write", able, len(o.took))
 	for _, w := range o.writers {
 		all = errors.Join(all, w.trouble)
 	}

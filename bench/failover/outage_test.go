@@ -65,10 +65,10 @@ func TestOutageThatDoesNotEnd(t *testing.T) {
 		f()
 	}
 	o.Mark()
-	if _, err := o.Recovered(context.Background(), 50*time.Millisecond); err == nil || !strings.Contains(err.Error(), "0 of 3 could") {
+	if _, err := o.Recovered(context.Background(), 50*time.Millisecond); err == nil || !strings.Contains(err.Error(), "0 of 3 clients could") {
 		t.Errorf("got %v", err)
 	}
-	if err := o.Stop(); err == nil || !strings.Contains(err.Error(), "read /bench/fake/0000/00000000 again: ") {
+	if err := o.Stop(); err == nil || !strings.Contains(err.Error(), "read back /bench/fake/0000/00000000: ") {
 		t.Errorf("keys that nobody can read any more: %v", err)
 	}
 }
@@ -115,7 +115,7 @@ func TestOutageNoticesALostSession(t *testing.T) {
 func TestOutageNeedsAServerForEach(t *testing.T) {
 	f, o, shut := startOutage(t)
 	defer func() { _ = o.Stop() }()
-	if _, err := Start(f.Config(), 0); err == nil || !strings.Contains(err.Error(), "clients 0: want 1 to 300") {
+	if _, err := Start(f.Config(), 0); err == nil || !strings.Contains(err.Error(), "clients 0: must be 1 to 300") {
 		t.Errorf("got %v", err)
 	}
 	shut[1]()

@@ -47,18 +47,18 @@ func (f *Report) WriteText(w io.Writer) error {
 	var b strings.Builder
 	ended := ""
 	if f.Interrupted {
-		ended = " (ended early)"
+		ended = " (stopped early)"
 	}
 	fmt.Fprintf(&b, "%d clients wrote %s times in %.1f s%s; outages longer than %.0f ms: %d\n",
 		f.Clients, figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
 	for i, k := range f.Breaks {
-		nobody := "others could write on"
+		nobody := "other clients could still write"
 		if k.NobodyMS > 0 {
-			nobody = fmt.Sprintf("nobody could write for %.0f ms", k.NobodyMS)
+			nobody = fmt.Sprintf("no client could write for %.0f ms", k.NobodyMS)
 		}
-		all := fmt.Sprintf("everybody could again after %.0f ms", k.AllMS)
+		all := fmt.Sprintf("all clients recovered after %.0f ms", k.AllMS)
 		if k.Lasting {
-			all = fmt.Sprintf("not everybody could again until the end, %.0f ms", k.AllMS)
+			all = fmt.Sprintf("some clients had not recovered when the run ended %.0f ms later", k.AllMS)
 		}
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
 	}

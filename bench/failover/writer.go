@@ -108,7 +108,7 @@ func (w *writer) check() error {
 		err = wire.CheckData(answer, w.key, keys.ValueBytes)
 	}
 	if err != nil {
-		return fmt.Errorf("read %s again: %w", keys.Path(w.key), err)
+		return fmt.Errorf("read back %s: %w", keys.Path(w.key), err)
 	}
 	if got := keyspace.ValueSeq(answer[4:]); got < w.acked || got > w.sent {
 		return fmt.Errorf("%w: %s holds write %d, want one from %d (acknowledged) to %d (sent)",

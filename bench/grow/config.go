@@ -45,13 +45,13 @@ func DefaultConfig() Config {
 // Validate returns an error that names the field and its allowed range.
 func (c Config) Validate() error {
 	if len(c.Subjects) == 0 {
-		return errors.New("subjects: want at least one server")
+		return errors.New("at least one server to measure is required")
 	}
 	if c.Measure < 50*time.Millisecond {
-		return fmt.Errorf("measured time %v: want 50ms or more", c.Measure)
+		return fmt.Errorf("invalid measurement duration %v: must be at least 50ms", c.Measure)
 	}
 	if c.Patience < 0 {
-		return fmt.Errorf("patience %v: want 0 or more", c.Patience)
+		return fmt.Errorf("invalid timeout %v: must not be negative", c.Patience)
 	}
 	known := 0
 	for _, curve := range Curves() {
@@ -60,11 +60,11 @@ func (c Config) Validate() error {
 			known++
 		}
 		if largest != 0 && (largest < curve.First || largest > curve.Most) {
-			return fmt.Errorf("%s %d: want %d to %d, or 0 to leave it out", curve.Name, largest, curve.First, curve.Most)
+			return fmt.Errorf("invalid %s %d: must be %d to %d, or 0 to skip the curve", curve.Name, largest, curve.First, curve.Most)
 		}
 	}
 	if known != len(c.Largest) {
-		return fmt.Errorf("curves %v: some are not known", c.Largest)
+		return fmt.Errorf("unknown curve in %v", c.Largest)
 	}
 	// Check the open file limit now, so that the run does not fail later at its largest point.
 	return socket.EnoughFiles(c.Largest["connections"])

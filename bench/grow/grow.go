@@ -83,7 +83,7 @@ func Run(ctx context.Context, cfg Config) (*Growth, error) {
 				return g.out, fmt.Errorf("%s, %s: %w", curve.Name, s.Name, err)
 			}
 			if err != nil {
-				g.note(fmt.Sprintf("%s: %s could not follow: %v", curve.Name, s.Name, err))
+				g.note(fmt.Sprintf("%s: the curve for %s ended early: %v", curve.Name, s.Name, err))
 			}
 		}
 	}
@@ -100,7 +100,7 @@ func (g *grower) each(ctx context.Context, run *curveRun, use func(context.Conte
 		had := len(g.out.Points)
 		late, err := g.point(ctx, n, use)
 		if err != nil && run.curve.ensemble && !late && ctx.Err() == nil && !errors.Is(err, wire.ErrWrongAnswer) {
-			g.note(fmt.Sprintf("%s %d, %s was done again: %v", run.curve.Name, n, run.subject.Name, err))
+			g.note(fmt.Sprintf("%s %d, %s was retried: %v", run.curve.Name, n, run.subject.Name, err))
 			g.out.Points = g.out.Points[:had]
 			_, err = g.point(ctx, n, use)
 		}
@@ -121,7 +121,7 @@ func (g *grower) point(ctx context.Context, n int, use func(context.Context, int
 	defer cancel()
 	err = use(limited, n)
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		return true, fmt.Errorf("not done within %v: %w", g.cfg.Patience, err)
+		return true, fmt.Errorf("timed out after %v: %w", g.cfg.Patience, err)
 	}
 	return false, err
 }
@@ -186,7 +186,7 @@ func (g *grower) add(run *curveRun, size int, metric, unit string, value float64
 		figure.Value(value), unit)
 	if !quiet(r) {
 		g.out.NotQuiet++
-		line += fmt.Sprintf(" (not quiet: other programs kept %.1f processors busy)", r.ForeignCores)
+		line += fmt.Sprintf(" (not quiet: other processes used %.1f CPU cores)", r.ForeignCores)
 	}
 	g.cfg.Say(line)
 }

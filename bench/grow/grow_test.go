@@ -103,7 +103,7 @@ func TestGrowNotesWhoCannotFollow(t *testing.T) {
 	broken := subject.Subject{Name: "Broken", Command: func(string, []subject.Member, int) ([]string, error) { return []string{"false"}, nil }}
 	cfg.Subjects = append(cfg.Subjects, broken)
 	g, err := Run(context.Background(), cfg)
-	if err != nil || len(g.Notes) != 2 || !strings.Contains(g.Notes[0], "Broken could not follow") {
+	if err != nil || len(g.Notes) != 2 || !strings.Contains(g.Notes[0], "the curve for Broken ended early") {
 		t.Errorf("%v, notes %q", err, g.Notes)
 	}
 }
@@ -114,7 +114,7 @@ func TestGrowIsNotPatientForEver(t *testing.T) {
 	cfg := smallGrowth(t, map[string]int{"connections": 1, "value": 10})
 	cfg.Patience = time.Nanosecond
 	g, err := Run(context.Background(), cfg)
-	if err == nil || len(g.Notes) != 2 || !strings.Contains(g.Notes[0], "connections 1: not done within 1ns") {
+	if err == nil || len(g.Notes) != 2 || !strings.Contains(g.Notes[0], "connections 1: timed out after 1ns") {
 		t.Errorf("%v, notes %q", err, g.Notes)
 	}
 }
@@ -157,7 +157,7 @@ func TestGrowCountsWhatWasNotQuiet(t *testing.T) {
 		t.Errorf("%d not quiet, %s", g.out.NotQuiet, said.String())
 	}
 	g.add(run, 1, "set", "ops/s", 1, &load.Result{Seconds: 2, ForeignCores: 0.9})
-	if g.out.NotQuiet != 1 || !strings.Contains(said.String(), "other programs kept 0.9 processors busy") {
+	if g.out.NotQuiet != 1 || !strings.Contains(said.String(), "other processes used 0.9 CPU cores") {
 		t.Errorf("%d not quiet, %s", g.out.NotQuiet, said.String())
 	}
 }
@@ -180,12 +180,12 @@ func TestGrowIsInterrupted(t *testing.T) {
 
 func TestGrowErrorsNameTheRange(t *testing.T) {
 	for name, change := range map[string]func(*Config){
-		"subjects":    func(c *Config) { c.Subjects = nil },
-		"measured":    func(c *Config) { c.Measure = 0 },
-		"servers 10":  func(c *Config) { c.Largest["servers"] = 10 },
-		"connections": func(c *Config) { c.Largest["connections"] = -1 },
-		"patience":    func(c *Config) { c.Patience = -1 },
-		"curves":      func(c *Config) { c.Largest["moons"] = 3 },
+		"one server":    func(c *Config) { c.Subjects = nil },
+		"duration 0s":   func(c *Config) { c.Measure = 0 },
+		"servers 10":    func(c *Config) { c.Largest["servers"] = 10 },
+		"connections":   func(c *Config) { c.Largest["connections"] = -1 },
+		"timeout -1ns":  func(c *Config) { c.Patience = -1 },
+		"unknown curve": func(c *Config) { c.Largest["moons"] = 3 },
 	} {
 		cfg := smallGrowth(t, map[string]int{"znodes": 1000})
 		change(&cfg)

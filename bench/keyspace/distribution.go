@@ -23,9 +23,9 @@ const zipfExponent = 0.99
 func (d Distribution) Validate() error {
 	switch {
 	case d.Name != "" && d.Name != "uniform" && d.Name != "zipf":
-		return fmt.Errorf("distribution %q: want uniform or zipf", d.Name)
+		return fmt.Errorf("invalid distribution %q: must be uniform or zipf", d.Name)
 	case d.Exponent < 0 || d.Exponent >= 1:
-		return fmt.Errorf("exponent %v: want more than 0 and less than 1", d.Exponent)
+		return fmt.Errorf("invalid exponent %v: must be greater than 0 and less than 1", d.Exponent)
 	}
 	return nil
 }

@@ -48,13 +48,13 @@ const (
 func (k Keyspace) Validate() error {
 	switch {
 	case len(k.Root) < 2 || k.Root[0] != '/' || k.Root[len(k.Root)-1] == '/':
-		return fmt.Errorf("root %q: want an absolute path below /, such as /bench", k.Root)
+		return fmt.Errorf("invalid root %q: must be an absolute path below /, such as /bench", k.Root)
 	case k.Count < 1 || k.Count > KeysMax:
-		return fmt.Errorf("keys %d: want 1 to %d", k.Count, KeysMax)
+		return fmt.Errorf("invalid number of keys %d: must be 1 to %d", k.Count, KeysMax)
 	case k.PerDir != 0 && (k.PerDir < keysPerDir || k.PerDir > KeysMax):
-		return fmt.Errorf("keys per directory %d: want %d to %d, or 0", k.PerDir, keysPerDir, KeysMax)
+		return fmt.Errorf("invalid number of keys per directory %d: must be %d to %d, or 0", k.PerDir, keysPerDir, KeysMax)
 	case k.ValueBytes < 0 || k.ValueBytes > ValueBytesMax:
-		return fmt.Errorf("value size %d: want 0 to %d bytes", k.ValueBytes, ValueBytesMax)
+		return fmt.Errorf("invalid value size %d: must be 0 to %d bytes", k.ValueBytes, ValueBytesMax)
 	}
 	return nil
 }

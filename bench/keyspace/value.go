@@ -58,7 +58,7 @@ func CheckValue(v []byte, key uint32, size int) error {
 		var head [valueKeyBytes]byte
 		binary.LittleEndian.PutUint64(head[:], uint64(key))
 		if n := min(size, valueKeyBytes); !bytes.Equal(v[:n], head[:n]) {
-			return fmt.Errorf("data belongs to another key than %d", key)
+			return fmt.Errorf("data does not belong to key %d", key)
 		}
 		return nil
 	}
@@ -69,7 +69,7 @@ func CheckValue(v []byte, key uint32, size int) error {
 	for v = v[ValueHeadBytes:]; len(v) > 0; {
 		n := min(len(v), checkBytes)
 		if !bytes.Equal(v[:n], pattern[offset:offset+n]) {
-			return fmt.Errorf("data of key %d is not what any write stored", key)
+			return fmt.Errorf("data of key %d does not match any write", key)
 		}
 		v = v[n:]
 	}

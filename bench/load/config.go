@@ -80,30 +80,30 @@ func DefaultConfig() Config {
 func (c Config) Validate() error {
 	switch {
 	case len(c.Servers) == 0:
-		return errors.New("servers: want at least one host:port")
+		return errors.New("at least one server (host:port) must be specified")
 	case c.Sessions < 1 || c.Sessions > SessionsMax:
-		return fmt.Errorf("sessions %d: want 1 to %d", c.Sessions, SessionsMax)
+		return fmt.Errorf("invalid number of sessions %d: must be 1 to %d", c.Sessions, SessionsMax)
 	case c.Window < 1 || c.Window > WindowMax:
-		return fmt.Errorf("window %d: want 1 to %d", c.Window, WindowMax)
+		return fmt.Errorf("invalid window %d: must be 1 to %d", c.Window, WindowMax)
 	case c.Threads < 1 || c.Threads > ThreadsMax:
-		return fmt.Errorf("threads %d: want 1 to %d", c.Threads, ThreadsMax)
+		return fmt.Errorf("invalid number of threads %d: must be 1 to %d", c.Threads, ThreadsMax)
 	case c.Warmup < 0 || c.Duration < 0:
-		return fmt.Errorf("warm-up %v, duration %v: want 0 or more", c.Warmup, c.Duration)
+		return fmt.Errorf("invalid warm-up %v or duration %v: must not be negative", c.Warmup, c.Duration)
 	case c.Requests != 0 && c.Requests < int64(c.Threads):
-		return fmt.Errorf("requests %d: want at least one for each of %d threads, or 0 for no limit", c.Requests, c.Threads)
+		return fmt.Errorf("invalid number of requests %d: must be at least the number of threads (%d), or 0 for no limit", c.Requests, c.Threads)
 	case c.Rate < 0 || c.Rate > RateMax || c.Rate > 0 && c.Rate < 1e-3:
-		return fmt.Errorf("rate %v: want 0.001 to %.0f a second, or 0 for a closed loop", c.Rate, RateMax)
+		return fmt.Errorf("invalid rate %v: must be 0.001 to %.0f per second, or 0 for a closed loop", c.Rate, RateMax)
 	case c.SessionTimeout < 100*time.Millisecond || c.SessionTimeout > time.Hour:
-		return fmt.Errorf("session timeout %v: want 100ms to 1h", c.SessionTimeout)
+		return fmt.Errorf("invalid session timeout %v: must be 100ms to 1h", c.SessionTimeout)
 	case c.ReplyTimeout < 100*time.Millisecond || c.ReplyTimeout > time.Hour:
-		return fmt.Errorf("reply timeout %v: want 100ms to 1h", c.ReplyTimeout)
+		return fmt.Errorf("invalid reply timeout %v: must be 100ms to 1h", c.ReplyTimeout)
 	}
 	if err := c.Distribution.Validate(); err != nil {
 		return err
 	}
 	for _, server := range c.Servers {
 		if _, _, err := net.SplitHostPort(server); err != nil {
-			return fmt.Errorf("server %q: want host:port: %w", server, err)
+			return fmt.Errorf("invalid server %q: must be host:port: %w", server, err)
 		}
 	}
 	return c.Keys.Validate()

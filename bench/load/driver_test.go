@@ -165,13 +165,13 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 				copy(b[4:12], make([]byte, 8))
 			}
 			return b
-		}, "zxid went back", true},
+		}, "zxid decreased", true},
 		{"data damaged", func(_ int, op int32, b []byte) []byte {
 			if op == get {
 				b[wire.ReplyHeaderBytes+4+19] ^= 1
 			}
 			return b
-		}, "not what any write stored", true},
+		}, "does not match any write", true},
 		{"data cut", func(_ int, op int32, b []byte) []byte {
 			if op == get {
 				return b[:len(b)-1]
@@ -183,7 +183,7 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 				binary.BigEndian.PutUint32(b[len(b)-wire.StatBytes+wire.StatDataLengthOffset:], 99)
 			}
 			return b
-		}, "stat says 99", true},
+		}, "stat reports 99", true},
 		{"watch event", func(_ int, op int32, b []byte) []byte {
 			if op == get {
 				binary.BigEndian.PutUint32(b, 0xFFFFFFFF)
@@ -255,7 +255,7 @@ func TestRunReportsAnUnreachableServer(t *testing.T) {
 
 func TestConfigErrorsNameTheRange(t *testing.T) {
 	for name, change := range map[string]func(*load.Config){
-		"servers":       func(c *load.Config) { c.Servers = nil },
+		"one server":    func(c *load.Config) { c.Servers = nil },
 		"sessions":      func(c *load.Config) { c.Sessions = load.SessionsMax + 1 },
 		"window":        func(c *load.Config) { c.Window = 0 },
 		"threads":       func(c *load.Config) { c.Threads = 0 },
@@ -266,14 +266,14 @@ func TestConfigErrorsNameTheRange(t *testing.T) {
 	} {
 		cfg := load.DefaultConfig()
 		change(&cfg)
-		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "want") || !strings.Contains(err.Error(), name) {
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "must") || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	cfg := load.DefaultConfig()
 	cfg.Keys.Count = 10
 	_, err := load.Run(context.Background(), cfg, scenario.CreateDelete())
-	if err == nil || !strings.Contains(err.Error(), "want at least twice sessions times window, 16") {
+	if err == nil || !strings.Contains(err.Error(), "must be at least 2 x sessions x window (16)") {
 		t.Errorf("too few keys for create: %v", err)
 	}
 	if _, err := scenario.Mixed(101); err == nil {

@@ -37,7 +37,7 @@ func NewDryRun(scenario Scenario, sessions int) (*DryRun, error) {
 		fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
 		if err != nil {
 			d.Close()
-			return nil, fmt.Errorf("make the sockets of a session: %w", err)
+			return nil, fmt.Errorf("create a socket pair for a session: %w", err)
 		}
 		s := &Session{loop: d.loop, index: i, fd: fds[0], state: stateOpen}
 		for len(d.loop.byFD) <= s.fd {

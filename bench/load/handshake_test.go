@@ -55,11 +55,11 @@ func TestSilentHTTPServersAreToldApart(t *testing.T) {
 // before a load and by the load itself.
 func TestOtherProtocolsAreToldApart(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"http":    {"HTTP/1.1 400 Bad Request\r\n\r\n", "HTTP server"},
+		"http":    {"HTTP/1.1 400 Bad Request\r\n\r\n", "responds with HTTP,"},
 		"http/2":  {"\x00\x00\x18\x04\x00\x00\x00\x00\x00", "HTTP/2"},
 		"tls":     {"\x15\x03\x01\x00\x02\x02\x46", "TLS"},
 		"ssh":     {"SSH-2.0-OpenSSH_9.2\r\n", "SSH-2.0"},
-		"hang-up": {"", "hung up during the handshake"},
+		"hang-up": {"", "closed the connection during the handshake"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := load.DefaultConfig()

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-var errUnasked = errors.New("an answer came that no request asked for")
+var errUnasked = errors.New("received a reply with no outstanding request")
 
 // receive reads the available data and handles each complete frame.
 func (l *loop) receive(s *Session) (more bool, err error) {
@@ -103,7 +103,7 @@ func (l *loop) answer(s *Session, body []byte) error {
 	p := s.waiting.pop()
 	if err := s.checkAnswer(p, h, record); err != nil {
 		l.rec.fail(err)
-		return fmt.Errorf("session with %v given up after a wrong answer", s.addr)
+		return fmt.Errorf("abandoned the session with %v after a wrong reply", s.addr)
 	}
 	s.zxid, s.answered, s.took = h.Zxid, l.now, l.now-p.sent
 	if p.own {

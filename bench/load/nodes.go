@@ -88,7 +88,7 @@ func (s *Session) checkNode(p outstanding, record []byte) error {
 	case wire.OpCreateSequential:
 		number, err := wire.CheckNumbered(record, keys.NumberedPrefix(p.key))
 		if err == nil && number <= s.number {
-			err = fmt.Errorf("sequential node of key %d got number %d after %d", p.key, number, s.number)
+			err = fmt.Errorf("sequential node for key %d got sequence number %d after %d", p.key, number, s.number)
 		}
 		s.number = number
 		return err
@@ -97,7 +97,7 @@ func (s *Session) checkNode(p outstanding, record []byte) error {
 		return nil
 	}
 	if len(record) != 0 {
-		return fmt.Errorf("answer to %s carries %d bytes, want 0", p.op, len(record))
+		return fmt.Errorf("reply to %s has %d bytes, want 0", p.op, len(record))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ type pace struct {
 func paceLoad(cfg *Config, name string, load Load, loops int) (*pace, error) {
 	p, ok := load.(Pacer)
 	if !ok {
-		return nil, fmt.Errorf("rate %v: %s has no open loop, want 0", cfg.Rate, name)
+		return nil, fmt.Errorf("invalid rate %v: scenario %s does not support an open loop, so the rate must be 0", cfg.Rate, name)
 	}
 	p.Pace()
 	interval := time.Duration(float64(time.Second) * float64(loops) / cfg.Rate)

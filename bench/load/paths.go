@@ -76,7 +76,7 @@ func (s *Session) Names() ([]string, error) { return wire.ParseNames(s.record) }
 // Created reads the path that answered a create.
 func (s *Session) Created(prefix string) (path string, err error) {
 	if len(s.record) < 4 || len(s.record) != 4+int(be.Uint32(s.record)) || !strings.HasPrefix(string(s.record[4:]), prefix) {
-		return "", fmt.Errorf("create of %s was answered with another path", prefix)
+		return "", fmt.Errorf("create of %s returned a different path", prefix)
 	}
 	return string(s.record[4:]), nil
 }

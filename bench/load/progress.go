@@ -74,7 +74,7 @@ func (p Progress) String() string {
 	if p.Limit > 0 {
 		line += fmt.Sprintf("/%.0f", p.Limit.Seconds())
 	}
-	line += fmt.Sprintf(" s, %s ops/s, %d answers", figure.Count(p.PerSecond), p.Answers)
+	line += fmt.Sprintf(" s, %s ops/s, %d replies", figure.Count(p.PerSecond), p.Answers)
 	if p.P99US > 0 {
 		line += fmt.Sprintf(", p50 %s, p99 %s", figure.US(p.P50US), figure.US(p.P99US))
 	}

@@ -113,11 +113,11 @@ type headline struct {
 
 var headlines = map[string]headline{
 	"churn":   {wire.OpConnect, wire.OpConnect, "session opened and closed"},
-	"storm":   {wire.OpEvent, wire.OpLastEvent, "event and its renewed watch"},
-	"lock":    {wire.OpHandOver, wire.OpHandOver, "hand-over of the lock"},
+	"storm":   {wire.OpEvent, wire.OpLastEvent, "event received and watch renewed"},
+	"lock":    {wire.OpHandOver, wire.OpHandOver, "lock handover"},
 	"queue":   {wire.OpTake, wire.OpTake, "item taken"},
-	"barrier": {wire.OpBarrier, wire.OpBarrier, "barrier entered and left by all"},
-	"burst":   {wire.OpGet, wire.OpFirst, "value of many asked for at once"},
+	"barrier": {wire.OpBarrier, wire.OpBarrier, "barrier entered and left by all sessions"},
+	"burst":   {wire.OpGet, wire.OpFirst, "value read in a burst"},
 }
 
 // MeasuredFrom is when the measured time began; zero for a result that was read from a file.

@@ -89,7 +89,7 @@ func TestProgressLine(t *testing.T) {
 	show(Progress{Scenario: "read", Phase: "measuring", Elapsed: 1500 * time.Millisecond, Limit: 10 * time.Second,
 		Answers: 15_000, PerSecond: 10_000, Failed: 1})
 	clear()
-	if want := "\rread: measuring 1.5/10 s, 10,000 ops/s, 15000 answers, 1 failed\x1b[K\r\x1b[K"; b.String() != want {
+	if want := "\rread: measuring 1.5/10 s, 10,000 ops/s, 15000 replies, 1 failed\x1b[K\r\x1b[K"; b.String() != want {
 		t.Errorf("got %q\nwant %q", b.String(), want)
 	}
 }

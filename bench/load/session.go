@@ -268,14 +268,14 @@ func (s *Session) watchWrites(want bool) error {
 // itself; err says that the server broke the protocol or lost data.
 func (s *Session) checkAnswer(p outstanding, h wire.ReplyHeader, record []byte) error {
 	if h.Xid != p.xid {
-		return fmt.Errorf("answer has xid %d, want %d (%s)", h.Xid, p.xid, p.op)
+		return fmt.Errorf("reply has xid %d, want %d (%s)", h.Xid, p.xid, p.op)
 	}
 	if h.Zxid < s.zxid {
-		return fmt.Errorf("zxid went back from %#x to %#x (%s)", s.zxid, h.Zxid, p.op)
+		return fmt.Errorf("zxid decreased from %#x to %#x (%s)", s.zxid, h.Zxid, p.op)
 	}
 	if h.Code != wire.CodeOK {
 		if len(record) != 0 {
-			return fmt.Errorf("refused %s carries %d bytes, want 0", p.op, len(record))
+			return fmt.Errorf("error reply to %s has %d bytes, want 0", p.op, len(record))
 		}
 		return nil
 	}

@@ -69,22 +69,22 @@ func (r *Result) Notes() string {
 	if r.Scenario == "idle" {
 		fmt.Fprintf(&b, "%s: %d sessions opened, handshake p50 %.0f us\n", r.Scenario, r.Opening.Count, r.Opening.P50US)
 		if s := r.Server; s != nil {
-			fmt.Fprintf(&b, "%s: server memory grew by %.1f KiB per session, server used %.1f %% of a core\n", r.Scenario,
+			fmt.Fprintf(&b, "%s: server memory grew by %.1f KiB per session, server used %.1f%% of a core\n", r.Scenario,
 				float64(s.RSSAfter-s.RSSBefore)/1024/float64(max(1, r.Sessions)), 100*s.Cores)
 		}
 	}
 	if count, name := r.Operations(); count != r.Answers {
-		fmt.Fprintf(&b, "%s: %s: %s a second", r.Scenario, name, figure.Value(float64(count)/max(r.Seconds, 1e-9)))
+		fmt.Fprintf(&b, "%s: %s: %s per second", r.Scenario, name, figure.Value(float64(count)/max(r.Seconds, 1e-9)))
 		if cpu, ok := r.ServerCPUUS(); ok {
-			fmt.Fprintf(&b, ", server %.1f us for each", cpu)
+			fmt.Fprintf(&b, ", %.1f us of server CPU each", cpu)
 		}
 		b.WriteByte('\n')
 	}
 	if r.Rate > 0 {
-		fmt.Fprintf(&b, "%s: open loop of %s/s, latencies count from when each request was due\n", r.Scenario, figure.Value(r.Rate))
+		fmt.Fprintf(&b, "%s: open loop at %s/s; latency is measured from when each request was due\n", r.Scenario, figure.Value(r.Rate))
 	}
 	if float64(r.Unsent) > r.Rate/10 { // a backlog of up to 100 ms can be chance
-		fmt.Fprintf(&b, "%s: %s requests were due and not sent at the end: the rate is more than was answered\n",
+		fmt.Fprintf(&b, "%s: %s requests were due but unsent at the end; the server could not keep up with the rate\n",
 			r.Scenario, figure.Count(float64(r.Unsent)))
 	}
 	if r.Refused+r.Lost+r.Wrong > 0 {

@@ -13,10 +13,10 @@ import (
 // Watches: a get that leaves one, the event that it fires, and what a load that
 // waits for events needs besides.
 
-var errNoEvent = errors.New("no watch event in time")
+var errNoEvent = errors.New("timed out waiting for a watch event")
 
 // ErrUnaskedEvent says that a watch fired which nobody has left.
-var ErrUnaskedEvent = errors.New("a watch event came that no request asked for")
+var ErrUnaskedEvent = errors.New("received a watch event without a matching watch")
 
 // Watch asks for the data of a key and leaves a watch on it. When the key is
 // set, the load's Event is called once.

@@ -28,7 +28,7 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		p.Picture = append(p.Picture, bars)
 		p.Sections = append(p.Sections,
 			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}},
-			Section{Title: name + ": over time, and how latencies are distributed", Drawings: runsOf(c)})
+			Section{Title: name + ": throughput over time and latency distribution", Drawings: runsOf(c)})
 		more := Section{Title: name + ": costs and percentiles"}
 		for _, t := range tables[1:] {
 			if len(t.Rows) > 0 {
@@ -40,9 +40,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		}
 		p.Sections = append(p.Sections, more)
 	}
-	p.Lead = []string{"Each figure is the median of the rounds, with the lowest and the highest. A ratio pairs the figures of one round; " +
-		"above 1 the second subject is better. The limit is what a server that does the least reached with the same load in the same " +
-		"run: it answers, and makes what has arrived of sets durable with one sync, without a tree, sessions or a log to read again."}
+	p.Lead = []string{"Each result is the median of the rounds, followed by the minimum and maximum. Ratios are computed within a round; " +
+		"above 1, the second server is better. The limit is what a minimal server achieved with the same load in the same run. That server " +
+		"only replies and makes each batch of sets durable with one sync. It has no tree, no sessions and no replayable log."}
 	return p
 }
 
@@ -77,7 +77,7 @@ func subjectInk(i int) int {
 
 // barsOf draws the main table.
 func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
-	b := &chart.Bars{Title: name, Note: "medians, each row to a scale of its own"}
+	b := &chart.Bars{Title: name, Note: "medians; each row has its own scale"}
 	for i, s := range c.Subjects {
 		b.Names, b.Inks = append(b.Names, s), append(b.Inks, subjectInk(i))
 	}
@@ -105,8 +105,8 @@ func runsOf(c *compare.Comparison) []chart.Drawing {
 	var rates, curves []chart.Drawing
 	for _, measure := range measuresOf(c) {
 		rate := &chart.Lines{Title: measure, Note: "throughput over time, last round",
-			X: chart.Axis{Label: "time measured, in seconds"}, Y: chart.Axis{Label: "answers per second"}}
-		curve := &chart.Lines{Title: measure, Note: "distribution of the latency, last round",
+			X: chart.Axis{Label: "elapsed time (s)"}, Y: chart.Axis{Label: "replies per second"}}
+		curve := &chart.Lines{Title: measure, Note: "latency distribution, last round",
 			X: chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
 			Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
 		for i, subject := range c.Subjects {

@@ -13,23 +13,23 @@ import (
 // OfGrowth shows what operations cost as something grows: a section for each
 // curve, a chart for each figure.
 func OfGrowth(g *grow.Growth) *Page {
-	p := &Page{Title: "Cost as it grows"}
+	p := &Page{Title: "Scalability"}
 	if len(g.Subjects) > 0 {
 		p.Title += ": " + strings.Join(g.Subjects, " and ")
 	}
 	m := g.Machine
-	p.Lead = append(p.Lead, fmt.Sprintf("%s, %d processors (%s), %d MiB, %s %s, %s",
+	p.Lead = append(p.Lead, fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s",
 		g.Began, m.Processors, m.Model, m.MemoryMiB, m.OS, m.Kernel, m.Go))
 	for _, s := range g.Subjects {
 		p.Lead = append(p.Lead, s+": "+g.Versions[s])
 	}
-	p.Lead = append(p.Lead, "Each curve changes one thing and leaves all else alone: a flat line is what one hopes for.")
+	p.Lead = append(p.Lead, "Each curve varies one parameter and keeps the others fixed. A flat line means that the server scales well.")
 	for _, note := range g.Notes {
 		p.Lead = append(p.Lead, "note: "+note)
 	}
 	if g.NotQuiet > 0 {
 		p.Lead = append(p.Lead,
-			fmt.Sprintf("note: %d of %d figures were taken while other programs kept the machine busy", g.NotQuiet, len(g.Points)))
+			fmt.Sprintf("note: %d of %d results were measured while other processes kept the machine busy", g.NotQuiet, len(g.Points)))
 	}
 	for _, curve := range grow.Curves() {
 		section := Section{Title: curve.Title}

@@ -16,12 +16,13 @@ func OfFailOver(f *failover.Report) *Page {
 	p := &Page{
 		Title: "troupe bench: failover",
 		Lead: []string{fmt.Sprintf(
-			"%d clients, each with a write every 5 ms unless it waits for an answer, on %s; %.1f s from %s; outages longer than %.0f ms.",
+			"%d clients on %s, each writing every 5 ms unless it is waiting for a reply; ran for %.1f s from %s; showing outages longer than %.0f "+
+				"ms.",
 			f.Clients, strings.Join(f.Servers, ", "), f.Seconds, f.Began, f.ThresholdMS)},
 	}
-	table := Table{Head: []string{"outage", "at", "clients", "nobody could write for", "everybody could again after"}}
-	bars := &chart.Bars{Title: "Outages", Note: "each row to a scale of its own, shorter is better",
-		Names: []string{"nobody can write", "not everybody can write"}, Inks: []int{0, 1}}
+	table := Table{Head: []string{"outage", "at", "clients", "no client could write for", "all clients recovered after"}}
+	bars := &chart.Bars{Title: "Outages", Note: "each row has its own scale; shorter is better",
+		Names: []string{"no client can write", "some clients cannot write"}, Inks: []int{0, 1}}
 	for i, b := range f.Breaks {
 		nobody, all := chart.Duration(b.NobodyMS*1e3), chart.Duration(b.AllMS*1e3)
 		value := b.NobodyMS
@@ -29,7 +30,7 @@ func OfFailOver(f *failover.Report) *Page {
 			nobody, value = "-", math.NaN()
 		}
 		if b.Lasting {
-			all = "not until the end, " + all
+			all = "not by the end of the run, " + all
 		}
 		name := fmt.Sprintf("outage %d", i+1)
 		table.Rows = append(table.Rows, []string{
@@ -40,8 +41,8 @@ func OfFailOver(f *failover.Report) *Page {
 		})
 	}
 	course := &chart.Lines{Title: "Writes over time",
-		Note: fmt.Sprintf("acknowledged to all clients, in steps of %.0f ms", 1000*f.StepSeconds),
-		X:    chart.Axis{Label: "time, in seconds"}, Y: chart.Axis{Label: "writes per second"}}
+		Note: fmt.Sprintf("acknowledged writes of all clients, in %.0f ms intervals", 1000*f.StepSeconds),
+		X:    chart.Axis{Label: "elapsed time (s)"}, Y: chart.Axis{Label: "writes per second"}}
 	line := chart.Series{Name: "writes"}
 	for i, n := range f.Course {
 		line.X, line.Y = append(line.X, float64(i+1)*f.StepSeconds), append(line.Y, float64(n)/f.StepSeconds)
@@ -49,7 +50,7 @@ func OfFailOver(f *failover.Report) *Page {
 	course.Series = append(course.Series, line)
 	section := Section{Title: "Outages", Tables: []Table{table}, Drawings: []chart.Drawing{course}}
 	if len(f.Breaks) == 0 {
-		section.Text, section.Tables = []string{"There was none."}, nil
+		section.Text, section.Tables = []string{"There were no outages."}, nil
 	} else {
 		section.Drawings = append(section.Drawings, bars)
 	}

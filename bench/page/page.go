@@ -69,7 +69,7 @@ th{font-weight:600}th:first-child,td:first-child{text-align:left}
 // WriteHTML writes the page.
 func (p *Page) WriteHTML(w io.Writer) error {
 	if err := tmpl.Execute(w, p); err != nil {
-		return fmt.Errorf("write the page: %w", err)
+		return fmt.Errorf("write the HTML report: %w", err)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (p *Page) WritePNG(w io.Writer) error {
 		}
 	}
 	if len(all) == 0 {
-		return errors.New("there is nothing to draw: no measurement was taken")
+		return errors.New("nothing to draw: there are no measurements")
 	}
 	return chart.WritePNG(w, min(2, len(all)), all...)
 }

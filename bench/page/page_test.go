@@ -80,8 +80,8 @@ func exampleResult(scenario, op string) *load.Result {
 
 func TestPageOfResults(t *testing.T) {
 	text := checkPage(t, OfResults([]*load.Result{exampleResult("read", "get"), exampleResult("write", "set")}))
-	for _, want := range []string{"Throughput over time", "Distribution of the latency", "read: get", "write, 99th percentile", "1k",
-		"lost: EOF", "open loop of 1k/s", "zipf", "interrupted", "&lt;b&gt;"} {
+	for _, want := range []string{"Throughput over time", "Latency distribution", "read: get", "write, 99th percentile", "1k",
+		"lost: EOF", "open loop at 1k/s", "zipf", "interrupted", "&lt;b&gt;"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the page", want)
 		}
@@ -112,12 +112,12 @@ func TestPictureOfNothing(t *testing.T) {
 func TestPageOfFailOver(t *testing.T) {
 	f := &failover.Report{Servers: []string{"a:1", "b:2"}, Clients: 3, Seconds: 10, ThresholdMS: 50,
 		StepSeconds: 0.1, Course: []int64{50, 0, 0, 60}}
-	if text := checkPage(t, OfFailOver(f)); !strings.Contains(text, "There was none") {
+	if text := checkPage(t, OfFailOver(f)); !strings.Contains(text, "There were no outages") {
 		t.Error("a page without outages does not say so")
 	}
 	f.Breaks = []failover.Break{{AtSeconds: 1, NobodyMS: 231, AllMS: 260, Clients: 3}, {AtSeconds: 2, AllMS: 90, Clients: 1, Lasting: true}}
 	text := checkPage(t, OfFailOver(f))
-	for _, want := range []string{"231 ms", "1 of 3", "not until the end"} {
+	for _, want := range []string{"231 ms", "1 of 3", "not by the end of the run"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the page", want)
 		}
@@ -154,7 +154,7 @@ func TestPageOfComparisons(t *testing.T) {
 	p := OfComparisons(exampleComparison(0), exampleComparison(3))
 	text := checkPage(t, p)
 	for _, want := range []string{"ZooKeeper and Troupe compared", "One server", "3 servers", "10.00 x", "15,000 (10,000..20,000)",
-		"120 (120..120)", "something was done again", "limit of this machine", "server CPU per operation", "distribution of the latency"} {
+		"120 (120..120)", "something was done again", "limit of this machine", "server CPU per operation", "latency distribution"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the page", want)
 		}
@@ -178,7 +178,7 @@ func TestPageOfGrowth(t *testing.T) {
 	}
 	text := checkPage(t, OfGrowth(g))
 	for _, want := range []string{"somebody could not follow", "memory per znode, B", "by znodes of 100 bytes", "<td>100k</td>",
-		"2 of 10 figures"} {
+		"2 of 10 results"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the page", want)
 		}

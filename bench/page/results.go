@@ -23,7 +23,7 @@ func OfResults(results []*load.Result) *Page {
 	if len(names) > 0 {
 		p.Title += ": " + strings.Join(names, ", ")
 	}
-	p.Sections = append(p.Sections, Section{Title: "Figures", Tables: []Table{tableOf(results)}})
+	p.Sections = append(p.Sections, Section{Title: "Results", Tables: []Table{tableOf(results)}})
 	if notes := notesOf(results); len(notes) > 0 {
 		p.Sections = append(p.Sections, Section{Title: "Notes", Text: notes})
 	}
@@ -40,7 +40,7 @@ func OfResults(results []*load.Result) *Page {
 func leadOf(r *load.Result) string {
 	how := "closed loop"
 	if r.Rate > 0 {
-		how = fmt.Sprintf("open loop of %s/s", chart.Short(r.Rate))
+		how = fmt.Sprintf("open loop at %s/s", chart.Short(r.Rate))
 	}
 	title := r.Title
 	if title == "" {
@@ -50,7 +50,7 @@ func leadOf(r *load.Result) string {
 		r.Scenario, title, r.Sessions, r.Window, chart.Short(float64(r.Keys)), r.ValueBytes, how, r.Seconds, r.Began,
 		strings.Join(r.Servers, ", "))
 	if r.Distribution == "zipf" {
-		text += ", keys by a zipf distribution"
+		text += ", zipf key distribution"
 	}
 	if r.Interrupted {
 		text += " (interrupted)"
@@ -94,10 +94,10 @@ func tableOf(results []*load.Result) Table {
 
 // courseOf draws throughput and latency over time.
 func courseOf(results []*load.Result) []chart.Drawing {
-	seconds := chart.Axis{Label: "time measured, in seconds"}
-	rate := &chart.Lines{Title: "Throughput over time", Note: "checked answers to all connections",
-		X: seconds, Y: chart.Axis{Label: "answers per second"}}
-	latency := &chart.Lines{Title: "Latency over time", Note: "median and 99th percentile of the slowest kind of request",
+	seconds := chart.Axis{Label: "elapsed time (s)"}
+	rate := &chart.Lines{Title: "Throughput over time", Note: "verified replies on all connections",
+		X: seconds, Y: chart.Axis{Label: "replies per second"}}
+	latency := &chart.Lines{Title: "Latency over time", Note: "median and 99th percentile of the slowest request type",
 		X: seconds, Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
 	for i, r := range results {
 		ofRate := chart.Series{Name: r.Scenario, Ink: i}
@@ -127,7 +127,7 @@ func wholeSteps(all []load.Interval) []load.Interval {
 
 // distributionOf draws the latencies at rising percentiles.
 func distributionOf(results []*load.Result) chart.Drawing {
-	d := &chart.Lines{Title: "Distribution of the latency", Note: "how long at most, for this share of the answers",
+	d := &chart.Lines{Title: "Latency distribution", Note: "latency at each percentile of the replies",
 		X: chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
 		Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
 	for _, r := range results {
@@ -152,7 +152,7 @@ func nameOf(results []*load.Result, r *load.Result, l figure.Latency) string {
 
 // kindsOf compares the kinds of request; with one there is nothing to compare.
 func kindsOf(results []*load.Result) *chart.Bars {
-	b := &chart.Bars{Title: "Kinds of request compared", Note: "each row to a scale of its own"}
+	b := &chart.Bars{Title: "Request types compared", Note: "each row has its own scale"}
 	rows := []struct {
 		label, unit string
 		of          func(*load.Result, figure.Latency) float64

@@ -132,8 +132,8 @@ func (b *barrier) here(s *load.Session, round int) []string {
 }
 
 var (
-	errEarly = errors.New("a session got through the barrier before all had come")
-	errLeft  = errors.New("a session left the barrier before all had")
+	errEarly = errors.New("a session passed the barrier before all sessions had arrived")
+	errLeft  = errors.New("a session left the barrier while others were still inside")
 )
 
 // entered goes straight on to leave: there is nothing to compute.

@@ -22,7 +22,7 @@ func CreateDeleteOf(kind wire.CreateKind) load.Scenario {
 		Name: "create", Title: "create of new keys, each deleted after it",
 		Check: func(c load.Config) error {
 			if c.Keys.Count < 2*c.Sessions*c.Window {
-				return fmt.Errorf("keys %d: want at least twice sessions times window, %d", c.Keys.Count, 2*c.Sessions*c.Window)
+				return fmt.Errorf("invalid number of keys %d: must be at least 2 x sessions x window (%d)", c.Keys.Count, 2*c.Sessions*c.Window)
 			}
 			return nil
 		},

@@ -30,7 +30,7 @@ const (
 	lockRelease
 )
 
-var errTwoHolders = errors.New("a session got the lock while another was before it in line")
+var errTwoHolders = errors.New("a session acquired the lock while another was ahead of it in line")
 
 type lock struct {
 	load.Quiet
@@ -68,7 +68,7 @@ func (k *lock) Answered(s *load.Session, op wire.Op, step uint32, code int32) {
 		s.ReadPath(wire.OpChildren, lockList, k.parent, false)
 	case code != wire.CodeOK:
 		if step == lockRelease {
-			s.Fail(errors.New("the node of the lock's holder is gone"))
+			s.Fail(errors.New("the lock holder's node no longer exists"))
 		}
 	case step == lockCreate:
 		path, err := s.Created(k.parent + "/lock-")
@@ -92,7 +92,7 @@ func (k *lock) listed(s *load.Session, w *lockWaiter) {
 	names, err := s.Names()
 	at := slices.Index(names, w.name)
 	if err == nil && at < 0 {
-		err = errors.New("a session does not see its own node in line for the lock")
+		err = errors.New("a session does not see its own node among the lock's children")
 	}
 	if err != nil {
 		s.Fail(err)

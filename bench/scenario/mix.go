@@ -17,7 +17,7 @@ const MultiMax = 1000
 // Multi sets several random keys in each transaction; sets is 1 to MultiMax.
 func Multi(sets int) (load.Scenario, error) {
 	if sets < 1 || sets > MultiMax {
-		return load.Scenario{}, fmt.Errorf("sets %d in a transaction: want 1 to %d", sets, MultiMax)
+		return load.Scenario{}, fmt.Errorf("invalid number of sets per transaction %d: must be 1 to %d", sets, MultiMax)
 	}
 	title := fmt.Sprintf("transactions that set %d random keys", sets)
 	return load.Scenario{Name: "multi", Title: title, Prepare: Prepare, Load: func(p load.Part) load.Load {

@@ -150,7 +150,7 @@ func (q *queueLoad) acknowledged(s *load.Session) {
 	}
 }
 
-var errTakenTwice = errors.New("an item of the queue was taken that nobody had put, or twice")
+var errTakenTwice = errors.New("a queue item was consumed twice or was never added")
 
 // taken notes an item that this session took for itself.
 func (q *queueLoad) taken(s *load.Session, number uint32) {

@@ -23,11 +23,11 @@ func recipe(name, title string, start func(load.Part, string) load.Load) load.Sc
 		Check: func(c load.Config) error {
 			switch {
 			case c.Sessions < 2:
-				return errors.New("sessions 1: want at least 2, as a recipe is about several clients")
+				return errors.New("a recipe requires at least 2 sessions")
 			case c.Threads != 1:
-				return errors.New("threads: want 1, which sees all clients")
+				return errors.New("a recipe requires exactly 1 thread, which must see all clients")
 			case c.Duration == 0 && c.Requests == 0:
-				return errors.New("duration 0: want more, or a number of requests")
+				return errors.New("a recipe requires a duration or a number of requests")
 			}
 			return nil
 		},

@@ -53,7 +53,7 @@ func TestLockNoticesWhoJumpsTheLine(t *testing.T) {
 	r.answer(0, lockList, wire.CodeOK, benchtest.NamesRecord("lock-0000000004"))
 	r.wants(t, 2, "does not see its own node")
 	r.answer(0, lockCreate, wire.CodeOK, wire.AppendString(nil, "/elsewhere"))
-	r.wants(t, 3, "another path")
+	r.wants(t, 3, "a different path")
 }
 
 func TestQueueNoticesItemsTakenTwice(t *testing.T) {

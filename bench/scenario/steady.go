@@ -28,7 +28,7 @@ func Write() load.Scenario {
 // Mixed gets random keys and sets some; readPercent is 0 to 100.
 func Mixed(readPercent int) (load.Scenario, error) {
 	if readPercent < 0 || readPercent > 100 {
-		return load.Scenario{}, fmt.Errorf("share of reads %d: want 0 to 100 percent", readPercent)
+		return load.Scenario{}, fmt.Errorf("invalid percentage of reads %d: must be 0 to 100", readPercent)
 	}
 	title := fmt.Sprintf("%d %% get, %d %% set of random keys", readPercent, 100-readPercent)
 	return load.Scenario{Name: "mixed", Title: title, Prepare: Prepare, Load: func(p load.Part) load.Load {

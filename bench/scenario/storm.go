@@ -25,11 +25,11 @@ func Storm() load.Scenario {
 		Check: func(c load.Config) error {
 			switch {
 			case c.Sessions < 2:
-				return errors.New("sessions 1: want at least 2, a writer and a watcher")
+				return errors.New("at least 2 sessions are required: a writer and a watcher")
 			case c.Threads != 1:
-				return errors.New("threads: want 1, for one clock that times the set and the events")
+				return errors.New("exactly 1 thread is required, so that one clock times the set and its events")
 			case c.Duration == 0:
-				return errors.New("duration 0: want more, as storms follow one another without end")
+				return errors.New("a duration is required, because the scenario repeats indefinitely")
 			}
 			return nil
 		},

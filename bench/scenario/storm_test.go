@@ -26,7 +26,7 @@ func TestStormTellsEveryWatcher(t *testing.T) {
 	if r.Err() != nil || last < 1 || events < 20*(last-1) || events > 20*(sets+1) {
 		t.Errorf("%d sets, %d events, %d last ones; %v %+v", sets, events, last, r.Err(), r.Messages)
 	}
-	if count, _ := r.Operations(); count != events || !strings.Contains(r.Notes(), "event and its renewed watch: ") {
+	if count, _ := r.Operations(); count != events || !strings.Contains(r.Notes(), "event received and watch renewed: ") {
 		t.Errorf("%d operations, want the %d events: %s", count, events, r.Notes())
 	}
 }
@@ -43,7 +43,7 @@ func TestStormMissesAnEvent(t *testing.T) {
 	cfg := f.Config()
 	cfg.Sessions, cfg.Duration, cfg.ReplyTimeout = 5, 400*time.Millisecond, 100*time.Millisecond
 	r := benchtest.Run(t, cfg, Storm())
-	if r.Lost != 4 || r.Wrong != 0 || len(r.Messages) != 1 || !strings.Contains(r.Messages[0].Text, "no watch event in time") {
+	if r.Lost != 4 || r.Wrong != 0 || len(r.Messages) != 1 || !strings.Contains(r.Messages[0].Text, "timed out waiting for a watch event") {
 		t.Errorf("%d lost, want 4; %d wrong; %+v", r.Lost, r.Wrong, r.Messages)
 	}
 }
@@ -62,9 +62,9 @@ func TestStormToldOfSomethingElse(t *testing.T) {
 
 func TestStormErrorsNameTheRange(t *testing.T) {
 	for name, change := range map[string]func(*load.Config){
-		"sessions": func(c *load.Config) { c.Sessions = 1 },
-		"threads":  func(c *load.Config) { c.Threads = 2 },
-		"duration": func(c *load.Config) { c.Duration = 0 },
+		"at least 2 sessions":    func(c *load.Config) { c.Sessions = 1 },
+		"exactly 1 thread":       func(c *load.Config) { c.Threads = 2 },
+		"a duration is required": func(c *load.Config) { c.Duration = 0 },
 	} {
 		cfg := load.DefaultConfig()
 		change(&cfg)

@@ -40,7 +40,7 @@ func (p *Poller) Add(fd int, write bool) error {
 func (p *Poller) Modify(fd int, write bool) error {
 	i, ok := p.index[fd]
 	if !ok {
-		return fmt.Errorf("watch socket %d: it was not added", fd)
+		return fmt.Errorf("cannot modify socket %d: it was not added to the poller", fd)
 	}
 	p.fds[i].Events = unix.POLLIN
 	if write {

@@ -75,6 +75,6 @@ func EnoughFiles(sockets int) error {
 	if uint64(l.Cur) >= uint64(sockets+others) { //nolint:unconvert // signed on some systems
 		return nil
 	}
-	return fmt.Errorf("%d connections: this process may have %d files open; want %d or more, which `ulimit -n` says before it starts",
+	return fmt.Errorf("cannot open %d connections: the open file limit is %d; raise it to at least %d with `ulimit -n`",
 		sockets, l.Cur, sockets+others)
 }

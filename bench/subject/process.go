@@ -69,7 +69,7 @@ func (p *Process) Kill() error {
 func (p *Process) Stop() error {
 	select {
 	case <-p.exited:
-		return fmt.Errorf("%s ended by itself: %v; see %s", p.cmd.Path, p.cmd.ProcessState, p.log.Name())
+		return fmt.Errorf("%s exited unexpectedly: %v; see %s", p.cmd.Path, p.cmd.ProcessState, p.log.Name())
 	default:
 	}
 	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {

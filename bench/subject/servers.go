@@ -100,7 +100,7 @@ func (s *Servers) StartMember(i int) error {
 // command writes the configuration of one server and returns how to start it.
 func (s *Servers) command(i int) ([]string, error) {
 	if err := os.MkdirAll(s.folder(i), 0o755); err != nil {
-		return nil, fmt.Errorf("make the folder of a server: %w", err)
+		return nil, fmt.Errorf("create the server's directory: %w", err)
 	}
 	return s.Subject.Command(s.folder(i), s.Members, i)
 }
@@ -152,7 +152,7 @@ func (s *Servers) Leader() (int, error) {
 		case err != nil:
 			return 0, err
 		case mode == "leader" && found >= 0:
-			return 0, fmt.Errorf("both server %d and server %d lead", s.Members[found].ID, m.ID)
+			return 0, fmt.Errorf("both server %d and server %d report being the leader", s.Members[found].ID, m.ID)
 		case mode == "leader":
 			found = i
 		case mode != m.follows():
@@ -160,7 +160,7 @@ func (s *Servers) Leader() (int, error) {
 		}
 	}
 	if found < 0 {
-		return 0, errors.New("no server leads")
+		return 0, errors.New("no server is the leader")
 	}
 	return found, nil
 }
@@ -248,11 +248,11 @@ func retry(ctx context.Context, deadline time.Time, attempt func() error) error 
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("not up in time: %w", err)
+			return fmt.Errorf("timed out waiting for the server to start: %w", err)
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("gave up waiting for a server: %w (last: %w)", ctx.Err(), err)
+			return fmt.Errorf("stopped waiting for a server: %w (last error: %w)", ctx.Err(), err)
 		case <-ticker.C:
 		}
 	}

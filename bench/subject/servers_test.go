@@ -15,10 +15,10 @@ func TestLeader(t *testing.T) {
 		want  string // the leader's index, or a substring of the error
 	}{
 		{[]string{"follower", "leader", "follower"}, "1"},
-		{[]string{"follower", "follower", "follower"}, "no server leads"},
-		{[]string{"leader", "leader", "follower"}, "both server 1 and server 2 lead"},
+		{[]string{"follower", "follower", "follower"}, "no server is the leader"},
+		{[]string{"leader", "leader", "follower"}, "both server 1 and server 2 report being the leader"},
 		{[]string{"leader", "follower", "standalone"}, `server 3 is in mode "standalone"`},
-		{[]string{"leader", "follower", ""}, "tells no mode, but \"This instance is not currently serving requests\""},
+		{[]string{"leader", "follower", ""}, "its response starts with \"This instance is not currently serving requests\""},
 	} {
 		f := &Servers{}
 		for i, mode := range c.modes {

@@ -30,7 +30,7 @@ func FirstRead(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 			why = err
 		}
 		if over {
-			return 0, fmt.Errorf("no read within %v: %w", limit, why)
+			return 0, fmt.Errorf("no successful read within %v: %w", limit, why)
 		}
 		select {
 		case <-ctx.Done():

@@ -54,10 +54,10 @@ func (m Member) follows() string {
 func Troupe(program string, arguments ...string) (Subject, error) {
 	path, err := exec.LookPath(program)
 	if err != nil {
-		return Subject{}, fmt.Errorf("find the program to compare: %w", err)
+		return Subject{}, fmt.Errorf("find the binary to measure: %w", err)
 	}
 	if path, err = filepath.Abs(path); err != nil {
-		return Subject{}, fmt.Errorf("find the program to compare: %w", err)
+		return Subject{}, fmt.Errorf("find the binary to measure: %w", err)
 	}
 	return Subject{
 		Name: "Troupe", Version: firstLine(path, "version"),

@@ -21,7 +21,7 @@ var (
 )
 
 // ErrNoZooKeeper says that there is no ZooKeeper to compare with.
-var ErrNoZooKeeper = errors.New("no ZooKeeper on this machine")
+var ErrNoZooKeeper = errors.New("no ZooKeeper installation found")
 
 // WriteConfig writes the configuration that every subject gets, unchanged:
 // ZooKeeper's defaults with fsync on, without the admin server and without a
@@ -30,7 +30,7 @@ var ErrNoZooKeeper = errors.New("no ZooKeeper on this machine")
 func WriteConfig(home string, members []Member, at int) (string, error) {
 	data := filepath.Join(home, "data")
 	if err := os.MkdirAll(data, 0o755); err != nil {
-		return "", fmt.Errorf("make the data folder: %w", err)
+		return "", fmt.Errorf("create the data directory: %w", err)
 	}
 	text := fmt.Sprintf("tickTime=2000\ndataDir=%s\nmaxClientCnxns=0\nadmin.enableServer=false\nforceSync=yes\n", data)
 	if len(members) == 1 {
@@ -45,7 +45,7 @@ func WriteConfig(home string, members []Member, at int) (string, error) {
 			text += fmt.Sprintf("server.%d=127.0.0.1:%d:%d%s;127.0.0.1:%d\n", m.ID, m.QuorumPort, m.ElectionPort, part, m.ClientPort)
 		}
 		if err := os.WriteFile(filepath.Join(data, "myid"), fmt.Appendln(nil, members[at].ID), 0o644); err != nil {
-			return "", fmt.Errorf("write the number of the server: %w", err)
+			return "", fmt.Errorf("write myid: %w", err)
 		}
 	}
 	path := filepath.Join(home, "zoo.cfg")
@@ -63,7 +63,7 @@ func ZooKeeper() (Subject, error) {
 		_, err = os.Stat(zooKeeperJar)
 	}
 	if err != nil {
-		return Subject{}, fmt.Errorf("%w: %w; `apt-get install %s` brings it",
+		return Subject{}, fmt.Errorf("%w: %w; install it with `apt-get install %s`",
 			ErrNoZooKeeper, err, strings.Join(zooKeeperPackages, " "))
 	}
 	return Subject{
@@ -96,7 +96,7 @@ func InstallZooKeeper(say func(string)) error {
 			ErrNoZooKeeper, strings.Join(zooKeeperPackages, " "))
 	}
 	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("%w, and no apt-get that could install it: %w", ErrNoZooKeeper, err)
+		return fmt.Errorf("%w, and apt-get is not available to install it: %w", ErrNoZooKeeper, err)
 	}
 	say("installing " + strings.Join(zooKeeperPackages, " and ") + " with apt-get")
 	cmd := exec.Command("apt-get", append([]string{"install", "-y", "--no-install-recommends"}, zooKeeperPackages...)...)

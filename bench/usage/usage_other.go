@@ -11,7 +11,7 @@ import (
 
 // Read needs /proc, which only Linux has in the form known here.
 func Read(int) (Usage, error) {
-	return Usage{}, errors.New("the CPU and memory of a server can be read on Linux only")
+	return Usage{}, errors.New("a server's CPU and memory usage can only be read on Linux")
 }
 
 func readMachine() (Machine, bool) { return Machine{}, false }

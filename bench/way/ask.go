@@ -41,7 +41,7 @@ func ask(ctx context.Context, p *adminport.Port, path string, query url.Values, 
 
 // getWithin fetches a JSON document. It fails if the server does not respond within limit.
 func askWithin(ctx context.Context, limit time.Duration, p *adminport.Port, path string, query url.Values, document any) error {
-	limited, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s doesn't answer within %v", p, limit))
+	limited, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not respond within %v", p, limit))
 	defer stop()
 	err := p.Get(limited, path, query, document)
 	if err != nil && limited.Err() != nil {
@@ -64,7 +64,7 @@ func askWays(ctx context.Context, p *adminport.Port, zxids []string) ([]stages, 
 
 func askTurns(ctx context.Context, p *adminport.Port) (t turns, err error) {
 	if err = ask(ctx, p, "/commands/actors", nil, &t); err == nil && len(t.Actors) == 0 {
-		err = fmt.Errorf("%s tells nothing of its actors: it is no server of this release", p)
+		err = fmt.Errorf("%s returned no actor statistics; it is not a Troupe server of this release", p)
 	}
 	return t, err
 }

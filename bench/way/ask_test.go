@@ -23,7 +23,7 @@ func TestPortThatHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = askWithin(t.Context(), time.Millisecond, port, "/commands/actors", nil, new(turns))
-	if err == nil || !strings.Contains(err.Error(), server.URL+" doesn't answer within 1ms") {
+	if err == nil || !strings.Contains(err.Error(), server.URL+" did not respond within 1ms") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -18,7 +18,7 @@ func (r *Report) WriteText(w io.Writer, width int) error {
 	if err := load.WriteTextWithin(w, []*load.Result{r.Result}, width); err != nil {
 		return err
 	}
-	if _, err := io.WriteString(w, "\nWhere a write has waited, in us:\n"); err != nil {
+	if _, err := io.WriteString(w, "\nWrite latency by stage, in us:\n"); err != nil {
 		return err
 	}
 	if err := r.ways().Write(w, width); err != nil {
@@ -95,7 +95,7 @@ func (s *Server) name() string {
 
 // writeText writes the busy time of a server's actors.
 func (s *Server) writeText(w io.Writer, width int) error {
-	if _, err := fmt.Fprintf(w, "\nWork for a write, %s:\n", s.name()); err != nil {
+	if _, err := fmt.Fprintf(w, "\nBusy time per write, %s:\n", s.name()); err != nil {
 		return err
 	}
 	t := screen.Table{Rows: [][]string{{"actor", "us/write", "loop"}}, Spare: []int{2}}
@@ -110,11 +110,11 @@ func (s *Server) writeText(w io.Writer, width int) error {
 	if s.First.PerSecond == 0 {
 		return nil
 	}
-	where := "in the loop of the " + s.First.Name
+	where := "on the shared loop " + s.First.Name
 	if s.First.Name == ownLoop {
-		where = "in a loop of its own"
+		where = "on a dedicated loop"
 	}
-	_, err := fmt.Fprintf(w, "full first: %s, %s,\n  which takes %s us/write: at %s writes/s\nwaiting for fsyncs: %s us/write\n",
+	_, err := fmt.Fprintf(w, "bottleneck: %s, %s,\n  which needs %s us/write and saturates at %s writes/s\nwaiting for fsyncs: %s us/write\n",
 		s.First.Actor, where, figure.Value(s.First.USPerWrite), figure.Count(s.First.PerSecond), figure.Value(s.FsyncUS))
 	return err
 }

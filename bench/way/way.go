@@ -123,5 +123,5 @@ func (s *sampler) unknown() error {
 	if s.failed != nil {
 		return s.failed
 	}
-	return fmt.Errorf("%v has answered none of the writes: --admin must name the HTTP port of the server in --servers", s.ports)
+	return fmt.Errorf("%v did not handle any of the writes: --admin must include the admin port of the server in --servers", s.ports)
 }

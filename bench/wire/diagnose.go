@@ -12,10 +12,10 @@ import (
 // Errors of opening a session, with what to do about them.
 
 // ErrOtherProtocol says that something answers that is no such server.
-var ErrOtherProtocol = errors.New("what answers there does not speak ZooKeeper's protocol")
+var ErrOtherProtocol = errors.New("the server does not speak ZooKeeper's protocol")
 
 // ErrNoAnswer says that a server has let the time for an answer pass.
-var ErrNoAnswer = errors.New("no answer in time")
+var ErrNoAnswer = errors.New("no reply in time")
 
 // A handshake's answer has 36 or 37 bytes; servers to come may add to it.
 const (
@@ -34,15 +34,15 @@ func CheckGreeting(first []byte) error {
 		return nil
 	}
 	const shown = 16
-	what := fmt.Sprintf("it begins with %q", first[:min(len(first), shown)])
+	what := fmt.Sprintf("its response starts with %q", first[:min(len(first), shown)])
 	const settings = 4 // type of an HTTP/2 frame, which every such connection begins with
 	switch {
 	case bytes.HasPrefix(first, []byte("HTTP")):
-		what = "it answers as an HTTP server, as etcd and admin ports do"
+		what = "it responds with HTTP, like etcd or an admin port"
 	case first[3] == settings && length>>8 <= greetingBytesMax:
-		what = "it answers with HTTP/2, as etcd does"
+		what = "it responds with HTTP/2, like etcd"
 	case first[0] == 0x15 || first[0] == 0x16:
-		what = "it answers with TLS, which --tls speaks"
+		what = "it responds with TLS; try --tls"
 	}
 	return fmt.Errorf("%w: %s", ErrOtherProtocol, what)
 }
@@ -50,15 +50,15 @@ func CheckGreeting(first []byte) error {
 // ExplainGreeting says what a connection that ends in the handshake may mean.
 func ExplainGreeting(err error) error {
 	if errors.Is(err, io.EOF) {
-		return fmt.Errorf("it hung up during the handshake: either it takes no more connections from one address (maxClientCnxns), "+
-			"or it has no quorum, or it wants TLS (--tls), or it is no ZooKeeper server: %w", err)
+		return fmt.Errorf("the server closed the connection during the handshake; it may have reached its connection limit per address "+
+			"(maxClientCnxns), have no quorum, require TLS (--tls), or not be a ZooKeeper server: %w", err)
 	}
 	return err
 }
 
 // ExplainDial says what to look at when nothing can be connected to.
 func ExplainDial(err error) error {
-	return fmt.Errorf("%w; is a server running there? --servers says where to look", err)
+	return fmt.Errorf("%w; is a server running there? Set the address with --servers", err)
 }
 
 const (
@@ -90,8 +90,8 @@ func SpeaksHTTP(address string) bool {
 func ExplainSilence(err error, addresses ...string) error {
 	for _, address := range addresses {
 		if SpeaksHTTP(address) {
-			return fmt.Errorf("%w: %s is an HTTP server, as etcd and admin ports are", ErrOtherProtocol, address)
+			return fmt.Errorf("%w: %s is an HTTP server, such as etcd or an admin port", ErrOtherProtocol, address)
 		}
 	}
-	return fmt.Errorf("%w; what listens there may be overloaded, or no ZooKeeper server", err)
+	return fmt.Errorf("%w; the server may be overloaded, or may not be a ZooKeeper server", err)
 }

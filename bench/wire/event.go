@@ -17,7 +17,7 @@ const EventStateConnected = 3
 func ParseEvent(record []byte) (kind, state int32, path []byte, err error) {
 	const fixed = 4 + 4 + 4
 	if len(record) < fixed || len(record) != fixed+int(be.Uint32(record[8:])) {
-		return 0, 0, nil, fmt.Errorf("watch event has %d bytes that hold no path", len(record))
+		return 0, 0, nil, fmt.Errorf("malformed watch event of %d bytes", len(record))
 	}
 	return int32(be.Uint32(record)), int32(be.Uint32(record[4:])), record[fixed:], nil
 }

@@ -68,7 +68,7 @@ type ReplyHeader struct {
 // ParseReplyHeader splits a reply into its header and its record.
 func ParseReplyHeader(body []byte) (ReplyHeader, []byte, error) {
 	if len(body) < ReplyHeaderBytes {
-		return ReplyHeader{}, nil, fmt.Errorf("answer has %d bytes, want at least %d", len(body), ReplyHeaderBytes)
+		return ReplyHeader{}, nil, fmt.Errorf("reply has %d bytes, want at least %d", len(body), ReplyHeaderBytes)
 	}
 	return ReplyHeader{
 		Xid:  int32(be.Uint32(body)),
@@ -85,7 +85,7 @@ func ReadFrame(r io.Reader, buf []byte) ([]byte, error) {
 	}
 	length := int32(be.Uint32(head[:]))
 	if length < 0 || length > frameBytesMax {
-		return buf[:0], fmt.Errorf("frame announces %d bytes, allowed are 0 to %d", length, frameBytesMax)
+		return buf[:0], fmt.Errorf("invalid frame length %d: must be 0 to %d", length, frameBytesMax)
 	}
 	if cap(buf) < int(length) {
 		buf = make([]byte, length)
@@ -103,7 +103,7 @@ func NextFrame(b []byte) (body, rest []byte, need int, err error) {
 	}
 	length := int32(be.Uint32(b))
 	if length < 0 || length > frameBytesMax {
-		return nil, b, 0, fmt.Errorf("frame announces %d bytes, allowed are 0 to %d", length, frameBytesMax)
+		return nil, b, 0, fmt.Errorf("invalid frame length %d: must be 0 to %d", length, frameBytesMax)
 	}
 	end := 4 + int(length)
 	if len(b) < end {

@@ -42,7 +42,7 @@ type ConnectResponse struct {
 func ParseConnectResponse(body []byte) (ConnectResponse, error) {
 	const fixed = 4 + 4 + 8 + 4
 	if len(body) < fixed {
-		return ConnectResponse{}, fmt.Errorf("answer to the handshake has %d bytes, want at least %d", len(body), fixed)
+		return ConnectResponse{}, fmt.Errorf("handshake reply has %d bytes, want at least %d", len(body), fixed)
 	}
 	c := ConnectResponse{TimeoutMS: int32(be.Uint32(body[4:])), SessionID: int64(be.Uint64(body[8:]))}
 	if c.TimeoutMS <= 0 || c.SessionID == 0 {

@@ -24,7 +24,7 @@ var createKinds = map[string]CreateKind{
 func ParseCreateKind(name string) (CreateKind, error) {
 	kind, ok := createKinds[name]
 	if !ok {
-		return 0, fmt.Errorf("kind %q: want plain, sequential, ephemeral or ephemeral-sequential", name)
+		return 0, fmt.Errorf("invalid kind %q: must be plain, sequential, ephemeral or ephemeral-sequential", name)
 	}
 	return kind, nil
 }

@@ -17,13 +17,13 @@ const NumberDigits = 10
 // ParseNames reads a list and sorts it. What follows it is not looked at.
 func ParseNames(record []byte) ([]string, error) {
 	if len(record) < 4 {
-		return nil, fmt.Errorf("list has %d bytes, want a count", len(record))
+		return nil, fmt.Errorf("child list has %d bytes, too few for a count", len(record))
 	}
 	count, rest := int(be.Uint32(record)), record[4:]
 	var all []string
 	for range count {
 		if len(rest) < 4 || len(rest)-4 < int(be.Uint32(rest)) {
-			return nil, fmt.Errorf("list of %d names ends after %d", count, len(all))
+			return nil, fmt.Errorf("child list of %d names ends after %d", count, len(all))
 		}
 		n := int(be.Uint32(rest))
 		all = append(all, string(rest[4:4+n]))
@@ -36,7 +36,7 @@ func ParseNames(record []byte) ([]string, error) {
 // CheckData checks the record that answers a get.
 func CheckData(record []byte, key uint32, size int) error {
 	if len(record) < 4+StatBytes {
-		return fmt.Errorf("answer to get carries %d bytes, want %d", len(record), 4+size+StatBytes)
+		return fmt.Errorf("reply to get has %d bytes, want %d", len(record), 4+size+StatBytes)
 	}
 	n := int(int32(be.Uint32(record)))
 	if n != size || len(record) != 4+size+StatBytes {
@@ -55,7 +55,7 @@ func CheckStat(record []byte, size int) error {
 		return fmt.Errorf("stat has %d bytes, want %d", len(record), StatBytes)
 	}
 	if got := int(int32(be.Uint32(record[StatDataLengthOffset:]))); got != size {
-		return fmt.Errorf("stat says %d bytes of data, want %d", got, size)
+		return fmt.Errorf("stat reports %d bytes of data, want %d", got, size)
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func CheckPath(record []byte, keys *keyspace.Keyspace, key uint32) error {
 	var buf [128]byte
 	want := keys.AppendPath(buf[:0], key)
 	if len(record) != 4+len(want) || int(be.Uint32(record)) != len(want) || string(record[4:]) != string(want) {
-		return fmt.Errorf("create of %s was answered with another path", want)
+		return fmt.Errorf("create of %s returned a different path", want)
 	}
 	return nil
 }
@@ -74,28 +74,28 @@ func CheckPath(record []byte, keys *keyspace.Keyspace, key uint32) error {
 func CheckChildren(record []byte, keys *keyspace.Keyspace, dir uint32) error {
 	first, count := keys.InDir(dir)
 	if len(record) < 4 || int(be.Uint32(record)) != count {
-		return fmt.Errorf("list of directory %d is in %d bytes, want %d names", dir, len(record), count)
+		return fmt.Errorf("child list of directory %d (%d bytes) does not have the expected %d names", dir, len(record), count)
 	}
 	seen := make([]uint64, (count+63)/64)
 	rest := record[4:]
 	for range count {
 		if len(rest) < 4+keyspace.KeyDigits || be.Uint32(rest) != keyspace.KeyDigits {
-			return fmt.Errorf("list of directory %d holds a name that no key has", dir)
+			return fmt.Errorf("child list of directory %d contains a name that is not a key", dir)
 		}
 		name := rest[4 : 4+keyspace.KeyDigits]
 		rest = rest[4+keyspace.KeyDigits:]
 		key, ok := keyspace.ParseDigits(name)
 		at := key - first
 		if !ok || key < first || int(at) >= count || seen[at/64]&(1<<(at%64)) != 0 {
-			return fmt.Errorf("list of directory %d holds %q, which is no key there or twice", dir, name)
+			return fmt.Errorf("child list of directory %d contains %q, which is unexpected or a duplicate", dir, name)
 		}
 		seen[at/64] |= 1 << (at % 64)
 	}
 	if len(rest) != StatBytes {
-		return fmt.Errorf("list of directory %d: stat has %d bytes, want %d", dir, len(rest), StatBytes)
+		return fmt.Errorf("child list of directory %d: stat has %d bytes, want %d", dir, len(rest), StatBytes)
 	}
 	if got := int(be.Uint32(rest[StatChildrenOffset:])); got != count {
-		return fmt.Errorf("list of directory %d: stat says %d children, want %d", dir, got, count)
+		return fmt.Errorf("child list of directory %d: stat reports %d children, want %d", dir, got, count)
 	}
 	return nil
 }
@@ -104,11 +104,11 @@ func CheckChildren(record []byte, keys *keyspace.Keyspace, dir uint32) error {
 func CheckMulti(record []byte, count, size int) error {
 	const headerBytes = 4 + 1 + 4
 	if want := count*(headerBytes+StatBytes) + headerBytes; len(record) != want {
-		return fmt.Errorf("answer to a multi of %d sets has %d bytes, want %d", count, len(record), want)
+		return fmt.Errorf("reply to a multi of %d sets has %d bytes, want %d", count, len(record), want)
 	}
 	for i := range count {
 		if code := int32(be.Uint32(record)); code != OpSet.Code() || record[4] != 0 {
-			return fmt.Errorf("answer to a multi holds a result of type %d, want %d", code, OpSet.Code())
+			return fmt.Errorf("reply to a multi contains a result of type %d, want %d", code, OpSet.Code())
 		}
 		if err := CheckStat(record[headerBytes:headerBytes+StatBytes], size); err != nil {
 			return fmt.Errorf("set %d of a multi: %w", i, err)
@@ -116,7 +116,7 @@ func CheckMulti(record []byte, count, size int) error {
 		record = record[headerBytes+StatBytes:]
 	}
 	if record[4] != 1 {
-		return fmt.Errorf("answer to a multi has no end after %d results", count)
+		return fmt.Errorf("reply to a multi has no terminator after %d results", count)
 	}
 	return nil
 }
@@ -125,11 +125,11 @@ func CheckMulti(record []byte, count, size int) error {
 func CheckNumbered(record []byte, prefix string) (int32, error) {
 	want := len(prefix) + NumberDigits
 	if len(record) != 4+want || int(be.Uint32(record)) != want || string(record[4:4+len(prefix)]) != prefix {
-		return 0, fmt.Errorf("create of %s with a number was answered with another path", prefix)
+		return 0, fmt.Errorf("sequential create of %s returned a different path", prefix)
 	}
 	number, err := strconv.ParseInt(string(record[4+len(prefix):]), 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("create of %s with a number: %w", prefix, err)
+		return 0, fmt.Errorf("sequential create of %s: %w", prefix, err)
 	}
 	return int32(number), nil
 }

@@ -23,16 +23,16 @@ func TestNodeChecks(t *testing.T) {
 		want string
 	}{
 		"list":          {wire.CheckChildren(good, keys, 0), ""},
-		"list, cut":     {wire.CheckChildren(good[:20], keys, 0), "no key has"},
-		"list, twice":   {wire.CheckChildren(benchtest.NamesRecord("00000001", "00000001"), keys, 0), "twice"},
-		"list, foreign": {wire.CheckChildren(benchtest.NamesRecord("00000000", "00000002"), keys, 0), "no key there"},
-		"list, short":   {wire.CheckChildren(benchtest.NamesRecord("00000000"), keys, 0), "want 2 names"},
-		"list, count":   {wire.CheckChildren(benchtest.NamesRecord("00000000", "00000001"), keys, 0), "stat says 0 children"},
+		"list, cut":     {wire.CheckChildren(good[:20], keys, 0), "not a key"},
+		"list, twice":   {wire.CheckChildren(benchtest.NamesRecord("00000001", "00000001"), keys, 0), "a duplicate"},
+		"list, foreign": {wire.CheckChildren(benchtest.NamesRecord("00000000", "00000002"), keys, 0), "which is unexpected"},
+		"list, short":   {wire.CheckChildren(benchtest.NamesRecord("00000000"), keys, 0), "expected 2 names"},
+		"list, count":   {wire.CheckChildren(benchtest.NamesRecord("00000000", "00000001"), keys, 0), "stat reports 0 children"},
 		"multi":         {wire.CheckMulti(stats, 1, 20), ""},
 		"multi, cut":    {wire.CheckMulti(stats[:len(stats)-1], 1, 20), "bytes"},
 		"multi, type":   {wire.CheckMulti(change(stats, func(b []byte) []byte { b[3] = 9; return b }), 1, 20), "type 9"},
-		"multi, size":   {wire.CheckMulti(stats, 1, 21), "stat says 20"},
-		"multi, end":    {wire.CheckMulti(change(stats, func(b []byte) []byte { b[len(b)-5] = 0; return b }), 1, 20), "no end"},
+		"multi, size":   {wire.CheckMulti(stats, 1, 21), "stat reports 20"},
+		"multi, end":    {wire.CheckMulti(change(stats, func(b []byte) []byte { b[len(b)-5] = 0; return b }), 1, 20), "no terminator"},
 	} {
 		if (c.want == "") != (c.err == nil) || c.err != nil && !strings.Contains(c.err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, c.err, c.want)

@@ -19,14 +19,14 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-const long = `A context is a name for an ensemble, with all that it takes to reach it. "troupe cli @prod", or --context prod for any
-command, goes to the ensemble prod. "troupe context use prod" makes it the current one: commands go there that don't say
-where, by a flag, by $TROUPE_CONTEXT or by $TROUPE_SERVER.
+const long = `A context is a named set of connection settings for an ensemble. "troupe cli @prod", or --context prod with any
+command, connects to the ensemble prod. "troupe context use prod" makes prod the current context, which commands use
+unless a flag, $TROUPE_CONTEXT or $TROUPE_SERVER selects another ensemble.
 
-The contexts are the profiles in $XDG_CONFIG_HOME/troupe/profiles, by default ~/.config/troupe/profiles; "troupe context
-edit" opens the file. Passwords belong there, or in a file of their own, and not on a command line.
+Contexts are stored as profiles in $XDG_CONFIG_HOME/troupe/profiles, by default ~/.config/troupe/profiles. "troupe context
+edit" opens that file. Keep passwords there or in a separate file, not on the command line.
 
-In a protected context who deletes nodes, or changes many, has to type its name; a script says --confirm NAME.`
+In a protected context, you must type the context's name to delete nodes or to change many. Scripts pass --confirm NAME.`
 
 const example = `  troupe context add prod --server zk1:2281,zk2:2281,zk3:2281 --tls-trust-store ca.pem --sasl-user ann --protected
   troupe context add test --server localhost:2181 --color green
@@ -37,7 +37,7 @@ const example = `  troupe context add prod --server zk1:2281,zk2:2281,zk3:2281 -
 // New returns the `troupe context` command.
 func New() *cobra.Command {
 	c := &cobra.Command{
-		Use: "context", Short: "Names for ensembles: list, choose and change them", Long: long, Example: example, Args: cobra.NoArgs,
+		Use: "context", Short: "List, select and edit named connection settings", Long: long, Example: example, Args: cobra.NoArgs,
 	}
 	list := listCommand()
 	c.Flags().AddFlagSet(list.Flags())
@@ -61,7 +61,7 @@ type row struct {
 
 func listCommand() *cobra.Command {
 	var asJSON bool
-	c := &cobra.Command{Use: "list", Short: "List the contexts; a star marks the current one", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "list", Short: "List the contexts; * marks the current one", Args: cobra.NoArgs}
 	c.Flags().BoolVar(&asJSON, "json", false, "print a JSON list")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f := access()
@@ -75,11 +75,11 @@ func listCommand() *cobra.Command {
 			return e.Encode(rows)
 		}
 		if len(rows) == 0 {
-			fmt.Fprintln(c.ErrOrStderr(), "There are no contexts yet; this makes one: troupe context add NAME --server HOST:PORT")
+			fmt.Fprintln(c.ErrOrStderr(), "There are no contexts yet. Create one with: troupe context add NAME --server HOST:PORT")
 		}
 		for _, name := range []string{"TROUPE_CONTEXT", "TROUPE_PROFILE", "TROUPE_SERVER"} {
 			if os.Getenv(name) != "" {
-				fmt.Fprintf(c.ErrOrStderr(), "$%s is set, which counts more than the current context\n", name)
+				fmt.Fprintf(c.ErrOrStderr(), "$%s is set and overrides the current context\n", name)
 				break
 			}
 		}
@@ -152,8 +152,8 @@ func oneName(c *cobra.Command) *cobra.Command {
 
 func useCommand() *cobra.Command {
 	var none bool
-	c := &cobra.Command{Use: "use NAME", Short: "Make a context the current one", Args: cobra.MaximumNArgs(1)}
-	c.Flags().BoolVar(&none, "none", false, "let there be no current context")
+	c := &cobra.Command{Use: "use NAME", Short: "Set the current context", Args: cobra.MaximumNArgs(1)}
+	c.Flags().BoolVar(&none, "none", false, "unset the current context")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		name := strings.Join(args, "")
 		if none == (name != "") {
@@ -163,10 +163,10 @@ func useCommand() *cobra.Command {
 			return operate.UsageError{Err: err}
 		}
 		if none {
-			fmt.Fprintln(c.ErrOrStderr(), "There is no current context now.")
+			fmt.Fprintln(c.ErrOrStderr(), "The current context is now unset.")
 			return nil
 		}
-		fmt.Fprintf(c.ErrOrStderr(), "Commands that name no ensemble go to %s now.\n", messages.Printable(name))
+		fmt.Fprintf(c.ErrOrStderr(), "The current context is now %s.\n", messages.Printable(name))
 		return nil
 	}
 	return oneName(c)
@@ -175,11 +175,11 @@ func useCommand() *cobra.Command {
 func setCommand() *cobra.Command {
 	var unset []string
 	c := &cobra.Command{
-		Use: "set NAME", Aliases: []string{"add"}, Short: "Make a context, or change settings of one", Args: cobra.ExactArgs(1),
+		Use: "set NAME", Aliases: []string{"add"}, Short: "Create a context or change its settings", Args: cobra.ExactArgs(1),
 		Example: "  troupe context set prod --admin https://zk1:8080 --protected\n  troupe context set prod --unset color",
 	}
 	f := connect.AddSettings(c.Flags())
-	c.Flags().StringArrayVar(&unset, "unset", nil, "take the setting `KEY` away")
+	c.Flags().StringArrayVar(&unset, "unset", nil, "remove the setting `KEY`")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		notes, err := f.Save(args[0], unset)
 		if err != nil {
@@ -202,7 +202,7 @@ func showCommand() *cobra.Command {
 			name, err = args[0], nil
 		}
 		if err == nil && name == "" {
-			err = errors.New("context show: there is no current context; name one")
+			err = errors.New("context show: there is no current context; specify a name")
 		}
 		if err != nil {
 			return operate.UsageError{Err: err}
@@ -224,7 +224,7 @@ func showCommand() *cobra.Command {
 }
 
 func removeCommand() *cobra.Command {
-	c := &cobra.Command{Use: "remove NAME", Short: "Forget a context; the ensemble isn't touched", Args: cobra.ExactArgs(1)}
+	c := &cobra.Command{Use: "remove NAME", Short: "Remove a context; the ensemble is not affected", Args: cobra.ExactArgs(1)}
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		if err := access().Remove(args[0]); err != nil {
 			return operate.UsageError{Err: err}
@@ -236,7 +236,7 @@ func removeCommand() *cobra.Command {
 
 func editCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use: "edit", Short: "Open the file of contexts in $VISUAL or $EDITOR, and store it if it has no mistakes", Args: cobra.NoArgs,
+		Use: "edit", Short: "Edit the contexts file in $VISUAL or $EDITOR, and save it if it is valid", Args: cobra.NoArgs,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f := access()
@@ -251,7 +251,7 @@ func editCommand() *cobra.Command {
 			}
 			if err != nil {
 				os.Remove(draft.Name())
-				return fmt.Errorf("nothing was stored: %w", err)
+				return fmt.Errorf("nothing was saved: %w", err)
 			}
 			text, err := os.ReadFile(draft.Name())
 			if err != nil {
@@ -259,7 +259,7 @@ func editCommand() *cobra.Command {
 			}
 			*t = *profile.ParseText(text)
 			if err := f.Check(t); err != nil {
-				return fmt.Errorf("nothing was stored, what you wrote is in %s: %w", draft.Name(), err)
+				return fmt.Errorf("nothing was saved; your edits are in %s: %w", draft.Name(), err)
 			}
 			return os.Remove(draft.Name())
 		})

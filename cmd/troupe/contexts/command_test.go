@@ -19,7 +19,7 @@ func TestContextCommand(t *testing.T) {
 		{"", "", "There are no contexts yet"},
 		{"add prod --server zk1:2181 --protected --auth digest:ann:geheim", "", "$TROUPE_AUTH"},
 		{"set test --server localhost:2181 --color blue", "", ""},
-		{"use prod", "", "go to prod now"},
+		{"use prod", "", "current context is now prod"},
 		{"", "* prod  zk1:2181        protected\n  test  localhost:2181\n", ""},
 		{"show", "server = zk1:2181\nauth = digest:ann:***\nprotected = true\n", ""},
 		{"edit", "", ""},

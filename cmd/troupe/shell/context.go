@@ -16,8 +16,8 @@ import (
 func (s *Shell) contextCommand() *commands.Command {
 	return &commands.Command{
 		Name: "context", Usage: "[name]", Most: 1, Local: true,
-		About: "goes to another context with a new session, or prints which there are; \"troupe context\" changes them, and the one that " +
-			"other shells begin in",
+		About: "switches to another context with a new session, or lists the contexts. Use \"troupe context\" to edit them or to set the one " +
+			"that new shells start in",
 		Example: "context prod",
 		Run: func(ctx context.Context, env *commands.Env, a commands.Arguments) error {
 			if name := a.Word(0); name != "" {
@@ -50,7 +50,7 @@ func (s *Shell) listContexts(env *commands.Env) error {
 			s.printf("%s %s\n", mark, messages.OneLine(r.Name))
 		}
 		if len(rows) == 0 {
-			s.printf("There are no contexts; \"troupe context add\" makes one.\n")
+			s.printf("There are no contexts; create one with \"troupe context add\".\n")
 		}
 	})
 }
@@ -59,7 +59,7 @@ func (s *Shell) listContexts(env *commands.Env) error {
 // is restored meanwhile.
 func (s *Shell) other(name string, ask bool) (*connect.Connection, error) {
 	if s.opts.Other == nil {
-		return nil, errors.New("no contexts are known here")
+		return nil, errors.New("contexts are not available here")
 	}
 	if s.editor != nil && ask {
 		s.editor.Close()

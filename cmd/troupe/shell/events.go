@@ -34,7 +34,7 @@ func (s *Shell) onEvent(e client.Event) {
 func (s *Shell) printWatchesCommand() *commands.Command {
 	return &commands.Command{
 		Name: "printwatches", Usage: "on|off", Most: 1, Local: true,
-		About:   "tells whether events of watches are printed, or switches that",
+		About:   "shows whether watch events are printed, or turns that on or off",
 		Example: "printwatches off",
 		Run: func(_ context.Context, env *commands.Env, a commands.Arguments) error {
 			switch a.Word(0) {

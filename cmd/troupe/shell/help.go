@@ -12,7 +12,7 @@ import (
 func (s *Shell) helpCommand() *commands.Command {
 	return &commands.Command{
 		Name: "help", Usage: "[command]", Most: 1, Local: true,
-		About:   "prints all commands, or how one is used",
+		About:   "lists all commands, or shows the usage of one",
 		Example: "help create",
 		Run: func(_ context.Context, env *commands.Env, a commands.Arguments) error {
 			if name := a.Word(0); name != "" {
@@ -30,7 +30,7 @@ func (s *Shell) helpCommand() *commands.Command {
 				}
 			}
 			if env.Output.ForPeople() {
-				s.printf("help <command> tells more about one.\n")
+				s.printf("Type help <command> for details.\n")
 			}
 			return list.End()
 		},
@@ -67,7 +67,7 @@ func suffix(value string) string {
 func (s *Shell) versionCommand() *commands.Command {
 	return &commands.Command{
 		Name: "version", Local: true,
-		About:   "prints the version of this program",
+		About:   "prints the version of the CLI",
 		Example: "version",
 		Run: func(_ context.Context, env *commands.Env, _ commands.Arguments) error {
 			return env.Show(map[string]string{"version": s.opts.Version}, func() { s.printf("Troupe CLI version: %s\n", s.opts.Version) })
@@ -80,8 +80,8 @@ var (
 	otherNames = map[string]string{"exit": "quit", "addAuth": "addauth"}
 	// formerNames are verbs of older versions of zkCli and of habit, with what does the work now.
 	formerNames = map[string]string{
-		"rm": "delete deletes a node, deleteall one with all below it", "rmr": "deleteall deletes a node with all below it",
-		"ls2": "ls -s prints the Stat as well", "mkdir": "create makes a node", "cat": "get prints a node's data",
+		"rm": "use delete for one node or deleteall for a subtree", "rmr": "use deleteall to delete a subtree",
+		"ls2": "use ls -s to also print the Stat", "mkdir": "use create to create a node", "cat": "use get to print a node's data",
 	}
 )
 

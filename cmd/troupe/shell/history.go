@@ -31,7 +31,7 @@ func (s *Shell) historyCommand() *commands.Command {
 func (s *Shell) redoCommand() *commands.Command {
 	return &commands.Command{
 		Name: "redo", Usage: "cmdno", Least: 1, Most: 1, Local: true,
-		About:   "carries out a command of this session again",
+		About:   "runs a command from this session's history again",
 		Example: "redo 2",
 		Run:     s.runRedo,
 	}
@@ -40,14 +40,14 @@ func (s *Shell) redoCommand() *commands.Command {
 func (s *Shell) runRedo(ctx context.Context, _ *commands.Env, a commands.Arguments) error {
 	n, err := strconv.Atoi(a.Word(0))
 	if err != nil {
-		return a.Misuse("%q is no number of a command; history shows them", a.Word(0))
+		return a.Misuse("%q is not a command number; history lists them", a.Word(0))
 	}
 	if n < 0 || n >= len(s.log) {
-		return fmt.Errorf("Command index out of range: there are 0 to %d", len(s.log)-1)
+		return fmt.Errorf("Command index out of range: must be 0 to %d", len(s.log)-1)
 	}
 	again := s.log[n]
 	if again.words[0].Text == "redo" {
-		return errors.New("Command index is redo: it would never end")
+		return errors.New("Command index is redo: it would loop forever")
 	}
 	s.log[len(s.log)-1] = again
 	return s.Run(ctx, again.words)

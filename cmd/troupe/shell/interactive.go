@@ -28,7 +28,7 @@ func (s *Shell) Interactive(ctx context.Context) int {
 		return 1
 	}
 	defer s.Close()
-	fmt.Fprintln(person, `Type "help" for the commands, "quit" or Ctrl-D to leave.`)
+	fmt.Fprintln(person, `Type "help" to list the commands, and "quit" or Ctrl-D to exit.`)
 
 	s.editor = terminal.NewEditor(s.screen, s.opts.History, s.opts.Err, s.complete)
 	defer s.editor.Close()

@@ -57,7 +57,7 @@ func (c *collector) err() error {
 	if c.split.quote == 0 {
 		return nil
 	}
-	return fmt.Errorf("the quote %c at column %d has no end", c.split.quote, c.split.column)
+	return fmt.Errorf("unterminated quote %c at column %d", c.split.quote, c.split.column)
 }
 
 // parse takes all commands from a text.

@@ -27,7 +27,7 @@ func (p *place) move(dir string) { p.dir, p.before = dir, p.String() }
 func (s *Shell) cdCommand() *commands.Command {
 	return &commands.Command{
 		Name: "cd", Usage: "[path]", Most: 1,
-		About:   "moves to a node, where paths without a slash in front then begin, or to another context: prod:/app; - goes back",
+		About:   "changes the current node, where relative paths start. prod:/app also switches the context, and - returns to the previous node",
 		Example: "cd /services",
 		Run:     s.runCd,
 	}
@@ -35,7 +35,7 @@ func (s *Shell) cdCommand() *commands.Command {
 
 func (s *Shell) runCd(ctx context.Context, _ *commands.Env, a commands.Arguments) error {
 	if !s.interactive {
-		return errors.New("cd is for the prompt; elsewhere paths begin with a slash")
+		return errors.New("cd is only available at the prompt; use absolute paths instead")
 	}
 	to := a.Word(0)
 	switch {
@@ -66,7 +66,7 @@ func (s *Shell) runCd(ctx context.Context, _ *commands.Env, a commands.Arguments
 func (s *Shell) pwdCommand() *commands.Command {
 	return &commands.Command{
 		Name: "pwd", Local: true,
-		About:   "prints the path of the node that cd has moved to",
+		About:   "prints the path of the current node",
 		Example: "pwd",
 		Run: func(_ context.Context, env *commands.Env, _ commands.Arguments) error {
 			at := s.place.String()

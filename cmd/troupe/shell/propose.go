@@ -128,7 +128,7 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	children := page.Children
 	if page.More {
 		children = append(children, outliers(ctx, c, parent, prefix, children)...)
-		p.more = fmt.Sprintf("These are the first; %s has %d children. Type more of the name.",
+		p.more = fmt.Sprintf("Showing the first matches; %s has %d children. Type more of the name.",
 			messages.Printable(parent), page.Parent.NumChildren)
 	}
 	for _, child := range children {

@@ -108,7 +108,7 @@ func (s *Shell) renew(ctx context.Context) error {
 	if err := s.open(ctx, list, chroot, s.client.Credentials()); err != nil {
 		return err
 	}
-	fmt.Fprintln(s.opts.Err, "the session had expired, its ephemeral nodes and watches are gone; this is a new one")
+	fmt.Fprintln(s.opts.Err, "the session expired, and its ephemeral nodes and watches are gone; opened a new session")
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (s *Shell) Close() {
 func (s *Shell) connectCommand() *commands.Command {
 	return &commands.Command{
 		Name: "connect", Usage: "host:port", Most: 1, Local: true,
-		About:   "opens a new session, with the given servers or the same as before; the old one is closed",
+		About:   "closes the session and opens a new one, with the given servers or the same ones as before",
 		Example: "connect 127.0.0.1:2181,127.0.0.1:2182/chroot",
 		Run: func(ctx context.Context, _ *commands.Env, a commands.Arguments) error {
 			return s.Connect(ctx, a.Word(0))
@@ -137,7 +137,7 @@ func (s *Shell) connectCommand() *commands.Command {
 func (s *Shell) closeCommand() *commands.Command {
 	return &commands.Command{
 		Name: "close", Local: true,
-		About:   "closes the session: its ephemeral nodes go",
+		About:   "closes the session, which deletes its ephemeral nodes",
 		Example: "close",
 		Run: func(_ context.Context, _ *commands.Env, _ commands.Arguments) error {
 			if s.client == nil {
@@ -152,7 +152,7 @@ func (s *Shell) closeCommand() *commands.Command {
 func (s *Shell) quitCommand() *commands.Command {
 	return &commands.Command{
 		Name: "quit", Local: true, Most: 1,
-		About:   "closes the session and ends",
+		About:   "closes the session and exits",
 		Example: "quit",
 		Run: func(_ context.Context, _ *commands.Env, _ commands.Arguments) error {
 			s.ended = true

@@ -181,7 +181,7 @@ func harmless(err error) bool {
 		errors.Is(err, client.ErrConnectionLoss) && !errors.Is(err, client.ErrNoServer) && errors.As(err, &failed) && !failed.Op.IsWrite()
 }
 
-func unwritten(err error) error { return fmt.Errorf("the result can't be written: %w", err) }
+func unwritten(err error) error { return fmt.Errorf("cannot write the result: %w", err) }
 
 // env is what a command works with at present.
 func (s *Shell) env(a commands.Arguments) *commands.Env {
@@ -288,7 +288,7 @@ func (s *Shell) OneShot(ctx context.Context, arguments []string) int {
 		return cmd.ExitCode(err)
 	}
 	if watches && s.opts.Terminal {
-		fmt.Fprintln(s.opts.Err, "  the watch ends with this command; addWatch stays and prints the changes")
+		fmt.Fprintln(s.opts.Err, "  the watch ends when this command exits; use addWatch to keep printing changes")
 	}
 	if stays {
 		return s.stay(ctx)

@@ -59,7 +59,7 @@ func TestValuesFromOutside(t *testing.T) {
 		}
 	}
 	code, out := single(t, Options{Servers: addr}, "set", "/x", "@nowhere")
-	if code != 1 || !strings.Contains(out, "@@nowhere is the text itself") {
+	if code != 1 || !strings.Contains(out, "literally, write @@nowhere") {
 		t.Errorf("a missing file: exit code %d, %s", code, out)
 	}
 	// Here standard input holds the script, and quoted words are literal.
@@ -148,7 +148,7 @@ func TestCredentialsOfSingleCommands(t *testing.T) {
 		t.Errorf("exit code %d, %s", code, out)
 	}
 	code, out := single(t, Options{Servers: o.Servers}, "get", "/mine")
-	if code != 1 || !strings.Contains(out, "r (read) on /mine; this session is ip:127.0.0.1") {
+	if code != 1 || !strings.Contains(out, "r (read) permission on /mine; this session is authenticated as ip:127.0.0.1") {
 		t.Errorf("without a credential: exit code %d, %s", code, out)
 	}
 }
@@ -160,8 +160,8 @@ func TestVerbsThatNeedNoServer(t *testing.T) {
 		code int
 		want string
 	}{
-		{"exit", 0, ""}, {"ls --help", 0, "ls [-s] [-w] [-R] path"}, {"get -h", 0, "prints a node's data"}, {"rm /x", 1, "delete deletes"},
-		{"rmr /x", 1, "deleteall deletes"}, {"ls2 /x", 1, "ls -s"}, {"ls", 1, "ls [-s]"}, {"create /x a b c", 1, "put quotes"},
+		{"exit", 0, ""}, {"ls --help", 0, "ls [-s] [-w] [-R] path"}, {"get -h", 0, "prints a node's data"}, {"rm /x", 1, "use delete for"},
+		{"rmr /x", 1, "use deleteall"}, {"ls2 /x", 1, "ls -s"}, {"ls", 1, "ls [-s]"}, {"create /x a b c", 1, "put quotes"},
 	} {
 		if code, out := single(t, Options{Servers: "127.0.0.1:0"}, strings.Fields(c.line)...); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("%s: exit code %d, %s", c.line, code, out)
@@ -320,7 +320,7 @@ func TestExpiredSessionIsRenewed(t *testing.T) {
 	if err := s.RunLine(t.Context(), "get /mine"); err != nil {
 		t.Fatal(err)
 	}
-	if got := out.take(); !strings.Contains(got, "the session had expired") || !strings.HasSuffix(got, "\nx\n") {
+	if got := out.take(); !strings.Contains(got, "the session expired") || !strings.HasSuffix(got, "\nx\n") {
 		t.Errorf("printed %q", got)
 	}
 }

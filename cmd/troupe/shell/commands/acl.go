@@ -11,9 +11,9 @@ import (
 func getACLCommand() *Command {
 	return &Command{
 		Name: "getAcl", Usage: "[-s] path", Least: 1, Most: 1,
-		About:   "prints who may do what with a node: c(reate) d(elete) r(ead) w(rite) a(dminister)",
+		About:   "prints a node's ACL; the permissions are c(reate) d(elete) r(ead) w(rite) a(dmin)",
 		Example: "getAcl /config",
-		Options: []Option{{"s", "", "print the Stat as well"}},
+		Options: []Option{{"s", "", "also print the Stat"}},
 		Run:     runGetACL,
 	}
 }
@@ -41,11 +41,12 @@ func runGetACL(ctx context.Context, env *Env, a Arguments) error {
 func setACLCommand() *Command {
 	return &Command{
 		Name: "setAcl", Usage: "[-s] [-v version] [-R] path acl", Least: 2, Most: 2,
-		About:   "changes who may do what with a node",
+		About:   "sets a node's ACL",
 		Example: "setAcl -R /config world:anyone:r,digest:ops:Pm+4hqFsGnbqZC0lBmOFJCBwl9Q=:cdrwa",
 		Options: []Option{
-			{"s", "", "print the Stat"}, {"v", "version", "only if the ACL has this version (aclVersion of stat)"},
-			{"R", "", "the node and all below it"}, {"dry-run", "", "with -R: list the nodes that have another ACL, and change nothing"},
+			{"s", "", "print the Stat"}, {"v", "version", "only if the ACL has this version (aclVersion in the Stat)"},
+			{"R", "", "apply to the node and all its " +
+				"descendants"}, {"dry-run", "", "with -R: list the nodes whose ACL would change, without changing them"},
 			forceOption,
 		},
 		Run: runSetACL,
@@ -69,7 +70,7 @@ func runSetACL(ctx context.Context, env *Env, a Arguments) error {
 		return env.setACLBelow(ctx, a, acl, version)
 	}
 	if a.has("dry-run") {
-		return a.Misuse("-dry-run belongs to -R")
+		return a.Misuse("-dry-run requires -R")
 	}
 	stat, err := env.Client.SetACL(ctx, path, acl, version)
 	if err != nil {
@@ -81,7 +82,7 @@ func runSetACL(ctx context.Context, env *Env, a Arguments) error {
 func addAuthCommand() *Command {
 	return &Command{
 		Name: "addauth", Usage: "scheme auth", Least: 2, Most: 2,
-		About:   "presents a credential, for the rest of the session; the password of a digest is asked for if it is left out",
+		About:   "adds credentials for the rest of the session; prompts for a digest password if it is omitted",
 		Example: "addauth digest user:password",
 		Run:     runAddAuth,
 	}
@@ -90,7 +91,7 @@ func addAuthCommand() *Command {
 func runAddAuth(ctx context.Context, env *Env, a Arguments) error {
 	scheme, proof := a.rest[0], a.rest[1]
 	if scheme == messages.SchemeDigest && !strings.Contains(proof, ":") && env.Ask != nil {
-		password, err := env.Ask("Password of " + proof + ": ")
+		password, err := env.Ask("Password for " + proof + ": ")
 		if err != nil {
 			return err
 		}
@@ -107,7 +108,7 @@ func runAddAuth(ctx context.Context, env *Env, a Arguments) error {
 func whoAmICommand() *Command {
 	return &Command{
 		Name:    "whoami",
-		About:   "prints who this session has proved to be",
+		About:   "prints the identities that this session is authenticated as",
 		Example: "whoami",
 		Run: func(ctx context.Context, env *Env, _ Arguments) error {
 			list, err := env.Client.WhoAmI(ctx)

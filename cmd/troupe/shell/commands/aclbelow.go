@@ -40,14 +40,14 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 	}
 	doing := fmt.Sprintf("change the ACL of %s at and below %s", counted(r.Nodes+r.Denied, "node"), path)
 	if out {
-		doing += ", and lose the right to change it again"
-		env.warn("with this ACL you can't change the ACL again: it gives the right a (administer) to nobody that you are")
+		doing += ", and lose the permission to change it again"
+		env.warn("you will not be able to change this ACL again: it grants the admin permission (a) to none of your identities")
 	}
 	if a.has("dry-run") {
 		if err := list.End(); err != nil {
 			return err
 		}
-		return env.tell(fmt.Sprintf("nothing was changed; to do: %d of %s", r.Nodes-r.Same+r.Denied, counted(r.Nodes+r.Denied, "node")))
+		return env.tell(fmt.Sprintf("nothing was changed; would change %d of %s", r.Nodes-r.Same+r.Denied, counted(r.Nodes+r.Denied, "node")))
 	}
 	nodes := int(r.Nodes + r.Denied)
 	if out {
@@ -82,7 +82,7 @@ func (env *Env) applyACL(
 	} else {
 		lost = env.Done(changedJSON{a.rest[0], int(changed)})
 	}
-	return errors.Join(lost, left.err("as before"))
+	return errors.Join(lost, left.err("unchanged"))
 }
 
 // aclLine formats an ACL in the syntax that setAcl accepts.

@@ -31,10 +31,10 @@ const (
 )
 
 // errNoAdmin indicates that the server's admin server was not found at the expected address.
-var errNoAdmin = errors.New("no HTTP commands of this server")
+var errNoAdmin = errors.New("cannot find this server's admin server")
 
 // errAdminRejects indicates that the admin server was found but rejected the caller.
-var errAdminRejects = errors.New("the request is rejected")
+var errAdminRejects = errors.New("request rejected")
 
 // admin is a client for one admin server.
 type admin struct {
@@ -95,11 +95,11 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 		return admin{}, err
 	}
 	if strconv.Itoa(conf.ClientPort) != port && env.Secure {
-		return admin{}, fmt.Errorf("%w at %s for sure: they tell the client port %d, and not whose TLS port %s is",
+		return admin{}, fmt.Errorf("%w at %s: the one there reports client port %d, and cannot confirm that TLS port %s is its own",
 			errNoAdmin, address, conf.ClientPort, port)
 	}
 	if strconv.Itoa(conf.ClientPort) != port {
-		return admin{}, fmt.Errorf("%w at %s: they belong to another server, with the client port %d and not %s",
+		return admin{}, fmt.Errorf("%w at %s: the one there belongs to another server, with client port %d instead of %s",
 			errNoAdmin, address, conf.ClientPort, port)
 	}
 	return found, nil
@@ -111,7 +111,7 @@ func (a admin) leads(ctx context.Context) error {
 		return err
 	}
 	if !answer.Leads {
-		return fmt.Errorf("the server at %s doesn't lead, server %d at %s does", a.base, answer.ID, answer.Host)
+		return fmt.Errorf("the server at %s is not the leader; the leader is server %d at %s", a.base, answer.ID, answer.Host)
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, adminAnswerLimit))
 	if err != nil {
-		return fmt.Errorf("read the answer of %s: %w", target, err)
+		return fmt.Errorf("read the response from %s: %w", target, err)
 	}
 	var common struct{ Error *string }
 	err = json.Unmarshal(body, &common)
@@ -148,7 +148,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 		return fmt.Errorf("%s: %w: %s", a.base, errAdminRejects, *common.Error)
 	}
 	if err != nil || response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answered %s: this is not what a server's commands answer", target, response.Status)
+		return fmt.Errorf("unexpected response from %s (%s): this does not look like an admin server", target, response.Status)
 	}
 	if common.Error != nil {
 		return errors.New(*common.Error)
@@ -164,7 +164,7 @@ func adminURL(text string) (string, error) {
 	}
 	address, path, _ := strings.Cut(rest, "/")
 	if _, _, err := net.SplitHostPort(address); err != nil {
-		return "", fmt.Errorf("--admin %q: expected host:port, for example %s", config.HideSecrets(text), DefaultAdmin)
+		return "", fmt.Errorf("invalid --admin %q: expected host:port, for example %s", config.HideSecrets(text), DefaultAdmin)
 	}
 	if path = strings.Trim(path, "/"); path == "" {
 		path = "commands"

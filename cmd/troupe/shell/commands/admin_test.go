@@ -25,17 +25,17 @@ func TestLeaderVerbs(t *testing.T) {
 		asked, want string // want may also be the error
 	}{
 		{host, "leader", Text, `{"is_leader":false,"leader_id":3,"leader_ip":"10.0.0.3","command":"leader","error":null}`,
-			"GET /commands/leader", "server 3 at 10.0.0.3 leads\n"},
+			"GET /commands/leader", "server 3 at 10.0.0.3 is the leader\n"},
 		{host + "/ops/", "leader", JSON, `{"is_leader":true,"leader_id":3,"leader_ip":"10.0.0.3","error":null}`,
 			"GET /ops/leader", `{"is_leader":true,"leader_id":3,"leader_ip":"10.0.0.3"}` + "\n"},
 		{host, "leader", Text, `{"error":"server is not initialized"}`, "GET /commands/leader", "server is not initialized"},
-		{host, "leader", Text, `<html>`, "GET /commands/leader", "answered 200 OK: this is not what"},
+		{host, "leader", Text, `<html>`, "GET /commands/leader", "(200 OK): this does not look like"},
 		{"nowhere", "leader", Text, "", "", `--admin "nowhere": expected host:port`},
 		{host, "move-leader 2", Text, `{"from":3,"to":2,"error":null}`, "POST /commands/move_leader?to=2",
-			"server 2 leads in the place of server 3\n"},
-		{host, "move-leader 3", Text, `{"from":3,"to":3,"error":null}`, "POST /commands/move_leader?to=3", "server 3 leads already\n"},
+			"server 2 took over leadership from server 3\n"},
+		{host, "move-leader 3", Text, `{"from":3,"to":3,"error":null}`, "POST /commands/move_leader?to=3", "server 3 is already the leader\n"},
 		{host, "move-leader 2", Text, `{"error":"not supported"}`, "POST /commands/move_leader?to=2", "not supported"},
-		{host, "move-leader two", Text, "", "", `"two" is not the id of a server`},
+		{host, "move-leader two", Text, "", "", `"two" is not a server ID`},
 		{host, "move-leader", Text, "", "", "move-leader id"},
 	} {
 		asked, answer = "", c.answer

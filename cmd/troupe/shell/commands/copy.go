@@ -12,13 +12,13 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-var skipOption = Option{"skip", "", "the new path may exist: add what is missing there, as after an interruption"}
+var skipOption = Option{"skip", "", "allow the new path to exist and add only the missing nodes, for example to resume after an " +
+	"interruption"}
 
 func copyCommand() *Command {
 	return &Command{
 		Name: "copy", Usage: "path new-path", Least: 2, Most: 2,
-		About: "copies a node with all below it to a path that doesn't exist yet, here or in another context. " +
-			"Ephemerals belong to sessions and are left out",
+		About:   "copies a subtree to a new path, in this or another context. Ephemeral nodes belong to their sessions and are skipped",
 		Example: "copy /services/mail prod:/services/mail",
 		Options: []Option{dryRunOption, skipOption, aclOption, forceOption},
 		Run:     func(ctx context.Context, env *Env, a Arguments) error { return runCopy(ctx, env, a, false) },
@@ -28,8 +28,7 @@ func copyCommand() *Command {
 func moveCommand() *Command {
 	return &Command{
 		Name: "move", Usage: "path new-path", Least: 2, Most: 2,
-		About: "copies a node with all below it to a path that doesn't exist yet, here or in another context, and deletes it " +
-			"when the copy has all of it",
+		About:   "moves a subtree to a new path, in this or another context. The source is deleted only after the copy is complete",
 		Example: "move /services/mail /services/smtp",
 		Options: []Option{dryRunOption, skipOption, forceOption},
 		Run:     func(ctx context.Context, env *Env, a Arguments) error { return runCopy(ctx, env, a, true) },
@@ -49,10 +48,10 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	defer done()
 	progress := terminal.NewProgress(env.Progress)
 	defer progress.Done()
-	from := subtree.Place{Client: fromClient, Path: fromPath, Progress: func(seen int) { progress.Show("%d nodes seen", seen) }}
+	from := subtree.Place{Client: fromClient, Path: fromPath, Progress: func(seen int) { progress.Show("%d nodes scanned", seen) }}
 	to := subtree.Place{Client: toClient, Path: toPath}
 	if moves && messages.HasPathPrefix(from.Client.ServerPath(from.Path), messages.SystemPath) {
-		return fmt.Errorf("%s can't be moved: %w", from.Path, subtree.ErrSystem)
+		return fmt.Errorf("%s cannot be moved: %w", from.Path, subtree.ErrSystem)
 	}
 	if err := checkCopy(ctx, from, to, a.has("skip")); err != nil {
 		return err
@@ -85,7 +84,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	}
 	r, err := t.apply(ctx, p)
 	if errors.Is(err, context.Canceled) || errors.Is(err, client.ErrConnectionLoss) {
-		return fmt.Errorf("%w; with -skip the same command goes on from there", err)
+		return fmt.Errorf("%w; repeat the command with -skip to resume", err)
 	}
 	return errors.Join(env.Show(r, func() { env.printf("%s: %s\n", messages.OneLine(a.rest[1]), describeApplied(&r)) }), err, missing)
 }
@@ -100,7 +99,8 @@ type movedTree struct {
 // move copies the subtree and then deletes the source. Nothing is deleted until the copy is complete.
 func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from subtree.Place) error {
 	if p.Changed > 0 { // -skip would keep these nodes, so the source's data would not be copied
-		return fmt.Errorf("Nothing was moved: %s at %s already and %s, as %s. copy -skip adds the others and deletes nothing",
+		return fmt.Errorf("Nothing was moved: %s already at %s and %s from the source, for example %s. Use copy -skip to add the other nodes "+
+			"without deleting anything",
 			are(p.Changed, "node"), t.place, plural(p.Changed, "differs", "differ"), strings.Join(p.Examples, ", "))
 	}
 	isNew := p.Same+p.Surplus+p.Kept == 0
@@ -130,7 +130,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 		}
 	}
 	if _, err := t.apply(ctx, p); err != nil {
-		return fmt.Errorf("%w; %s has all that it had. With -skip the same command goes on from there", err, source)
+		return fmt.Errorf("%w; %s is unchanged. Repeat the command with -skip to resume", err, source)
 	}
 	changed := named{env: env}
 	d, err := p.DeleteMoved(ctx, from, changed.left, func(d subtree.Deletion) {
@@ -139,14 +139,14 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	t.progress.Done()
 	switch {
 	case errors.Is(err, subtree.ErrDiffers) && isNew:
-		return fmt.Errorf("%w. Nothing was deleted: both are there. delete -r %s takes the copy away", err, place)
+		return fmt.Errorf("%w. Nothing was deleted: the source and the copy both exist. To remove the copy: delete -r %s", err, place)
 	case errors.Is(err, subtree.ErrDiffers):
-		return fmt.Errorf("%w. Nothing was deleted: both are there", err)
+		return fmt.Errorf("%w. Nothing was deleted: the source and the copy both exist", err)
 	case errors.Is(err, subtree.ErrSinceChanged), errors.Is(err, subtree.ErrConsumed):
-		return fmt.Errorf("%w. %d of %s were deleted at %s; %s has them as they were copied. Compare what is left with diff -r",
+		return fmt.Errorf("%w. %d of %s were deleted at %s; their copies are at %s. Compare the remaining nodes with diff -r",
 			err, d.Deleted, counted(d.Nodes, "node"), source, place)
 	case err != nil:
-		return interrupted(err, "%s has all, and %d of %s were deleted at %s. With -skip the same command deletes the rest",
+		return interrupted(err, "the copy at %s is complete, and %d of %s were deleted at %s. Repeat the command with -skip to delete the rest",
 			place, d.Deleted, counted(d.Nodes, "node"), source)
 	}
 	return env.Show(movedTree{source, place, d.Deleted}, func() {
@@ -168,6 +168,6 @@ func checkCopy(ctx context.Context, from, to subtree.Place, skip bool) error {
 	case err != nil || skip:
 		return err
 	}
-	return fmt.Errorf("%s exists already: name the path that the copy shall have, as %s; -skip adds what is missing there",
+	return fmt.Errorf("%s already exists: give the full path of the copy, such as %s, or use -skip to add the missing nodes",
 		to.Path, messages.JoinPath(to.Path, messages.BaseName(from.Path)))
 }

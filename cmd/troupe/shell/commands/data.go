@@ -9,7 +9,8 @@ import (
 )
 
 // dataForms is the help text that explains how to pass data to a command.
-const dataForms = ". The data may be @FILE, or - for standard input; -- in front, or quotes within the shell, make either plain text"
+const dataForms = ". The data may be @FILE, or - for standard input. To pass either as literal text, put -- before it or, inside this " +
+	"shell, quote it"
 
 // dataMax is the maximum data size in bytes. It is larger than any server accepts in one request.
 const dataMax = 64 << 20
@@ -23,7 +24,7 @@ func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	case a.exact[i]:
 	case word == "-" && env.In != nil:
 		if env.Confirm != nil {
-			env.warn("type the value; Ctrl-D on a new line ends it")
+			env.warn("type the value, then press Ctrl-D on a new line")
 		}
 		return readData(ctx, env.In, "standard input")
 	case strings.HasPrefix(word, "@@"):
@@ -31,7 +32,7 @@ func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	case isFile && name != "":
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, fmt.Errorf("%w; @%s is the text itself", err, word)
+			return nil, fmt.Errorf("%w; to pass the text literally, write @%s", err, word)
 		}
 		defer f.Close()
 		return readData(ctx, f, name)
@@ -56,7 +57,7 @@ func readData(ctx context.Context, in io.Reader, name string) ([]byte, error) {
 			return nil, fmt.Errorf("read %s: %w", name, r.err)
 		}
 		if len(r.data) > dataMax {
-			return nil, fmt.Errorf("%s has more than %d bytes, which no server takes", name, dataMax)
+			return nil, fmt.Errorf("%s is larger than %d bytes, which no server accepts", name, dataMax)
 		}
 		return r.data, nil
 	case <-ctx.Done():

@@ -17,12 +17,13 @@ import (
 func deleteCommand() *Command {
 	return &Command{
 		Name: "delete", Usage: "[-v version] [-r] path", Least: 1, Most: 1,
-		About:   "deletes a node that has no children, or with -r a node with all below it",
+		About:   "deletes a node that has no children or, with -r, a whole subtree",
 		Example: "delete -r -export mail.jsonl /services/mail",
 		Options: []Option{
-			{"v", "version", "only if the data has this version (dataVersion of stat)"}, {"r", "", "the node and all below it"},
-			{"dry-run", "", "with -r: count what there is, and change nothing"},
-			{"export", "file", "with -r: save all in a file first, for import; what others change meanwhile isn't deleted"}, forceOption,
+			{"v", "version", "only if the data has this version (dataVersion in the Stat)"}, {"r", "", "delete the node and all its descendants"},
+			{"dry-run", "", "with -r: count the nodes without deleting them"},
+			{"export", "file", "with -r: first export the subtree to a file; nodes that other clients change in the meantime are not " +
+				"deleted"}, forceOption,
 		},
 		Run: runDelete,
 	}
@@ -35,11 +36,11 @@ func runDelete(ctx context.Context, env *Env, a Arguments) error {
 	}
 	switch {
 	case a.has("r") && a.has("v"):
-		return a.Misuse("-v is about one node, and -r deletes many")
+		return a.Misuse("-v applies to a single node and cannot be combined with -r")
 	case !a.has("r") && (a.has("dry-run") || a.has("export")):
-		return a.Misuse("-dry-run and -export belong to -r")
+		return a.Misuse("-dry-run and -export require -r")
 	case a.has("export") && slices.Contains([]string{"", "-"}, a.value("export")):
-		return a.Misuse("-export needs the name of a file: it is read again before anything is deleted")
+		return a.Misuse("-export requires a file name, because the file is read back before anything is deleted")
 	}
 	c, path, done, err := env.Open(ctx, a.rest[0])
 	if err != nil {
@@ -103,9 +104,9 @@ type measuredTree struct {
 
 func (m measuredTree) watched() string {
 	if m.Watches == nil {
-		return "who watches it isn't known (--admin host:port tells)"
+		return "watches are unknown (pass --admin host:port to see them)"
 	}
-	return counted(int64(*m.Watches), "watch") + plural(int64(*m.Watches), " sees", " see") + " the node itself"
+	return counted(int64(*m.Watches), "watch") + " on the node itself"
 }
 
 // Rows implements Tabular.
@@ -137,7 +138,7 @@ func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, p
 		return 0, fmt.Errorf("nothing was deleted: %w", &explained{err})
 	}
 	if r.Denied > 0 {
-		return 0, fmt.Errorf("Nothing was deleted: %s can't be read, and so can't be saved", counted(r.Denied, "node"))
+		return 0, fmt.Errorf("Nothing was deleted: %s cannot be read, and so cannot be exported", counted(r.Denied, "node"))
 	}
 	f, err := subtree.OpenFile(ctx, file, func() (io.ReadCloser, error) { return os.Open(file) })
 	if err != nil {
@@ -147,9 +148,9 @@ func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, p
 	progress.Done()
 	switch {
 	case errors.Is(err, subtree.ErrDiffers):
-		return 0, fmt.Errorf("Nothing was deleted: somebody changes nodes below %s, and %s has them as they were; try again", p.Path, file)
+		return 0, fmt.Errorf("Nothing was deleted: another client changed nodes below %s after they were exported to %s; try again", p.Path, file)
 	case err != nil:
-		return d.Deleted, interrupted(err, "%d of %d nodes were deleted; all are in %s", d.Deleted, d.Nodes, file)
+		return d.Deleted, interrupted(err, "%d of %d nodes were deleted; all of them are saved in %s", d.Deleted, d.Nodes, file)
 	}
 	return d.Deleted, nil
 }

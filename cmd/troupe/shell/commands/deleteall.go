@@ -16,10 +16,10 @@ const manyNodes = 100
 func deleteAllCommand() *Command {
 	return &Command{
 		Name: "deleteall", Usage: "path [-b batch size]", Least: 1, Most: 1,
-		About:   "deletes a node with all below it; at a terminal it asks first if they are many. Ctrl-C stops it between two batches",
+		About:   "deletes a node and all its descendants. On a terminal it asks before deleting many nodes. Ctrl-C stops it between batches",
 		Example: "deleteall /services/mail -b 500",
 		Options: []Option{
-			{"b", "batch size", fmt.Sprintf("nodes deleted by one request, %d without it; each batch is all or nothing", client.DefaultBatch)},
+			{"b", "batch size", fmt.Sprintf("nodes to delete per request (default %d); each batch is atomic", client.DefaultBatch)},
 			forceOption,
 		},
 		Run: runDeleteAll,
@@ -31,7 +31,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	if a.has("b") {
 		n, err := strconv.Atoi(a.value("b"))
 		if err != nil || n < 1 {
-			return a.Misuse("-b %q is not a batch size: expected a whole number above 0", a.value("b"))
+			return a.Misuse("-b %q is not a batch size: expected a positive integer", a.value("b"))
 		}
 		size = n
 	}

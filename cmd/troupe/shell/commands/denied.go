@@ -21,7 +21,7 @@ func Denied(ctx context.Context, c *client.Client, err error) string {
 	if right == "" {
 		return ""
 	}
-	text := fmt.Sprintf("it needs the right %s on %s", right, path)
+	text := fmt.Sprintf("this requires the %s permission on %s", right, path)
 	if c == nil {
 		return text
 	}
@@ -33,7 +33,7 @@ func Denied(ctx context.Context, c *client.Client, err error) string {
 	for i, id := range identities {
 		names[i] = id.Scheme + ":" + messages.OneLine(id.ID)
 	}
-	return text + "; this session is " + strings.Join(names, ", ")
+	return text + "; this session is authenticated as " + strings.Join(names, ", ")
 }
 
 // neededRight returns the letter and name of the permission that an operation needs, and the node whose ACL must grant it.
@@ -46,9 +46,9 @@ func neededRight(op messages.OpCode, path string) (right, node string) {
 	case messages.OpSetData:
 		return "w (write)", path
 	case messages.OpSetACL:
-		return "a (administer)", path
+		return "a (admin)", path
 	case messages.OpGetACL:
-		return "r (read) or a (administer)", path
+		return "r (read) or a (admin)", path
 	case messages.OpReconfig:
 		return "w (write)", messages.ConfigPath
 	case messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2, messages.OpExists, messages.OpGetAllChildrenNumber,

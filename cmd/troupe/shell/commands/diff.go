@@ -24,14 +24,14 @@ const (
 func diffCommand() *Command {
 	return &Command{
 		Name: "diff", Usage: "[-r] [-u] [-j] [-acl] @file|path @file|path", Least: 2, Most: 2, Trouble: diffTrouble,
-		About: "compares the data of two nodes, here or in another context, or of a node and a file; the exit code is 0 if they are the same, " +
-			"1 if they differ, 2 if that can't be told",
+		About: "compares the data of two nodes, in this or another context, or of a node and a file. The exit code is 0 if they are equal, 1 " +
+			"if they differ and 2 on error",
 		Example: "diff -r prod:/services /services",
 		Options: []Option{
-			{"r", "", "compare all nodes at and below the paths but ephemerals; a @file is one that export has written"},
-			{"u", "", "with -r, print how the data differ"},
-			{"j", "", "compare JSON by what it means: without order of names, blanks and line ends"},
-			{"acl", "", "with -r, compare ACLs, too"},
+			{"r", "", "compare whole subtrees, except ephemeral nodes; a @file must be an export"},
+			{"u", "", "with -r: also print the differences in the data"},
+			{"j", "", "compare JSON semantically, ignoring key order and whitespace"},
+			{"acl", "", "with -r: also compare ACLs"},
 		},
 		Run: runDiff,
 	}
@@ -70,7 +70,7 @@ func runDiff(ctx context.Context, env *Env, a Arguments) error {
 		return env.diffTrees(ctx, a)
 	}
 	if a.has("u") || a.has("acl") {
-		return a.Misuse("-u and -acl belong to -r; the data of two nodes are always shown as they differ")
+		return a.Misuse("-u and -acl require -r; the differences between two single nodes are always shown")
 	}
 	var values [2]value
 	for i := range values {
@@ -146,7 +146,7 @@ func (d *difference) text() string {
 		for at < min(len(d.a), len(d.b)) && d.a[at] == d.b[at] {
 			at++
 		}
-		return fmt.Sprintf("binary data differ from byte %d on: %s has %d bytes, %s has %d\n", at, nameA, len(d.a), nameB, len(d.b))
+		return fmt.Sprintf("binary data differs starting at byte %d: %s has %d bytes, %s has %d\n", at, nameA, len(d.a), nameB, len(d.b))
 	}
 	return udiff.Unified(nameA, nameB, string(d.a), string(d.b))
 }

@@ -21,12 +21,13 @@ import (
 func duCommand() *Command {
 	return &Command{
 		Name: "du", Usage: "path [-d depth] [-n number] [-b] [-against file]", Least: 1, Most: 1, Here: true,
-		About:   "prints the largest subtrees and the nodes with the most children, as the server counts them",
+		About:   "prints the largest subtrees and the nodes with the most children, as counted by the server",
 		Example: "du /services -n 5",
 		Options: []Option{
-			{"d", "depth", "subtrees at most so many levels below the path; without it any, but not those that consist of one below"},
-			{"n", "number", "how many of each; 10 without it"}, {"b", "", "exact numbers of bytes"},
-			{"against", "file", "what has grown since this backup, the most first"},
+			{"d", "depth", "list subtrees at most this many levels below the path; by default any depth, omitting those that consist mostly of " +
+				"one smaller subtree"},
+			{"n", "number", "number of entries in each list (default 10)"}, {"b", "", "print exact sizes in bytes"},
+			{"against", "file", "show the growth since this backup, largest first"},
 		},
 		Run: runDu,
 	}
@@ -84,7 +85,7 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	if name, _ := SplitPlace(a.rest[0]); name != "" && a.has("against") {
-		return a.Misuse("-against knows the paths of this session alone: begin it with --context %s", name)
+		return a.Misuse("-against works only with paths in this session's context: start the session with --context %s", name)
 	}
 	c, path, done, err := env.Open(ctx, a.rest[0])
 	if err != nil {
@@ -95,7 +96,7 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 	defer s.done()
 	report, err := c.Usage(ctx, path, client.UsageOptions{Depth: depth, Most: duListed, Progress: s.step})
 	if report == nil || err != nil && ctx.Err() == nil {
-		return s.end(ctx, err, func() string { return "nothing is known" })
+		return s.end(ctx, err, func() string { return "no results" })
 	}
 	r := duJSON{usageJSON: newUsageJSON(report.Total), Denied: report.Denied, Largest: []usageJSON{}, Widest: []usageJSON{}}
 	for _, u := range report.Largest {
@@ -119,7 +120,7 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 	if err == nil && r.Denied > 0 {
 		return Status(1)
 	}
-	return s.end(ctx, err, func() string { return "this is what is known" })
+	return s.end(ctx, err, func() string { return "the results are partial" })
 }
 
 func newUsageJSON(u client.Usage) usageJSON {
@@ -136,7 +137,7 @@ func passedOn(u client.Usage, list []client.Usage) bool {
 // against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
 func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
 	then, _, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) {
-		p.Show("%s of the backup's %s read", humanSize(done), humanSize(total))
+		p.Show("%s of %s of the backup read", humanSize(done), humanSize(total))
 	})
 	if err != nil {
 		return err
@@ -195,7 +196,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		env.printf(", %s and %s nodes since the backup", grown(d.Grown.Bytes), signed(d.Grown.Nodes))
 	}
 	if d.Denied > 0 {
-		env.printf(", without %s that may not be read", counted(int64(d.Denied), "subtree"))
+		env.printf(", excluding %s without read permission", counted(int64(d.Denied), "subtree"))
 	}
 	env.printf("\n\n")
 	var largest, widest []*yaml.Node
@@ -203,7 +204,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		row := mapping("bytes", text(size(u.Bytes)), "nodes", text(strconv.FormatInt(u.Nodes, 10)), "largest subtrees", text(u.Path))
 		if u.Grown != nil {
 			row = mapping("grown", text(grown(u.Grown.Bytes)), "bytes", text(size(u.Bytes)), "nodes", text(signed(u.Grown.Nodes)),
-				"grown most", text(u.Path))
+				"largest growth", text(u.Path))
 		}
 		largest = append(largest, row)
 	}
@@ -211,7 +212,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		row := mapping("children", text(strconv.Itoa(u.Children)), "most children", text(u.Path))
 		if u.Grown != nil {
 			row = mapping("grown", text(signed(int64(u.Grown.Children))), "children", text(strconv.Itoa(u.Children)),
-				"grown most in children", text(u.Path))
+				"most new children", text(u.Path))
 		}
 		widest = append(widest, row)
 	}
@@ -229,7 +230,7 @@ func (a Arguments) number(name string, usual int) (int, error) {
 	}
 	n, err := strconv.Atoi(a.value(name))
 	if err != nil || n < 1 {
-		return 0, a.Misuse("-%s %q: expected a whole number above 0", name, a.value(name))
+		return 0, a.Misuse("-%s %q: expected a positive integer", name, a.value(name))
 	}
 	return n, nil
 }

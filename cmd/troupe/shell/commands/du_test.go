@@ -60,10 +60,10 @@ CHILDREN  MOST CHILDREN
 		{"du /s -b -d 1 -n 1 -against " + file, `
 /s: 4054 in 5 nodes, +2032 and +0 nodes since the backup
 
-GROWN  BYTES  NODES  GROWN MOST
+GROWN  BYTES  NODES  LARGEST GROWTH
 +2039   2054     +1  /s/a
 
-GROWN  CHILDREN  GROWN MOST IN CHILDREN
+GROWN  CHILDREN  MOST NEW CHILDREN
    +1         2  /s/a
 `},
 		{"du /s/a -o json", `

@@ -14,7 +14,7 @@ import (
 func editCommand() *Command {
 	return &Command{
 		Name: "edit", Usage: "path", Least: 1, Most: 1,
-		About:   "opens a node's data in $VISUAL or $EDITOR, and stores it unless somebody else has written meanwhile",
+		About:   "opens a node's data in $VISUAL or $EDITOR, and saves it unless another client has changed it in the meantime",
 		Example: "edit /config/limits",
 		Run:     runEdit,
 	}
@@ -27,7 +27,7 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	if env.Edit == nil {
-		return errors.New("edit needs a terminal; set takes a value from a file: set " + path + " @FILE")
+		return errors.New("edit requires a terminal; to set the value from a file, use: set " + path + " @FILE")
 	}
 	before, stat, err := env.Client.Get(ctx, path)
 	if err != nil {
@@ -39,7 +39,7 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 	}
 	if err := env.Edit(file); err != nil {
 		os.Remove(file)
-		return fmt.Errorf("the editor failed, and nothing was stored: %w", err)
+		return fmt.Errorf("the editor failed, and nothing was saved: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx) // some editors use Ctrl-C as a key, and this process also receives the signal
 	after, err := os.ReadFile(file)
@@ -55,14 +55,14 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 		return nil
 	}
 	if isDocument(before) && !json.Valid(after) {
-		return fmt.Errorf("nothing was stored: the data was JSON and is no more; what you wrote is in %s", file)
+		return fmt.Errorf("nothing was saved: the data was JSON, but the new text is not valid JSON; your edits are in %s", file)
 	}
 	stored, err := env.Client.Set(ctx, path, after, stat.Version)
 	if err != nil {
 		if errors.Is(err, messages.ErrBadVersion) {
-			return fmt.Errorf("nothing was stored: somebody else has changed %s meanwhile; what you wrote is in %s", path, file)
+			return fmt.Errorf("nothing was saved: another client has changed %s in the meantime; your edits are in %s", path, file)
 		}
-		return fmt.Errorf("%w\nwhat you wrote is in %s", &explained{blameSize(err, after)}, file)
+		return fmt.Errorf("%w\nyour edits are in %s", &explained{blameSize(err, after)}, file)
 	}
 	os.Remove(file)
 	return env.showChanged(path, stored, false)

@@ -32,7 +32,7 @@ func TestEdit(t *testing.T) {
 		{`{"a":1}`, `{"a":2`, `{"a":1}`, false, "the data was JSON"},
 		{"1", "one\n", "one", false, ""},
 		{"two\nlines\n", "one line\n", "one line\n", false, ""},
-		{"old", "mine", "theirs", true, "somebody else"},
+		{"old", "mine", "theirs", true, "another client"},
 	} {
 		if _, err := c.Set(t.Context(), "/e", []byte(tc.before), -1); err != nil {
 			t.Fatal(err)

@@ -18,11 +18,11 @@ import (
 func configCommand() *Command {
 	return &Command{
 		Name: "config", Usage: "[-c] [-w] [-s]",
-		About:   "prints the ensemble's configuration; that of a standalone server is empty",
+		About:   "prints the ensemble's configuration, which is empty on a standalone server",
 		Example: "config -c",
 		Options: []Option{
-			{"c", "", "only its version and the addresses for clients, as a connection string"},
-			{"w", "", "watch it: an event tells of its next change"}, {"s", "", "print the Stat as well"},
+			{"c", "", "print only the version and the client addresses, as a connection string"},
+			{"w", "", "set a watch for the next change"}, {"s", "", "also print the Stat"},
 		},
 		Run: runConfig,
 	}
@@ -70,13 +70,13 @@ func reconfigCommand() *Command {
 		Name: "reconfig",
 		Usage: "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3[,...]*]] | " +
 			"[-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]",
-		About:   "changes the members of the ensemble",
+		About:   "changes the membership of the ensemble",
 		Example: "reconfig -add server.4=10.0.0.4:2888:3888:participant;2181 -remove 2",
 		Options: []Option{
 			{"s", "", "print the Stat"}, {"v", "version", "only if the configuration has this version (hexadecimal)"},
 			{"file", "path", "a file with the server lines of the new configuration"},
-			{"members", "list", "the server lines of the new configuration, with commas between them"},
-			{"add", "list", "servers that join or change"}, {"remove", "list", "ids of servers that leave"},
+			{"members", "list", "the server lines of the new configuration, separated by commas"},
+			{"add", "list", "servers to add or change"}, {"remove", "list", "IDs of the servers to remove"},
 		},
 		Run: runReconfig,
 	}
@@ -152,7 +152,7 @@ func readMembers(file string) (string, error) {
 
 func leaderCommand() *Command {
 	return &Command{
-		Name: "leader", About: "tells which server leads, as the HTTP commands of a server know it: that at --admin, else those of --server",
+		Name: "leader", About: "prints the current leader, as reported by the admin server at --admin or else on the hosts of --server",
 		Example: "leader", Local: true, Run: runLeader,
 	}
 }
@@ -173,13 +173,13 @@ func runLeader(ctx context.Context, env *Env, _ Arguments) error {
 	if err := server.ask(ctx, http.MethodGet, "leader", nil, &answer); err != nil {
 		return err
 	}
-	return env.Show(answer, func() { env.printf("server %d at %s leads\n", answer.ID, answer.Host) })
+	return env.Show(answer, func() { env.printf("server %d at %s is the leader\n", answer.ID, answer.Host) })
 }
 
 func moveLeaderCommand() *Command {
 	return &Command{
 		Name: "move-leader", Usage: "id",
-		About:   "lets another server lead; --admin names the HTTP port of the one that leads now, where it isn't the usual one",
+		About:   "transfers leadership to another server; if the current leader does not use the default admin port, pass it with --admin",
 		Example: "move-leader 2",
 		Least:   1, Most: 1, Local: true, Run: runMoveLeader,
 	}
@@ -188,7 +188,7 @@ func moveLeaderCommand() *Command {
 func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	id, err := strconv.ParseUint(a.Word(0), 10, 8)
 	if err != nil {
-		return a.Misuse("%q is not the id of a server: expected a number from 0 to 255", a.Word(0))
+		return a.Misuse("%q is not a server ID: expected a number from 0 to 255", a.Word(0))
 	}
 	server, err := env.findAdmin(ctx, true)
 	if err != nil {
@@ -201,9 +201,9 @@ func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	}
 	return env.Show(movedJSON{From: answer.From, To: answer.To}, func() {
 		if answer.From == answer.To {
-			env.printf("server %d leads already\n", answer.To)
+			env.printf("server %d is already the leader\n", answer.To)
 			return
 		}
-		env.printf("server %d leads in the place of server %d\n", answer.To, answer.From)
+		env.printf("server %d took over leadership from server %d\n", answer.To, answer.From)
 	})
 }

@@ -94,15 +94,15 @@ func Explain(err error) string {
 	case errors.Is(err, errNoAdmin) && errors.Is(err, client.ErrUnfit):
 		return capital(err.Error()) + remedy(err)
 	case errors.Is(err, errAdminRejects):
-		return err.Error() + "\n--auth digest:user or a certificate (--tls-key-store) tells who asks; over a network, with TLS, " +
-			"--admin https://host:port keeps the password from being read on the way"
+		return err.Error() + "\nauthenticate with --auth digest:user or a certificate (--tls-key-store); over a network, " +
+			"use --admin https://host:port so that TLS protects the password"
 	case errors.Is(err, errNoAdmin):
-		return capital(err.Error()) + "\n--admin host:port names them (admin.serverPort in the configuration); unless that says otherwise, " +
-			"they answer only on their own machine"
+		return capital(err.Error()) + "\nspecify it with --admin host:port (admin.serverPort in the configuration); by default, " +
+			"an admin server is reachable only from its own machine"
 	case errors.Is(err, ErrNotConnected) && errors.Is(err, client.ErrSessionExpired):
-		return "Not connected: the session has expired; connect opens a new one"
+		return "Not connected: the session has expired; use connect to open a new one"
 	case errors.Is(err, ErrNotConnected) && errors.Is(err, client.ErrAuthFailed):
-		return "Not connected: the server wants a login, or has refused one; connect opens a new session"
+		return "Not connected: the server requires authentication or rejected the credentials; use connect to open a new session"
 	case errors.Is(err, ErrNotConnected):
 		return "Not connected"
 	case errors.Is(err, context.Canceled):
@@ -116,10 +116,10 @@ func Explain(err error) string {
 	case errors.Is(err, client.ErrNoServer) && errors.Is(err, client.ErrHTTP):
 		return capital(err.Error()) + remedy(err)
 	case errors.Is(err, client.ErrNoServer) && errors.Is(err, client.ErrClosedByServer):
-		return capital(err.Error()) + "; it may be looking for a leader (-w waits until it serves), " +
-			"or have all the connections from this address that it takes (maxClientCnxns)"
+		return capital(err.Error()) + "; the server may be electing a leader (-w waits until it is ready), " +
+			"or may have reached its connection limit for this address (maxClientCnxns)"
 	case errors.Is(err, client.ErrNoServer):
-		return capital(err.Error()) + `; is one running there? ("troupe serve" starts one, --server names another)`
+		return capital(err.Error()) + `; is a server running there? (start one with "troupe serve", or choose another with --server)`
 	case !errors.As(err, &code):
 		return err.Error()
 	}
@@ -148,19 +148,19 @@ func Explain(err error) string {
 func remedy(err error) string {
 	switch {
 	case errors.Is(err, client.ErrHTTP):
-		return "; clients use the port that the server's configuration calls clientPort, by default 2181"
+		return "; connect to the server's clientPort, which is 2181 by default"
 	case errors.Is(err, client.ErrTLSNeeded):
-		return "; --tls connects in that way"
+		return "; connect with --tls"
 	case errors.Is(err, client.ErrNoTLS):
-		return "; the server's configuration calls the one that does secureClientPort"
+		return "; for TLS, connect to the server's secureClientPort"
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "; --tls-trust-store names a file with the authority that it comes from"
+		return "; pass the certificate of the issuing CA with --tls-trust-store"
 	case errors.As(err, new(x509.CertificateInvalidError)):
-		return "; its owner has to renew or replace it"
+		return "; the certificate must be renewed or replaced"
 	case errors.Is(err, client.ErrCertificate) && strings.Contains(err.Error(), "not for "): // an error without a type
-		return "; connect to a name that it has, or accept any with --tls-check-host=false"
+		return "; connect to a host name that is in the certificate, or skip this check with --tls-check-host=false"
 	case errors.Is(err, client.ErrClientCertificate):
-		return "; --tls-key-store names a file with yours, from an authority that the server trusts"
+		return "; use --tls-key-store to pass a client certificate from a CA that the server trusts"
 	case errors.Is(err, client.ErrNoSASL):
 		return "; connect without --sasl-user, --kerberos or --jaas"
 	}
@@ -178,29 +178,29 @@ func (e *explained) Unwrap() error { return e.err }
 
 // hints tell what to do, where it isn't plain.
 var hints = map[messages.ErrCode]string{
-	messages.ErrNotEmpty:                "deleteall deletes a node with all below it",
-	messages.ErrNoAuth:                  "present a credential with addauth, for example: addauth digest user:password",
-	messages.ErrBadVersion:              "stat shows the version that the node has; -v -1 fits all",
+	messages.ErrNotEmpty:                "use deleteall to delete a node and all its descendants",
+	messages.ErrNoAuth:                  "authenticate with addauth, for example: addauth digest user:password",
+	messages.ErrBadVersion:              "stat shows the node's current version; -v -1 matches any version",
 	messages.ErrInvalidACL:              "an ACL is scheme:id:perms[,…], for example world:anyone:r,auth::cdrwa",
-	messages.ErrNoChildrenForEphemerals: "an ephemeral node has no children; create its parent without -e",
-	messages.ErrSessionClosedNeedsAuth:  "log in: --sasl-user, --jaas or --kerberos, or --auth, as the server wants it",
-	messages.ErrAuthFailed:              "the server doesn't know the scheme, or refuses the credential",
-	messages.ErrUnimplemented:           "this server doesn't have the operation, or it is switched off",
+	messages.ErrNoChildrenForEphemerals: "an ephemeral node cannot have children; create the parent without -e",
+	messages.ErrSessionClosedNeedsAuth:  "authenticate with --sasl-user, --jaas, --kerberos or --auth, depending on what the server requires",
+	messages.ErrAuthFailed:              "the server does not support the scheme or rejected the credentials",
+	messages.ErrUnimplemented:           "this server does not support the operation, or it is disabled",
 	messages.ErrNewConfigNoQuorum:       "start the new servers and let them catch up, then try again",
-	messages.ErrReconfigInProgress:      "one change at a time: try again when the other one is done",
-	messages.ErrReconfigDisabled:        "a standalone server has no ensemble to change; others need reconfigEnabled=true",
-	messages.ErrNotReadOnly:             "this server has lost its ensemble and answers only reads",
+	messages.ErrReconfigInProgress:      "another reconfiguration is in progress; try again when it is done",
+	messages.ErrReconfigDisabled:        "a standalone server cannot be reconfigured, and an ensemble needs reconfigEnabled=true",
+	messages.ErrNotReadOnly:             "this server has lost its quorum and serves only reads",
 	messages.ErrQuotaExceeded:           "listquota shows the limits, setquota changes them",
 }
 
 // reconfigHints are those for a change of the ensemble, where they differ.
 var reconfigHints = map[messages.ErrCode]string{
-	messages.ErrNoAuth:     "only the super user may change the ensemble, unless the ACL of /zookeeper/config says otherwise",
-	messages.ErrBadVersion: "config shows the version that the configuration has",
-	messages.ErrBadArguments: "a server is written server.4=host:2888:3888:participant;2181; at least two must vote, " +
-		"one with standaloneEnabled=false",
-	messages.ErrMarshalling:   "a server's id is a number",
-	messages.ErrUnimplemented: "a standalone server has no ensemble to change",
+	messages.ErrNoAuth:     "only the superuser may reconfigure the ensemble, unless the ACL of /zookeeper/config allows others to",
+	messages.ErrBadVersion: "config shows the current version of the configuration",
+	messages.ErrBadArguments: "write a server as server.4=host:2888:3888:participant;2181; at least two voters are required, or one with " +
+		"standaloneEnabled=false",
+	messages.ErrMarshalling:   "a server ID must be a number",
+	messages.ErrUnimplemented: "a standalone server cannot be reconfigured",
 }
 
 // Hint is what to do about an error, or "".
@@ -208,7 +208,7 @@ func Hint(err error) string {
 	var code messages.ErrCode
 	var failed *client.Error
 	if errors.Is(err, client.ErrConnectionLoss) && errors.As(err, &failed) && failed.Op.IsWrite() {
-		return "a change that was under way may or may not have been made; look before you repeat it"
+		return "the write in flight may or may not have been applied; check before you retry it"
 	}
 	if errors.As(err, &code) {
 		if text, ok := reconfigHints[code]; ok && errors.As(err, &failed) && failed.Op == messages.OpReconfig {
@@ -225,7 +225,7 @@ func blameSize(err error, data []byte) error {
 	if !errors.Is(err, client.ErrConnectionLoss) || len(data) < jute.DefaultFrameLimit*99/100 {
 		return err
 	}
-	return fmt.Errorf("%w\nthe data has %d bytes; servers take requests of at most jute.maxbuffer bytes, by default %d",
+	return fmt.Errorf("%w\nthe data has %d bytes; servers accept requests of at most jute.maxbuffer bytes (default %d)",
 		&explained{err}, len(data), jute.DefaultFrameLimit)
 }
 

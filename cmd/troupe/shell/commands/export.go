@@ -16,8 +16,8 @@ import (
 func exportCommand() *Command {
 	return &Command{
 		Name: "export", Usage: "path [file]", Least: 1, Most: 2,
-		About: "saves a node with all below it as lines of JSON, with ACLs, versions, times and counters, for import. " +
-			"Without a file, or with -, they are printed",
+		About: "saves a subtree as JSON lines for import, including ACLs, versions, times and counters. Without a file, or with -, it writes " +
+			"to standard output",
 		Example: "export /services services.jsonl",
 		Run:     runExport,
 	}
@@ -39,11 +39,11 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 	}
 	if file != "" {
 		err = env.Show(r, func() {
-			env.printf("%s in %s: %s with %s\n", path, file, counted(r.Nodes, "node"), status.Size(r.Bytes))
+			env.printf("exported %s to %s: %s with %s\n", path, file, counted(r.Nodes, "node"), status.Size(r.Bytes))
 		})
 	}
 	if err == nil && r.Denied > 0 {
-		err = fmt.Errorf("%s could not be read, and are missing with what is below them", counted(r.Denied, "node"))
+		err = fmt.Errorf("%s could not be read; the export omits them and their descendants", counted(r.Denied, "node"))
 	}
 	return err
 }
@@ -62,7 +62,7 @@ func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtr
 	})
 	progress.Done()
 	if err == nil && r.Masked > 0 {
-		env.warn(fmt.Sprintf("%s shown without the hashes of passwords, as you may not administer them: their ACLs can't be imported",
+		env.warn(fmt.Sprintf("%s exported without password hashes, because you lack the admin permission on them; their ACLs cannot be imported",
 			are(r.Masked, "node")))
 	}
 	return r, err

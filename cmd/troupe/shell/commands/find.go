@@ -15,18 +15,18 @@ func findCommand() *Command {
 	return &Command{
 		Name: "find", Least: 1, Most: 1, Here: true,
 		Usage:   "path [-name pattern] [-value text] [-type types] [-size n] [-mtime age] [-ephemeral] [-owner session] [-maxdepth n] [-print0]",
-		About:   "prints the paths of the nodes at and below one that fit all options, as they are found",
+		About:   "searches a subtree and prints the paths of the nodes that match all options, as they are found",
 		Example: "find /services -name 'host*' -mtime -1h",
 		Options: []Option{
-			{"name", "pattern", "the last part of the path; * stands for any text, ? for a character, [a-z] for one of several"},
-			{"value", "text", "the value has this text somewhere"},
-			{"type", "types", "persistent, ephemeral, container or ttl; several with commas"},
-			{"size", "n", "of the value, in bytes, or with k, M or G: +10k is more, -1M less, 0 empty"},
-			{"mtime", "age", "since the value was written, in days, or with s, m, h or d: -1h is less, +7d more"},
+			{"name", "pattern", "the last path element matches; * matches any text, ? one character, [a-z] one character of a set"},
+			{"value", "text", "the value contains this text"},
+			{"type", "types", "persistent, ephemeral, container or ttl; separate several with commas"},
+			{"size", "n", "value size in bytes, or with k, M or G: +10k is larger, -1M is smaller, 0 is empty"},
+			{"mtime", "age", "time since the last write in days, or with s, m, h or d: -1h is newer, +7d is older"},
 			{"ephemeral", "", "the same as -type ephemeral"},
-			{"owner", "session", "ephemeral nodes of this session, as stat shows it: 0x1000a2b3c4d0001"},
-			{"maxdepth", "n", "at most so many levels below the path; 0 is the node itself"},
-			{"print0", "", "a zero byte behind each path instead of a line end, for xargs -0"},
+			{"owner", "session", "ephemeral nodes of this session, written as in stat: 0x1000a2b3c4d0001"},
+			{"maxdepth", "n", "at most this many levels below the path; 0 is the node itself"},
+			{"print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"},
 		},
 		Run: runFind,
 	}
@@ -62,7 +62,7 @@ func runFind(ctx context.Context, env *Env, a Arguments) error {
 	}
 	defer done()
 	list, found := env.List(), 0
-	s := env.survey("nodes looked at", func() error { return errors.Join(list.Tick(), env.Flush()) })
+	s := env.survey("nodes scanned", func() error { return errors.Join(list.Tick(), env.Flush()) })
 	defer s.done()
 	err = c.Walk(ctx, root, s.options(client.WalkOptions{Find: wanted.Find}), func(n *client.Walked) error {
 		fits, err := wanted.fits(root, n)
@@ -141,7 +141,7 @@ func (s *survey) step(seen int) {
 	if now := time.Now(); s.pending && s.show != nil && now.Sub(s.shown) >= showEvery {
 		s.shown, s.pending = now, false
 		if err := s.show(); err != nil {
-			s.lost = fmt.Errorf("the result can't be written: %w", err)
+			s.lost = fmt.Errorf("cannot write the results: %w", err)
 		}
 	}
 	s.progress.Show("%d %s", seen, s.what)

@@ -28,10 +28,10 @@ func TestAdminIsThatOfTheNamedServer(t *testing.T) {
 	}
 	const conf, leader = "/commands/configuration ", "/commands/leader "
 	for _, c := range []struct{ servers, line, asked, want string }{
-		{"127.0.0.1:2191", "leader", conf + leader, "server 3 at 10.0.0.3 leads"},
-		{"127.0.0.1:2192,127.0.0.1:2191/app", "leader", conf + conf + leader, "server 3 at 10.0.0.3 leads"},
-		{"127.0.0.1:2192", "leader", conf, "belong to another server, with the client port 2191 and not 2192\n--admin host:port"},
-		{"127.0.0.1:2191", "move-leader 2", conf + leader, "doesn't lead, server 3 at 10.0.0.3 does"},
+		{"127.0.0.1:2191", "leader", conf + leader, "server 3 at 10.0.0.3 is the leader"},
+		{"127.0.0.1:2192,127.0.0.1:2191/app", "leader", conf + conf + leader, "server 3 at 10.0.0.3 is the leader"},
+		{"127.0.0.1:2192", "leader", conf, "another server, with client port 2191 instead of 2192\nspecify it with --admin host:port"},
+		{"127.0.0.1:2191", "move-leader 2", conf + leader, "is not the leader; the leader is server 3 at 10.0.0.3"},
 	} {
 		asked = ""
 		var out strings.Builder
@@ -54,7 +54,7 @@ func TestHardQuotaWarning(t *testing.T) {
 	defer server.Close()
 	for _, c := range []struct{ admin, enforced, want string }{
 		{server.Listener.Addr().String(), "true", ""},
-		{server.Listener.Addr().String(), "false", "doesn't enforce"},
+		{server.Listener.Addr().String(), "false", "does not enforce"},
 		{"", "true", "enforceQuota=true"},
 	} {
 		enforced = c.enforced

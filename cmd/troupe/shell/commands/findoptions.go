@@ -48,7 +48,7 @@ func typeOf(n *client.Walked) string {
 // matches checks the criteria that the server does not evaluate.
 func (s *search) fits(root string, n *client.Walked) (bool, error) {
 	if n.Creates < 0 && (slices.Contains(s.types, typeContainer) || slices.Contains(s.types, typeTTL)) {
-		return false, errors.New("this server doesn't tell containers and TTL nodes from others: -type can only be persistent or ephemeral")
+		return false, errors.New("this server does not identify container and TTL nodes: -type must be persistent or ephemeral")
 	}
 	bytes := int(n.Stat.DataLength)
 	return bytes >= s.least && bytes <= s.most && (s.types == nil || slices.Contains(s.types, typeOf(n))) &&
@@ -100,7 +100,7 @@ func readSearch(a Arguments, now time.Time) (*search, error) {
 func (s *search) readName(text string) error {
 	text = strings.ReplaceAll(text, "[!", "[^")
 	if _, err := path.Match(text, ""); err != nil || text == "" {
-		return errors.New("not a pattern: a [ needs its ], and a \\ something behind it")
+		return errors.New("invalid pattern: every [ needs a ], and a \\ must be followed by a character")
 	}
 	if s.Name = text; !strings.ContainsAny(text, `*?[\`) {
 		s.Name = `\` + text // otherwise the server would match substrings
@@ -112,7 +112,7 @@ func (s *search) readTypes(text string) error {
 	for name := range strings.SplitSeq(text, ",") {
 		at := slices.IndexFunc(nodeTypes, func(t string) bool { return name == t || name == t[:1] })
 		if at < 0 {
-			return fmt.Errorf("expected %s, or a first letter of them", strings.Join(nodeTypes, ", "))
+			return fmt.Errorf("expected one of %s, or its first letter", strings.Join(nodeTypes, ", "))
 		}
 		s.types = append(s.types, nodeTypes[at])
 	}
@@ -133,7 +133,7 @@ func measure(text string, units map[string]int64) (sign byte, n, unit int64, err
 	unit, known := units[strings.ToLower(text[len(digits):])]
 	n, err = strconv.ParseInt(digits, 10, 64)
 	if err != nil || !known || n < 0 || n > math.MaxInt64/2/unit {
-		return 0, 0, 0, errors.New("no measure")
+		return 0, 0, 0, errors.New("invalid number or unit")
 	}
 	return sign, n, unit, nil
 }
@@ -146,7 +146,7 @@ func (s *search) readSize(text string) error {
 	bytes := func(n int64) int { return int(min(n, math.MaxInt32)) }
 	switch {
 	case err != nil || sign == '-' && n == 0:
-		return errors.New("expected bytes, or a number with k, M or G, with + in front for more and - for less: +10k")
+		return errors.New("expected bytes or a number with k, M or G, optionally prefixed with + for larger or - for smaller, such as +10k")
 	case sign == '+':
 		s.least = max(s.least, bytes(n*unit+1))
 	case sign == '-':
@@ -167,7 +167,7 @@ var ageUnits = map[string]int64{
 func (s *search) readAge(text string, now time.Time) error {
 	sign, n, unit, err := measure(text, ageUnits)
 	if err != nil || n*unit > now.UnixMilli() {
-		return errors.New("expected days, or a number with s, m, h or d, with - in front for less and + for more: -1h, +7d")
+		return errors.New("expected days or a number with s, m, h or d, optionally prefixed with - for newer or + for older, such as -1h or +7d")
 	}
 	at := now.UnixMilli() - n*unit
 	after, before := int64(0), int64(math.MaxInt64)

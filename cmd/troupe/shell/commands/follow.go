@@ -13,9 +13,9 @@ import (
 func watchCommand() *Command {
 	return &Command{
 		Name: "watch", Usage: "[-R] path", Least: 1, Most: 1,
-		About:   "prints a node's value, and the new one after each change, until Ctrl-C",
+		About:   "prints a node's value, and its new value after each change, until Ctrl-C",
 		Example: "watch -R /config",
-		Options: []Option{{"R", "", "the changes of all nodes below as well"}},
+		Options: []Option{{"R", "", "also print changes to all descendants"}},
 		Run:     runWatch,
 	}
 }
@@ -101,7 +101,7 @@ func (env *Env) showChange(ctx context.Context, changes *List, e client.Event) e
 	switch e.Type {
 	case client.EventSession:
 		if e.State.Connected() {
-			env.warn("connected again; changes meanwhile were not seen")
+			env.warn("reconnected; changes during the disconnection were missed")
 		}
 		return nil
 	case messages.EventNodeChildrenChanged, client.EventPersistentWatchRemoved:
@@ -120,7 +120,7 @@ func (env *Env) showChange(ctx context.Context, changes *List, e client.Event) e
 	r, node := changeJSON{name, newDataJSON(e.Path, data, stat)}, messages.OneLine(e.Path)
 	if gone {
 		r.Stat = nil
-		err = changes.Add(r, func() { env.printf("%s %s is not there\n", at, node) })
+		err = changes.Add(r, func() { env.printf("%s %s does not exist\n", at, node) })
 	} else {
 		err = changes.Add(r, func() {
 			env.printf("%s %s version %d: %s\n", at, node, stat.Version, messages.OneLine(formatData(data)))

@@ -16,12 +16,14 @@ import (
 func importCommand() *Command {
 	return &Command{
 		Name: "import", Usage: "[-skip|-overwrite] [-delete] file path", Least: 2, Most: 2,
-		About: "makes the nodes of an export at and below a path; - is standard input. Nodes that are there and differ are an error " +
-			"before anything is done, unless an option says what to do. What was interrupted goes on with the same command",
+		About: "creates the nodes of an export file under a path; - reads standard input. If existing nodes differ, it fails before changing " +
+			"anything, unless -skip or -overwrite is given. Repeat the command to resume an interrupted import",
 		Example: "import -dry-run services.jsonl /services",
 		Options: []Option{
-			dryRunOption, {"skip", "", "leave nodes that differ as they are"}, {"overwrite", "", "give them data and ACL of the file"},
-			{"delete", "", "delete nodes that the file lacks, but for ephemerals and what is above them"}, aclOption, forceOption,
+			dryRunOption, {"skip", "", "leave existing nodes that differ " +
+				"unchanged"}, {"overwrite", "", "replace the data and ACL of existing nodes that " +
+				"differ"},
+			{"delete", "", "delete nodes that are not in the file, except ephemeral nodes and their ancestors"}, aclOption, forceOption,
 		},
 		Run: runImport,
 	}
@@ -29,7 +31,7 @@ func importCommand() *Command {
 
 func runImport(ctx context.Context, env *Env, a Arguments) error {
 	if a.has("skip") && a.has("overwrite") {
-		return a.Misuse("-skip and -overwrite say opposite things")
+		return a.Misuse("-skip and -overwrite cannot be combined")
 	}
 	c, path, done, err := env.Open(ctx, a.rest[1])
 	if err != nil {
@@ -63,7 +65,7 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 	}
 	r, err := t.apply(ctx, p)
 	if errors.Is(err, context.Canceled) || errors.Is(err, client.ErrConnectionLoss) {
-		return fmt.Errorf("%w; the same command goes on from there", err)
+		return fmt.Errorf("%w; repeat the command to resume", err)
 	}
 	if err != nil && r.Added+r.Changed+r.Deleted == 0 {
 		return err

@@ -17,8 +17,8 @@ func lsCommand() *Command {
 		About:   "prints the names of a node's children",
 		Example: "ls -R /services",
 		Options: []Option{
-			{"s", "", "print the Stat as well"}, {"w", "", "watch the list: an event tells of its next change"},
-			{"R", "", "print the paths of all nodes below, one a line; -w watches each of them"},
+			{"s", "", "also print the Stat"}, {"w", "", "set a watch for the next change to the children"},
+			{"R", "", "print the paths of all descendants, one per line; with -w, watch each of them"},
 		},
 		Run: runLs,
 	}
@@ -127,7 +127,7 @@ func (d *deniedPaths) err() error {
 func countCommand() *Command {
 	return &Command{
 		Name: "getAllChildrenNumber", Usage: "path", Least: 1, Most: 1,
-		About:   "prints how many nodes lie below a node, at any depth",
+		About:   "prints the number of a node's descendants",
 		Example: "getAllChildrenNumber /",
 		Run: func(ctx context.Context, env *Env, a Arguments) error {
 			if err := checkPath(a.rest[0]); err != nil {
@@ -145,7 +145,7 @@ func countCommand() *Command {
 func ephemeralsCommand() *Command {
 	return &Command{
 		Name: "getEphemerals", Usage: "[path]", Most: 1,
-		About:   "prints the ephemeral nodes of this session, those whose path starts with the given one",
+		About:   "prints this session's ephemeral nodes whose paths start with the given prefix",
 		Example: "getEphemerals /services",
 		Run:     runEphemerals,
 	}

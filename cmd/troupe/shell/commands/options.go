@@ -156,7 +156,7 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 			a.form = cmp.Or(rest.form, a.form)
 			return a, ErrHelp
 		default:
-			return a, a.Misuse("Unrecognized option: %s (put -- in front of data that starts with a dash)", word)
+			return a, a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word)
 		}
 	}
 	if err := a.readForm(); err != nil {
@@ -166,7 +166,7 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 		return a, &usageError{c, ""}
 	}
 	if len(a.rest) > c.Most {
-		return a, a.Misuse("Too many arguments: %q is one more than %s takes; put quotes round data with spaces", a.rest[c.Most], c.Name)
+		return a, a.Misuse("Too many arguments: %q is one more than %s takes; put quotes around data with spaces", a.rest[c.Most], c.Name)
 	}
 	return a, nil
 }
@@ -262,7 +262,7 @@ func (a Arguments) version() (int32, error) {
 	}
 	n, err := strconv.ParseInt(a.value("v"), 0, 32)
 	if err != nil {
-		return 0, a.Misuse("-v %q is not a version: expected a whole number, -1 for any", a.value("v"))
+		return 0, a.Misuse("-v %q is not a version: expected an integer, or -1 for any version", a.value("v"))
 	}
 	return int32(n), nil
 }

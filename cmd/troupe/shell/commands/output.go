@@ -27,7 +27,7 @@ func (f *Form) String() string { return string(*f) }
 // Set implements pflag.Value.
 func (f *Form) Set(text string) error {
 	if !slices.Contains(Forms, text) {
-		return fmt.Errorf("%q is no form of output: expected %s", text, strings.Join(Forms, ", "))
+		return fmt.Errorf("%q is not an output format: expected %s", text, strings.Join(Forms, ", "))
 	}
 	*f = Form(text)
 	return nil

@@ -43,7 +43,7 @@ func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path 
 		return env.Client, path, func() {}, nil
 	}
 	if env.Contexts.Open == nil {
-		return nil, "", nil, fmt.Errorf("%s: no contexts are known here", place)
+		return nil, "", nil, fmt.Errorf("%s: contexts are not available here", place)
 	}
 	c, of, done, err := env.Contexts.Open(ctx, name)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 // Commands that change many nodes share these options, and the helpers in this file that report planned, completed and skipped changes.
 var (
-	dryRunOption = Option{"dry-run", "", "show what would happen, and change nothing"}
-	forceOption  = Option{"f", "", "don't ask"}
+	dryRunOption = Option{"dry-run", "", "show what would happen without changing anything"}
+	forceOption  = Option{"f", "", "do not ask for confirmation"}
 )
 
 // counted formats a number with its noun, such as "1 node" or "2 nodes".
@@ -46,20 +46,20 @@ func (n *named) add(path, why string) {
 }
 
 // denied reports a node that the user has no permission to read.
-func (n *named) denied(path string) { n.add(path, "it can't be read; neither can what is below it") }
+func (n *named) denied(path string) { n.add(path, "cannot read this node or its descendants") }
 
 // left reports a node that was left unchanged.
 func (n *named) left(path string, err error) {
 	var code messages.ErrCode
 	switch {
 	case errors.Is(err, subtree.ErrSinceChanged):
-		n.add(path, "it was changed meanwhile, and stays as it is now")
+		n.add(path, "left unchanged because it was modified in the meantime")
 	case errors.Is(err, subtree.ErrCounter):
 		n.add(path, err.Error())
 	case errors.Is(err, messages.ErrNoAuth):
-		n.add(path, "the right to change it is missing")
+		n.add(path, "no permission to change it")
 	case errors.Is(err, messages.ErrBadVersion):
-		n.add(path, "it has another version")
+		n.add(path, "version mismatch")
 	case errors.As(err, &code):
 		n.add(path, code.Error())
 	default:
@@ -123,7 +123,7 @@ func interrupted(err error, format string, args ...any) error {
 func describeMeasured(m *subtree.Measured) string {
 	text := counted(m.Nodes, "node") + " with " + status.Size(m.Bytes)
 	if m.Ephemerals > 0 {
-		text += ", among them " + describeHeld(m)
+		text += ", including " + describeHeld(m)
 	}
 	return text
 }

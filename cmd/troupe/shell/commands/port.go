@@ -38,7 +38,7 @@ func (a admin) askPort(ctx context.Context, method, path string, parameters url.
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, portAnswerLimit))
 	if err != nil {
-		return fmt.Errorf("read the answer of %s: %w", target.Host, err)
+		return fmt.Errorf("read the response from %s: %w", target.Host, err)
 	}
 	text := strings.TrimSpace(string(body))
 	switch {
@@ -47,7 +47,7 @@ func (a admin) askPort(ctx context.Context, method, path string, parameters url.
 	case response.StatusCode == http.StatusUnauthorized, response.StatusCode == http.StatusForbidden:
 		return fmt.Errorf("%s: %w: %s", target.Host, errAdminRejects, text)
 	case text == "404 page not found":
-		return fmt.Errorf("the server at %s runs ZooKeeper or an earlier release of Troupe, which can't tell this", target.Host)
+		return fmt.Errorf("the server at %s runs ZooKeeper or an earlier release of Troupe, which does not support this request", target.Host)
 	}
 	return errors.New(text)
 }

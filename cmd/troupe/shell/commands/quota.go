@@ -16,7 +16,7 @@ import (
 func setQuotaCommand() *Command {
 	return &Command{
 		Name: "setquota", Usage: "-n|-b|-N|-B val path", Least: 1, Most: 1,
-		About:   "limits how many nodes or bytes there may be at a node and below it",
+		About:   "limits the number of nodes or bytes in a subtree",
 		Example: "setquota -N 10000 /services",
 		Options: quotaOptionList("val"),
 		Run:     runSetQuota,
@@ -64,7 +64,7 @@ func runSetQuota(ctx context.Context, env *Env, a Arguments) error {
 // warnUnenforced says that a hard limit may be none: servers enforce it only if they are told to. Whether they are, the HTTP commands know.
 func (env *Env) warnUnenforced(ctx context.Context) {
 	const key = "enforceQuota"
-	text := "hard limits hold only where the servers have " + key + "=true"
+	text := "hard limits are enforced only by servers that have " + key + "=true"
 	if env.Admin != "" {
 		ctx, cancel := context.WithTimeout(ctx, adminSearch)
 		defer cancel()
@@ -75,7 +75,7 @@ func (env *Env) warnUnenforced(ctx context.Context) {
 			case "true":
 				return
 			case "false":
-				text = "[Warning]: this server doesn't enforce hard limits: it has " + key + "=false"
+				text = "[Warning]: this server does not enforce hard limits: it has " + key + "=false"
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func givenLimits(a Arguments) (func(*quota), error) {
 		}
 		n, err := strconv.ParseInt(a.value(o.name), 10, 64)
 		if err != nil {
-			return nil, fmt.Errorf("-%s %q is not a whole number", o.name, a.value(o.name))
+			return nil, fmt.Errorf("-%s %q is not an integer", o.name, a.value(o.name))
 		}
 		if n <= 0 {
 			return nil, fmt.Errorf("-%s %d: the quota must be greater than zero; delquota -%s removes the limit", o.name, n, o.name)
@@ -173,7 +173,7 @@ func (env *Env) warnQuota(ctx context.Context, path string, limits quota) {
 func listQuotaCommand() *Command {
 	return &Command{
 		Name: "listquota", Usage: "path", Least: 1, Most: 1,
-		About:   "prints the limits of a node and what is used of them; -1 is no limit",
+		About:   "prints a node's quota and current usage; -1 means no limit",
 		Example: "listquota /services",
 		Run:     runListQuota,
 	}
@@ -207,7 +207,7 @@ func runListQuota(ctx context.Context, env *Env, a Arguments) error {
 func delQuotaCommand() *Command {
 	return &Command{
 		Name: "delquota", Usage: "[-n|-b|-N|-B] path", Least: 1, Most: 1,
-		About:   "removes the named limits of a node, or all of them",
+		About:   "removes the given limits from a node's quota, or all of them",
 		Example: "delquota -N /services",
 		Options: quotaOptionList(""),
 		Run:     runDelQuota,

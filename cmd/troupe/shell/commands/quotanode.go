@@ -62,9 +62,9 @@ func statsNode(path string) string { return messages.JoinPath(quotaNode(path), m
 func (env *Env) checkQuotaPath(path string) error {
 	switch {
 	case env.Chroot != "":
-		return fmt.Errorf("quotas lie outside of the chroot %s: connect without it", env.Chroot)
+		return fmt.Errorf("quotas are stored outside the chroot %s: connect without it", env.Chroot)
 	case path == messages.RootPath:
-		return errors.New("the root can't have a quota: name a node below it")
+		return errors.New("the root cannot have a quota: choose a node below it")
 	case messages.HasPathPrefix(path, messages.QuotaPath):
 		return fmt.Errorf("cannot set a quota under the path: %s", messages.QuotaPath)
 	}
@@ -95,10 +95,12 @@ var quotaOptions = []struct {
 	field func(*quota) *int64
 	about string
 }{
-	{"n", func(q *quota) *int64 { return &q.count }, "number of nodes, soft: only logged"},
-	{"b", func(q *quota) *int64 { return &q.bytes }, "bytes of data, soft: only logged"},
-	{"N", func(q *quota) *int64 { return &q.hardCount }, "number of nodes, hard: refused above it, if the server enforces quotas"},
-	{"B", func(q *quota) *int64 { return &q.hardBytes }, "bytes of data, hard: refused above it, if the server enforces quotas"},
+	{"n", func(q *quota) *int64 { return &q.count }, "soft limit on the number of nodes; exceeding it is only logged"},
+	{"b", func(q *quota) *int64 { return &q.bytes }, "soft limit on the bytes of data; exceeding it is only logged"},
+	{"N", func(q *quota) *int64 { return &q.hardCount }, "hard limit on the number of nodes; writes above it fail if the server enforces " +
+		"quotas"},
+	{"B", func(q *quota) *int64 { return &q.hardBytes }, "hard limit on the bytes of data; writes above it fail if the server enforces " +
+		"quotas"},
 }
 
 func quotaOptionList(value string) []Option {

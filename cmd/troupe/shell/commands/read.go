@@ -9,12 +9,12 @@ import (
 func getCommand() *Command {
 	return &Command{
 		Name: "get", Usage: "[-s] [-w] [-b] [-x] [--raw] path", Least: 1, Most: 1,
-		About:   "prints a node's data; null when it has none",
+		About:   "prints a node's data, or null if it has none",
 		Example: "get -s /config/limits",
 		Options: []Option{
-			{"s", "", "print the Stat as well"}, {"w", "", "watch the node: an event tells of its next change"},
-			{"b", "", "print the data as base64"}, {"x", "", "print the data as a table of hexadecimal bytes"},
-			{"raw", "", "print the data alone, byte for byte: no null, no line end behind it"},
+			{"s", "", "also print the Stat"}, {"w", "", "set a watch for the node's next change"},
+			{"b", "", "print the data as base64"}, {"x", "", "print the data as a hex dump"},
+			{"raw", "", "print only the raw bytes, without null or a trailing newline"},
 		},
 		Run: runGet,
 	}
@@ -26,7 +26,7 @@ func runGet(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	if a.has("raw") && (!env.Output.ForPeople() || a.has("s") || a.has("b") || a.has("x")) {
-		return a.Misuse("--raw prints the data and nothing else: leave -s, -b, -x and -o %s out", cmp.Or(env.Output, JSON))
+		return a.Misuse("--raw prints only the data and cannot be combined with -s, -b, -x or -o %s", cmp.Or(env.Output, JSON))
 	}
 	read := env.Client.Get
 	if a.has("w") {
@@ -58,7 +58,7 @@ func statCommand() *Command {
 		Name: "stat", Usage: "[-w] path", Least: 1, Most: 1,
 		About:   "prints a node's versions, times and sizes",
 		Example: "stat /config/limits",
-		Options: []Option{{"w", "", "watch the node, also one that is missing"}},
+		Options: []Option{{"w", "", "set a watch on the node, even if it does not exist"}},
 		Run:     runStat,
 	}
 }
@@ -82,7 +82,7 @@ func runStat(ctx context.Context, env *Env, a Arguments) error {
 func syncCommand() *Command {
 	return &Command{
 		Name: "sync", Usage: "path", Least: 1, Most: 1,
-		About:   "waits until this server has caught up with all that was written before",
+		About:   "waits until this server has applied all earlier writes",
 		Example: "sync /",
 		Run: func(ctx context.Context, env *Env, a Arguments) error {
 			if err := checkPath(a.rest[0]); err != nil {

@@ -56,14 +56,14 @@ func TestExportAndImport(t *testing.T) {
 		h.types(command, "Created")
 	}
 	h.types("export /a "+file, "error: 1 node could not be read")
-	h.types("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node can't be read")
+	h.types("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node cannot be read")
 	h.types("setAcl /a/secret world:anyone:cdrwa", "")
 	h.types("import -overwrite -delete "+file+" /a", "not all nodes could be read when it was saved")
 	h.types("get /a/secret", "three")
 	h.types("delete -r -export "+file+" /a", "3 nodes deleted")
 	h.types("import "+file+" /a", "3 added")
 	h.types("set /a/b new", "")
-	h.types("import "+file+" /a", "error: Nothing was changed: 1 node is there already and differs, as /a/b")
+	h.types("import "+file+" /a", "error: Nothing was changed: 1 node is already there and differs from the file, for example /a/b")
 	h.types("import -skip "+file+" /a", "nothing to do")
 	h.types("get /a/b", "new")
 	h.types("create /a/more", "")
@@ -79,7 +79,7 @@ func TestExportAndImport(t *testing.T) {
 	h.env.In = strings.NewReader(string(cut))
 	h.types("import - /b", "error: standard input: the file is cut short")
 	h.types("export /ab -", `{"path":"a/secret","data":"three"`)
-	h.types("delete -r -export - /ab", "error: -export needs the name of a file")
+	h.types("delete -r -export - /ab", "error: -export requires a file name")
 	h.types("ls /ab", "[a]")
 }
 
@@ -90,7 +90,7 @@ func TestMoveOntoOthers(t *testing.T) {
 	for _, command := range []string{"create /a", "create /a/x mine", "create /a/y", "create /b", "create /b/x theirs", "create /b/own"} {
 		h.types(command, "Created")
 	}
-	h.types("move -skip /a /b", "error: Nothing was moved: 1 node is at /b already and differs, as /b/x")
+	h.types("move -skip /a /b", "error: Nothing was moved: 1 node is already at /b and differs from the source, for example /b/x")
 	h.types("ls -R /b", "/b\n/b/own\n/b/x\n")
 	h.types("set /b/x mine", "")
 	h.types("move -skip /a /b", "3 nodes moved")
@@ -136,7 +136,7 @@ func TestQuestions(t *testing.T) {
 	}
 	h.types("create -e /a/lock", "")
 	h.types("delete -r /a", "error: Nothing was changed")
-	if want := "Delete 3 nodes with 0 B, among them 1 live ephemeral of 1 session (/a/lock) at and below /a? (y/N) "; question != want {
+	if want := "Delete 3 nodes with 0 B, including 1 live ephemeral of 1 session (/a/lock) at and below /a? (y/N) "; question != want {
 		t.Errorf("%s\nwant %s", question, want)
 	}
 	h.types("move /a /moved", "error: Nothing was changed")
@@ -144,7 +144,7 @@ func TestQuestions(t *testing.T) {
 		t.Error(question)
 	}
 	h.types("setAcl -R /a world:anyone:r", "error: Nothing was changed")
-	if !strings.Contains(question, "lose the right to change it again") {
+	if !strings.Contains(question, "lose the permission to change it again") {
 		t.Error(question)
 	}
 	h.types("ls /", "[a, c, zookeeper]")
@@ -164,9 +164,9 @@ func TestWatchesBeforeDeleting(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	h.types("delete -r -dry-run /a", "who watches it isn't known")
+	h.types("delete -r -dry-run /a", "watches are unknown")
 	h.env.Admin = server.Listener.Addr().String()
-	h.types("delete -r -dry-run /a", "3 watches see the node itself")
+	h.types("delete -r -dry-run /a", "3 watches on the node itself")
 	answer = `{"watchers":[],"total":3,"missing":[{"member":2}]}`
-	h.types("delete -r -dry-run /a", "who watches it isn't known")
+	h.types("delete -r -dry-run /a", "watches are unknown")
 }

@@ -17,12 +17,12 @@ import (
 func topCommand() *Command {
 	return &Command{
 		Name: "top", Usage: "[-by column] [-group what] [-n number]",
-		About: "shows the busiest clients of all members, at a terminal anew every two seconds until q or Ctrl-C; " +
-			"--admin names a server's HTTP port where it isn't the usual one",
+		About: "shows the busiest clients of all members; on a terminal it refreshes every two seconds until q or Ctrl-C. Use --admin if the " +
+			"admin port is not the default",
 		Example: "top -by watches -group address",
 		Options: []Option{
-			{"by", "column", "requests (the usual one), bytes, latency, waiting, watches or ephemerals"},
-			{"group", "what", "address or user: their clients together, the most first"}, {"n", "number", "how many; 20 without it"},
+			{"by", "column", "sort by requests (default), bytes, latency, waiting, watches or ephemerals"},
+			{"group", "what", "group clients by address or user, largest group first"}, {"n", "number", "number of rows (default 20)"},
 		},
 		Run: runTop,
 	}
@@ -159,7 +159,7 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 		env.printf("%d sessions, %d connections, %d sessions without a client\n", l.Sessions, l.Connections, l.Gone)
 		_ = env.printTable(l)
 		if l.Matching > len(l.Clients) && len(l.Groups) == 0 {
-			env.printf("the first %d of %d\n", len(l.Clients), l.Matching)
+			env.printf("showing the first %d of %d\n", len(l.Clients), l.Matching)
 		}
 	})
 }

@@ -24,7 +24,7 @@ type transfer struct {
 }
 
 // aclOption is for users who cannot use or cannot see the source's ACLs.
-var aclOption = Option{"acl", "acl", "give all new nodes this ACL, not those of the source"}
+var aclOption = Option{"acl", "acl", "give all new nodes this ACL instead of the source's ACLs"}
 
 // withACL applies the -acl option to the source.
 func (t *transfer) withACL() error {
@@ -66,7 +66,8 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		err = fmt.Errorf("Nothing was changed: %w%s", subtree.ErrMasked, t.hintACL(", or give all new nodes one ACL with -acl"))
 	}
 	if err == nil && p.Counters && strings.Contains(t.a.value("acl"), messages.SchemeAuth+"::") {
-		err = errors.New("-acl: name the identity that auth stands for, as you may set nodes as they were elsewhere")
+		err = errors.New("-acl: write out the identity instead of using the auth scheme, because your privileges make this command restore " +
+			"nodes exactly as given")
 	}
 	if err != nil || each == nil {
 		return p, err
@@ -74,7 +75,7 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 	if err := list.End(); err != nil {
 		return nil, err
 	}
-	return p, t.env.tell("nothing was changed; to do: " + t.describe(p))
+	return p, t.env.tell("nothing was changed; planned: " + t.describe(p))
 }
 
 // printNote prints a line in text format. In other formats it becomes a warning, so that it does not mix with the results.
@@ -102,10 +103,10 @@ func (t *transfer) describe(p *subtree.Plan) string {
 	added, changed, deleted := t.parts(p)
 	text := summary(fmt.Sprintf("%d added", added), fmt.Sprintf("%d changed", changed), fmt.Sprintf("%d deleted", deleted))
 	if p.Same > 0 {
-		text += fmt.Sprintf("; %s the same already", are(p.Same, "node"))
+		text += fmt.Sprintf("; %s already identical", are(p.Same, "node"))
 	}
 	if p.Ephemerals > 0 {
-		text += fmt.Sprintf("; %s left out: sessions make them", are(p.Ephemerals, "ephemeral"))
+		text += fmt.Sprintf("; %s skipped, because ephemerals belong to sessions", are(p.Ephemerals, "ephemeral"))
 	}
 	if !p.Counters && p.Added > 0 {
 		text += "; " + newCounters
@@ -113,14 +114,15 @@ func (t *transfer) describe(p *subtree.Plan) string {
 	return text
 }
 
-const newCounters = "versions and times begin anew, as only who may do everything can set them"
+const newCounters = "versions and times are reset, because only an administrator can preserve them"
 
 // checkConflicts returns an error if existing nodes differ and no option specifies how to handle them.
 func (t *transfer) mayBegin(p *subtree.Plan) error {
 	if p.Changed == 0 || t.a.has("skip") || t.a.has("overwrite") {
 		return nil
 	}
-	return fmt.Errorf("Nothing was changed: %s there already and %s, as %s. -overwrite gives them what the file has, -skip leaves them",
+	return fmt.Errorf("Nothing was changed: %s already there and %s from the file, for example %s. Use -overwrite to replace them or -skip "+
+		"to keep them",
 		are(p.Changed, "node"), plural(p.Changed, "differs", "differ"), strings.Join(p.Examples, ", "))
 }
 
@@ -146,8 +148,8 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 	t.progress.Done()
 	var failed *client.Error
 	if errors.Is(err, messages.ErrNoAuth) && errors.As(err, &failed) && !p.Counters {
-		err = fmt.Errorf("%w: the ACL of the node above it doesn't let you%s", &explained{err},
-			t.hintACL("; -acl gives all new nodes one that does, and setAcl -R another one later"))
+		err = fmt.Errorf("%w: the parent node's ACL does not allow this%s", &explained{err},
+			t.hintACL("; use -acl to give all new nodes an ACL that does, and setAcl -R to change it later"))
 	}
 	if err != nil {
 		return r, interrupted(err, "%d of %s written", r.Added+r.Changed+r.Deleted, counted(total, "node"))
@@ -155,7 +157,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 	if !p.Counters && p.Added > 0 {
 		t.env.warn(newCounters)
 	}
-	return r, left.err("not as in the source")
+	return r, left.err("different from the source")
 }
 
 func describeApplied(r *subtree.Applied) string {

@@ -15,11 +15,12 @@ import (
 func treeCommand() *Command {
 	return &Command{
 		Name: "tree", Usage: "path [-L depth] [-n number] [-s] [-F]", Least: 1, Most: 1, Here: true,
-		About:   "draws a node and what is below it",
+		About:   "prints a subtree as a tree",
 		Example: "tree /services -L 2",
 		Options: []Option{
-			{"L", "depth", "so many levels below the path"}, {"n", "number", "so many children of each node; 100 without it"},
-			{"s", "", "print the size of the values"}, {"F", "", "say which nodes are ephemeral, containers or have a TTL"},
+			{"L", "depth", "show at most this many levels below the " +
+				"path"}, {"n", "number", "show at most this many children per node (default 100)"},
+			{"s", "", "print the size of each value"}, {"F", "", "mark ephemeral, container and TTL nodes"},
 		},
 		Run: runTree,
 	}
@@ -127,7 +128,7 @@ func (d *drawing) sum() string {
 	if d.hidden == 0 {
 		return fmt.Sprintf("%d nodes", d.nodes)
 	}
-	return fmt.Sprintf("%d nodes; -n shows more of the %s others, and what is below them", d.nodes, grouped(d.hidden))
+	return fmt.Sprintf("%d nodes; %s more and their descendants are hidden (raise -n to show them)", d.nodes, grouped(d.hidden))
 }
 
 func (d *drawing) draw(root string) error {
@@ -184,7 +185,7 @@ func (d *drawing) visit(n *branch, level int, first, rest string) error {
 	case errors.Is(n.err, messages.ErrNoNode) && level > 0:
 		return nil
 	case errors.Is(n.err, messages.ErrNoAuth):
-		line += "  [may not be read]"
+		line += "  [permission denied]"
 		d.survey.denied.add(n.path)
 	case n.err != nil:
 		return n.err
@@ -205,7 +206,7 @@ func (d *drawing) visit(n *branch, level int, first, rest string) error {
 	}
 	left, why := max(int(n.page.Parent.NumChildren)-len(below), 0), " more"
 	if !n.page.More {
-		why = " more, which may not be read"
+		why = " more (permission denied)"
 	}
 	for i, b := range below {
 		corner, line := "├── ", "│   "

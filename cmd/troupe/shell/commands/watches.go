@@ -11,12 +11,13 @@ func addWatchCommand() *Command {
 		Name: "addWatch",
 		Usage: "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - " +
 			"default is PERSISTENT_RECURSIVE", Least: 1, Most: 1,
-		About: "sets a watch that stays: events tell of every change until removewatches, or until Ctrl-C " +
-			"if this is the only command (troupe cli addWatch /config)",
+		About: "sets a persistent watch that reports every change until removewatches or, when run as a single command (troupe cli addWatch " +
+			"/config), until Ctrl-C",
 		Example: "addWatch -m PERSISTENT /config/limits",
-		Options: []Option{{"m", "mode", "PERSISTENT: the node and its list of children; PERSISTENT_RECURSIVE: all below it too"}},
-		Stays:   true,
-		Run:     runAddWatch,
+		Options: []Option{{"m", "mode", "PERSISTENT watches the node and its list of children; PERSISTENT_RECURSIVE also watches all " +
+			"descendants"}},
+		Stays: true,
+		Run:   runAddWatch,
 	}
 }
 
@@ -27,7 +28,7 @@ func runAddWatch(ctx context.Context, env *Env, a Arguments) error {
 	case "PERSISTENT":
 		mode = messages.WatchPersistent
 	default:
-		return a.Misuse("-m %s is no mode", a.value("m"))
+		return a.Misuse("-m %s is not a watch mode", a.value("m"))
 	}
 	if err := checkPath(a.rest[0]); err != nil {
 		return err
@@ -41,8 +42,8 @@ func removeWatchesCommand() *Command {
 		About:   "removes this session's watches from a node",
 		Example: "removewatches /config/limits -d",
 		Options: []Option{
-			{"c", "", "those on the list of children"}, {"d", "", "those on the data"}, {"a", "", "all, as without an option"},
-			{"l", "", "forget them even if the server can't be reached"},
+			{"c", "", "remove child watches"}, {"d", "", "remove data watches"}, {"a", "", "remove all watches (default)"},
+			{"l", "", "remove them locally even if the server is unreachable"},
 		},
 		Run: runRemoveWatches,
 	}

@@ -15,10 +15,10 @@ import (
 func whoCommand() *Command {
 	return &Command{
 		Name: "who", Usage: "[path|session] [-end]", Most: 1,
-		About: "tells who holds the lock at a path and who waits for it, what a session has, or which sessions there are; " +
-			"--admin names a server's HTTP port where it isn't the usual one",
+		About: "shows the holder and the waiters of the lock at a path, the details of a session, or the list of sessions. Use --admin if the " +
+			"admin port is not the default",
 		Example: "who /locks/billing",
-		Options: []Option{{"end", "", "end the session, or that of the lock's holder, after a look at what goes with it"}},
+		Options: []Option{{"end", "", "end the session, or the lock holder's session, after showing the consequences"}},
 		Run:     runWho,
 	}
 }
@@ -30,7 +30,7 @@ func runWho(ctx context.Context, env *Env, a Arguments) error {
 	}
 	switch {
 	case len(a.rest) == 0 && a.has("end"):
-		return a.Misuse("-end needs to know whose session ends: a path or a session")
+		return a.Misuse("-end requires a lock path or a session ID")
 	case len(a.rest) == 0:
 		return env.showClients(ctx, server, url.Values{"by": {"ephemerals"}})
 	case strings.HasPrefix(a.rest[0], "0x"):
@@ -60,11 +60,11 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 	}
 	switch len(holders) {
 	case 0:
-		return fmt.Errorf("%s: no session holds anything there", path)
+		return fmt.Errorf("%s: no session holds a lock there", path)
 	case 1:
 		return env.endSession(ctx, server, holders[0].Session.String())
 	}
-	return fmt.Errorf("%s: %d sessions hold it. Name the one to end: who %v -end", path, len(holders), holders[0].Session)
+	return fmt.Errorf("%s: %d sessions hold the lock. Specify the one to end: who %v -end", path, len(holders), holders[0].Session)
 }
 
 // serverPath returns the server-side path of a path, including the session's chroot.
@@ -114,14 +114,14 @@ func (l lineJSON) Rows() any {
 func (env *Env) printLine(l lineJSON) {
 	switch {
 	case l.Length == 0:
-		env.printf("nobody is in line at %s\n", l.Path)
+		env.printf("no holders or waiters at %s\n", l.Path)
 		return
 	case l.Recipe == clients.RecipeQueue:
 		part := ""
 		if !l.Whole {
-			part = ", as far as a look at a part of them tells"
+			part = " (based on a sample)"
 		}
-		env.printf("%s is a queue of %d elements; the oldest came %s ago%s\n", l.Path, l.Length, sinceMs(l.OldestMs), part)
+		env.printf("%s is a queue of %d elements; the oldest was added %s ago%s\n", l.Path, l.Length, sinceMs(l.OldestMs), part)
 		return
 	}
 	env.printf("%s: %s, %d in line\n", l.Path, l.Recipe, l.Length)
@@ -143,7 +143,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		if s.State == clients.Connected {
 			env.printf("connected for %s to server %d, %d requests, last %s\n", sinceMs(s.ConnectedMs), s.Member, s.Requests, s.LastOp)
 		}
-		env.printf("expires in %s unless its client is heard of\n", leftText(&s.Client))
+		env.printf("expires in %s without a heartbeat from its client\n", leftText(&s.Client))
 		env.printf("ephemeral nodes: %d\n", s.Ephemerals)
 		for _, path := range s.Paths {
 			env.printf("  %s\n", path)
@@ -164,16 +164,16 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	}
 	env.warnMissing(l.Missing)
 	if env.Output.ForPeople() {
-		env.printf("with session %s go %d ephemeral nodes\n", id, l.Ephemerals)
+		env.printf("ending session %s deletes %d ephemeral nodes\n", id, l.Ephemerals)
 		for _, path := range l.Paths {
 			env.printf("  %s\n", path)
 		}
 		for _, p := range l.Passes {
-			next := "nobody: no one waits"
+			next := "no session (there are no waiters)"
 			if len(p.To) > 0 {
 				next = fmt.Sprintf("session %v", p.To[0].Session)
 			}
-			env.printf("the %s %s passes on to %s\n", p.Recipe, p.Path, next)
+			env.printf("the %s %s passes to %s\n", p.Recipe, p.Path, next)
 		}
 	}
 	doing := fmt.Sprintf("end session %s with its %d ephemeral nodes", id, l.Ephemerals)
@@ -192,7 +192,7 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 
 func (env *Env) warnMissing(missing []clients.Missing) {
 	for _, m := range missing {
-		env.warn(fmt.Sprintf("server %d doesn't tell of its clients: %s", m.Member, m.Problem))
+		env.warn(fmt.Sprintf("cannot list the clients of server %d: %s", m.Member, m.Problem))
 	}
 }
 

@@ -42,13 +42,13 @@ func TestWho(t *testing.T) {
 		Out: &h.out, Admin: server.Listener.Addr().String(), Chroot: "/app", Warn: func(text string) { fmt.Fprintln(&h.out, text) },
 		Confirm: func(q string) bool { question = q; return answer },
 	}
-	h.types("who /lock", "server 2 doesn't tell of its clients: no answer")
+	h.types("who /lock", "cannot list the clients of server 2: no answer")
 	if got := h.out.String(); !strings.Contains(got, "waits for 1") || !strings.Contains(got, "10.0.0.7:4000 digest:ann") ||
 		!strings.Contains(got, "client gone") {
 		t.Errorf("the line:\n%s", got)
 	}
 	h.types("who /lock -end", "error: Nothing was changed")
-	if !strings.Contains(h.out.String(), "passes on to session 0x18") || question != "End session 0x17 with its 1 ephemeral nodes? (y/N) " {
+	if !strings.Contains(h.out.String(), "passes to session 0x18") || question != "End session 0x17 with its 1 ephemeral nodes? (y/N) " {
 		t.Errorf("%s%s", h.out.String(), question)
 	}
 	if ended := slices.ContainsFunc(asked, func(a string) bool { return strings.HasPrefix(a, "POST") }); ended {
@@ -59,7 +59,7 @@ func TestWho(t *testing.T) {
 	if asked[0] != "GET /locks?path=%2Fapp%2Flock" || asked[len(asked)-1] != "POST /sessions/0x17/end" {
 		t.Errorf("asked %v", asked)
 	}
-	h.types("who -end", "-end needs to know whose session ends")
+	h.types("who -end", "-end requires a lock path or a session ID")
 }
 
 // TestTop checks that session IDs and client addresses are not truncated on an 80-column terminal.

@@ -19,12 +19,12 @@ const ttlMax = 1099511627775
 func createCommand() *Command {
 	return &Command{
 		Name: "create", Usage: "[-s] [-e] [-c] [-t ttl] path [data] [acl]", Least: 1, Most: 3,
-		About:   "makes a node; without an ACL it is open to everybody" + dataForms,
+		About:   "creates a node; without an ACL, anyone can access it" + dataForms,
 		Example: `create -e /services/mail/host1 "10.0.0.1:25" world:anyone:r,auth::cdrwa`,
 		Options: []Option{
-			{"s", "", "append a ten-digit number to the name"}, {"e", "", "delete it with this session"},
-			{"c", "", "container: deleted some time after its last child"},
-			{"t", "ttl", "deleted when it has no children and was not set for so many milliseconds"},
+			{"s", "", "sequential: append a ten-digit number to the name"}, {"e", "", "ephemeral: deleted when this session ends"},
+			{"c", "", "container: deleted some time after its last child is deleted"},
+			{"t", "ttl", "deleted when it has no children and has not been set for this many milliseconds"},
 		},
 		Run: runCreate,
 	}
@@ -57,7 +57,7 @@ func runCreate(ctx context.Context, env *Env, a Arguments) error {
 	created, err := env.Client.CreateWith(ctx, path, data, options)
 	if err != nil {
 		if errors.Is(err, messages.ErrUnimplemented) && a.has("t") {
-			return fmt.Errorf("%w\nTTL nodes are switched off at this server: extendedTypesEnabled=false", &explained{err})
+			return fmt.Errorf("%w\nTTL nodes are disabled on this server: extendedTypesEnabled=false", &explained{err})
 		}
 		return blameSize(err, data)
 	}
@@ -107,10 +107,10 @@ func createOptions(a Arguments) (client.CreateOptions, error) {
 func setCommand() *Command {
 	return &Command{
 		Name: "set", Usage: "[-s] [-v version] [-b] path data", Least: 2, Most: 2,
-		About:   "changes a node's data" + dataForms,
+		About:   "sets a node's data" + dataForms,
 		Example: `set -v 3 /config/limits '{"rps": 200}'`,
 		Options: []Option{
-			{"s", "", "print the Stat"}, {"v", "version", "only if the data has this version (dataVersion of stat)"},
+			{"s", "", "print the Stat"}, {"v", "version", "only if the data has this version (dataVersion in the Stat)"},
 			{"b", "", "the data is base64"},
 		},
 		Run: runSet,

@@ -61,7 +61,7 @@ func (h *history) add(text string) {
 
 func (h *history) warn(err error) {
 	if err != nil && !h.warned {
-		fmt.Fprintf(h.warnings, "history is not saved: %v\n", err)
+		fmt.Fprintf(h.warnings, "cannot save the history: %v\n", err)
 		h.warned = true
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrPagerLeft is returned when writing to a pager that the user has already quit.
-var ErrPagerLeft = errors.New("the pager was left")
+var ErrPagerLeft = errors.New("the pager has exited")
 
 // Pager shows text on the terminal on standard output. Text that is longer than the screen goes to $PAGER. As in git, the default is
 // less, and "cat" or an empty value disables paging. Control characters are passed through unchanged.
