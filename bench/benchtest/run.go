@@ -44,7 +44,7 @@ func Nobody(t *testing.T) string {
 }
 
 // EachClient listens until the test ends. It passes each connection to the handler and closes it afterwards.
-func EachClient(t *testing.T, deal func(c net.Conn)) net.Listener {
+func EachClient(t *testing.T, handle func(c net.Conn)) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -59,7 +59,7 @@ func EachClient(t *testing.T, deal func(c net.Conn)) net.Listener {
 			}
 			go func() {
 				defer c.Close()
-				deal(c)
+				handle(c)
 			}()
 		}
 	}()

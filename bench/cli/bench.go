@@ -62,7 +62,7 @@ On a narrow terminal the table omits some columns; --json has all results.`,
 		recipeCommand("barrier", "Enter and leave a double barrier", 50, scenario.Barrier()),
 		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
 		idleCommand(), stormCommand(), failoverCommand(), fillCommand(), loneCommand(),
-		wayCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
+		latencyCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
 	)
 	return root
 }
@@ -139,7 +139,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 			return err
 		}
 		if slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Prepare != nil }) {
-			f.tellLeftover(c)
+			f.printCleanupHint(c)
 		}
 	}
 	return failed

@@ -13,21 +13,21 @@ import (
 
 // printCleanupHint prints the command that deletes the znodes a run created. A run leaves them in place because the next run would have
 // to create them again.
-func (f *flags) tellLeftover(c *cobra.Command) {
+func (f *flags) printCleanupHint(c *cobra.Command) {
 	if !f.quiet {
-		fmt.Fprintf(c.ErrOrStderr(), "%s remains on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleaning())
+		fmt.Fprintf(c.ErrOrStderr(), "%s remains on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleanupCommand())
 	}
 }
 
 // cleanupCommand returns the command line that deletes the znodes this run created.
-func (f *flags) cleaning() string {
-	usual := load.DefaultConfig()
+func (f *flags) cleanupCommand() string {
+	defaults := load.DefaultConfig()
 	line := "troupe bench clean -s " + strings.Join(f.cfg.Servers, ",")
 	line += f.access.Repeat()
-	if f.cfg.Keys.Root != usual.Keys.Root {
+	if f.cfg.Keys.Root != defaults.Keys.Root {
 		line += " --root " + f.cfg.Keys.Root
 	}
-	if f.cfg.Keys.Count > usual.Keys.Count {
+	if f.cfg.Keys.Count > defaults.Keys.Count {
 		line += fmt.Sprintf(" --keys %d", f.cfg.Keys.Count)
 	}
 	return line

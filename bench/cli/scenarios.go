@@ -184,7 +184,7 @@ sessions on the next server in the list. The run fails if a session or an acknow
 		if report == nil {
 			return err
 		}
-		defer f.tellLeftover(c)
+		defer f.printCleanupHint(c)
 		return errors.Join(f.writeFailOver(c.OutOrStdout(), report), err)
 	}
 	f.bind(c)

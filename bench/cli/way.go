@@ -21,7 +21,7 @@ import (
 )
 
 // latencyCommand returns the latency command. It has its own report format because it also queries the servers.
-func wayCommand() *cobra.Command {
+func latencyCommand() *cobra.Command {
 	f := &flags{}
 	var admin string
 	c := &cobra.Command{
@@ -34,7 +34,7 @@ the client's server and of the leader. Each server times its own part with its o
   troupe bench latency -c 8 -w 32
   troupe bench latency -s zk2:2181 --admin zk1:8080,zk2:8080`,
 	}
-	c.RunE = func(c *cobra.Command, _ []string) error { return f.runWay(c, admin) }
+	c.RunE = func(c *cobra.Command, _ []string) error { return f.runLatency(c, admin) }
 	f.bind(c)
 	f.bindLoad(c)
 	setDefault(c, "sessions", 1)
@@ -46,7 +46,7 @@ the client's server and of the leader. Each server times its own part with its o
 	return c
 }
 
-func (f *flags) runWay(c *cobra.Command, admin string) error {
+func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	c.SilenceUsage = true
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -70,7 +70,7 @@ func (f *flags) runWay(c *cobra.Command, admin string) error {
 	if err != nil {
 		return err
 	}
-	defer f.tellLeftover(c)
+	defer f.printCleanupHint(c)
 	if f.json != "-" {
 		if err := report.WriteText(c.OutOrStdout(), screen.Width(c.OutOrStdout())); err != nil {
 			return err

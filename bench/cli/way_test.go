@@ -13,7 +13,7 @@ import (
 )
 
 // TestLatency writes to a follower and queries both it and the leader for the latency breakdown.
-func TestWay(t *testing.T) {
+func TestLatency(t *testing.T) {
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 3, Keys: map[string]string{
 		"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": "0",
 	}})

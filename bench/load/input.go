@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-var errUnasked = errors.New("received a reply with no outstanding request")
+var errUnexpectedReply = errors.New("received a reply with no outstanding request")
 
 // receive reads the available data and handles each complete frame.
 func (l *loop) receive(s *Session) (more bool, err error) {
@@ -94,7 +94,7 @@ func (l *loop) answer(s *Session, body []byte) error {
 		}
 	}
 	if err == nil && s.waiting.size == 0 {
-		err = errUnasked
+		err = errUnexpectedReply
 	}
 	if err != nil {
 		l.rec.fail(err)

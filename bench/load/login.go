@@ -29,7 +29,7 @@ type login struct {
 // logins tracks the logins of one loop.
 type logins struct {
 	ready    chan login
-	underWay int
+	inFlight int
 	running  sync.WaitGroup
 	wake     [2]int // read and write ends of the wake-up pipe
 }
@@ -56,7 +56,7 @@ func (l *loop) openSecured(s *Session) error {
 		return err
 	}
 	s.state = stateLoggingIn
-	l.logins.underWay++
+	l.logins.inFlight++
 	access, wait := l.options.Access, l.options.ReplyTimeout
 	timeout, done, wake := int32(l.options.SessionTimeout/time.Millisecond), l.logins.ready, l.logins.wake[1]
 	l.logins.running.Go(func() {
@@ -75,7 +75,7 @@ func (l *loop) takeLogins() {
 	for {
 		select {
 		case g := <-l.logins.ready:
-			l.logins.underWay--
+			l.logins.inFlight--
 			if err := l.takeLogin(g); err != nil && g.session.state != stateClosed {
 				l.drop(g.session, err)
 			}
@@ -112,7 +112,7 @@ func (w *logins) end() {
 		return
 	}
 	go func() {
-		for ; w.underWay > 0; w.underWay-- {
+		for ; w.inFlight > 0; w.inFlight-- {
 			if g := <-w.ready; g.err == nil {
 				_ = g.conn.Close()
 			}

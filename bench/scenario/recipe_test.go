@@ -38,7 +38,7 @@ func (r rig) wants(t *testing.T, wrong int64, text string) {
 	}
 }
 
-func TestLockNoticesWhoJumpsTheLine(t *testing.T) {
+func TestLockDetectsOutOfOrderAcquisition(t *testing.T) {
 	r := newRig(t, Lock(), 2)
 	parent := load.DefaultConfig().Keys.Root + "/lock/"
 	r.answer(0, lockCreate, wire.CodeOK, wire.AppendString(nil, parent+"lock-0000000001"))
@@ -73,7 +73,7 @@ func TestQueueNoticesItemsTakenTwice(t *testing.T) {
 	r.wants(t, 3, "item 9 of the queue")
 }
 
-func TestBarrierNoticesWhoGetsThrough(t *testing.T) {
+func TestBarrierDetectsEarlyPassage(t *testing.T) {
 	r := newRig(t, Barrier(), 2)
 	b := r.Load.(*barrier)
 	r.answer(0, barrierWatch, wire.CodeNoNode, nil)

@@ -23,7 +23,7 @@ type watchLoad struct {
 	fire          bool
 	next, watched int
 	set           int // number of keys written
-	told          int
+	events        int
 	began         time.Duration
 }
 
@@ -63,12 +63,12 @@ func (w *watchLoad) Answered(s *load.Session, op wire.Op, _ uint32, code int32) 
 
 // Event counts watch events and records the time from the first write to the last event.
 func (w *watchLoad) Event(s *load.Session, _ uint32) {
-	if w.told++; w.told == w.part.Keys {
+	if w.events++; w.events == w.part.Keys {
 		s.Record(wire.OpLastEvent, s.Now()-w.began)
 	}
 }
 
 // Done reports whether all keys are watched and, if fire is set, all events have arrived.
 func (w *watchLoad) Done() bool {
-	return w.watched == w.part.Keys && (!w.fire || w.told == w.part.Keys)
+	return w.watched == w.part.Keys && (!w.fire || w.events == w.part.Keys)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // The size assumed for a terminal that does not report one.
-const usualWidth, usualHeight = 80, 24
+const defaultWidth, defaultHeight = 80, 24
 
 // Width returns the current number of columns of the terminal, or 0 if out is not a terminal.
 func Width(out io.Writer) int {
@@ -26,7 +26,7 @@ func Size(out io.Writer) (width, height int) {
 	}
 	size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
 	if err != nil || size.Col == 0 || size.Row == 0 {
-		return usualWidth, usualHeight
+		return defaultWidth, defaultHeight
 	}
 	return int(size.Col), int(size.Row)
 }

@@ -27,7 +27,7 @@ func TestLeader(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer l.Close()
-			go sayMode(l, mode)
+			go serveMode(l, mode)
 			f.Members = append(f.Members, Member{ID: i + 1, ClientPort: l.Addr().(*net.TCPAddr).Port})
 		}
 		leader, err := f.Leader()
@@ -46,7 +46,7 @@ func TestLeader(t *testing.T) {
 }
 
 // serveMode responds to each connection as srvr does.
-func sayMode(l net.Listener, mode string) {
+func serveMode(l net.Listener, mode string) {
 	for {
 		c, err := l.Accept()
 		if err != nil {

@@ -17,7 +17,7 @@ const (
 var partNames = []string{"prep", "propose", "log", "fsync", "commit", "apply", "reply"}
 
 // between returns the work that a server's actors did between two samples.
-func between(before, after turns) Server {
+func between(before, after actorStats) Server {
 	s := Server{Writes: after.Writes - before.Writes}
 	each := func(us int64) float64 { return float64(us) / float64(max(s.Writes, 1)) }
 	s.FsyncUS = each(after.Fsync - before.Fsync)
@@ -35,13 +35,13 @@ func between(before, after turns) Server {
 		}
 	}
 	slices.SortStableFunc(s.Actors, func(a, b Actor) int { return cmp.Compare(b.USPerWrite, a.USPerWrite) })
-	s.First = fullFirst(s.Actors)
+	s.First = busiestLoop(s.Actors)
 	return s
 }
 
 // busiestLoop returns the loop with the most work per write, which is the first to saturate. actors must be sorted busiest first, so
 // that each loop is labeled with its busiest actor.
-func fullFirst(actors []Actor) (first Loop) {
+func busiestLoop(actors []Actor) (first Loop) {
 	var loops []Loop
 	for _, a := range actors {
 		i := slices.IndexFunc(loops, func(l Loop) bool { return l.Name == a.Loop && a.Loop != ownLoop })

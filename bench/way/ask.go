@@ -21,7 +21,7 @@ type stages struct {
 }
 
 // actorStats holds the cumulative counters of a server's actors.
-type turns struct {
+type actorStats struct {
 	Writes int64 `json:"writes"`
 	Fsync  int64 `json:"fsync_us"`
 	Actors []struct {
@@ -33,14 +33,14 @@ type turns struct {
 }
 
 // requestTimeout limits each admin request. The server responds from memory.
-const answerLimit = 10 * time.Second
+const requestTimeout = 10 * time.Second
 
-func ask(ctx context.Context, p *adminport.Port, path string, query url.Values, document any) error {
-	return askWithin(ctx, answerLimit, p, path, query, document)
+func get(ctx context.Context, p *adminport.Port, path string, query url.Values, document any) error {
+	return getWithin(ctx, requestTimeout, p, path, query, document)
 }
 
 // getWithin fetches a JSON document. It fails if the server does not respond within limit.
-func askWithin(ctx context.Context, limit time.Duration, p *adminport.Port, path string, query url.Values, document any) error {
+func getWithin(ctx context.Context, limit time.Duration, p *adminport.Port, path string, query url.Values, document any) error {
 	limited, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not respond within %v", p, limit))
 	defer stop()
 	err := p.Get(limited, path, query, document)
@@ -50,28 +50,28 @@ func askWithin(ctx context.Context, limit time.Duration, p *adminport.Port, path
 	return err
 }
 
-func askWays(ctx context.Context, p *adminport.Port, zxids []string) ([]stages, error) {
+func getTimings(ctx context.Context, p *adminport.Port, zxids []string) ([]stages, error) {
 	var answer struct {
 		Error  string
 		Writes []stages
 	}
-	err := ask(ctx, p, "/commands/slow_writes", url.Values{"zxid": {strings.Join(zxids, ",")}}, &answer)
+	err := get(ctx, p, "/commands/slow_writes", url.Values{"zxid": {strings.Join(zxids, ",")}}, &answer)
 	if err == nil && answer.Error != "" {
 		err = fmt.Errorf("%s: %s", p, answer.Error)
 	}
 	return answer.Writes, err
 }
 
-func askTurns(ctx context.Context, p *adminport.Port) (t turns, err error) {
-	if err = ask(ctx, p, "/commands/actors", nil, &t); err == nil && len(t.Actors) == 0 {
+func getActorStats(ctx context.Context, p *adminport.Port) (t actorStats, err error) {
+	if err = get(ctx, p, "/commands/actors", nil, &t); err == nil && len(t.Actors) == 0 {
 		err = fmt.Errorf("%s returned no actor statistics; it is not a Troupe server of this release", p)
 	}
 	return t, err
 }
 
-func leads(ctx context.Context, p *adminport.Port) bool {
+func isLeader(ctx context.Context, p *adminport.Port) bool {
 	var answer struct {
 		Leads bool `json:"is_leader"`
 	}
-	return ask(ctx, p, "/commands/leader", nil, &answer) == nil && answer.Leads
+	return get(ctx, p, "/commands/leader", nil, &answer) == nil && answer.Leads
 }

@@ -22,7 +22,7 @@ func TestPortThatHangs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = askWithin(t.Context(), time.Millisecond, port, "/commands/actors", nil, new(turns))
+	err = getWithin(t.Context(), time.Millisecond, port, "/commands/actors", nil, new(actorStats))
 	if err == nil || !strings.Contains(err.Error(), server.URL+" did not respond within 1ms") {
 		t.Errorf("got %v", err)
 	}

@@ -17,60 +17,60 @@ import (
 // A server keeps the timings of only a few thousand batches. The sampler therefore polls it continuously for a few writes: the slowest
 // ones and some around the median.
 const (
-	askEvery    = 100 * time.Millisecond
-	askSlowest  = 5
-	askMedian   = 15
-	keepMedians = 1000 // the most recent samples around the median are kept
+	sampleInterval = 100 * time.Millisecond
+	slowestSamples = 5
+	medianSamples  = 15
+	maxMedians     = 1000 // the most recent samples around the median are kept
 )
 
 // sampler collects the replies to writes and fetches the stage timings of some of them.
 type sampler struct {
 	ports []*adminport.Port
 
-	mu    sync.Mutex
-	heard []load.Reply // received since the last poll
+	mu      sync.Mutex
+	replies []load.Reply // received since the last poll
 
 	medians []Write
 	slowest []Write // slowest first
 	failed  error   // the last error from an admin port
 }
 
-func (s *sampler) hear(r load.Reply) {
+func (s *sampler) record(r load.Reply) {
 	s.mu.Lock()
-	s.heard = append(s.heard, r)
+	s.replies = append(s.replies, r)
 	s.mu.Unlock()
 }
 
 // run polls until ctx is done, and then once more. The end of a run does not cancel a request in flight, because the replies that it
 // covers would be lost.
-func (s *sampler) follow(ctx context.Context) {
-	asking := context.WithoutCancel(ctx)
-	ticker := time.NewTicker(askEvery)
+func (s *sampler) run(ctx context.Context) {
+	requestCtx := context.WithoutCancel(ctx)
+	ticker := time.NewTicker(sampleInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			s.ask(asking)
+			s.sample(requestCtx)
 		case <-ctx.Done():
-			s.ask(asking)
+			s.sample(requestCtx)
 			return
 		}
 	}
 }
 
-func (s *sampler) ask(ctx context.Context) {
+func (s *sampler) sample(ctx context.Context) {
 	s.mu.Lock()
-	heard := s.heard
-	s.heard = nil
+	replies := s.replies
+	s.replies = nil
 	s.mu.Unlock()
-	if len(heard) == 0 {
+	if len(replies) == 0 {
 		return
 	}
-	slices.SortFunc(heard, func(a, b load.Reply) int { return cmp.Compare(b.Latency, a.Latency) })
-	top := min(askSlowest, len(heard))
-	from := max(top, len(heard)/2-askMedian/2)
-	asked := slices.Concat(heard[:top], heard[from:min(from+askMedian, len(heard))])
-	writes := s.ways(ctx, asked)
+	slices.SortFunc(replies, func(a, b load.Reply) int { return cmp.Compare(b.Latency, a.Latency) })
+	top := min(slowestSamples, len(replies))
+	from := max(top, len(replies)/2-medianSamples/2)
+	sampled := slices.Concat(replies[:top], replies[from:min(from+medianSamples, len(replies))])
+	writes := s.fetchTimings(ctx, sampled)
 	for i, w := range writes {
 		if w.own() == nil {
 			continue
@@ -82,19 +82,19 @@ func (s *sampler) ask(ctx context.Context) {
 		}
 	}
 	slices.SortFunc(s.slowest, func(a, b Write) int { return cmp.Compare(b.LatencyUS, a.LatencyUS) })
-	s.slowest = s.slowest[:min(len(s.slowest), askSlowest)]
-	s.medians = s.medians[max(0, len(s.medians)-keepMedians):]
+	s.slowest = s.slowest[:min(len(s.slowest), slowestSamples)]
+	s.medians = s.medians[max(0, len(s.medians)-maxMedians):]
 }
 
 // fetchTimings queries all servers for the stage timings of the given writes.
-func (s *sampler) ways(ctx context.Context, asked []load.Reply) []Write {
-	writes, zxids := make([]Write, len(asked)), make([]string, len(asked))
-	for i, r := range asked {
+func (s *sampler) fetchTimings(ctx context.Context, sampled []load.Reply) []Write {
+	writes, zxids := make([]Write, len(sampled)), make([]string, len(sampled))
+	for i, r := range sampled {
 		zxids[i] = fmt.Sprintf("%#x", uint64(r.Zxid))
 		writes[i] = Write{Zxid: zxids[i], LatencyUS: r.Latency.Microseconds()}
 	}
 	for _, port := range s.ports {
-		known, err := askWays(ctx, port, zxids)
+		known, err := getTimings(ctx, port, zxids)
 		if err != nil {
 			s.failed = err
 			continue

@@ -15,7 +15,7 @@ import (
 )
 
 // A run that ends during an admin request keeps the replies that it had already recorded.
-func TestEndOfARunCutsNoQuestionShort(t *testing.T) {
+func TestEndOfRunDoesNotCancelRequest(t *testing.T) {
 	t.Parallel()
 	ctx, end := context.WithCancel(t.Context())
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -28,8 +28,8 @@ func TestEndOfARunCutsNoQuestionShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	sampler := &sampler{ports: []*adminport.Port{port}}
-	sampler.hear(load.Reply{Zxid: 7, Latency: 100 * time.Microsecond})
-	sampler.follow(ctx)
+	sampler.record(load.Reply{Zxid: 7, Latency: 100 * time.Microsecond})
+	sampler.run(ctx)
 	if len(sampler.slowest) != 1 || sampler.failed != nil {
 		t.Errorf("%d writes known, want 1; %v", len(sampler.slowest), sampler.failed)
 	}

@@ -21,7 +21,7 @@ func (r *Report) WriteText(w io.Writer, width int) error {
 	if _, err := io.WriteString(w, "\nWrite latency by stage, in us:\n"); err != nil {
 		return err
 	}
-	if err := r.ways().Write(w, width); err != nil {
+	if err := r.stageTable().Write(w, width); err != nil {
 		return err
 	}
 	for _, s := range r.Servers {
@@ -33,7 +33,7 @@ func (r *Report) WriteText(w io.Writer, width int) error {
 }
 
 // stageTable returns a table with a column for each write and a row for each stage.
-func (r *Report) ways() screen.Table {
+func (r *Report) stageTable() screen.Table {
 	writes := slices.Concat([]Write{r.Median}, r.Slowest)
 	heading := []string{"", "median"}
 	for i := range r.Slowest {
@@ -56,14 +56,14 @@ func (r *Report) ways() screen.Table {
 		row(part, func(w *Write) string { return figure.Count(float64(w.own().PartsUS[part])) })
 	}
 	for _, s := range r.Servers {
-		r.elsewhere(s, row)
+		r.addRemoteStages(s, row)
 	}
 	return t
 }
 
 // addRemoteStages adds a server's timings for writes that clients sent to another server. They come from a different clock, so they
 // cannot be aligned with the other rows.
-func (r *Report) elsewhere(s Server, row func(name string, value func(*Write) string)) {
+func (r *Report) addRemoteStages(s Server, row func(name string, value func(*Write) string)) {
 	of := func(w *Write) *Stages {
 		i := slices.IndexFunc(w.Servers, func(at Stages) bool { return at.Admin == s.Admin && !at.Own })
 		if i < 0 {
@@ -100,7 +100,7 @@ func (s *Server) writeText(w io.Writer, width int) error {
 	}
 	t := screen.Table{Rows: [][]string{{"actor", "us/write", "loop"}}, Spare: []int{2}}
 	for _, a := range s.Actors {
-		if a.USPerWrite >= leastShown {
+		if a.USPerWrite >= minShown {
 			t.Rows = append(t.Rows, []string{a.Name, fmt.Sprintf("%.2f", a.USPerWrite), a.Loop})
 		}
 	}
@@ -120,4 +120,4 @@ func (s *Server) writeText(w io.Writer, width int) error {
 }
 
 // minShown is the busy time per write, in microseconds, below which an actor is omitted.
-const leastShown = 0.01
+const minShown = 0.01

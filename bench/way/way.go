@@ -77,25 +77,25 @@ type Loop struct {
 // Run runs the write load that cfg specifies while polling the admin ports. It returns an error only if no report could be produced.
 func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report, error) {
 	s := &sampler{ports: ports}
-	before := make([]turns, len(ports))
+	before := make([]actorStats, len(ports))
 	for i, port := range ports { // check that each server provides timings before writing anything
 		var err error
-		if before[i], err = askTurns(ctx, port); err != nil {
+		if before[i], err = getActorStats(ctx, port); err != nil {
 			return nil, err
 		}
 	}
-	asking, stop := context.WithCancel(ctx)
+	sampling, stop := context.WithCancel(ctx)
 	defer stop()
 	var wait sync.WaitGroup
 	begin := func() {
 		for i, port := range ports {
-			if t, err := askTurns(ctx, port); err == nil {
+			if t, err := getActorStats(ctx, port); err == nil {
 				before[i] = t
 			}
 		}
-		wait.Go(func() { s.follow(asking) })
+		wait.Go(func() { s.run(sampling) })
 	}
-	result, err := load.Run(ctx, cfg, scenario.WriteHeard(begin, s.hear))
+	result, err := load.Run(ctx, cfg, scenario.WriteHeard(begin, s.record))
 	stop()
 	wait.Wait()
 	if err != nil {
@@ -108,12 +108,12 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	}
 	r.Median = *median
 	for i, port := range ports {
-		after, err := askTurns(context.WithoutCancel(ctx), port)
+		after, err := getActorStats(context.WithoutCancel(ctx), port)
 		if err != nil {
 			return nil, err
 		}
 		server := between(before[i], after)
-		server.Admin, server.Leader = port.String(), leads(context.WithoutCancel(ctx), port)
+		server.Admin, server.Leader = port.String(), isLeader(context.WithoutCancel(ctx), port)
 		r.Servers = append(r.Servers, server)
 	}
 	return r, nil

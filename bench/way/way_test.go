@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-func turnsOf(t *testing.T, text string) (s turns) {
+func actorStatsOf(t *testing.T, text string) (s actorStats) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		t.Fatal(err)
@@ -21,9 +21,9 @@ func turnsOf(t *testing.T, text string) (s turns) {
 }
 
 // Actors that share a loop add up, the connections' time is divided among their loops, and waiting for the disk does not count as work.
-func TestLoopThatIsFullFirst(t *testing.T) {
-	before := turnsOf(t, `{"writes": 100, "fsync_us": 1000, "actors": [{"actor": "prep", "loop": "stages", "loops": 1, "busy_us": 500}]}`)
-	after := turnsOf(t, `{"writes": 200, "fsync_us": 9000, "actors": [
+func TestBusiestLoop(t *testing.T) {
+	before := actorStatsOf(t, `{"writes": 100, "fsync_us": 1000, "actors": [{"actor": "prep", "loop": "stages", "loops": 1, "busy_us": 500}]}`)
+	after := actorStatsOf(t, `{"writes": 200, "fsync_us": 9000, "actors": [
 		{"actor": "connection", "loop": "connections", "loops": 4, "busy_us": 2800},
 		{"actor": "final", "loop": "stages", "loops": 1, "busy_us": 500},
 		{"actor": "prep", "loop": "stages", "loops": 1, "busy_us": 1000},

@@ -139,13 +139,13 @@ func table(out io.Writer, rows []row) error {
 	return nil
 }
 
-// oneName adds shell completion of existing context names to a command that takes one name.
-func oneName(c *cobra.Command) *cobra.Command {
-	c.ValidArgsFunction = func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+// withNameCompletion adds shell completion of existing context names to a command that takes one name.
+func withNameCompletion(c *cobra.Command) *cobra.Command {
+	c.ValidArgsFunction = func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return access().CompleteProfile(c, args, begun)
+		return access().CompleteProfile(c, args, prefix)
 	}
 	return c
 }
@@ -169,7 +169,7 @@ func useCommand() *cobra.Command {
 		fmt.Fprintf(c.ErrOrStderr(), "The current context is now %s.\n", messages.Printable(name))
 		return nil
 	}
-	return oneName(c)
+	return withNameCompletion(c)
 }
 
 func setCommand() *cobra.Command {
@@ -190,7 +190,7 @@ func setCommand() *cobra.Command {
 		}
 		return nil
 	}
-	return oneName(c)
+	return withNameCompletion(c)
 }
 
 func showCommand() *cobra.Command {
@@ -220,7 +220,7 @@ func showCommand() *cobra.Command {
 		}
 		return nil
 	}
-	return oneName(c)
+	return withNameCompletion(c)
 }
 
 func removeCommand() *cobra.Command {
@@ -231,7 +231,7 @@ func removeCommand() *cobra.Command {
 		}
 		return nil
 	}
-	return oneName(c)
+	return withNameCompletion(c)
 }
 
 func editCommand() *cobra.Command {

@@ -28,7 +28,7 @@ func (s *Shell) complete(line string, pos int) terminal.Completion {
 		quote = word[:1]
 		begun = strings.ReplaceAll(strings.TrimSuffix(word[1:], quote), `\`+quote, quote)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), completeWait)
+	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	found := s.propose(ctx, words.words, begun)
 	c := terminal.Completion{Head: head, Words: written(found.list, quote), Tail: tail, More: found.more}
@@ -50,9 +50,9 @@ func written(list []proposal, quote string) []string {
 		}
 		switch {
 		case len(list) > 1:
-		case p.goesOn && !strings.HasSuffix(p.text, "/"):
+		case p.partial && !strings.HasSuffix(p.text, "/"):
 			words[i] += "/"
-		case !p.goesOn:
+		case !p.partial:
 			words[i] += quote + " "
 		}
 	}

@@ -72,7 +72,7 @@ func TestCompletePaths(t *testing.T) {
 		}
 	}
 	var ops []jute.MultiOp
-	for i := range 3 * mostProposed {
+	for i := range 3 * maxProposals {
 		ops = append(ops, client.CreateOp(fmt.Sprintf("/many/task-0%03d", i), nil, client.CreateOptions{}))
 	}
 	for _, path := range []string{"/many/task-1", "/many/tea"} {
@@ -102,7 +102,7 @@ func TestCompletePaths(t *testing.T) {
 	} {
 		found := s.complete(before, len(before))
 		n := len(found.Words)
-		if n < mostProposed || n > mostProposed+3 || found.Words[n-1] != last || !strings.Contains(found.More, "302 children") {
+		if n < maxProposals || n > maxProposals+3 || found.Words[n-1] != last || !strings.Contains(found.More, "302 children") {
 			t.Errorf("%q: %d words up to %q, %q", before, n, found.Words[n-1], found.More)
 		}
 	}

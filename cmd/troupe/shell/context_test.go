@@ -27,7 +27,7 @@ func known(addr string) (first connect.Context, other func(string, bool) (*conne
 }
 
 // TestPromptShowsContextAndPath checks that the prompt always shows the ensemble and the node that the next command will act on.
-func TestPromptTellsWhere(t *testing.T) {
+func TestPromptShowsContextAndPath(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	first, other := known(addr)
 	out := &output{}
@@ -74,7 +74,7 @@ func TestPromptTellsWhere(t *testing.T) {
 }
 
 // TestFailedCdDropsPastedLines checks that pasted lines after a failed cd are not run.
-func TestNothingRunsAtTheWrongPlace(t *testing.T) {
+func TestFailedCdDropsPastedLines(t *testing.T) {
 	out := &output{}
 	s := New(Options{Servers: shelltest.StartServer(t), Out: out, Err: out})
 	s.interactive = true
@@ -95,7 +95,7 @@ func TestNothingRunsAtTheWrongPlace(t *testing.T) {
 }
 
 // TestChangesReportContext checks that a change in an implicitly selected context prints the context's name, once per script.
-func TestChangesTellTheContext(t *testing.T) {
+func TestChangesReportContext(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	current := connect.Context{Name: "prod", Current: true}
 	for _, c := range []struct {

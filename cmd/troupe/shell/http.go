@@ -9,7 +9,7 @@ import (
 
 // httpProbeDelay is how long the shell waits for a server's reply before it checks whether the port speaks HTTP. An HTTP server keeps
 // waiting for the rest of what it takes to be a request, whereas a client port replies immediately.
-const silence = 500 * time.Millisecond
+const httpProbeDelay = 500 * time.Millisecond
 
 // allSpeakHTTP reports whether every server responds to an HTTP request.
 func allSpeakHTTP(ctx context.Context, servers []string) bool {
@@ -22,7 +22,7 @@ func allSpeakHTTP(ctx context.Context, servers []string) bool {
 }
 
 func speaksHTTP(ctx context.Context, address string) bool {
-	ctx, cancel := context.WithTimeout(ctx, 4*silence)
+	ctx, cancel := context.WithTimeout(ctx, 4*httpProbeDelay)
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 // TestUntrustedTextOnTerminal checks that node contents cannot control a terminal, reach pipes unchanged, and never split a path across
 // lines. The script starts with a byte order mark, as Windows editors write it.
-func TestOthersTextOnTerminal(t *testing.T) {
+func TestUntrustedTextOnTerminal(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	script := "\ufeffcreate /a\u202e\u2028b 'user\x1b[2K\u009b1Aok\r\x07'\n" + "get /a\u202e\u2028b\n" + "ls -R /a\u202e\u2028b\n" +
 		"ls -w /\n" + "get /nothing\u202e\n" + "delete /a\u202e\u2028b\n"

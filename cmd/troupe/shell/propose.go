@@ -17,16 +17,16 @@ import (
 
 const (
 	// completionTimeout limits how long completion waits for the server, because the user is waiting too.
-	completeWait = time.Second
+	completionTimeout = time.Second
 	// maxProposals is the maximum number of children offered as completions, so that a huge child list is never fetched in full.
-	mostProposed = 100
+	maxProposals = 100
 )
 
 // proposal is a completion candidate.
 type proposal struct {
-	text   string
-	about  string
-	goesOn bool // the word can continue: the node has children, or the file is a directory
+	text    string
+	about   string
+	partial bool // the word can continue: the node has children, or the file is a directory
 }
 
 // proposals holds the candidates that match a prefix.
@@ -121,7 +121,7 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	if c == nil || !c.State().Connected() || !messages.ValidPath(parent) {
 		return p
 	}
-	page, err := c.ChildrenPage(ctx, parent, client.PageOptions{Prefix: prefix, Limit: mostProposed})
+	page, err := c.ChildrenPage(ctx, parent, client.PageOptions{Prefix: prefix, Limit: maxProposals})
 	if err != nil {
 		return p
 	}
@@ -132,7 +132,7 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 			messages.Printable(parent), page.Parent.NumChildren)
 	}
 	for _, child := range children {
-		p.list = append(p.list, proposal{text: typed + child.Name, goesOn: child.Stat.NumChildren > 0})
+		p.list = append(p.list, proposal{text: typed + child.Name, partial: child.Stat.NumChildren > 0})
 	}
 	return p
 }
@@ -143,7 +143,7 @@ func outliers(ctx context.Context, c *client.Client, parent, prefix string, page
 	if len(page) == 0 {
 		return nil
 	}
-	common := commonStart(page[0].Name, page[len(page)-1].Name)
+	common := commonPrefix(page[0].Name, page[len(page)-1].Name)
 	for len(common) > len(prefix) {
 		const last = "\U0010ffff" // not valid in names, so it sorts after every name with this prefix
 		behind, err := c.ChildrenPage(ctx, parent, client.PageOptions{Prefix: prefix, After: common + last, Limit: 1})
@@ -151,12 +151,12 @@ func outliers(ctx context.Context, c *client.Client, parent, prefix string, page
 			break
 		}
 		found = append(found, behind.Children[0])
-		common = commonStart(common, behind.Children[0].Name)
+		common = commonPrefix(common, behind.Children[0].Name)
 	}
 	return found
 }
 
-func commonStart(a, b string) string {
+func commonPrefix(a, b string) string {
 	i := 0
 	for i < len(a) && i < len(b) && a[i] == b[i] {
 		i++
@@ -166,18 +166,18 @@ func commonStart(a, b string) string {
 
 // files returns the entries of a local directory. sign is prepended to each name.
 func files(sign, word string) (p proposals) {
-	folder, begun := filepath.Split(word)
-	entries, err := os.ReadDir(cmp.Or(folder, "."))
+	dir, prefix := filepath.Split(word)
+	entries, err := os.ReadDir(cmp.Or(dir, "."))
 	if err != nil {
 		return p
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(begun, ".") {
+		if strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(prefix, ".") {
 			continue
 		}
-		one := proposal{text: sign + folder + e.Name()}
-		if info, err := os.Stat(filepath.Join(folder, e.Name())); err == nil && info.IsDir() {
-			one.text, one.goesOn = one.text+string(filepath.Separator), true
+		one := proposal{text: sign + dir + e.Name()}
+		if info, err := os.Stat(filepath.Join(dir, e.Name())); err == nil && info.IsDir() {
+			one.text, one.partial = one.text+string(filepath.Separator), true
 		}
 		p.list = append(p.list, one)
 	}
@@ -192,31 +192,31 @@ type Proposal struct {
 
 const (
 	// completionSessionTimeout is the timeout of a completion session, in case its close request does not reach the server.
-	briefSession = 4 * time.Second
+	completionSessionTimeout = 4 * time.Second
 	// completionCloseTimeout limits how long closing that session may take.
-	briefClose = 500 * time.Millisecond
+	completionCloseTimeout = 500 * time.Millisecond
 	// completionMaxReply is the maximum reply size for completion, in bytes. A server without paging sends all names at once.
-	briefReply = 8 << 20
+	completionMaxReply = 8 << 20
 )
 
 // Propose returns the completions of the last word of a `troupe cli` command line. Paths come from the server, if it replies in time.
 // Errors are ignored. more is a sentence about omitted candidates.
 func Propose(ctx context.Context, o Options, arguments []string, word string) (list []Proposal, more string) {
-	ctx, cancel := context.WithTimeout(ctx, completeWait)
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	s, words := New(o), commands.Words(arguments)
 	if name, _ := commands.SplitPlace(word); name == "" && s.wantsPath(words, word) {
-		if s.client = connectBriefly(ctx, o); s.client == nil {
+		if s.client = connectForCompletion(ctx, o); s.client == nil {
 			return nil, ""
 		}
-		defer endBriefly(s.client)
+		defer closeCompletionSession(s.client)
 	}
 	found := s.propose(ctx, words, word)
-	if len(found.list) == 1 && found.list[0].text == word && found.list[0].goesOn && s.wantsPath(words, word) {
+	if len(found.list) == 1 && found.list[0].text == word && found.list[0].partial && s.wantsPath(words, word) {
 		found = s.propose(ctx, words, word+"/") // a second Tab descends into the node
 	}
 	for _, p := range found.list {
-		list = append(list, Proposal{p.text, p.about, p.goesOn})
+		list = append(list, Proposal{p.text, p.about, p.partial})
 	}
 	return list, found.more
 }
@@ -229,13 +229,14 @@ func (s *Shell) wantsPath(words []commands.Word, word string) bool {
 	return cmd != nil && commands.IsPath(cmd.Next(words[1:]), word)
 }
 
-func connectBriefly(ctx context.Context, o Options) *client.Client {
+func connectForCompletion(ctx context.Context, o Options) *client.Client {
 	servers, chroot, err := client.ParseServers(o.Servers)
 	if err != nil {
 		return nil
 	}
 	c, err := client.Connect(ctx, client.Options{
-		Servers: servers, Chroot: chroot, Timeout: briefSession, ReadOnly: true, Auth: o.Auth, TLS: o.TLS, SASL: o.SASL, MaxReply: briefReply,
+		Servers: servers, Chroot: chroot, Timeout: completionSessionTimeout, ReadOnly: true, Auth: o.Auth, TLS: o.TLS, SASL: o.SASL,
+		MaxReply: completionMaxReply,
 	})
 	if err != nil {
 		return nil
@@ -243,8 +244,8 @@ func connectBriefly(ctx context.Context, o Options) *client.Client {
 	return c
 }
 
-func endBriefly(c *client.Client) {
-	ctx, cancel := context.WithTimeout(context.Background(), briefClose)
+func closeCompletionSession(c *client.Client) {
+	ctx, cancel := context.WithTimeout(context.Background(), completionCloseTimeout)
 	defer cancel()
 	_ = c.CloseSession(ctx) // otherwise the session expires
 }

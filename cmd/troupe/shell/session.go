@@ -43,7 +43,7 @@ func (s *Shell) open(ctx context.Context, servers []string, chroot string, auth 
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	suspicion := time.AfterFunc(silence, func() {
+	suspicion := time.AfterFunc(httpProbeDelay, func() {
 		if s.opts.TLS == nil && allSpeakHTTP(ctx, servers) {
 			stop(client.ErrHTTP)
 		}

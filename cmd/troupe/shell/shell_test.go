@@ -128,7 +128,7 @@ func TestQuietPrintsNamesAlone(t *testing.T) {
 }
 
 // TestListContinuesPastUnreadable checks that ls -R prints the readable nodes, reports the others, and fails.
-func TestListGoesOnPastUnreadable(t *testing.T) {
+func TestListContinuesPastUnreadable(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	for _, line := range []string{"create /a", "create /a/closed x digest:ann:x=:r", "create /a/open", "create /a/open/below"} {
 		single(t, Options{Servers: addr}, strings.Fields(line)...)
@@ -170,7 +170,7 @@ func TestVerbsThatNeedNoServer(t *testing.T) {
 }
 
 // TestDetectsHTTPPort checks that the shell recognizes a port that waits for the rest of an HTTP request.
-func TestPortOfHTTP(t *testing.T) {
+func TestDetectsHTTPPort(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	code, out := single(t, Options{Servers: server.Listener.Addr().String()}, "ls", "/")

@@ -47,7 +47,8 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 		if err := list.End(); err != nil {
 			return err
 		}
-		return env.tell(fmt.Sprintf("nothing was changed; would change %d of %s", r.Nodes-r.Same+r.Denied, counted(r.Nodes+r.Denied, "node")))
+		total := r.Nodes + r.Denied
+		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, counted(total, "node")))
 	}
 	nodes := int(r.Nodes + r.Denied)
 	if out {
@@ -62,7 +63,7 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 func (env *Env) applyACL(
 	ctx context.Context, a Arguments, r *subtree.Rights, acl []messages.ACL, version int32, progress *terminal.Progress,
 ) error {
-	left, list := named{env: env}, env.List()
+	left, list := nodeReporter{env: env}, env.List()
 	var lost error
 	o := subtree.ACLOptions{
 		Version: version, Left: left.left, Progress: func(done, of int) { progress.Show("%d of %d nodes done", done, of) },

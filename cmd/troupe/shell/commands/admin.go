@@ -25,9 +25,9 @@ const (
 	DefaultAdmin     = "127.0.0.1:" + defaultAdminPort
 	defaultAdminPort = "8080"
 
-	adminPatience    = 30 * time.Second // a leadership transfer can take a while
-	adminSearch      = 3 * time.Second  // per server, when several candidates are probed
-	adminAnswerLimit = 1 << 20
+	adminTimeout      = 30 * time.Second // a leadership transfer can take a while
+	adminProbeTimeout = 3 * time.Second  // per server, when several candidates are probed
+	maxAdminResponse  = 1 << 20
 )
 
 // errNoAdmin indicates that the server's admin server was not found at the expected address.
@@ -65,7 +65,7 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	for _, server := range servers {
 		found, err := env.adminOf(ctx, server)
 		if err == nil && leads {
-			err = found.leads(ctx)
+			err = found.checkLeader(ctx)
 		}
 		if err == nil {
 			return found, nil
@@ -89,9 +89,9 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	var conf struct {
 		ClientPort int `json:"client_port"`
 	}
-	asking, cancel := context.WithTimeout(ctx, adminSearch)
+	probeCtx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
 	defer cancel()
-	if err := found.ask(asking, http.MethodGet, "configuration", nil, &conf); err != nil {
+	if err := found.ask(probeCtx, http.MethodGet, "configuration", nil, &conf); err != nil {
 		return admin{}, err
 	}
 	if strconv.Itoa(conf.ClientPort) != port && env.Secure {
@@ -105,7 +105,7 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	return found, nil
 }
 
-func (a admin) leads(ctx context.Context) error {
+func (a admin) checkLeader(ctx context.Context) error {
 	var answer leaderAnswer
 	if err := a.ask(ctx, http.MethodGet, "leader", nil, &answer); err != nil {
 		return err
@@ -118,7 +118,7 @@ func (a admin) leads(ctx context.Context) error {
 
 // ask runs an admin command and decodes the response into answer. If the response contains an error, ask returns it.
 func (a admin) ask(ctx context.Context, method, name string, arguments url.Values, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, adminPatience)
+	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	target := a.base + "/" + name
 	if len(arguments) > 0 {
@@ -137,7 +137,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 		return fmt.Errorf("%w at %s: %w", errNoAdmin, a.base, err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, adminAnswerLimit))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxAdminResponse))
 	if err != nil {
 		return fmt.Errorf("read the response from %s: %w", target, err)
 	}

@@ -39,8 +39,8 @@ func TestCommandsAreDescribed(t *testing.T) {
 	}
 }
 
-// TestPathsAtPlace checks that relative paths are resolved against the current node, in any argument position.
-func TestPathsAtPlace(t *testing.T) {
+// TestRelativePaths checks that relative paths are resolved against the current node, in any argument position.
+func TestRelativePaths(t *testing.T) {
 	for line, want := range map[string]string{
 		"get x": "/a/b/x", "get -s x/y": "/a/b/x/y", "get /x": "/x", "get .": "/a/b", "get ..": "/a", "get ../../..": "/",
 		"get ./c:/d":  "/a/b/c:/d",

@@ -56,7 +56,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	if err := checkCopy(ctx, from, to, a.has("skip")); err != nil {
 		return err
 	}
-	denied := named{env: env}
+	denied := nodeReporter{env: env}
 	reading, named := from, false
 	reading.Denied = func(path string) {
 		if !named { // the source is read twice
@@ -114,10 +114,10 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	}
 	source, place := t.a.rest[0], t.place
 	if t.a.has("dry-run") {
-		return env.tell(fmt.Sprintf("then delete %s%s", source, held))
+		return env.printNote(fmt.Sprintf("then delete %s%s", source, held))
 	}
 	doing := fmt.Sprintf("move %s from %s to %s%s", counted(p.Added+p.Same+p.Changed, "node"), source, place, held)
-	change := Change{Place: source, Doing: doing, Nodes: askedFor(p.Added, p.Ephemerals), Deletes: true, Forced: t.a.has("f")}
+	change := Change{Place: source, Doing: doing, Nodes: consentCount(p.Added, p.Ephemerals), Deletes: true, Forced: t.a.has("f")}
 	if err := env.Consent(change); err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	if _, err := t.apply(ctx, p); err != nil {
 		return fmt.Errorf("%w; %s is unchanged. Repeat the command with -skip to resume", err, source)
 	}
-	changed := named{env: env}
+	changed := nodeReporter{env: env}
 	d, err := p.DeleteMoved(ctx, from, changed.left, func(d subtree.Deletion) {
 		t.progress.Show("%d of %d nodes deleted", d.Deleted, d.Nodes)
 	})

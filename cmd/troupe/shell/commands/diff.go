@@ -111,7 +111,7 @@ func (env *Env) readValue(ctx context.Context, a Arguments, i int) (value, error
 type difference struct {
 	nameA, nameB string
 	a, b         value
-	meaning      bool // compare JSON semantically
+	semantic     bool // compare JSON semantically
 }
 
 func (d *difference) same() bool {
@@ -124,11 +124,11 @@ func (d *difference) same() bool {
 
 // documents returns both values as canonical JSON. ok is false unless semantic comparison is on and both are JSON.
 func (d *difference) documents() (a, b string, ok bool) {
-	if !d.meaning {
+	if !d.semantic {
 		return "", "", false
 	}
-	a, okA := sameForm(d.a)
-	b, okB := sameForm(d.b)
+	a, okA := canonicalJSON(d.a)
+	b, okB := canonicalJSON(d.b)
 	return a, b, okA && okB
 }
 

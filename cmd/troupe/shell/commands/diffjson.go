@@ -10,7 +10,7 @@ import (
 
 // canonicalJSON formats JSON so that equivalent documents are identical: sorted keys, one value per line, and numbers without
 // insignificant zeros.
-func sameForm(data []byte) (string, bool) {
+func canonicalJSON(data []byte) (string, bool) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
 	var v any

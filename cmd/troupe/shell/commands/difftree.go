@@ -51,7 +51,7 @@ func (s *side) place(path string) string {
 }
 
 // nodeFingerprint is the information kept about each node of side a.
-type known struct {
+type nodeFingerprint struct {
 	sum  [sha256.Size]byte // hash of the data, or of its canonical JSON
 	acl  [sha256.Size]byte
 	data value // with -u
@@ -59,10 +59,10 @@ type known struct {
 
 // comparison finds the differences between two subtrees. It keeps a hash of each node of the first.
 type comparison struct {
-	values, meaning, acl bool
-	nodes                map[string]known
-	found                map[string]int
-	different            []different
+	values, semantic, acl bool
+	nodes                 map[string]nodeFingerprint
+	found                 map[string]int
+	different             []different
 }
 
 // different is a node that differs between the two sides.
@@ -84,7 +84,7 @@ func (env *Env) diffTrees(ctx context.Context, a Arguments) error {
 		}
 		defer end()
 	}
-	c := &comparison{values: a.has("u"), meaning: a.has("j"), acl: a.has("acl"), nodes: map[string]known{}, found: map[string]int{}}
+	c := &comparison{values: a.has("u"), semantic: a.has("j"), acl: a.has("acl"), nodes: map[string]nodeFingerprint{}, found: map[string]int{}}
 	list := env.List()
 	err := env.page(func(p *page) error {
 		failed := c.run(ctx, &sides[0], &sides[1])
@@ -92,7 +92,7 @@ func (env *Env) diffTrees(ctx context.Context, a Arguments) error {
 			return failed
 		}
 		if s.progress.Done(); p.terminal { // a pager may be using the screen
-			s.hush()
+			s.mute()
 		}
 		slices.SortFunc(c.different, func(a, b different) int { return strings.Compare(a.path, b.path) })
 		for _, d := range c.different {
@@ -104,10 +104,10 @@ func (env *Env) diffTrees(ctx context.Context, a Arguments) error {
 		}
 		return failed
 	})
-	return c.verdict(ctx, s, errors.Join(err, list.End()))
+	return c.finish(ctx, s, errors.Join(err, list.End()))
 }
 
-func (c *comparison) verdict(ctx context.Context, s *survey, err error) error {
+func (c *comparison) finish(ctx context.Context, s *survey, err error) error {
 	sum := func() string {
 		return fmt.Sprintf("%d %s, %d %s, %d %s", c.found[differs], differs, c.found[onlyB], onlyB, c.found[onlyA], onlyA)
 	}
@@ -146,7 +146,7 @@ func (env *Env) openSide(ctx context.Context, text string, s *survey, seen *int,
 func (c *comparison) run(ctx context.Context, a, b *side) error {
 	err := a.source.Nodes(ctx, func(n *subtree.Node) error {
 		if !n.Owner.IsEphemeral() {
-			c.nodes[n.Path] = c.know(n)
+			c.nodes[n.Path] = c.fingerprint(n)
 		}
 		return nil
 	})
@@ -159,7 +159,7 @@ func (c *comparison) run(ctx context.Context, a, b *side) error {
 		if n.Owner.IsEphemeral() {
 			return nil
 		}
-		now := c.know(n)
+		now := c.fingerprint(n)
 		switch {
 		case !there:
 			c.add(onlyB, n.Path, nil, &now, a, b)
@@ -177,13 +177,13 @@ func (c *comparison) run(ctx context.Context, a, b *side) error {
 	return nil
 }
 
-func (c *comparison) know(n *subtree.Node) known {
-	k := known{sum: sha256.Sum256(append([]byte{1}, n.Data...))}
+func (c *comparison) fingerprint(n *subtree.Node) nodeFingerprint {
+	k := nodeFingerprint{sum: sha256.Sum256(append([]byte{1}, n.Data...))}
 	if n.Data == nil {
 		k.sum = sha256.Sum256(nil) // null data differs from empty data
 	}
-	if c.meaning {
-		if text, ok := sameForm(n.Data); ok {
+	if c.semantic {
+		if text, ok := canonicalJSON(n.Data); ok {
 			k.sum = sha256.Sum256([]byte(text))
 		}
 	}
@@ -197,7 +197,7 @@ func (c *comparison) know(n *subtree.Node) known {
 }
 
 // add records a difference. was or now is nil if the node is missing on that side.
-func (c *comparison) add(change, path string, was, now *known, a, b *side) {
+func (c *comparison) add(change, path string, was, now *nodeFingerprint, a, b *side) {
 	c.found[change]++
 	d := different{path: path, differentJSON: differentJSON{Change: change, Path: a.place(path)}}
 	if was == nil {
@@ -205,7 +205,7 @@ func (c *comparison) add(change, path string, was, now *known, a, b *side) {
 	}
 	d.ACL = was != nil && now != nil && was.acl != now.acl
 	if c.values {
-		d.values = &difference{nameA: os.DevNull, nameB: os.DevNull, meaning: c.meaning}
+		d.values = &difference{nameA: os.DevNull, nameB: os.DevNull, semantic: c.semantic}
 		if was != nil {
 			d.values.nameA, d.values.a, d.A = a.place(path), was.data, was.data.document()
 		}

@@ -72,7 +72,7 @@ const (
 	// duListed is how many subtrees are fetched as candidates for display. A subtree that has grown a lot is large, so it is among them.
 	duListed = 1000
 	// duDominantShare is the share of a subtree's bytes above which a single descendant is shown instead of the subtree.
-	duMostShare = 0.9
+	duDominantShare = 0.9
 )
 
 func runDu(ctx context.Context, env *Env, a Arguments) error {
@@ -100,7 +100,7 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 	}
 	r := duJSON{usageJSON: newUsageJSON(report.Total), Denied: report.Denied, Largest: []usageJSON{}, Widest: []usageJSON{}}
 	for _, u := range report.Largest {
-		if depth > 0 || !passedOn(u, report.Largest) {
+		if depth > 0 || !dominatedByDescendant(u, report.Largest) {
 			r.Largest = append(r.Largest, newUsageJSON(u))
 		}
 	}
@@ -128,9 +128,9 @@ func newUsageJSON(u client.Usage) usageJSON {
 }
 
 // dominatedByDescendant reports whether most of u's bytes are in one of its subtrees that is also in the list.
-func passedOn(u client.Usage, list []client.Usage) bool {
+func dominatedByDescendant(u client.Usage, list []client.Usage) bool {
 	return slices.ContainsFunc(list, func(other client.Usage) bool {
-		return other.Children > 0 && strings.HasPrefix(other.Path, u.Path+"/") && float64(other.Bytes) > duMostShare*float64(u.Bytes)
+		return other.Children > 0 && strings.HasPrefix(other.Path, u.Path+"/") && float64(other.Bytes) > duDominantShare*float64(u.Bytes)
 	})
 }
 
@@ -224,9 +224,9 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 }
 
 // number returns the value of an option that must be a positive integer, or fallback if it is not set.
-func (a Arguments) number(name string, usual int) (int, error) {
+func (a Arguments) number(name string, fallback int) (int, error) {
 	if !a.has(name) {
-		return usual, nil
+		return fallback, nil
 	}
 	n, err := strconv.Atoi(a.value(name))
 	if err != nil || n < 1 {

@@ -52,11 +52,11 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtree.Exported, error) {
 	progress := terminal.NewProgress(env.Progress)
 	defer progress.Done()
-	denied := named{env: env}
+	denied := nodeReporter{env: env}
 	p.Denied = denied.denied
 	p.Progress = func(seen int) { progress.Show("%d nodes saved", seen) }
 	var r subtree.Exported
-	err := writeWhole(file, env.Out, func(w io.Writer) (err error) {
+	err := writeAtomically(file, env.Out, func(w io.Writer) (err error) {
 		r, err = subtree.Export(ctx, p, w)
 		return err
 	})
@@ -70,7 +70,7 @@ func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtr
 
 // writeAtomically calls f to write a temporary file, and renames the file to name only on success. The file is readable only by its
 // owner, because values may contain secrets.
-func writeWhole(name string, out io.Writer, f func(io.Writer) error) error {
+func writeAtomically(name string, out io.Writer, f func(io.Writer) error) error {
 	if name == "" {
 		return f(out)
 	}

@@ -65,7 +65,7 @@ func runFind(ctx context.Context, env *Env, a Arguments) error {
 	s := env.survey("nodes scanned", func() error { return errors.Join(list.Tick(), env.Flush()) })
 	defer s.done()
 	err = c.Walk(ctx, root, s.options(client.WalkOptions{Find: wanted.Find}), func(n *client.Walked) error {
-		fits, err := wanted.fits(root, n)
+		fits, err := wanted.matches(root, n)
 		if err != nil || !fits {
 			return err
 		}
@@ -91,22 +91,22 @@ func runFind(ctx context.Context, env *Env, a Arguments) error {
 type survey struct {
 	env      *Env
 	progress *terminal.Progress
-	what     string // such as "nodes scanned"
+	label    string // such as "nodes scanned"
 	show     func() error
 	shown    time.Time
 	lost     error
 	pending  bool // there are results that show has not flushed yet
 	seen     int
 	denied   deniedPaths
-	hushed   bool
+	muted    bool
 }
 
 // flushInterval is how often streamed results are flushed, unless the buffer fills up sooner.
-const showEvery = 200 * time.Millisecond
+const flushInterval = 200 * time.Millisecond
 
 // survey starts a survey. If show is not nil, it is called periodically to flush the results so far.
-func (env *Env) survey(what string, show func() error) *survey {
-	return &survey{env: env, progress: terminal.NewProgress(env.Progress), what: what, show: show}
+func (env *Env) survey(label string, show func() error) *survey {
+	return &survey{env: env, progress: terminal.NewProgress(env.Progress), label: label, show: show}
 }
 
 // options returns o with callbacks that report to the survey.
@@ -123,14 +123,14 @@ func (s *survey) result() error {
 }
 
 // mute stops progress output and warnings, so that only results reach the screen. Problems are then reported by end.
-func (s *survey) hush() {
+func (s *survey) mute() {
 	s.progress.Done()
-	s.progress, s.hushed = terminal.NewProgress(nil), true
+	s.progress, s.muted = terminal.NewProgress(nil), true
 }
 
 // deny warns about a node that cannot be read. Beyond maxDeniedShown nodes, end reports only their number.
 func (s *survey) deny(path string) {
-	if s.denied.add(path); len(s.denied.paths) <= deniedShown && !s.hushed {
+	if s.denied.add(path); len(s.denied.paths) <= maxDeniedShown && !s.muted {
 		s.progress.Done()
 		s.env.warn(pathMessages[messages.ErrNoAuth] + path)
 	}
@@ -138,13 +138,13 @@ func (s *survey) deny(path string) {
 
 func (s *survey) step(seen int) {
 	s.seen = seen
-	if now := time.Now(); s.pending && s.show != nil && now.Sub(s.shown) >= showEvery {
+	if now := time.Now(); s.pending && s.show != nil && now.Sub(s.shown) >= flushInterval {
 		s.shown, s.pending = now, false
 		if err := s.show(); err != nil {
 			s.lost = fmt.Errorf("cannot write the results: %w", err)
 		}
 	}
-	s.progress.Show("%d %s", seen, s.what)
+	s.progress.Show("%d %s", seen, s.label)
 }
 
 func (s *survey) done() { s.progress.Done() }
@@ -153,12 +153,12 @@ func (s *survey) done() { s.progress.Done() }
 // result describes the partial results.
 func (s *survey) end(ctx context.Context, err error, result func() string) error {
 	s.progress.Done()
-	switch left := len(s.denied.paths) - deniedShown; {
+	switch left := len(s.denied.paths) - maxDeniedShown; {
 	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("Interrupted: %d %s, %s", s.seen, s.what, result())
+		return fmt.Errorf("Interrupted: %d %s, %s", s.seen, s.label, result())
 	case err != nil:
 		return err
-	case s.hushed:
+	case s.muted:
 		return s.denied.err()
 	case left > 0:
 		return fmt.Errorf("and %d more", left)

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestAdminIsThatOfTheNamedServer checks that without --admin the hosts of --server are probed, and that no command is sent to the
+// TestFindAdminMatchesServer checks that without --admin the hosts of --server are probed, and that no command is sent to the
 // admin server of another server on the same host.
-func TestAdminIsThatOfTheNamedServer(t *testing.T) {
+func TestFindAdminMatchesServer(t *testing.T) {
 	asked := ""
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked += r.URL.Path + " "

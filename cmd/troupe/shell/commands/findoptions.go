@@ -17,9 +17,9 @@ import (
 // search holds the criteria of find: those that the server evaluates, and those that are checked locally.
 type search struct {
 	client.Find
-	least, most int      // bounds on the value size
-	types       []string // nil matches any type
-	depth       int      // maximum depth below the root; -1 means unlimited
+	minBytes, maxBytes int      // bounds on the value size
+	types              []string // nil matches any type
+	depth              int      // maximum depth below the root; -1 means unlimited
 }
 
 // Node types.
@@ -46,12 +46,12 @@ func typeOf(n *client.Walked) string {
 }
 
 // matches checks the criteria that the server does not evaluate.
-func (s *search) fits(root string, n *client.Walked) (bool, error) {
+func (s *search) matches(root string, n *client.Walked) (bool, error) {
 	if n.Creates < 0 && (slices.Contains(s.types, typeContainer) || slices.Contains(s.types, typeTTL)) {
 		return false, errors.New("this server does not identify container and TTL nodes: -type must be persistent or ephemeral")
 	}
 	bytes := int(n.Stat.DataLength)
-	return bytes >= s.least && bytes <= s.most && (s.types == nil || slices.Contains(s.types, typeOf(n))) &&
+	return bytes >= s.minBytes && bytes <= s.maxBytes && (s.types == nil || slices.Contains(s.types, typeOf(n))) &&
 		(s.depth < 0 || depthBelow(root, n.Path) <= s.depth), nil
 }
 
@@ -64,7 +64,7 @@ func depthBelow(root, node string) int {
 }
 
 func readSearch(a Arguments, now time.Time) (*search, error) {
-	s := &search{most: math.MaxInt32, depth: -1}
+	s := &search{maxBytes: math.MaxInt32, depth: -1}
 	for _, o := range []struct {
 		name string
 		read func(text string) error
@@ -89,9 +89,9 @@ func readSearch(a Arguments, now time.Time) (*search, error) {
 		s.types = []string{typeEphemeral}
 	}
 	s.Ephemeral = len(s.types) == 1 && s.types[0] == typeEphemeral
-	s.LeastBytes = s.least
-	if s.most < math.MaxInt32 {
-		s.MostBytes = s.most // the server treats 0 as unset, so matches handles that case
+	s.LeastBytes = s.minBytes
+	if s.maxBytes < math.MaxInt32 {
+		s.MostBytes = s.maxBytes // the server treats 0 as unset, so matches handles that case
 	}
 	return s, nil
 }
@@ -125,7 +125,7 @@ func (s *search) readOwner(text string) (err error) {
 }
 
 // parseQuantity parses a number with an optional sign (+ for more, - for less) and a unit.
-func measure(text string, units map[string]int64) (sign byte, n, unit int64, err error) {
+func parseQuantity(text string, units map[string]int64) (sign byte, n, unit int64, err error) {
 	if text != "" && (text[0] == '+' || text[0] == '-') {
 		sign, text = text[0], text[1:]
 	}
@@ -142,17 +142,17 @@ var sizeUnits = map[string]int64{"": 1, "c": 1, "b": 1, "k": 1 << 10, "m": 1 << 
 
 // readSize parses a size. As in find(1), a size without a sign matches values that round up to it in the given unit.
 func (s *search) readSize(text string) error {
-	sign, n, unit, err := measure(text, sizeUnits)
+	sign, n, unit, err := parseQuantity(text, sizeUnits)
 	bytes := func(n int64) int { return int(min(n, math.MaxInt32)) }
 	switch {
 	case err != nil || sign == '-' && n == 0:
 		return errors.New("expected bytes or a number with k, M or G, optionally prefixed with + for larger or - for smaller, such as +10k")
 	case sign == '+':
-		s.least = max(s.least, bytes(n*unit+1))
+		s.minBytes = max(s.minBytes, bytes(n*unit+1))
 	case sign == '-':
-		s.most = min(s.most, bytes(n*unit-1))
+		s.maxBytes = min(s.maxBytes, bytes(n*unit-1))
 	default:
-		s.least, s.most = max(s.least, bytes((n-1)*unit+1)), min(s.most, bytes(n*unit))
+		s.minBytes, s.maxBytes = max(s.minBytes, bytes((n-1)*unit+1)), min(s.maxBytes, bytes(n*unit))
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ var ageUnits = map[string]int64{
 
 // readAge parses an age. As in find(1), an age without a sign matches at least n units and less than n+1.
 func (s *search) readAge(text string, now time.Time) error {
-	sign, n, unit, err := measure(text, ageUnits)
+	sign, n, unit, err := parseQuantity(text, ageUnits)
 	if err != nil || n*unit > now.UnixMilli() {
 		return errors.New("expected days or a number with s, m, h or d, optionally prefixed with - for newer or + for older, such as -1h or +7d")
 	}

@@ -57,7 +57,7 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil || a.has("dry-run") {
 		return err
 	}
-	if err := t.mayBegin(p); err != nil {
+	if err := t.checkConflicts(p); err != nil {
 		return err
 	}
 	if err := t.consent(p); err != nil {

@@ -94,7 +94,7 @@ func (env *Env) listBelow(ctx context.Context, path string, watch bool) error {
 }
 
 // maxDeniedShown is the maximum number of unreadable nodes that are listed by name.
-const deniedShown = 20
+const maxDeniedShown = 20
 
 // deniedPaths collects the nodes whose children could not be read for lack of permission. add is safe for concurrent use.
 type deniedPaths struct {
@@ -114,11 +114,11 @@ func (d *deniedPaths) err() error {
 		return nil
 	}
 	slices.Sort(d.paths)
-	lines := make([]string, 0, deniedShown+1)
-	for _, path := range d.paths[:min(len(d.paths), deniedShown)] {
+	lines := make([]string, 0, maxDeniedShown+1)
+	for _, path := range d.paths[:min(len(d.paths), maxDeniedShown)] {
 		lines = append(lines, pathMessages[messages.ErrNoAuth]+path)
 	}
-	if more := len(d.paths) - deniedShown; more > 0 {
+	if more := len(d.paths) - maxDeniedShown; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	return errors.New(strings.Join(lines, "\n"))

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestYAMLSaysWhatJSONSays checks that YAML output decodes to the same text as JSON output, for any node contents.
-func TestYAMLSaysWhatJSONSays(t *testing.T) {
+// TestYAMLMatchesJSON checks that YAML output decodes to the same text as JSON output, for any node contents.
+func TestYAMLMatchesJSON(t *testing.T) {
 	check := func(t interface{ Fatalf(string, ...any) }, text string) {
 		type document struct {
 			Text string            `json:"text"`

@@ -29,27 +29,27 @@ func counted(n int64, noun string) string {
 }
 
 // maxReported is the maximum number of nodes that are reported individually.
-const mostNamed = 20
+const maxReported = 20
 
 // nodeReporter warns about each node that has a problem, and counts those nodes.
-type named struct {
+type nodeReporter struct {
 	env   *Env
 	count int64
 }
 
-func (n *named) add(path, why string) {
-	if n.count++; n.count <= mostNamed {
+func (n *nodeReporter) add(path, why string) {
+	if n.count++; n.count <= maxReported {
 		n.env.warn(messages.OneLine(path) + ": " + why)
-	} else if n.count == mostNamed+1 {
+	} else if n.count == maxReported+1 {
 		n.env.warn("and others")
 	}
 }
 
 // denied reports a node that the user has no permission to read.
-func (n *named) denied(path string) { n.add(path, "cannot read this node or its descendants") }
+func (n *nodeReporter) denied(path string) { n.add(path, "cannot read this node or its descendants") }
 
 // left reports a node that was left unchanged.
-func (n *named) left(path string, err error) {
+func (n *nodeReporter) left(path string, err error) {
 	var code messages.ErrCode
 	switch {
 	case errors.Is(err, subtree.ErrSinceChanged):
@@ -68,7 +68,7 @@ func (n *named) left(path string, err error) {
 }
 
 // err returns an error if any node was reported, so that scripts can detect the problem.
-func (n *named) err(text string) error {
+func (n *nodeReporter) err(text string) error {
 	if n.count == 0 {
 		return nil
 	}
@@ -130,7 +130,7 @@ func describeMeasured(m *subtree.Measured) string {
 
 // consentCount returns the node count to pass to Consent. If sessions would lose ephemeral nodes, the count is raised so that the user
 // is always prompted.
-func askedFor(nodes, ephemerals int64) int {
+func consentCount(nodes, ephemerals int64) int {
 	if ephemerals > 0 {
 		nodes = max(nodes, manyNodes+1)
 	}

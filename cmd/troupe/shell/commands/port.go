@@ -12,11 +12,11 @@ import (
 )
 
 // maxPortResponse is the maximum response size that callPath reads, in bytes.
-const portAnswerLimit = 16 << 20
+const maxPortResponse = 16 << 20
 
 // callPath sends a request to an admin server route other than the admin commands. path starts with a slash.
-func (a admin) askPort(ctx context.Context, method, path string, parameters url.Values, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, adminPatience)
+func (a admin) callPath(ctx context.Context, method, path string, parameters url.Values, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	target, err := url.Parse(a.base)
 	if err != nil {
@@ -36,7 +36,7 @@ func (a admin) askPort(ctx context.Context, method, path string, parameters url.
 		return fmt.Errorf("%w at %s: %w", errNoAdmin, target.Host, err)
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, portAnswerLimit))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxPortResponse))
 	if err != nil {
 		return fmt.Errorf("read the response from %s: %w", target.Host, err)
 	}

@@ -66,7 +66,7 @@ func (env *Env) warnUnenforced(ctx context.Context) {
 	const key = "enforceQuota"
 	text := "hard limits are enforced only by servers that have " + key + "=true"
 	if env.Admin != "" {
-		ctx, cancel := context.WithTimeout(ctx, adminSearch)
+		ctx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
 		defer cancel()
 		settings := map[string]any{}
 		server, err := env.findAdmin(ctx, false)

@@ -17,26 +17,26 @@ import (
 )
 
 // cliHarness runs commands and captures their output.
-type hand struct {
+type cliHarness struct {
 	t   *testing.T
 	env *Env
 	out strings.Builder
 }
 
-func newHand(t *testing.T) *hand {
+func newCLIHarness(t *testing.T) *cliHarness {
 	t.Helper()
 	c, err := client.Connect(t.Context(), client.Options{Servers: []string{shelltest.StartServer(t)}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
-	h := &hand{t: t}
+	h := &cliHarness{t: t}
 	h.env = &Env{Client: c, Out: &h.out, Warn: func(text string) { fmt.Fprintln(&h.out, text) }}
 	return h
 }
 
 // expect runs a command and checks that its output or error contains want.
-func (h *hand) types(command, want string) {
+func (h *cliHarness) expect(command, want string) {
 	h.t.Helper()
 	h.out.Reset()
 	err := run(h.t.Context(), h.env, command)
@@ -51,62 +51,62 @@ func (h *hand) types(command, want string) {
 
 // TestExportAndImport restores deleted nodes from a file and from a pipe, and checks the handling of nodes that differ.
 func TestExportAndImport(t *testing.T) {
-	h, file := newHand(t), filepath.Join(t.TempDir(), "a.jsonl")
+	h, file := newCLIHarness(t), filepath.Join(t.TempDir(), "a.jsonl")
 	for _, command := range []string{"create /a one", "create /a/b two", "create /a/secret three world:anyone:cdwa", "create /ab"} {
-		h.types(command, "Created")
+		h.expect(command, "Created")
 	}
-	h.types("export /a "+file, "error: 1 node could not be read")
-	h.types("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node cannot be read")
-	h.types("setAcl /a/secret world:anyone:cdrwa", "")
-	h.types("import -overwrite -delete "+file+" /a", "not all nodes could be read when it was saved")
-	h.types("get /a/secret", "three")
-	h.types("delete -r -export "+file+" /a", "3 nodes deleted")
-	h.types("import "+file+" /a", "3 added")
-	h.types("set /a/b new", "")
-	h.types("import "+file+" /a", "error: Nothing was changed: 1 node is already there and differs from the file, for example /a/b")
-	h.types("import -skip "+file+" /a", "nothing to do")
-	h.types("get /a/b", "new")
-	h.types("create /a/more", "")
-	h.types("import -overwrite -delete "+file+" /a", "1 changed, 1 deleted")
-	h.types("get /a/b", "two")
+	h.expect("export /a "+file, "error: 1 node could not be read")
+	h.expect("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node cannot be read")
+	h.expect("setAcl /a/secret world:anyone:cdrwa", "")
+	h.expect("import -overwrite -delete "+file+" /a", "not all nodes could be read when it was saved")
+	h.expect("get /a/secret", "three")
+	h.expect("delete -r -export "+file+" /a", "3 nodes deleted")
+	h.expect("import "+file+" /a", "3 added")
+	h.expect("set /a/b new", "")
+	h.expect("import "+file+" /a", "error: Nothing was changed: 1 node is already there and differs from the file, for example /a/b")
+	h.expect("import -skip "+file+" /a", "nothing to do")
+	h.expect("get /a/b", "new")
+	h.expect("create /a/more", "")
+	h.expect("import -overwrite -delete "+file+" /a", "1 changed, 1 deleted")
+	h.expect("get /a/b", "two")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h.env.In = strings.NewReader(string(text))
-	h.types("import - /ab/a", "3 added")
+	h.expect("import - /ab/a", "3 added")
 	cut := text[:len(text)-len("{\"nodes\":3}\n")]
 	h.env.In = strings.NewReader(string(cut))
-	h.types("import - /b", "error: standard input: the file is cut short")
-	h.types("export /ab -", `{"path":"a/secret","data":"three"`)
-	h.types("delete -r -export - /ab", "error: -export requires a file name")
-	h.types("ls /ab", "[a]")
+	h.expect("import - /b", "error: standard input: the file is cut short")
+	h.expect("export /ab -", `{"path":"a/secret","data":"three"`)
+	h.expect("delete -r -export - /ab", "error: -export requires a file name")
+	h.expect("ls /ab", "[a]")
 }
 
 // TestMoveOntoExistingNodes checks that move deletes nothing if target nodes differ, and does not suggest deleting nodes that existed
 // before.
-func TestMoveOntoOthers(t *testing.T) {
-	h := newHand(t)
+func TestMoveOntoExistingNodes(t *testing.T) {
+	h := newCLIHarness(t)
 	for _, command := range []string{"create /a", "create /a/x mine", "create /a/y", "create /b", "create /b/x theirs", "create /b/own"} {
-		h.types(command, "Created")
+		h.expect(command, "Created")
 	}
-	h.types("move -skip /a /b", "error: Nothing was moved: 1 node is already at /b and differs from the source, for example /b/x")
-	h.types("ls -R /b", "/b\n/b/own\n/b/x\n")
-	h.types("set /b/x mine", "")
-	h.types("move -skip /a /b", "3 nodes moved")
-	h.types("ls -R /b", "/b\n/b/own\n/b/x\n/b/y\n")
+	h.expect("move -skip /a /b", "error: Nothing was moved: 1 node is already at /b and differs from the source, for example /b/x")
+	h.expect("ls -R /b", "/b\n/b/own\n/b/x\n")
+	h.expect("set /b/x mine", "")
+	h.expect("move -skip /a /b", "3 nodes moved")
+	h.expect("ls -R /b", "/b\n/b/own\n/b/x\n/b/y\n")
 }
 
 // TestInterruptedExportLeavesNoPartialFile checks that an interrupted export keeps the previous file and leaves no other files.
-func TestExportLeavesNoHalf(t *testing.T) {
-	h, dir := newHand(t), t.TempDir()
+func TestInterruptedExportLeavesNoPartialFile(t *testing.T) {
+	h, dir := newCLIHarness(t), t.TempDir()
 	file := filepath.Join(dir, "a.jsonl")
 	if err := os.WriteFile(file, []byte("before"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	h.types("create /a", "")
+	h.expect("create /a", "")
 	ctx, stop := context.WithCancel(t.Context())
-	err := writeWhole(file, nil, func(w io.Writer) error {
+	err := writeAtomically(file, nil, func(w io.Writer) error {
 		stop()
 		_, err := subtree.Export(ctx, subtree.Place{Client: h.env.Client, Path: "/a"}, w)
 		return err
@@ -119,44 +119,44 @@ func TestExportLeavesNoHalf(t *testing.T) {
 
 // TestConfirmationPrompts checks that the user is prompted about live ephemeral nodes, however few, and that nothing changes without
 // confirmation.
-func TestQuestions(t *testing.T) {
-	h := newHand(t)
+func TestConfirmationPrompts(t *testing.T) {
+	h := newCLIHarness(t)
 	question, answer := "", false
 	h.env.Confirm = func(q string) bool {
 		question = q
 		return answer
 	}
 	for _, command := range []string{"create /a", "create /a/b", "create /c"} {
-		h.types(command, "Created")
+		h.expect(command, "Created")
 	}
-	h.types("copy /a /copy", "")
-	h.types("delete -r /copy", "2 nodes deleted")
+	h.expect("copy /a /copy", "")
+	h.expect("delete -r /copy", "2 nodes deleted")
 	if question != "" {
 		t.Fatalf("asked about two nodes: %s", question)
 	}
-	h.types("create -e /a/lock", "")
-	h.types("delete -r /a", "error: Nothing was changed")
+	h.expect("create -e /a/lock", "")
+	h.expect("delete -r /a", "error: Nothing was changed")
 	if want := "Delete 3 nodes with 0 B, including 1 live ephemeral of 1 session (/a/lock) at and below /a? (y/N) "; question != want {
 		t.Errorf("%s\nwant %s", question, want)
 	}
-	h.types("move /a /moved", "error: Nothing was changed")
+	h.expect("move /a /moved", "error: Nothing was changed")
 	if !strings.HasPrefix(question, "Move 2 nodes from /a to /moved, and delete 1 live ephemeral of 1 session (/a/lock)?") {
 		t.Error(question)
 	}
-	h.types("setAcl -R /a world:anyone:r", "error: Nothing was changed")
+	h.expect("setAcl -R /a world:anyone:r", "error: Nothing was changed")
 	if !strings.Contains(question, "lose the permission to change it again") {
 		t.Error(question)
 	}
-	h.types("ls /", "[a, c, zookeeper]")
+	h.expect("ls /", "[a, c, zookeeper]")
 	answer = true
-	h.types("move /a /moved", "3 nodes moved")
-	h.types("ls -R /moved", "/moved\n/moved/b\n")
+	h.expect("move /a /moved", "3 nodes moved")
+	h.expect("ls -R /moved", "/moved\n/moved/b\n")
 }
 
 // TestWatchesBeforeDeleting checks that a dry run queries the admin server for a node's watches, using the server-side path.
 func TestWatchesBeforeDeleting(t *testing.T) {
-	h := newHand(t)
-	h.types("create /a", "Created")
+	h := newCLIHarness(t)
+	h.expect("create /a", "Created")
 	answer := `{"watchers":[],"total":3,"missing":[]}`
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/watchers" && r.URL.Query().Get("path") == "/a" {
@@ -164,9 +164,9 @@ func TestWatchesBeforeDeleting(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	h.types("delete -r -dry-run /a", "watches are unknown")
+	h.expect("delete -r -dry-run /a", "watches are unknown")
 	h.env.Admin = server.Listener.Addr().String()
-	h.types("delete -r -dry-run /a", "3 watches on the node itself")
+	h.expect("delete -r -dry-run /a", "3 watches on the node itself")
 	answer = `{"watchers":[],"total":3,"missing":[{"member":2}]}`
-	h.types("delete -r -dry-run /a", "watches are unknown")
+	h.expect("delete -r -dry-run /a", "watches are unknown")
 }

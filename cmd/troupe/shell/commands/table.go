@@ -28,11 +28,11 @@ type table struct {
 }
 
 type column struct {
-	name    string
-	width   int
-	values  int  // the width of the widest value
-	numbers bool // the column is numeric and right-aligned
-	most    int  // the width at which values are truncated on a terminal; 0 means no limit
+	name     string
+	width    int
+	values   int  // the width of the widest value
+	numbers  bool // the column is numeric and right-aligned
+	maxWidth int  // the width at which values are truncated on a terminal; 0 means no limit
 }
 
 // rowsOf returns the table form of each document.
@@ -143,7 +143,7 @@ func fieldsOf(tree *yaml.Node, name string) []field {
 }
 
 // numberPattern matches a number with an optional sign and unit.
-var measured = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?[KMGT]?$`)
+var numberPattern = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?[KMGT]?$`)
 
 // cells returns a row's values by column name. Multiple values for one column are joined with commas.
 func cells(row *yaml.Node) (names []string, values map[string]string, numbers map[string]bool) {
@@ -159,14 +159,14 @@ func cells(row *yaml.Node) (names []string, values map[string]string, numbers ma
 			names = append(names, f.name)
 		}
 		values[f.name] = value
-		numbers[f.name] = f.value.Tag != "!!str" || measured.MatchString(value)
+		numbers[f.name] = f.value.Tag != "!!str" || numberPattern.MatchString(value)
 	}
 	return names, values, numbers
 }
 
 // newTable derives the column names and widths from the rows and fits them to termWidth. A termWidth of 0 means that the output is not
 // a terminal.
-func newTable(rows *yaml.Node, room int) *table {
+func newTable(rows *yaml.Node, termWidth int) *table {
 	t := &table{}
 	for _, row := range rows.Content {
 		names, _, _ := cells(row)
@@ -176,12 +176,12 @@ func newTable(rows *yaml.Node, room int) *table {
 			}
 		}
 	}
-	t.measure(rows, room)
+	t.measure(rows, termWidth)
 	return t
 }
 
 // measure widens the columns for additional rows, within termWidth.
-func (t *table) measure(rows *yaml.Node, room int) {
+func (t *table) measure(rows *yaml.Node, termWidth int) {
 	for _, row := range rows.Content {
 		_, values, numbers := cells(row)
 		for i := range t.columns {
@@ -192,19 +192,19 @@ func (t *table) measure(rows *yaml.Node, room int) {
 			c.numbers = c.numbers && (!ok || numbers[c.name] || value == emptyCell)
 		}
 	}
-	if room > 0 {
-		t.fit(room)
+	if termWidth > 0 {
+		t.fit(termWidth)
 	}
 }
 
 // fit narrows columns until the table fits or no column can shrink further. It first shortens headers that are wider than their values,
 // because a truncated session ID or address is useless, and then the widest column.
-func (t *table) fit(room int) {
+func (t *table) fit(termWidth int) {
 	total := -len(columnGap)
 	for _, c := range t.columns {
 		total += c.width + len(columnGap)
 	}
-	for ; total > room; total-- {
+	for ; total > termWidth; total-- {
 		widest, longest := &t.columns[0], &t.columns[0]
 		for i := range t.columns {
 			c := &t.columns[i]
@@ -223,7 +223,7 @@ func (t *table) fit(room int) {
 		widest.width--
 	}
 	for i := range t.columns {
-		t.columns[i].most = t.columns[i].width
+		t.columns[i].maxWidth = t.columns[i].width
 	}
 }
 
@@ -255,8 +255,8 @@ func (t *table) line(w io.Writer, values []string) {
 	var b strings.Builder
 	for i, c := range t.columns {
 		value := values[i]
-		if c.most > 0 {
-			value = runewidth.Truncate(value, c.most, "…")
+		if c.maxWidth > 0 {
+			value = runewidth.Truncate(value, c.maxWidth, "…")
 		}
 		space := strings.Repeat(" ", max(c.width-runewidth.StringWidth(value), 0))
 		if c.numbers {

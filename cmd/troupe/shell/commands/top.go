@@ -30,9 +30,9 @@ func topCommand() *Command {
 
 const (
 	// topInterval is the refresh interval. topFirstInterval is the delay before the first output, because rates need two samples.
-	topEvery, topFirst = 2 * time.Second, time.Second
-	topRows            = 20
-	eraseScreen        = "\x1b[H\x1b[2J"
+	topInterval, topFirstInterval = 2 * time.Second, time.Second
+	topRows                       = 20
+	eraseScreen                   = "\x1b[H\x1b[2J"
 )
 
 func runTop(ctx context.Context, env *Env, a Arguments) error {
@@ -46,12 +46,12 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	}
 	query := url.Values{"by": {a.value("by")}, "group": {a.value("group")}, "limit": {strconv.Itoa(n)}}
 	var first clients.List
-	if err := server.askPort(ctx, http.MethodGet, "/sessions", query, &first); err != nil {
+	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &first); err != nil {
 		return err
 	}
 	if env.Columns == 0 || env.Progress == nil || !env.Output.ForPeople() {
 		select {
-		case <-time.After(topFirst):
+		case <-time.After(topFirstInterval):
 			return env.showClients(ctx, server, query)
 		case <-ctx.Done():
 			return ctx.Err()
@@ -59,7 +59,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	}
 	keys, restore := terminal.Keys()
 	defer restore()
-	for wait := topFirst; !left(ctx, keys, wait); wait = topEvery {
+	for wait := topFirstInterval; !waitOrQuit(ctx, keys, wait); wait = topInterval {
 		fmt.Fprint(env.Progress, eraseScreen)
 		if err := env.showClients(ctx, server, query); err != nil && ctx.Err() == nil {
 			return err
@@ -72,7 +72,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 }
 
 // waitOrQuit waits until the next refresh is due and reports whether the user has quit.
-func left(ctx context.Context, keys io.Reader, wait time.Duration) bool {
+func waitOrQuit(ctx context.Context, keys io.Reader, wait time.Duration) bool {
 	soon, ok := keys.(interface{ ReadSoon(p []byte) (int, error) })
 	end := time.After(wait)
 	for key := make([]byte, 1); ; {
@@ -151,7 +151,7 @@ func latencyText(us int64) string {
 // showClients prints the clients that match a query.
 func (env *Env) showClients(ctx context.Context, server admin, query url.Values) error {
 	var l clientsJSON
-	if err := server.askPort(ctx, http.MethodGet, "/sessions", query, &l.List); err != nil {
+	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.List); err != nil {
 		return err
 	}
 	env.warnMissing(l.Missing)

@@ -75,11 +75,11 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 	if err := list.End(); err != nil {
 		return nil, err
 	}
-	return p, t.env.tell("nothing was changed; planned: " + t.describe(p))
+	return p, t.env.printNote("nothing was changed; planned: " + t.describe(p))
 }
 
 // printNote prints a line in text format. In other formats it becomes a warning, so that it does not mix with the results.
-func (env *Env) tell(text string) error {
+func (env *Env) printNote(text string) error {
 	if !env.Output.ForPeople() {
 		env.warn(text)
 		return nil
@@ -117,7 +117,7 @@ func (t *transfer) describe(p *subtree.Plan) string {
 const newCounters = "versions and times are reset, because only an administrator can preserve them"
 
 // checkConflicts returns an error if existing nodes differ and no option specifies how to handle them.
-func (t *transfer) mayBegin(p *subtree.Plan) error {
+func (t *transfer) checkConflicts(p *subtree.Plan) error {
 	if p.Changed == 0 || t.a.has("skip") || t.a.has("overwrite") {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (t *transfer) consent(p *subtree.Plan) error {
 func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied, error) {
 	added, changed, deleted := t.parts(p)
 	total := added + changed + deleted
-	left := named{env: t.env}
+	left := nodeReporter{env: t.env}
 	r, err := p.Apply(ctx, subtree.ApplyOptions{
 		Overwrite: t.a.has("overwrite"), Delete: t.a.has("delete"), Move: t.moves, Left: left.left,
 		Progress: func(r subtree.Applied) {

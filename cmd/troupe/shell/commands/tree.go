@@ -52,16 +52,16 @@ func (l leafJSON) Rows() any {
 
 // drawing holds the state of a tree while it is printed.
 type drawing struct {
-	ctx          context.Context
-	c            *client.Client
-	survey       *survey
-	depth, most  int // a depth of 0 means unlimited
-	sizes, marks bool
-	slots        chan struct{}
-	leaf         func(n *branch, indent, line string) error
-	rest         func(indent, line string) error // prints the placeholder line for omitted children
-	nodes        int
-	hidden       int // number of children omitted because of maxChildren
+	ctx                context.Context
+	c                  *client.Client
+	survey             *survey
+	depth, maxChildren int // a depth of 0 means unlimited
+	sizes, marks       bool
+	slots              chan struct{}
+	leaf               func(n *branch, indent, line string) error
+	rest               func(indent, line string) error // prints the placeholder line for omitted children
+	nodes              int
+	hidden             int // number of children omitted because of maxChildren
 }
 
 // branch is a node whose children, if it has any, are being fetched.
@@ -79,7 +79,7 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	most, err := a.number("n", treeChildren)
+	maxChildren, err := a.number("n", treeChildren)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,8 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 	s := env.survey("nodes", nil)
 	defer s.done()
 	d := &drawing{
-		ctx: ctx, c: c, survey: s, depth: depth, most: most, sizes: a.has("s"), marks: a.has("F"), slots: make(chan struct{}, treeAhead),
+		ctx: ctx, c: c, survey: s, depth: depth, maxChildren: maxChildren, sizes: a.has("s"), marks: a.has("F"),
+		slots: make(chan struct{}, treeAhead),
 	}
 	if !env.Output.ForPeople() {
 		list := env.List()
@@ -109,7 +110,7 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 		return s.end(ctx, errors.Join(err, list.End()), d.sum)
 	}
 	if env.Pager != nil { // keep progress and warnings off the screen
-		s.hush()
+		s.mute()
 	}
 	err = env.page(func(p *page) error {
 		d.rest = func(indent, line string) error {
@@ -137,12 +138,12 @@ func (d *drawing) draw(root string) error {
 		return err
 	}
 	n := &branch{path: root, name: root, stat: stat}
-	d.ask(n, 0)
+	d.prefetch(n, 0)
 	return d.visit(n, 0, "", "")
 }
 
 // prefetch starts reading a node's children, unless they will not be shown.
-func (d *drawing) ask(n *branch, level int) {
+func (d *drawing) prefetch(n *branch, level int) {
 	if n.stat.NumChildren == 0 || d.depth > 0 && level >= d.depth {
 		return
 	}
@@ -161,11 +162,11 @@ func (d *drawing) ask(n *branch, level int) {
 
 // read returns the first maxChildren children of a node, using several pages if necessary.
 func (d *drawing) read(path string) (*client.Page, error) {
-	page, err := d.c.ChildrenPage(d.ctx, path, client.PageOptions{Limit: min(d.most, client.MostPage)})
-	for err == nil && page.More && len(page.Children) < d.most {
+	page, err := d.c.ChildrenPage(d.ctx, path, client.PageOptions{Limit: min(d.maxChildren, client.MostPage)})
+	for err == nil && page.More && len(page.Children) < d.maxChildren {
 		var next *client.Page
 		next, err = d.c.ChildrenPage(d.ctx, path, client.PageOptions{
-			Limit: min(d.most-len(page.Children), client.MostPage), After: page.Children[len(page.Children)-1].Name,
+			Limit: min(d.maxChildren-len(page.Children), client.MostPage), After: page.Children[len(page.Children)-1].Name,
 		})
 		if err == nil {
 			next.Children = slices.Concat(page.Children, next.Children)
@@ -201,7 +202,7 @@ func (d *drawing) visit(n *branch, level int, first, rest string) error {
 		if child.Denied {
 			b.err = messages.ErrNoAuth
 		}
-		d.ask(b, level+1)
+		d.prefetch(b, level+1)
 		below = append(below, b)
 	}
 	left, why := max(int(n.page.Parent.NumChildren)-len(below), 0), " more"

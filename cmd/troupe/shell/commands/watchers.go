@@ -13,7 +13,7 @@ func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	if env.Admin == "" || name != "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, adminSearch)
+	ctx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
 	defer cancel()
 	server, err := env.findAdmin(ctx, false)
 	if err != nil {

@@ -45,7 +45,7 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 		return err
 	}
 	var l lineJSON
-	if err := server.askPort(ctx, http.MethodGet, "/locks", url.Values{"path": {env.serverPath(path)}}, &l.Line); err != nil {
+	if err := server.callPath(ctx, http.MethodGet, "/locks", url.Values{"path": {env.serverPath(path)}}, &l.Line); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	env.warnMissing(l.Missing)
@@ -134,7 +134,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		return env.endSession(ctx, server, id)
 	}
 	var s clients.Session
-	if err := server.askPort(ctx, http.MethodGet, "/sessions/"+url.PathEscape(id), nil, &s); err != nil {
+	if err := server.callPath(ctx, http.MethodGet, "/sessions/"+url.PathEscape(id), nil, &s); err != nil {
 		return err
 	}
 	env.warnMissing(s.Missing)
@@ -159,7 +159,7 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	at := "/sessions/" + url.PathEscape(id)
 	var l clients.Legacy
-	if err := server.askPort(ctx, http.MethodGet, at+"/legacy", nil, &l); err != nil {
+	if err := server.callPath(ctx, http.MethodGet, at+"/legacy", nil, &l); err != nil {
 		return err
 	}
 	env.warnMissing(l.Missing)
@@ -184,7 +184,7 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 		return connect.ErrUnchanged
 	}
 	var ended clients.Ended
-	if err := server.askPort(ctx, http.MethodPost, at+"/end", nil, &ended); err != nil {
+	if err := server.callPath(ctx, http.MethodPost, at+"/end", nil, &ended); err != nil {
 		return err
 	}
 	return env.Show(ended, func() { env.printf("session %v has ended\n", ended.Session) })

@@ -36,18 +36,18 @@ func TestWho(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	h := &hand{t: t}
+	h := &cliHarness{t: t}
 	answer, question := false, ""
 	h.env = &Env{
 		Out: &h.out, Admin: server.Listener.Addr().String(), Chroot: "/app", Warn: func(text string) { fmt.Fprintln(&h.out, text) },
 		Confirm: func(q string) bool { question = q; return answer },
 	}
-	h.types("who /lock", "cannot list the clients of server 2: no answer")
+	h.expect("who /lock", "cannot list the clients of server 2: no answer")
 	if got := h.out.String(); !strings.Contains(got, "waits for 1") || !strings.Contains(got, "10.0.0.7:4000 digest:ann") ||
 		!strings.Contains(got, "client gone") {
 		t.Errorf("the line:\n%s", got)
 	}
-	h.types("who /lock -end", "error: Nothing was changed")
+	h.expect("who /lock -end", "error: Nothing was changed")
 	if !strings.Contains(h.out.String(), "passes to session 0x18") || question != "End session 0x17 with its 1 ephemeral nodes? (y/N) " {
 		t.Errorf("%s%s", h.out.String(), question)
 	}
@@ -55,11 +55,11 @@ func TestWho(t *testing.T) {
 		t.Fatalf("it was ended without consent: %v", asked)
 	}
 	answer = true
-	h.types("who /lock -end", "session 0x17 has ended")
+	h.expect("who /lock -end", "session 0x17 has ended")
 	if asked[0] != "GET /locks?path=%2Fapp%2Flock" || asked[len(asked)-1] != "POST /sessions/0x17/end" {
 		t.Errorf("asked %v", asked)
 	}
-	h.types("who -end", "-end requires a lock path or a session ID")
+	h.expect("who -end", "-end requires a lock path or a session ID")
 }
 
 // TestTop checks that session IDs and client addresses are not truncated on an 80-column terminal.
@@ -72,9 +72,9 @@ func TestTop(t *testing.T) {
 			"matching":3,"connections":1,"sessions":3,"gone":2}`)
 	}))
 	defer server.Close()
-	h := &hand{t: t}
+	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Columns: 80}
-	h.types("who", "3 sessions, 1 connections, 2 sessions without a client")
+	h.expect("who", "3 sessions, 1 connections, 2 sessions without a client")
 	if got := h.out.String(); !strings.Contains(got, "0x1a294e36de90015  10.0.0.7:36590 ") || !strings.Contains(got, "the first 1 of 3") {
 		t.Errorf("printed:\n%s", got)
 	}
@@ -86,12 +86,12 @@ func TestTop(t *testing.T) {
 }
 
 // TestSessionRoutesUnsupported checks the error for an admin server that lacks the session and lock routes.
-func TestNoClientsThere(t *testing.T) {
+func TestSessionRoutesUnsupported(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
-	h := &hand{t: t}
+	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
 	for _, command := range []string{"who /lock", "who 0x17", "top"} {
-		h.types(command, "runs ZooKeeper or an earlier release")
+		h.expect(command, "runs ZooKeeper or an earlier release")
 	}
 }

@@ -45,14 +45,14 @@ type Editor struct {
 	complete Completer
 	history  history
 
-	prompt   Prompt
-	width    int // the terminal width at the last redraw; cursor is the cursor's column then
-	cursor   int
-	line     input
-	draft    string // the line as typed before the user started browsing the history
-	place    int    // index into the history; its length for the line being typed
-	searched *search
-	tabs     int // number of consecutive Tab presses
+	prompt       Prompt
+	width        int // the terminal width at the last redraw; cursor is the cursor's column then
+	cursor       int
+	line         input
+	draft        string // the line as typed before the user started browsing the history
+	historyIndex int    // index into the history; its length for the line being typed
+	searched     *search
+	tabs         int // number of consecutive Tab presses
 	// slashed is true if Tab has appended a slash to a word. If the word ends there, the slash is removed and replaced with quote, the
 	// quote character that opened the word, if any.
 	slashed bool
@@ -94,10 +94,10 @@ func (e *Editor) Remember(text string) { e.history.add(text) }
 // Ctrl-C, and io.EOF on Ctrl-D at an empty line.
 func (e *Editor) Ask(prompt Prompt) (string, error) {
 	if e.keyboard == nil {
-		return e.screen.askPlainly(os.Stdin, prompt.String())
+		return e.screen.readPlainLine(os.Stdin, prompt.String())
 	}
 	e.line = input{cut: e.line.cut}
-	e.place, e.draft, e.searched, e.tabs, e.slashed = len(e.history.entries), "", nil, 0, false
+	e.historyIndex, e.draft, e.searched, e.tabs, e.slashed = len(e.history.entries), "", nil, 0, false
 	e.width = 0
 	e.keyboard.Typing(true)
 	defer e.keyboard.Typing(false)
@@ -183,7 +183,7 @@ func (e *Editor) press(k key) error {
 		e.browse(1)
 		return nil
 	case ctrlR:
-		e.searched = &search{before: string(e.line.text), place: len(e.history.entries)}
+		e.searched = &search{before: string(e.line.text), index: len(e.history.entries)}
 		return nil
 	case ctrlL:
 		e.screen.control("\x1b[H\x1b[2J")
@@ -191,7 +191,7 @@ func (e *Editor) press(k key) error {
 	case keyEscape, keyUnknown, ctrlG:
 		return nil
 	}
-	e.place = len(e.history.entries)
+	e.historyIndex = len(e.history.entries)
 	e.line.edit(k)
 	return nil
 }
@@ -200,10 +200,10 @@ func (e *Editor) press(k key) error {
 // text.
 func (e *Editor) browse(step int) {
 	entries := e.history.entries
-	if e.place == len(entries) {
+	if e.historyIndex == len(entries) {
 		e.draft = string(e.line.text)
 	}
-	for i := e.place + step; i >= 0 && i <= len(entries); i += step {
+	for i := e.historyIndex + step; i >= 0 && i <= len(entries); i += step {
 		switch {
 		case i == len(entries):
 			e.line.set(e.draft)
@@ -212,7 +212,7 @@ func (e *Editor) browse(step int) {
 		default:
 			continue
 		}
-		e.place = i
+		e.historyIndex = i
 		return
 	}
 }
@@ -230,7 +230,7 @@ func (e *Editor) draw() {
 	if columns < e.width { // the terminal has shrunk and wrapped the previous row
 		e.screen.Unwrap(e.cursor / columns)
 	}
-	prompt, room := e.beside()
+	prompt, room := e.visiblePrompt()
 	line := e.line.view(room)
 	text := strings.TrimRight(line, "\b")
 	e.width, e.cursor = columns, columns-1-room+runewidth.StringWidth(text)-(len(line)-len(text))
@@ -238,7 +238,7 @@ func (e *Editor) draw() {
 }
 
 // visiblePrompt returns the prompt to display and the number of columns left for the line.
-func (e *Editor) beside() (prompt string, room int) {
+func (e *Editor) visiblePrompt() (prompt string, room int) {
 	columns := e.columns()
 	shown, _ := e.prompt.fit(columns)
 	if e.searched != nil {
@@ -257,7 +257,7 @@ func (e *Editor) leave(sign string) {
 	e.line.at = len(e.line.text)
 	e.draw()
 	text := string(e.line.text)
-	prompt, room := e.beside()
+	prompt, room := e.visiblePrompt()
 	hidden := strings.Contains(text, "\n") || !e.line.fits(room)
 	if hidden && len(text) < longest {
 		e.screen.Draw(prompt + messages.PrintableLines(text))

@@ -11,12 +11,12 @@ import (
 )
 
 // fakeKeyboard delivers a fixed sequence of key chunks.
-type typist struct {
+type fakeKeyboard struct {
 	chunks  []string
 	columns int
 }
 
-func (k *typist) Read(p []byte) (int, error) {
+func (k *fakeKeyboard) Read(p []byte) (int, error) {
 	if len(k.chunks) == 0 {
 		return 0, io.EOF
 	}
@@ -27,15 +27,15 @@ func (k *typist) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-func (k *typist) ReadSoon([]byte) (int, error) { return 0, nil }
-func (k *typist) Columns() int                 { return k.columns }
-func (k *typist) Typing(bool)                  {}
-func (k *typist) Close()                       {}
+func (k *fakeKeyboard) ReadSoon([]byte) (int, error) { return 0, nil }
+func (k *fakeKeyboard) Columns() int                 { return k.columns }
+func (k *fakeKeyboard) Typing(bool)                  {}
+func (k *fakeKeyboard) Close()                       {}
 
 // typed types the chunks and returns the submitted lines. A discarded line is returned as ^C.
 func typed(columns int, complete Completer, chunks ...string) (lines []string, screen string) {
 	var out strings.Builder
-	e := newEditor(NewScreen(&out, true), &typist{chunks, columns}, "", io.Discard, complete)
+	e := newEditor(NewScreen(&out, true), &fakeKeyboard{chunks, columns}, "", io.Discard, complete)
 	for {
 		line, err := e.Ask(Prompt{{Text: "[zk: server:2181(CONNECTED) 0] "}})
 		switch {
@@ -162,7 +162,7 @@ func TestLongLineIsSeenAroundCursor(t *testing.T) {
 func TestHistoryOutlivesEditor(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state", "history")
 	var warnings strings.Builder
-	open := func() *Editor { return newEditor(NewScreen(io.Discard, false), &typist{}, file, &warnings, nil) }
+	open := func() *Editor { return newEditor(NewScreen(io.Discard, false), &fakeKeyboard{}, file, &warnings, nil) }
 	a, b := open(), open()
 	a.Remember("ls /")
 	b.Remember("set /a 'two\nlines'")
@@ -186,7 +186,7 @@ func TestHistoryStaysShort(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Repeat("old\n", 2*historyLines)+"new\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	newEditor(NewScreen(io.Discard, false), &typist{}, file, io.Discard, nil)
+	newEditor(NewScreen(io.Discard, false), &fakeKeyboard{}, file, io.Discard, nil)
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), "\n") != historyLines || !strings.HasSuffix(string(text), "\nnew\n") {
 		t.Errorf("%d lines are left (%v)", strings.Count(string(text), "\n"), err)
@@ -196,7 +196,7 @@ func TestHistoryStaysShort(t *testing.T) {
 // TestNarrowerWhileTyping checks that all wrapped rows are cleared after the terminal shrinks.
 func TestNarrowerWhileTyping(t *testing.T) {
 	var out strings.Builder
-	k := &typist{columns: 80}
+	k := &fakeKeyboard{columns: 80}
 	e := newEditor(NewScreen(&out, true), k, "", io.Discard, nil)
 	e.prompt = Prompt{{Text: "prod /> ", Color: "red"}}
 	e.line.set(strings.Repeat("x", 52))

@@ -14,7 +14,7 @@ import (
 // appear at the next prompt.
 type terminalKeys struct {
 	before, now unix.Termios
-	ends        chan os.Signal // signals that terminate the process
+	signals     chan os.Signal // signals that terminate the process
 }
 
 // Keys makes standard input deliver each key as it is pressed, until restore is called. Signals work as usual, and the caller must
@@ -33,9 +33,9 @@ func openKeyboard() keyboard {
 	if k == nil {
 		return nil
 	}
-	k.ends = make(chan os.Signal, 1)
-	signal.Notify(k.ends, unix.SIGTERM, unix.SIGHUP)
-	go k.giveBack()
+	k.signals = make(chan os.Signal, 1)
+	signal.Notify(k.signals, unix.SIGTERM, unix.SIGHUP)
+	go k.restoreOnSignal()
 	return k
 }
 
@@ -53,8 +53,8 @@ func takeTerminal() *terminalKeys {
 }
 
 // restoreOnSignal restores the terminal's original mode before a signal terminates the process.
-func (k *terminalKeys) giveBack() {
-	end, ok := <-k.ends
+func (k *terminalKeys) restoreOnSignal() {
+	end, ok := <-k.signals
 	if !ok {
 		return
 	}
@@ -104,7 +104,7 @@ func (k *terminalKeys) Typing(on bool) {
 
 // Close implements keyboard.
 func (k *terminalKeys) Close() {
-	signal.Stop(k.ends)
-	close(k.ends)
+	signal.Stop(k.signals)
+	close(k.signals)
 	k.set(&k.before)
 }

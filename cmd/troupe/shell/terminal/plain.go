@@ -9,7 +9,7 @@ import (
 
 // readPlainLine reads a line using the terminal's own line editing. On Ctrl-C the terminal discards the typed text, so the signal only
 // needs to print a new prompt.
-func (s *Screen) askPlainly(in io.Reader, prompt string) (string, error) {
+func (s *Screen) readPlainLine(in io.Reader, prompt string) (string, error) {
 	interrupts, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(interrupts, os.Interrupt)
 	go func() {

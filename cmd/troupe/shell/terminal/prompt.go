@@ -9,11 +9,11 @@ import (
 
 const (
 	// minInputWidth is the number of columns that a prompt leaves for typing. On a narrow terminal it leaves half the width.
-	roomToType  = 20
-	shortPrompt = "> "
+	minInputWidth = 20
+	shortPrompt   = "> "
 	// minPartWidth is the minimum width of a shortened prompt part, in columns.
-	leastOfPart = 8
-	cutMark     = "…"
+	minPartWidth = 8
+	cutMark      = "…"
 )
 
 // Prompt is the text shown before the line being edited.
@@ -38,7 +38,7 @@ func (p Prompt) String() string {
 
 // fit shortens the prompt for a terminal of the given width. ok reports whether enough space remains for typing on the same row.
 func (p Prompt) fit(columns int) (short Prompt, ok bool) {
-	room := max(columns-roomToType, columns/2)
+	room := max(columns-minInputWidth, columns/2)
 	short = p.cut(room)
 	return short, runewidth.StringWidth(short.String()) <= room
 }
@@ -49,10 +49,10 @@ func (p Prompt) cut(room int) Prompt {
 	over := runewidth.StringWidth(p.String()) - room
 	for i, part := range short {
 		width := runewidth.StringWidth(part.Text)
-		if over <= 0 || !part.GivesWay || width <= leastOfPart {
+		if over <= 0 || !part.GivesWay || width <= minPartWidth {
 			continue
 		}
-		short[i].Text = lastColumns(part.Text, max(width-over, leastOfPart))
+		short[i].Text = lastColumns(part.Text, max(width-over, minPartWidth))
 		over -= width - runewidth.StringWidth(short[i].Text)
 	}
 	return short

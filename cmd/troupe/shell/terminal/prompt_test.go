@@ -8,7 +8,7 @@ import (
 )
 
 // TestPromptShortening checks that the path is shortened before the context name, and that half of a narrow terminal stays free.
-func TestPromptGivesWay(t *testing.T) {
+func TestPromptShortening(t *testing.T) {
 	p := func(name, place string) Prompt {
 		return Prompt{{Text: name, Color: "red"}, {Text: " "}, {Text: place, GivesWay: true}, {Text: "> "}}
 	}

@@ -20,7 +20,7 @@ func (e *Editor) completeWord() error {
 	if len(proposals) == 0 {
 		return nil
 	}
-	word, before := commonBeginning(proposals), string(e.line.text)
+	word, before := commonPrefix(proposals), string(e.line.text)
 	e.line.set(found.Head + word)
 	e.line.text = append(e.line.text, []rune(found.Tail)...)
 	if string(e.line.text) != before {
@@ -65,7 +65,7 @@ func (e *Editor) askForAll(n int) (bool, error) {
 	return false, e.press(k)
 }
 
-func commonBeginning(words []string) string {
+func commonPrefix(words []string) string {
 	common := []rune(words[0])
 	for _, word := range words[1:] {
 		i := 0

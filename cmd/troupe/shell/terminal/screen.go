@@ -17,7 +17,7 @@ type Screen struct {
 	escape    bool // out is a terminal; set before first use
 	mu        sync.Mutex
 	out       io.Writer
-	person    io.Writer // receives prompts: out or, if that is not a terminal, another writer
+	promptOut io.Writer // receives prompts: out or, if that is not a terminal, another writer
 	buf       []byte
 	row       string // the row that the line editor drew last
 	prompting bool   // that row is on the screen and has the cursor
@@ -27,11 +27,11 @@ type Screen struct {
 // NewScreen returns a Screen that writes to out. If out is a terminal, control characters other than newlines and tabs are escaped,
 // because node contents are untrusted. Otherwise the output is unchanged.
 func NewScreen(out io.Writer, isTerminal bool) *Screen {
-	return &Screen{out: out, person: out, escape: isTerminal}
+	return &Screen{out: out, promptOut: out, escape: isTerminal}
 }
 
 // PromptAt sends prompts and typed text to w instead of the results writer.
-func (s *Screen) PromptAt(w io.Writer) { s.person = w }
+func (s *Screen) PromptAt(w io.Writer) { s.promptOut = w }
 
 // put writes untrusted text.
 func (s *Screen) put(text string) {
@@ -95,9 +95,9 @@ func (s *Screen) Interrupt(text string) error {
 		s.put(text)
 		return s.err
 	}
-	_, _ = io.WriteString(s.person, emptyRow)
+	_, _ = io.WriteString(s.promptOut, emptyRow)
 	s.put(text)
-	_, _ = io.WriteString(s.person, s.row)
+	_, _ = io.WriteString(s.promptOut, s.row)
 	return s.err
 }
 
@@ -109,7 +109,7 @@ func (s *Screen) Draw(row string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.prompting, s.row = true, row
-	_, _ = io.WriteString(s.person, emptyRow+row)
+	_, _ = io.WriteString(s.promptOut, emptyRow+row)
 }
 
 // Unwrap clears the drawn row after the terminal has shrunk and wrapped it. rows is how far the cursor is below the first of the
@@ -127,12 +127,12 @@ func (s *Screen) Leave(sign string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.prompting = false
-	_, _ = io.WriteString(s.person, sign+"\n")
+	_, _ = io.WriteString(s.promptOut, sign+"\n")
 }
 
 // control writes text that is not a result: terminal control sequences and questions.
 func (s *Screen) control(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, _ = io.WriteString(s.person, text)
+	_, _ = io.WriteString(s.promptOut, text)
 }

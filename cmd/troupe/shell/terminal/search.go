@@ -6,7 +6,7 @@ import "strings"
 type search struct {
 	pattern string
 	before  string // the line before the search started
-	place   int    // index of the entry shown
+	index   int    // index of the entry shown
 	missed  bool   // no entry matches the pattern
 }
 
@@ -23,7 +23,7 @@ func (e *Editor) seek(k key) bool {
 	s := e.searched
 	switch {
 	case k == ctrlR:
-		e.find(s.place)
+		e.find(s.index)
 	case k == backspace || k == ctrlH:
 		if pattern := []rune(s.pattern); len(pattern) > 0 {
 			s.pattern = string(pattern[:len(pattern)-1])
@@ -37,10 +37,10 @@ func (e *Editor) seek(k key) bool {
 		e.find(len(e.history.entries))
 	case k >= ' ':
 		s.pattern += string(rune(k))
-		e.find(min(s.place+1, len(e.history.entries)))
+		e.find(min(s.index+1, len(e.history.entries)))
 	default:
 		e.searched = nil
-		e.place = len(e.history.entries)
+		e.historyIndex = len(e.history.entries)
 		return k == keyEscape
 	}
 	return true
@@ -55,7 +55,7 @@ func (e *Editor) find(before int) {
 	for i := before - 1; i >= 0; i-- {
 		entry := e.history.entries[i]
 		if at := strings.Index(entry, s.pattern); at >= 0 {
-			s.place, s.missed = i, false
+			s.index, s.missed = i, false
 			e.line.set(entry)
 			e.line.at = len([]rune(entry[:at]))
 			return
