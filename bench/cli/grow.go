@@ -45,8 +45,10 @@ early and saves the results so far.`,
 	f.find.bindSubjects(set)
 	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement")
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
-	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "time limit per point; the curve ends at a point that exceeds it (0 for no "+
+	set.DurationVar(&f.cfg.Patience, "timeout", f.cfg.Patience, "time limit per point; the curve ends at a point that exceeds it (0 for no "+
 		"limit)")
+	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "alias for --timeout")
+	_ = set.MarkHidden("patience") // fails only if the flag does not exist
 	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
 	set.StringVarP(&f.find.out, "out", "o", "bench-grow", "directory for the raw data, the HTML report, the PNG image and the server logs")
 	return c

@@ -25,7 +25,8 @@ func latencyCommand() *cobra.Command {
 	f := &flags{}
 	var admin string
 	c := &cobra.Command{
-		Use: "way", Short: "Break down write latency by stage and find the busiest actor", Args: cobra.NoArgs,
+		Use: "latency", Aliases: []string{"way"}, Args: cobra.NoArgs,
+		Short: "Break down write latency by stage and find the busiest actor",
 		Long: `Set random keys while polling the server's admin port. The report shows where the median
 write and the slowest writes spent their time, and each kind of actor's busy time per write.
 By default a single client waits for each reply. For an ensemble, pass the admin ports of

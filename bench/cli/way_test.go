@@ -24,7 +24,7 @@ func TestLatency(t *testing.T) {
 	leader := e.Leader()
 	own := leader%3 + 1
 	admin := e.Server(leader).AdminAddress() + "," + e.Server(own).AdminAddress()
-	out, err := execute("way", "-s", e.Address(own), "--admin", admin, "-n", "100", "--keys", "100", "-q", "--json", "-")
+	out, err := execute("latency", "-s", e.Address(own), "--admin", admin, "-n", "100", "--keys", "100", "-q", "--json", "-")
 	if err != nil {
 		t.Fatal(err, out)
 	}
@@ -54,17 +54,33 @@ func TestLatency(t *testing.T) {
 	}
 }
 
-func TestWayRejects(t *testing.T) {
+func TestLatencyRejects(t *testing.T) {
 	for arguments, want := range map[string]string{
 		"--admin 127.0.0.1":                   "expected host:port",
 		"--admin 127.0.0.1:8080,":             "the list contains an empty address",
-		"--admin 127.0.0.1:1 --html way.html": "use --json for the full results",
+		"--admin 127.0.0.1:1 --html latency.html": "use --json for the full results",
 		"-c 0":                                "sessions 0: must be 1",
 	} {
-		_, err := execute(append([]string{"way"}, strings.Fields(arguments)...)...)
+		_, err := execute(append([]string{"latency"}, strings.Fields(arguments)...)...)
 		var usage UsageError
 		if !errors.As(err, &usage) || !strings.Contains(err.Error(), want) {
-			t.Errorf("way %s: %v, want %q", arguments, err, want)
+			t.Errorf("latency %s: %v, want %q", arguments, err, want)
 		}
+	}
+}
+
+// TestOldSpellings checks that `way` and --patience are still accepted as aliases, and that the help shows only --timeout.
+func TestOldSpellings(t *testing.T) {
+	if c, _, err := New().Find([]string{"way"}); err != nil || c.Name() != "latency" {
+		t.Errorf("way runs %q (%v), want latency", c.Name(), err)
+	}
+	for _, flag := range []string{"--timeout", "--patience"} {
+		out, err := execute("grow", "--only", "troupe", "--troupe", "true", "-o", t.TempDir(), flag, "-7s")
+		if err == nil || !strings.Contains(err.Error(), "invalid timeout -7s") {
+			t.Errorf("grow %s -7s: got %v, want an invalid timeout\n%s", flag, err, out)
+		}
+	}
+	if out, err := execute("grow", "--help"); err != nil || !strings.Contains(out, "--timeout") || strings.Contains(out, "patience") {
+		t.Errorf("the help must show --timeout and hide --patience: %v\n%s", err, out)
 	}
 }
