@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// confirmTimeout limits the quorum round. A deposed leader may not notice before syncLimit that it has no followers.
+	// confirmTimeout limits the quorum round. A deposed leader may take until syncLimit to notice that it has no followers.
 	confirmTimeout = 10 * time.Second
-	// applyInterval is how often the tree is checked for transactions that are committed and not applied yet.
+	// applyInterval is how often to check whether the tree has applied the committed transactions.
 	applyInterval = time.Millisecond
 )
 
 // unconfirmedText starts the text of an unconfirmedError. Other members match it, because a call returns errors as text.
 const unconfirmedText = "no quorum has confirmed that the backup would contain every acknowledged write"
 
-// unconfirmedError reports that a leader could not prove that it still leads.
+// unconfirmedError reports that a leader could not prove that it is still the leader.
 type unconfirmedError struct{ text string }
 
 func unconfirmed(reason any) error {
@@ -44,7 +44,7 @@ func typed(err error) error {
 	return err
 }
 
-// limited runs a quorum round with a timeout on the server's clock.
+// withConfirmTimeout runs a quorum round with a timeout on the server's clock.
 func (s *Service) limited(ctx context.Context, round func(ctx context.Context) error) error {
 	bounded, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -62,7 +62,7 @@ func (s *Service) limited(ctx context.Context, round func(ctx context.Context) e
 // confirm returns once the leader's tree has every write that was acknowledged before the call.
 func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 	if view.Role == stage.RoleStandalone {
-		return nil // it applies a write before it acknowledges it
+		return nil // a standalone server applies a write before acknowledging it
 	}
 	return s.limited(ctx, func(ctx context.Context) error {
 		result := make(chan error, 1)
@@ -83,8 +83,8 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 	})
 }
 
-// confirmEarlierRelease runs the quorum round that a leader of an earlier release leaves out. If this server has followed that leader
-// since view, and a sync succeeds now, then the leader was not deposed when it wrote the snapshot.
+// confirmEarlierRelease runs the quorum round that a leader of an earlier release omits. If this server has followed that leader since
+// view was taken and a sync succeeds now, the leader had not been deposed when it wrote the snapshot.
 func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) error {
 	if s.o.Sync == nil {
 		return unconfirmed("the leader runs an earlier release")

@@ -1,9 +1,9 @@
-// Package backup makes backups of a running ensemble: any member passes on what its leader makes. The leader takes a snapshot at one exact
-// zxid, as it does for itself from time to time, and sends the file behind a head that tells what is in it; nobody waits for that. The
-// file is that of package persistence/backup.
+// Package backup creates backups of a running ensemble. The leader creates the backup, and any member can relay it. The leader takes a
+// snapshot at one exact zxid, just like its periodic snapshots and without blocking clients, and sends the file after a header that
+// describes its contents. Package persistence/backup defines the file format.
 //
-// A quorum confirms the leader first, so that a backup contains every write that was acknowledged before it began. The only exception
+// A quorum confirms the leader first, so that a backup contains every write that was acknowledged before it started. The only exception
 // is TakeIncomplete, which marks its file.
 //
-// The package also saves backups on a schedule, and records the server's timelines.
+// The package also saves backups on a schedule and records the server's timelines.
 package backup

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/archive"
 )
 
-// FileName is the name that a backup gets if nobody says another one: its time in UTC, so that names are sorted by it, and its zxid.
-// The name of a possibly incomplete backup starts differently, so that a pattern for complete ones does not match it.
+// FileName returns the default name of a backup. It contains the time in UTC, so that names sort chronologically, and the zxid. A
+// possibly incomplete backup has a different prefix, so that a pattern for complete backups does not match it.
 func FileName(i file.Info) string {
 	if i.Incomplete {
 		return fileName("incomplete-", i, "")
@@ -18,7 +18,7 @@ func FileName(i file.Info) string {
 	return fileName("troupe-", i, "")
 }
 
-// scheduledPrefix begins the names of those that the schedule saves. It removes no others.
+// scheduledPrefix is the name prefix of scheduled backups. The schedule never removes other files.
 const scheduledPrefix = "scheduled-"
 
 // scheduledName includes the ensemble id, or else the directory id: two ensembles may save the same zxid in the same second.

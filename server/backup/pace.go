@@ -6,14 +6,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// A backup is sent and read back while clients write. At full speed that costs them a third of their writes on two processors, so a
-// server rests partRest behind each partBytes: some 40 MB are read in a second.
+// A backup is sent and read back while clients are writing. At full speed that reduces write throughput by a third on two CPUs, so the
+// server sleeps for chunkDelay after every chunkBytes, which limits reading to about 40 MB/s.
 const (
 	partBytes = 256 << 10
 	partRest  = 5 * time.Millisecond
 )
 
-// paced is a file system whose files are read slowly.
+// paced is a file system that throttles reads.
 type paced struct{ disk.FS }
 
 // Open implements disk.FS.

@@ -22,48 +22,48 @@ import (
 )
 
 const (
-	// checkInterval is how often the schedule is looked at: so much later than the log itself its copies can be.
+	// checkInterval is how often the schedule is checked. Archiving of finished log segments can lag by this much.
 	checkInterval = 10 * time.Second
-	// retryAfter is the time to the next try when a backup has failed.
+	// retryAfter is the delay before retrying a failed backup.
 	retryAfter = time.Minute
 )
 
-// ScheduleOptions say when and where backups are saved.
+// ScheduleOptions specify when and where backups are saved.
 type ScheduleOptions struct {
 	FS      disk.FS
 	Dir     string
 	Every   config.Schedule
 	Keep    config.Retention
 	Store   *persistence.Store
-	Leads   func() bool          // whether this server saves them
-	Applied func() messages.Zxid // the last transaction of this server's tree
+	Leads   func() bool          // reports whether this server should save backups
+	Applied func() messages.Zxid // returns the last transaction applied to this server's tree
 	Now     func() time.Time
 	Log     zerolog.Logger
 }
 
-// Schedule saves backups on time, copies finished log files to where they are, and removes old ones. In a folder that several servers share
-// each does what the others haven't done. It counts and removes only this ensemble's files.
+// Schedule saves backups when they are due, archives finished log segments next to them, and removes old files. If several servers
+// share the directory, each does only the work that the others have not done. It counts and removes only this ensemble's files.
 type Schedule struct {
 	o         ScheduleOptions
 	service   *Service
 	cache     lineage.Cache
 	copier    archive.Copier
-	notBefore time.Time // of the next try
+	notBefore time.Time // earliest time of the next attempt
 
-	last     atomic.Int64 // when the newest good one was made, in milliseconds since 1970; 0: there is none
+	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
 }
 
-// NewSchedule makes one; Start lets it work.
+// NewSchedule creates a Schedule. Call Start to run it.
 func NewSchedule(s *Service, o ScheduleOptions) *Schedule { return &Schedule{o: o, service: s} }
 
-// Last is when this ensemble's newest good backup was made; false: there is none.
+// Last returns the time of this ensemble's newest good backup. ok is false if there is none.
 func (s *Schedule) Last() (at time.Time, ok bool) {
 	ms := s.last.Load()
 	return time.UnixMilli(ms), ms != 0
 }
 
-// Failures counts backups, and copies of log files, that have failed since the start.
+// Failures returns the number of failed backups and log copies since the server started.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 
 // Start runs the schedule as a supervised actor on the runtime's clock, until stop is called.
@@ -71,7 +71,7 @@ func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
 	return periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check}).Stop
 }
 
-// Run works until ctx ends.
+// Run runs the schedule until ctx is canceled.
 //
 // Deprecated: use Start, which survives a panic and follows the runtime's clock.
 func (s *Schedule) Run(ctx context.Context) {
@@ -87,7 +87,7 @@ func (s *Schedule) Run(ctx context.Context) {
 	}
 }
 
-// Check does what is due.
+// Check performs any backup, archiving or cleanup that is due.
 func (s *Schedule) Check(ctx context.Context) {
 	now := s.o.Now()
 	if now.Before(s.notBefore) {
@@ -135,7 +135,8 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// list selects this ensemble's files in the directory, and notes the newest backup. Upto is unlimited while the server does not serve.
+// list selects this ensemble's files in the directory and records the time of the newest backup. The returned Upto is unlimited while
+// the server is not serving.
 func (s *Schedule) list() (archive.Place, *lineage.History, error) {
 	p := archive.Place{FS: s.o.FS, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
 	if view := s.service.o.View(); view != nil {
@@ -153,13 +154,13 @@ func (s *Schedule) list() (archive.Place, *lineage.History, error) {
 	return p, h, nil
 }
 
-// due reports whether a backup is due: by the clock, or because the present timeline has none yet.
+// due reports whether a backup is due, either by the schedule or because the current timeline has none yet.
 func (s *Schedule) due(h *lineage.History, now time.Time) bool {
 	last, ok := s.Last()
 	return !ok || Due(s.o.Every, last, now) || h.Backups[len(h.Backups)-1].Info.Zxid < h.Current().Start
 }
 
-// Due tells whether a backup must be made now, when the last one is of that time.
+// Due reports whether a backup is due at now, given the time of the last one.
 func Due(every config.Schedule, last, now time.Time) bool {
 	if every.Interval > 0 {
 		return !now.Before(last.Add(every.Interval))
@@ -172,7 +173,7 @@ func Due(every config.Schedule, last, now time.Time) bool {
 	return last.Before(at)
 }
 
-// save makes a backup.
+// save takes a backup and writes it to the backup directory.
 func (s *Schedule) save(ctx context.Context) error {
 	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
 		return err
@@ -191,7 +192,7 @@ func (s *Schedule) save(ctx context.Context) error {
 	return nil
 }
 
-// scheduled are the backups that the schedule has made, and may remove.
+// scheduled returns the backups that the schedule created and may therefore remove.
 func scheduled(files []lineage.Backup) (own []lineage.Backup) {
 	for _, f := range files {
 		if strings.HasPrefix(path.Base(f.Path), scheduledPrefix) {
@@ -201,7 +202,8 @@ func scheduled(files []lineage.Backup) (own []lineage.Backup) {
 	return own
 }
 
-// prune removes old backups and the copied log files that only they need. It runs when a new one was saved, which always stays.
+// prune removes old backups and the archived log segments that only they need. It runs after a new backup has been saved, and always
+// keeps that one.
 func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
 	if len(own) == 0 {
 		return nil
@@ -220,7 +222,7 @@ func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Tim
 	return err
 }
 
-// Outlived tells whether the oldest of so many backups, which is that old, may go.
+// Outlived reports whether the oldest of count backups, which has the given age, may be removed.
 func Outlived(keep config.Retention, count int, age time.Duration) bool {
 	if keep.Count > 0 {
 		return count > keep.Count

@@ -21,31 +21,32 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// callName is what members ask their leader for.
+// callName is the name of the call with which members request a backup from the leader.
 const callName = "backup"
 
-// Options say which server this is.
+// Options connect a Service to its server.
 type Options struct {
 	Members *members.Calls
 	Root    *actor.RootContext
-	View    func() *actors.View                    // nil while nothing is served
-	Leader  func() (id messages.ServerID, ok bool) // false: there is none at the moment
-	Release string                                 // of this server
+	View    func() *actors.View                    // returns nil while the server is not serving
+	Leader  func() (id messages.ServerID, ok bool) // ok is false if there is currently no leader
+	Release string                                 // this server's release
 
-	Store *persistence.Store // nil: backups name no ensemble and no timeline
-	FS    disk.FS            // of Store
-	Clock engine.Clock       // nil: the machine's
-	// Sync opens a session on this server and syncs. It confirms the backups of a leader of an earlier release; nil: they are rejected.
+	Store *persistence.Store // if nil, backups record no ensemble id and no timeline
+	FS    disk.FS            // the file system of Store
+	Clock engine.Clock       // nil means the system clock
+	// Sync opens a session on this server and syncs. It is used to confirm backups from a leader of an earlier release. If Sync is nil,
+	// such backups are rejected.
 	Sync func(ctx context.Context) error
 }
 
-// Service makes backups. Any goroutine may use it.
+// Service creates backups. It is safe for concurrent use.
 type Service struct {
 	o         Options
-	timelines sync.Mutex // serialises updates of the timelines in the data directory
+	timelines sync.Mutex // serializes updates of the timelines in the data directory
 }
 
-// New makes the Service of a server, which from then on answers the other members.
+// New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
 	if o.Clock == nil {
 		o.Clock = engine.RealClock()
@@ -56,32 +57,33 @@ func New(o Options) *Service {
 	return s
 }
 
-// Stream is a backup that arrives. Reading it gives the bytes of the file. It ends with io.EOF only when all of them have come.
+// Stream is a backup that is being received. Read returns the bytes of the file, and returns io.EOF only after all of them have
+// arrived.
 type Stream struct {
 	io.Reader
 	Info   file.Info
-	Bytes  int64 // of the whole file
+	Bytes  int64 // size of the whole file
 	answer io.Closer
 
-	confirmed bool // by a quorum round of the leader
+	confirmed bool // the leader ran a quorum round
 }
 
-// Close gives up what has not been read.
+// Close discards the unread data.
 func (s *Stream) Close() error { return s.answer.Close() }
 
-// ErrNoLeader tells that nobody can make a backup at the moment.
+// ErrNoLeader indicates that no server can create a backup at the moment.
 var ErrNoLeader = errors.New("the ensemble has no leader at the moment, or follows a ZooKeeper; try again, or see `troupe status`")
 
-// Take asks the leader for a backup that contains every write acknowledged before the call. It returns when the leader has written its
-// snapshot. The error matches ErrNoLeader if no quorum has confirmed that.
+// Take requests from the leader a backup that contains every write acknowledged before the call. It returns once the leader has written
+// its snapshot. The error matches ErrNoLeader if no quorum confirmed the leader.
 func (s *Service) Take(ctx context.Context) (*Stream, error) { return s.take(ctx, order{}) }
 
-// TakeAtOnce is Take for when clients are about to be interrupted anyhow: it doesn't spare them.
+// TakeAtOnce is like Take but does not throttle the transfer. Use it when clients are about to be interrupted anyway.
 func (s *Service) TakeAtOnce(ctx context.Context) (*Stream, error) {
 	return s.take(ctx, order{AtOnce: true})
 }
 
-// order is what the leader is told.
+// takeRequest is the request sent to the leader.
 type order struct {
 	AtOnce bool `json:"at_once"`
 }
@@ -107,13 +109,13 @@ func (s *Service) take(ctx context.Context, o order) (*Stream, error) {
 	return stream, nil
 }
 
-// preamble is a line of JSON before the file, for what is known only when the snapshot is written.
+// preamble is a line of JSON that precedes the file. It carries values that are known only after the snapshot is written.
 type preamble struct {
 	Bytes     int64 `json:"bytes"`
-	Confirmed bool  `json:"confirmed,omitempty"` // by a quorum round, which earlier releases do not run
+	Confirmed bool  `json:"confirmed,omitempty"` // set after a quorum round, which earlier releases do not run
 }
 
-// open reads as much of an answer as tells what comes.
+// open reads the preamble and the file header from the leader's response.
 func open(answer io.ReadCloser) (*Stream, error) {
 	in := bufio.NewReaderSize(answer, 64<<10)
 	line, err := in.ReadBytes('\n')
@@ -134,7 +136,7 @@ func open(answer io.ReadCloser) (*Stream, error) {
 	}, nil
 }
 
-// counted turns an early end into an error.
+// counted returns an error if the stream ends before the expected number of bytes.
 type counted struct {
 	in   io.Reader
 	left int64
@@ -149,7 +151,7 @@ func (c *counted) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Save takes a backup and saves it under a name; file.Save says what it promises. progress may be nil.
+// Save takes a backup and saves it under name, with the guarantees of file.Save. progress may be nil.
 func (s *Service) Save(ctx context.Context, fsys disk.FS, name string, progress func(bytes, total int64)) (file.Info, error) {
 	stream, err := s.Take(ctx)
 	if err != nil {
@@ -163,7 +165,7 @@ func (s *Service) Save(ctx context.Context, fsys disk.FS, name string, progress 
 	})
 }
 
-// answer is what a leader does for a member.
+// serveBackup handles a member's backup request on the leader.
 func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var o order
 	if err := r.Read(&o); err != nil {

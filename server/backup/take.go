@@ -15,12 +15,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// watchInterval is how often a request checks that the pipeline that it waits for still exists.
+// watchInterval is how often a waiting request checks that its pipeline still exists.
 const watchInterval = time.Second
 
 var errAnew = errors.New("it began anew while the snapshot was being written; try again")
 
-// snapshot has a snapshot written, if this server leads and a quorum confirms that.
+// snapshot takes a snapshot if this server is the leader and a quorum confirms that.
 func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info, error) {
 	view := s.o.View()
 	if !leads(view) {
@@ -29,7 +29,7 @@ func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info
 	if err := s.confirm(ctx, view); err != nil {
 		return nil, file.Info{}, err
 	}
-	timelines, err := s.recordTimelines(view, nil) // before the snapshot, which may purge the files that show them
+	timelines, err := s.recordTimelines(view, nil) // first, because the snapshot may purge the files that they are derived from
 	if err != nil {
 		return nil, file.Info{}, err
 	}
@@ -50,7 +50,7 @@ func leads(view *actors.View) bool {
 	return view != nil && (view.Role == stage.RoleLeader || view.Role == stage.RoleStandalone)
 }
 
-// describe returns the header of a backup. The members are those of the given tree.
+// describe returns the header of a backup. It takes the membership from the given tree.
 func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared, timelines []file.Timeline) file.Info {
 	info := file.Of(summary, time.UnixMilli(atMs), s.o.Release, "")
 	state.Read(func(t *tree.Tree) {
@@ -67,7 +67,7 @@ func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared,
 	return info
 }
 
-// await returns the value from a channel, unless ctx or the view's pipeline ends first.
+// await returns the value from result, unless ctx is canceled or the view's pipeline stops first.
 func await[T any](ctx context.Context, s *Service, view *actors.View, result <-chan T) (value T, err error) {
 	for err == nil {
 		check := make(chan struct{})
@@ -88,13 +88,13 @@ func await[T any](ctx context.Context, s *Service, view *actors.View, result <-c
 	return value, err
 }
 
-// stillServes reports whether the pipeline of a view is still the server's.
+// stillServes reports whether the view's pipeline is still the server's current one.
 func (s *Service) stillServes(view *actors.View) bool {
 	now := s.o.View()
 	return view != nil && now != nil && now.Generation == view.Generation
 }
 
-// request waits for a snapshot. Who leaves before it is there, or is told of none at all, leaves no open file.
+// request waits for a snapshot. If the caller gives up before the snapshot arrives, the snapshot's file is closed.
 type request struct {
 	done chan outcome
 	left atomic.Bool

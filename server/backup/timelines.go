@@ -25,10 +25,11 @@ const (
 	trackTimeout = 10 * time.Second
 )
 
-// TrackTimelines keeps the timelines in the data directory up to date until stop is called. A timeline starts only between two roles,
-// so they are recorded once per role. A member takes them from its leader, because its own files do not show a restore that it missed.
+// TrackTimelines keeps the timelines in the data directory up to date until stop is called. A timeline can start only during a role
+// change, so they are recorded once per role. A member fetches them from its leader, because its own files do not show a restore that
+// it missed.
 func (s *Service) TrackTimelines(rt *engine.Runtime) (stop func()) {
-	recorded := -1 // generation
+	recorded := -1 // the pipeline generation that was recorded last
 	return periodic.Start(rt, periodic.Options{Name: "timelines", Interval: trackInterval, Run: func(ctx context.Context) {
 		view := s.o.View()
 		if view == nil || view.Role == stage.RoleReadOnly || view.Generation == recorded {
@@ -46,7 +47,7 @@ func (s *Service) TrackTimelines(rt *engine.Runtime) (stop func()) {
 	}}).Stop
 }
 
-// leaderTimelines returns nil if this server leads, or if its leader keeps no timelines.
+// leaderTimelines fetches the leader's timelines. It returns nil if this server is the leader or if the leader keeps no timelines.
 func (s *Service) leaderTimelines(ctx context.Context, view *actors.View) ([]file.Timeline, error) {
 	if leads(view) {
 		return nil, nil

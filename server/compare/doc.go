@@ -1,8 +1,9 @@
-// Package compare finds out where the trees of two services differ, which may be Troupe's or ZooKeeper's, from 3.4 on.
+// Package compare finds the differences between the trees of two services, each of which may be Troupe or ZooKeeper 3.4 or later.
 //
-// What comes in: two services and what is to be compared. What goes out: findings, one a node that differs, keeps changing or can't be
-// read, and numbers. Walk decides what is looked at next and what a look means; it knows no clock and no connection. Run asks the servers.
+// It produces counts and one Finding for each node that differs, keeps changing or cannot be read. Walk decides which node to read next
+// and interprets the results, without using a clock or a connection. Comparison.Run sends the requests.
 //
-// What must always hold: a node counts as different only after two looks that have shown the same on each side, a moment apart; only reads
-// are sent, and no faster than asked for; what is held in memory grows with the widest nodes on one path, not with the tree.
+// Invariants: A node counts as different only after two reads, a short time apart, have returned the same state on each side. Only
+// reads are sent, and no faster than the configured rate. Memory use grows with the number of children of the nodes on one path, not
+// with the size of the tree.
 package compare

@@ -6,17 +6,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// exempt is what may differ of some nodes.
+// exempt is a rule that allows some fields of the matching nodes to differ.
 type exempt struct {
-	names []string // of the path; "*" is any one, "**" any number of them
+	names []string // path components; "*" matches any one, "**" any number
 	what  What
-	below bool // also of all nodes below
+	below bool // the rule also covers all descendants
 }
 
-// mustDiffer are the nodes that each service keeps for itself.
+// mustDiffer covers the nodes that each service maintains for itself.
 var mustDiffer = []exempt{
-	{pathNames(messages.ConfigPath), Everything, true}, // names the service's own members; 3.4 has none
-	{pathNames(messages.SystemPath), Cversion, false},  // counts it
+	{pathNames(messages.ConfigPath), Everything, true}, // lists the service's own members; absent in 3.4
+	{pathNames(messages.SystemPath), Cversion, false},  // includes the config node in its count
 	{append(pathNames(messages.QuotaPath), "**", messages.QuotaStatNode), Data, false},
 }
 
@@ -27,10 +27,10 @@ func pathNames(path string) []string {
 	return strings.Split(path[1:], "/")
 }
 
-// ignorePath makes the rule for a path: the node and all below it may differ. A name * stands for any.
+// ignorePath returns a rule that ignores a node and its descendants. The component * matches any name.
 func ignorePath(path string) exempt { return exempt{pathNames(path), Everything, true} }
 
-// of tells what may differ of a node.
+// of returns the fields that may differ for the node with these path components.
 func (e *exempt) of(names []string) What {
 	if matches(e.names, names, e.below) {
 		return e.what

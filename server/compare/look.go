@@ -5,38 +5,38 @@ import (
 	"time"
 )
 
-// Verdict is what has come of the looks at a node.
+// Verdict is the result of comparing a node.
 type Verdict string
 
-// The verdicts that are told.
+// The verdicts that are reported.
 const (
 	Different  Verdict = "different"
-	Changing   Verdict = "changing"   // it differed each time, and was changed in between
-	Unreadable Verdict = "unreadable" // on one side at least
+	Changing   Verdict = "changing"   // it differed on every read and was modified between reads
+	Unreadable Verdict = "unreadable" // on at least one side
 )
 
-// Finding is a node about which there is something to tell.
+// Finding reports a node that differs, keeps changing or cannot be read.
 type Finding struct {
 	Path        string
 	Verdict     Verdict
-	Differences []Difference // of a node that is different
-	A, B        error        // why a side can't be read
+	Differences []Difference // set if the verdict is Different
+	A, B        error        // why each side could not be read
 }
 
-// Counts sum a walk up.
+// Counts summarizes a walk.
 type Counts struct {
-	Nodes       int64          `json:"nodes"` // that were compared
+	Nodes       int64          `json:"nodes"` // nodes compared
 	Different   int64          `json:"different"`
 	Changing    int64          `json:"changing"`
 	Unreadable  int64          `json:"unreadable"`
-	Differences int64          `json:"differences"`    // of all nodes
-	Differ      map[What]int64 `json:"differ"`         // nodes, by what differs
-	HiddenACLs  int64          `json:"passwordHidden"` // nodes with passwords' hashes in their ACLs that a side doesn't show
-	OnlyA       int64          `json:"onlyA"`          // nodes, without those below them
+	Differences int64          `json:"differences"`    // total over all nodes
+	Differ      map[What]int64 `json:"differ"`         // number of differing nodes per field
+	HiddenACLs  int64          `json:"passwordHidden"` // nodes whose ACL password hashes one side hides
+	OnlyA       int64          `json:"onlyA"`          // nodes that exist only in A, excluding their descendants
 	OnlyB       int64          `json:"onlyB"`
 }
 
-// Looked takes what both sides have told of a node.
+// Looked processes the results of reading a node on both sides.
 func (w *Walk) Looked(t *Task, a, b *Node, now time.Time) {
 	delete(w.flying, t)
 	if !t.denied() && (a.NoData != nil && a.Stat == nil || b.NoData != nil && b.Stat == nil) {
@@ -46,7 +46,7 @@ func (w *Walk) Looked(t *Task, a, b *Node, now time.Time) {
 	}
 	w.enter(t, a, b)
 	what := w.what(t.Path)
-	if t.counted { // only whether it is still there
+	if t.counted { // check only whether it still exists
 		what = Existence
 	}
 	found := differences(a, b, what)
@@ -72,7 +72,7 @@ func (w *Walk) Looked(t *Task, a, b *Node, now time.Time) {
 
 func (t *Task) denied() bool { return t.Denied != [2]error{} }
 
-// enter sees to it that the node's children are compared, too. That happens once.
+// enter schedules the comparison of the node's children, at most once.
 func (w *Walk) enter(t *Task, a, b *Node) {
 	if t.entered || a.Missing || b.Missing {
 		return
@@ -84,7 +84,7 @@ func (w *Walk) enter(t *Task, a, b *Node) {
 	}
 }
 
-// settle counts a node that needs no other look.
+// settle counts a node that does not need to be read again.
 func (w *Walk) settle(t *Task, a, b *Node) {
 	w.done += t.share
 	t.share = 0
@@ -119,7 +119,7 @@ func (w *Walk) unreadable(path string, a, b error) {
 	w.o.Found(Finding{Path: path, Verdict: Unreadable, A: a, B: b})
 }
 
-// behind gives the names that come after one, of a list that it sorts.
+// namesAfter sorts names in place and returns those that sort after the given name.
 func behind(names []string, after string) []string {
 	sort.Strings(names)
 	if after == "" {

@@ -8,17 +8,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Node is what one side has told of a node.
+// Node is the result of reading a node on one side.
 type Node struct {
 	Missing bool
-	Stat    *messages.Stat // nil if no reply had it
+	Stat    *messages.Stat // nil if no reply contained it
 	Data    Value
 	ACL     []messages.ACL
-	NoData  error // why the data couldn't be read; nil: they could, or weren't asked for
+	NoData  error // error from reading the data; nil if it was read or not requested
 	NoACL   error
 }
 
-// sight is what tells two states of a node apart: a change changes one of these numbers.
+// fingerprint distinguishes two states of a node. Every modification changes at least one of its fields.
 type sight struct {
 	missing                     bool
 	czxid, mzxid, pzxid         messages.Zxid
@@ -34,7 +34,7 @@ func (n *Node) sight() sight {
 	return s
 }
 
-// failure is why something of the node couldn't be read; nil if all could.
+// failure returns the error that prevented reading part of the node, or nil.
 func (n *Node) failure() error {
 	if n.NoData != nil {
 		return n.NoData
@@ -49,14 +49,14 @@ func (n *Node) children() int32 {
 	return n.Stat.NumChildren
 }
 
-// Difference is one thing in which a node differs. The sides have values of the same type: text as fmt prints it, JSON as it is encoded.
+// Difference is one field in which a node differs. A and B have the same type, and can be printed with fmt or encoded as JSON.
 type Difference struct {
 	What What `json:"what"`
 	A    any  `json:"a"`
 	B    any  `json:"b"`
 }
 
-// differences compares what both sides have told.
+// differences compares the selected fields of a node on both sides.
 func differences(a, b *Node, what What) (found []Difference) {
 	add := func(w What, differ bool, x, y any) {
 		if what&w != 0 && differ {
@@ -97,10 +97,10 @@ func presence(n *Node) string {
 	return "there"
 }
 
-// moment is a time in milliseconds since 1970.
+// unixMillis is a time in Unix milliseconds.
 type moment int64
 
-// String prints it for a person.
+// String formats the time in UTC.
 func (m moment) String() string {
 	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02 15:04:05.000")
 }
@@ -112,17 +112,18 @@ func owner(session int64) string {
 	return messages.SessionID(session).String()
 }
 
-// maskedPassword is what servers show from 3.5 on in the place of a password's hash to those who may not change the ACL.
+// maskedPassword is what servers from 3.5 on return in place of a password hash to clients that may not change the ACL.
 const maskedPassword = ":x"
 
-// masked tells of an ACL in which passwords' hashes are hidden.
+// masked reports whether an ACL has hidden password hashes.
 func masked(list []messages.ACL) bool {
 	return slices.ContainsFunc(list, func(a messages.ACL) bool {
 		return a.ID.Scheme == messages.SchemeDigest && strings.HasSuffix(a.ID.ID, maskedPassword)
 	})
 }
 
-// sameACL tells whether two lists give the same rights: the order means nothing. Where one side hides passwords' hashes the names count.
+// sameACL reports whether two ACLs grant the same permissions, in any order. If one side hides password hashes, only the user names of
+// digest ids are compared.
 func sameACL(a, b []messages.ACL) bool {
 	hide := masked(a) || masked(b)
 	x, y := rights(a, hide), rights(b, hide)
@@ -141,7 +142,7 @@ func rights(list []messages.ACL, hide bool) []string {
 	return slices.Compact(texts)
 }
 
-// aclText is a list as zkCli takes it.
+// aclText formats an ACL in zkCli's syntax.
 func aclText(list []messages.ACL) string {
 	texts := make([]string, len(list))
 	for i, a := range list {

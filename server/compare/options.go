@@ -9,40 +9,40 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Defaults of Options.
+// Default values for Options.
 const (
 	DefaultRate     = 1000
 	DefaultPatience = 2 * time.Minute
 	defaultMoment   = time.Second
 )
 
-// Options say what is compared, and how.
+// Options specify what is compared and how.
 type Options struct {
-	A, B   client.Options // how to reach the services; a chroot is the tree's root
-	Path   string         // node to begin with; "" is the root
-	What   What           // 0: Everything
-	Ignore []string       // paths of nodes that may differ, with all below them; a name * stands for any
-	Rate   int            // nodes a second on each side; 0: as fast as the services answer. Each 16 KiB of data count as another node
-	Limit  int64          // of differences, after which Run ends; 0: none
-	From   *Position      // where an earlier walk was; nil: the beginning
-	// Patience is how long a service may stay away before the walk ends; 0: DefaultPatience.
+	A, B   client.Options // connection options; a chroot becomes the root of the tree
+	Path   string         // node to start at; "" means the root
+	What   What           // 0 means Everything
+	Ignore []string       // paths of subtrees that may differ; the component * matches any name
+	Rate   int            // nodes per second on each side; 0 means unlimited. Every 16 KiB of data counts as one more node
+	Limit  int64          // number of differences after which Run stops; 0 means no limit
+	From   *Position      // position to resume from; nil starts at the beginning
+	// Patience is how long a service may be unreachable before the walk fails. Zero means DefaultPatience.
 	Patience time.Duration
 
-	Found    func(Finding)       // gets each finding
-	Progress func(Progress)      // is told how far the walk is, some times a second; may be nil
-	Lost     func(string, error) // is told of a side, "A" or "B", whose connection broke; may be nil
+	Found    func(Finding)       // called for each finding
+	Progress func(Progress)      // called several times per second; may be nil
+	Lost     func(string, error) // called with "A" or "B" when that side's connection is lost; may be nil
 
-	moment time.Duration // between two looks at a node that differs
+	moment time.Duration // delay before re-reading a node that differs
 }
 
-// Progress is how far a walk has come.
+// Progress describes how far a walk has come.
 type Progress struct {
 	Counts
-	Done float64       // share of the whole, 0 to 1: an estimate
-	Took time.Duration // this time
+	Done float64       // estimated fraction completed, from 0 to 1
+	Took time.Duration // duration of this run, excluding earlier ones
 }
 
-// Check tells what is wrong with the options, before a service is asked.
+// Check validates the options without contacting a service.
 func (o Options) Check() error {
 	_, err := o.complete()
 	return err
@@ -81,7 +81,8 @@ func (o Options) complete() (Options, error) {
 	return o, nil
 }
 
-// exempt are the rules for paths as the walk sees them. Those of each service's own nodes hold below a chroot, too.
+// exempt returns the rules for paths relative to the walk's root. The rules for each service's internal nodes apply if at least one
+// side has no chroot.
 func (o *Options) exempt() []exempt {
 	var all []exempt
 	for _, chroot := range []string{o.A.Chroot, o.B.Chroot} {

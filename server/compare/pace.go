@@ -3,21 +3,21 @@ package compare
 import "time"
 
 const (
-	// bytesOfNode is how much data count as another node: few nodes with much of them are work, too.
+	// bytesOfNode is the amount of data that counts as one more node, because a few large nodes also cause load.
 	bytesOfNode = 16 << 10
-	// burst is the time whose nodes may go out at once, so that timers needn't be exact.
+	// burst is the interval whose requests may be sent together, so that timers need not be exact.
 	burst = 20 * time.Millisecond
 )
 
-// pace limits how many nodes a second are looked at.
+// pace limits the number of nodes read per second.
 type pace struct {
-	rate   float64 // nodes a second; 0: no limit
-	credit float64 // nodes that may go out now
+	rate   float64 // nodes per second; 0 means no limit
+	credit float64 // number of nodes that may be requested now
 	at     time.Time
-	paused time.Time // nothing goes out before
+	paused time.Time // no request is sent before this time
 }
 
-// wait tells how long nothing may go out.
+// wait returns how long to wait before sending the next request.
 func (p *pace) wait(now time.Time) time.Duration {
 	if now.Before(p.paused) {
 		return p.paused.Sub(now)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestPace: the rate holds over ten seconds, whatever the nodes weigh, and without a burst after a pause.
+// TestPace checks that the rate holds over ten seconds for any node size, and that no burst follows a pause.
 func TestPace(t *testing.T) {
 	for _, c := range []struct {
 		rate, weight float64

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// Position is how far a walk has come: all that another one needs to go on from there. It is made to be stored as JSON.
+// Position records how far a walk has come, so that another walk can resume from there. It is designed to be stored as JSON.
 type Position struct {
 	Counts Counts   `json:"counts"`
-	Done   float64  `json:"done"` // share of the whole, 0 to 1
+	Done   float64  `json:"done"` // fraction completed, from 0 to 1
 	Dirs   []Branch `json:"dirs"`
 	Looks  []Look   `json:"looks"`
 }
 
-// Branch is a node whose children are still to be compared, those after a name if there is one.
+// Branch is a node whose children remain to be compared. If After is set, only the children after that name remain.
 type Branch struct {
 	Path     string  `json:"path"`
 	After    string  `json:"after,omitempty"`
@@ -21,7 +21,7 @@ type Branch struct {
 	Share    float32 `json:"share"`
 }
 
-// Look is a node that has to be looked at, perhaps again.
+// Look is a node that must be read or re-read.
 type Look struct {
 	Path    string  `json:"path"`
 	Share   float64 `json:"share,omitempty"`
@@ -29,7 +29,7 @@ type Look struct {
 	Counted bool    `json:"counted,omitempty"`
 }
 
-// Position tells where the walk is. What is under way counts as not begun.
+// Position returns the walk's current position. Tasks in flight count as not started.
 func (w *Walk) Position() *Position {
 	p := &Position{Counts: w.sum, Done: w.done}
 	branch := func(d dir) { p.Dirs = append(p.Dirs, Branch{d.path, d.after, d.children, d.share}) }
@@ -54,7 +54,7 @@ func (w *Walk) Position() *Position {
 			looks = append(looks, t)
 		}
 	}
-	slices.SortFunc(looks, func(a, b *Task) int { return cmp.Compare(b.Path, a.Path) }) // the last one comes first
+	slices.SortFunc(looks, func(a, b *Task) int { return cmp.Compare(b.Path, a.Path) }) // the last element is processed first
 	for _, t := range looks {
 		look(t)
 	}

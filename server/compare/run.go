@@ -10,41 +10,41 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// window is how many tasks may be under way.
+// window is the maximum number of tasks in flight.
 const window = 64
 
 const (
 	progressEvery = 200 * time.Millisecond
-	retryPause    = 100 * time.Millisecond // after a lost connection; the client waits longer if it has to
+	retryPause    = 100 * time.Millisecond // delay after a lost connection; the client waits longer if necessary
 )
 
-// ErrNothing tells that neither service has the node to begin with.
+// ErrNothing indicates that neither service has the starting node.
 var ErrNothing = errors.New("neither A nor B has this node")
 
-// ErrLimit tells that a walk has ended because it had found as many differences as it should.
+// ErrLimit indicates that a walk stopped because it reached Options.Limit.
 var ErrLimit = errors.New("limit of differences reached")
 
-// Comparison is a walk over two services that are connected.
+// Comparison is a walk over two connected services.
 type Comparison struct {
 	o      Options
 	walk   *Walk
 	sides  [2]*side
-	flying []*flight // in the order in which they left
+	flying []*flight // in the order in which they were sent
 	pace   pace
-	before int64 // differences that an earlier walk has found
-	total  int64 // nodes that the larger side has; 0: unknown
+	before int64 // differences found by earlier runs
+	total  int64 // node count of the larger side; 0 if unknown
 	began  time.Time
-	shown  time.Time // when Progress was told last
-	lost   time.Time // when the first try failed of those since the last answer; zero: none has
+	shown  time.Time // when Options.Progress was last called
+	lost   time.Time // time of the first failure since the last reply; zero if there is none
 }
 
-// flight is a task under way.
+// flight is a task in flight.
 type flight struct {
 	task  *Task
 	calls [2][]*client.Call
 }
 
-// pending gives what to wait for; nil if all has been answered.
+// pending returns a channel to wait on, or nil if all replies have arrived.
 func (f *flight) pending() <-chan struct{} {
 	for _, calls := range f.calls {
 		for _, c := range calls {
@@ -58,7 +58,7 @@ func (f *flight) pending() <-chan struct{} {
 	return nil
 }
 
-// Connect opens a session with each service. Close ends them.
+// Connect opens a session with each service. The caller must call Close.
 func Connect(ctx context.Context, o Options) (*Comparison, error) {
 	o, err := o.complete()
 	if err != nil {
@@ -80,17 +80,17 @@ func Connect(ctx context.Context, o Options) (*Comparison, error) {
 	return c, nil
 }
 
-// Close ends the sessions.
+// Close closes the sessions.
 func (c *Comparison) Close() {
 	for _, s := range c.sides {
 		s.close()
 	}
 }
 
-// Position tells how far the walk is. It may be called once Run has returned, and by Options.Progress.
+// Position returns the walk's current position. It may be called after Run has returned, or from Options.Progress.
 func (c *Comparison) Position() *Position { return c.walk.Position() }
 
-// Progress tells the same to a person.
+// Progress returns the counts so far and an estimate of the fraction completed.
 func (c *Comparison) Progress() Progress {
 	p := Progress{Counts: c.walk.sum, Done: c.walk.done, Took: time.Since(c.began)}
 	if c.total > 0 {
@@ -100,7 +100,8 @@ func (c *Comparison) Progress() Progress {
 	return p
 }
 
-// Run compares until all is done; nil means that, whatever was found. After an error the Position is where to go on.
+// Run compares the trees and returns nil when it has finished, whether or not it found differences. After an error, Position returns
+// the point to resume from.
 func (c *Comparison) Run(ctx context.Context) error {
 	c.began = time.Now()
 	timer := time.NewTimer(0)
@@ -155,7 +156,7 @@ func (c *Comparison) send(t *Task) {
 	c.pace.spend(1)
 }
 
-// land takes the answers that have come, the oldest first.
+// collect processes the replies that have arrived, oldest first.
 func (c *Comparison) land(ctx context.Context) error {
 	for len(c.flying) > 0 && c.flying[0].pending() == nil {
 		f := c.flying[0]
@@ -176,7 +177,7 @@ func (c *Comparison) land(ctx context.Context) error {
 	return nil
 }
 
-// take brings a task's answers to the walk, or tells which side has failed.
+// take passes a task's replies to the walk, or returns the side that failed and its error.
 func (c *Comparison) take(f *flight) (*side, error) {
 	bytes := 0
 	for _, calls := range f.calls {
@@ -209,7 +210,7 @@ func (c *Comparison) take(f *flight) (*side, error) {
 	return nil, nil
 }
 
-// recover is called for each task that a side didn't answer. The client connects anew by itself as long as its session lives.
+// recover is called for each task that failed on one side. The client reconnects automatically as long as its session is alive.
 func (c *Comparison) recover(ctx context.Context, s *side, cause error) error {
 	if c.lost.IsZero() {
 		c.lost = time.Now()

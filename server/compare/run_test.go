@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// service starts a server with some data, and gives the way to it with a client that can change them.
+// service starts a server with some data. It returns the connection options and a client that can change the data.
 func service(t *testing.T) (client.Options, *client.Client) {
 	t.Helper()
 	e, err := server.Embed(t.Context(), server.EmbedOptions{})
@@ -47,7 +47,7 @@ func service(t *testing.T) (client.Options, *client.Client) {
 	return o, c
 }
 
-// cutting is a connection that breaks after some bytes.
+// breakingConn is a connection that breaks after a number of bytes.
 type cutting struct {
 	net.Conn
 	left int
@@ -62,7 +62,7 @@ func (c *cutting) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// TestServices compares two servers, one of which is lost again and again, with and without the rights that it takes.
+// TestServices compares two servers, with and without the necessary permissions, while one connection breaks repeatedly.
 func TestServices(t *testing.T) {
 	a, _ := service(t)
 	b, changing := service(t)

@@ -13,19 +13,20 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// sessionTimeout lets a session outlive a change of the leader.
+// sessionTimeout is long enough for a session to survive a leader change.
 const sessionTimeout = 30 * time.Second
 
-// replyMax is the largest reply taken: the names of some ten million children.
+// maxReplyBytes is the largest reply accepted. It holds the names of about ten million children.
 const replyMax = 1 << 30
 
-// syncEvery is the least time between two syncs of a side: nodes that are looked at again come in groups.
+// syncInterval is the minimum time between syncs on one side. Re-reads come in groups, which can share a sync.
 const syncEvery = defaultMoment / 4
 
-// totalPatience is how long a server may take to count its nodes. Without that number the rest is estimated from what was seen.
+// nodeCountTimeout is how long a server may take to report its node count. Without the count, progress is estimated from the nodes seen
+// so far.
 const totalPatience = 2 * time.Second
 
-// side is one of the two services, over one connection.
+// side is one of the two services, accessed over a single connection.
 type side struct {
 	name   string // A or B
 	o      client.Options
@@ -52,7 +53,7 @@ func (s *side) connect(ctx context.Context) (err error) {
 
 func (s *side) close() {
 	if s.c != nil {
-		_ = s.c.Close() // a session without nodes or watches may as well expire
+		_ = s.c.Close() // the session has no nodes or watches, so it may simply expire
 	}
 }
 
@@ -66,7 +67,7 @@ func (s *side) path(path string) string {
 	return s.chroot + path
 }
 
-// total is how many nodes the service has; 0 if it can't be told, or a chroot hides some of them.
+// total returns the service's node count, or 0 if it is unavailable or a chroot hides some nodes.
 func (s *side) total(ctx context.Context) (n int64) {
 	if s.chroot != "" || s.o.TLS != nil {
 		return 0
@@ -85,7 +86,7 @@ func (s *side) total(ctx context.Context) (n int64) {
 	return n
 }
 
-// ask sends what a task needs, with requests that every release of ZooKeeper knows.
+// send sends the requests for a task. It uses only operations that every ZooKeeper release supports.
 func (s *side) ask(t *Task, what What) []*client.Call {
 	path := s.path(t.Path)
 	read := &jute.PathWatch{Path: []byte(path)}
@@ -94,7 +95,7 @@ func (s *side) ask(t *Task, what What) []*client.Call {
 	}
 	if t.Fresh && time.Since(s.synced) > syncEvery {
 		s.synced = time.Now()
-		s.c.Send(messages.OpSync, jute.Path(path)) // what follows waits for it; should it fail, the reads tell why
+		s.c.Send(messages.OpSync, jute.Path(path)) // later requests wait for the sync; if it fails, the reads report why
 	}
 	op := messages.OpGetData
 	if t.denied() || what&Data == 0 {
@@ -107,7 +108,8 @@ func (s *side) ask(t *Task, what What) []*client.Call {
 	return calls
 }
 
-// failure parts what a server says about one node from what is to be tried again, as a lost connection. The second is an error of the call.
+// failure classifies the error of a call. nodeErr is a server's error for this node. retryErr is an error that warrants a retry, such
+// as a lost connection.
 func (s *side) failure(c *client.Call) (about, again error) {
 	var code messages.ErrCode
 	switch {
@@ -121,7 +123,7 @@ func (s *side) failure(c *client.Call) (about, again error) {
 	return nil, c.Err
 }
 
-// names reads the answer to a listing.
+// names decodes the reply to a getChildren request.
 func (s *side) names(calls []*client.Call) (n Names, again error) {
 	n.Err, again = s.failure(calls[0])
 	switch {
@@ -136,7 +138,7 @@ func (s *side) names(calls []*client.Call) (n Names, again error) {
 	return n, again
 }
 
-// node reads the answers about a node.
+// node decodes the replies for a node.
 func (s *side) node(calls []*client.Call, denied error) (*Node, error) {
 	n := &Node{NoData: denied}
 	for _, c := range calls {

@@ -12,21 +12,22 @@ import (
 )
 
 const (
-	valueHead  = 4096 // bytes of a node's data that are kept
-	shownRunes = 60   // characters of them that stand in a line
-	sharedHead = 15   // bytes in front of the first difference that stand there, too
+	valueHead  = 4096 // leading bytes of a node's data that are kept
+	shownRunes = 60   // characters of the data shown in a line
+	sharedHead = 15   // bytes shown before the first difference
 )
 
-// Value is a node's data: all of short ones, else the beginning, the length and a hash. Two values are equal if their data are.
+// Value represents a node's data. It holds short data in full, and otherwise a prefix, the length and a hash. Two Values are equal if
+// their data is equal.
 type Value struct {
-	null bool // no data, which isn't the same as none of them
+	null bool // null data, which differs from empty data
 	size int
 	head string
-	sum  [sha256.Size]byte // of longer data
-	skip int               // bytes of the head that String leaves out
+	sum  [sha256.Size]byte // set only for long data
+	skip int               // leading bytes of head that String omits
 }
 
-// NewValue makes a Value. It keeps nothing of data.
+// NewValue returns the Value for data. It does not retain data.
 func NewValue(data []byte) Value {
 	v := Value{null: data == nil, size: len(data), head: string(data[:min(len(data), valueHead)])}
 	if len(data) > valueHead {
@@ -35,13 +36,13 @@ func NewValue(data []byte) Value {
 	return v
 }
 
-// beside gives the value as it is shown beside another one: what both begin with is left out, if it is long.
+// trimCommonPrefix returns the value for display next to other. A long common prefix is omitted.
 func (v Value) beside(other Value) Value {
 	same := 0
 	for same < min(len(v.head), len(other.head)) && v.head[same] == other.head[same] {
 		same++
 	}
-	if same <= shownRunes/2 || same == valueHead { // in the second case a hash has to tell
+	if same <= shownRunes/2 || same == valueHead { // in the second case only the hashes show the difference
 		return v
 	}
 	for v.skip = same - sharedHead; v.skip > 0 && !utf8.RuneStart(v.head[v.skip]); {
@@ -50,7 +51,7 @@ func (v Value) beside(other Value) Value {
 	return v
 }
 
-// String is the data as text in quotes, cut if they are long.
+// String returns the data as quoted text, truncated if it is long.
 func (v Value) String() string {
 	if v.null {
 		return "null"
@@ -68,7 +69,7 @@ func (v Value) String() string {
 	return fmt.Sprintf("%s%s%s (%d bytes, SHA-256 %s…)", begin, string(text), end, v.size, v.hash()[:12])
 }
 
-// text is the head without a character that was cut through.
+// text returns head without a trailing partial character.
 func (v Value) text() string {
 	head := v.head
 	if v.size <= valueHead {
@@ -93,7 +94,8 @@ func (v Value) hash() string {
 	return hex.EncodeToString(v.sum[:])
 }
 
-// MarshalJSON writes null, or an object with the data as `troupe cli --json` names them; sha256 tells that they are cut.
+// MarshalJSON returns null, or an object with the same field names as `troupe cli --json`. A sha256 field indicates that the data is
+// truncated.
 func (v Value) MarshalJSON() ([]byte, error) {
 	if v.null {
 		return []byte("null"), nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestValues: whatever the data are, a line shows them as text, with what differs.
+// TestValues checks that any data is shown as printable text that includes the differing part.
 func TestValues(t *testing.T) {
 	long := strings.Repeat("ä", 3000)
 	shown := `"` + long[:120] + `…" (6001 bytes, SHA-256 #…)`

@@ -8,54 +8,54 @@ import (
 )
 
 const (
-	// mostLooks is after how many looks a node that changed between them all is given up.
+	// maxAttempts is how often a node that keeps changing is read before it is reported as Changing.
 	mostLooks = 5
-	// mostAgain is how many nodes may wait for another look; then nothing new is looked at.
+	// maxRetries is the maximum number of nodes waiting to be re-read. At the limit, no new nodes are read.
 	mostAgain = 10_000
-	// listedAhead is how many names may be held of nodes that are listed together. One with more children is listed alone.
+	// maxHeldNames limits the child names held for nodes that are listed concurrently. A node with more children is listed on its own.
 	listedAhead = 2_000
 )
 
-// Task is something to ask both sides: a node itself, or the names of its children.
+// Task is a request to send to both sides: read a node, or list its children.
 type Task struct {
 	Path string
 	List bool
-	// Denied is why the data of each side can't be read, if that holds for one: then the rest is asked for without them.
+	// Denied holds each side's error from reading the data. If either is set, the node is read again without its data.
 	Denied [2]error
-	// Fresh tells that the answers have to show all that was committed before.
+	// Fresh indicates that the replies must reflect every previously committed write.
 	Fresh bool
 
-	share   float64 // of the whole walk
-	entered bool    // the children are taken care of
-	counted bool    // this is not the first time that the node is settled
-	looks   int     // at a node that differed
+	share   float64 // fraction of the whole walk
+	entered bool    // the children are already scheduled
+	counted bool    // the node has been counted before
+	looks   int     // number of reads so far
 	last    [2]sight
 	due     time.Time
 	dir     dir
 }
 
-// dir is a node whose children are still to be compared.
+// dir is a node whose children remain to be compared.
 type dir struct {
 	path     string
-	after    string // the last child that was looked at
-	children int32  // as far as is known
+	after    string // the last child that was read
+	children int32  // last known number of children
 	share    float32
 }
 
-// Names are the children that one side has listed, sorted.
+// Names is the result of listing a node's children on one side.
 type Names struct {
 	Names   []string
-	Missing bool  // there is no such node
-	Err     error // why they couldn't be read
+	Missing bool  // the node does not exist
+	Err     error // error from listing the children
 }
 
-// listing is a node whose children are being looked at: both sides' names, from which each look takes the lowest.
+// listing is a node whose children are being compared. It holds both sides' sorted names, and each step takes the lowest one.
 type listing struct {
 	path  string
 	after string
 	names [2][]string
-	size  int     // of the longer list at first
-	share float64 // of each child
+	size  int     // initial length of the longer list
+	share float64 // fraction of the walk per child
 }
 
 func (l *listing) next() (name string, ok bool) {
@@ -78,26 +78,26 @@ func (l *listing) next() (name string, ok bool) {
 	return name, true
 }
 
-// Walk goes through two trees in step, and decides what is looked at next. It first compares the children of a node, then what is below
-// them. The driver takes tasks from Next, as many as it likes, and brings back the answers in any order.
+// Walk traverses two trees together and decides what to read next. It compares all children of a node before their descendants. The
+// caller takes any number of tasks from Next and may return the results in any order.
 type Walk struct {
 	o      Options
 	exempt []exempt
 
-	dirs   []dir      // the next one is the last
-	turned int        // how many of them are in that order; those behind have come since, the next one first
-	open   []*listing // so, too
-	held   int        // names of open listings, and of those that are under way
+	dirs   []dir      // a stack; the last element is processed next
+	turned int        // length of the prefix of dirs that is in stack order; the rest were appended since, in processing order
+	open   []*listing // also a stack
+	held   int        // number of names in open and in-flight listings
 	urgent []*Task
-	again  []*Task // in the order in which they are due
+	again  []*Task // nodes to re-read, ordered by due time
 	flying map[*Task]struct{}
 
 	sum     Counts
-	done    float64 // share of the walk
-	nothing bool    // neither side has the node that the walk was to begin with
+	done    float64 // fraction of the walk completed
+	nothing bool    // neither side has the starting node
 }
 
-// newWalk begins at the options' path, or where an earlier walk was.
+// newWalk returns a walk that starts at o.Path, or resumes from o.From.
 func newWalk(o Options) *Walk {
 	w := &Walk{o: o, exempt: o.exempt(), flying: map[*Task]struct{}{}, sum: Counts{Differ: map[What]int64{}}}
 	if o.From != nil {
@@ -108,12 +108,12 @@ func newWalk(o Options) *Walk {
 	return w
 }
 
-// Finished tells that everything has been settled.
+// Finished reports whether every node has been compared.
 func (w *Walk) Finished() bool {
 	return len(w.dirs)+len(w.open)+len(w.urgent)+len(w.again)+len(w.flying) == 0
 }
 
-// Next gives the next task. Without one, wait tells how long there will be none; 0 means that an answer has to come first.
+// Next returns the next task. If there is none, wait is the time until one is due, or 0 if a result must arrive first.
 func (w *Walk) Next(now time.Time) (t *Task, wait time.Duration) {
 	t, wait = w.next(now)
 	if t != nil {
@@ -171,7 +171,7 @@ func (w *Walk) next(now time.Time) (*Task, time.Duration) {
 	return nil, wait
 }
 
-// what tells what is compared of a node; 0 if it may be missing, too.
+// what returns the fields to compare for a node, or 0 if the node is ignored entirely.
 func (w *Walk) what(path string) What {
 	what := w.o.What | Existence
 	if path == w.o.Path {
@@ -184,7 +184,7 @@ func (w *Walk) what(path string) What {
 	return what
 }
 
-// GiveBack takes a task that couldn't be carried out. It comes again.
+// GiveBack requeues a task that could not be completed.
 func (w *Walk) GiveBack(t *Task) {
 	delete(w.flying, t)
 	if t.List {
@@ -195,12 +195,12 @@ func (w *Walk) GiveBack(t *Task) {
 	w.urgent = append(w.urgent, t)
 }
 
-// Listed takes the names of a node's children.
+// Listed processes the results of listing a node's children on both sides.
 func (w *Walk) Listed(t *Task, a, b Names) {
 	delete(w.flying, t)
 	w.held -= int(t.dir.children)
 	share := float64(t.dir.share)
-	if a.Missing || b.Missing { // it was there a moment ago
+	if a.Missing || b.Missing { // it was deleted since it was read
 		w.urgent = append(w.urgent, &Task{Path: t.Path, share: share, counted: true})
 		return
 	}

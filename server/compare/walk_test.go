@@ -13,11 +13,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// world is two services in memory, with a clock that only the walk's waits move.
+// world simulates two services in memory. Its clock advances only when the walk waits.
 type world struct {
 	sides [2]map[string]*Node
 	now   time.Time
-	// before is called ahead of each answer about a node itself; nil: nothing changes.
+	// before is called before each node is read. If it is nil, nothing changes.
 	before func(path string)
 	asked  map[string]int
 	found  []string
@@ -31,7 +31,7 @@ func newWorld() *world {
 	return w
 }
 
-// put makes a node on one side or changes its data.
+// put creates a node on one side or changes its data.
 func (w *world) put(side int, path, data string) *Node {
 	n := w.sides[side][path]
 	if n == nil {
@@ -71,7 +71,7 @@ func (w *world) node(side int, t *Task) *Node {
 	seen, stat := *n, *n.Stat
 	seen.Stat = &stat
 	if n.NoData != nil && !t.denied() {
-		seen.Stat = nil // as a server that rejects a read
+		seen.Stat = nil // like a server that rejects the read
 	}
 	if t.denied() {
 		seen.NoData = t.Denied[side]
@@ -79,7 +79,7 @@ func (w *world) node(side int, t *Task) *Node {
 	return &seen
 }
 
-// run lets a walk go on, at most for so many answers, which come in any order.
+// run advances a walk by at most limit results, which it delivers in random order.
 func (w *world) run(t *testing.T, walk *Walk, most int, r *rand.Rand) {
 	t.Helper()
 	var flying []*Task
@@ -164,7 +164,7 @@ func TestDifferences(t *testing.T) {
 	}
 }
 
-// TestFollower: B has everything a little later than A, and that is no difference.
+// TestFollower checks that no difference is reported if B merely lags slightly behind A.
 func TestFollower(t *testing.T) {
 	w := newWorld()
 	w.both("/data", "x")
@@ -173,7 +173,7 @@ func TestFollower(t *testing.T) {
 	w.put(0, "/new/below", "x")
 	w.both("/old", "x")
 	w.before = func(path string) {
-		if w.asked[path] == 2 { // between the looks
+		if w.asked[path] == 2 { // between the two reads
 			w.sides[1] = maps.Clone(w.sides[0])
 		}
 	}
@@ -200,7 +200,7 @@ func TestChanging(t *testing.T) {
 	}
 }
 
-// TestUnreadable: what may not be read is told of, and what can be known without is compared.
+// TestUnreadable checks that an unreadable node is reported and that its readable fields are still compared.
 func TestUnreadable(t *testing.T) {
 	w := newWorld()
 	w.both("/secret", "x")
@@ -210,7 +210,7 @@ func TestUnreadable(t *testing.T) {
 	w.compare(t, Options{})
 	w.expect(t, "/secret different version:0≠1", "/secret unreadable")
 	w.found = nil
-	w.compare(t, Options{What: Czxid}) // asks for no data, so it learns it from the list
+	w.compare(t, Options{What: Czxid}) // reads no data, so only the listing fails
 	w.expect(t, "/secret unreadable")
 }
 
@@ -234,8 +234,8 @@ func TestIgnored(t *testing.T) {
 		`/zookeeper/quota/app/zookeeper_limits different data:"count=0"≠"count=1"`)
 }
 
-// TestAnyTreeAnyInterruption compares random trees, ends the walk at random points and goes on from the stored position: each difference is
-// found once, and each node counted once.
+// TestAnyTreeAnyInterruption compares random trees, stops the walk at random points and resumes from the stored position. Each
+// difference must be found once, and each node counted once.
 func TestAnyTreeAnyInterruption(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 7))
@@ -252,7 +252,7 @@ func TestAnyTreeAnyInterruption(t *testing.T) {
 			case 0:
 				w.put(r.IntN(2), path, "x")
 				want[path] = true
-				continue // what is below it wouldn't be found
+				continue // its descendants would not be reported
 			case 1:
 				w.put(0, path, "x")
 				w.put(1, path, fmt.Sprint("y", i))

@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// What is a set of the things that are compared of a node.
+// What is a set of node fields to compare.
 type What uint16
 
-// The things themselves. Existence is always compared.
+// The fields that can be compared. Existence is always compared.
 const (
 	Existence What = 1 << iota
 	Data
 	ACL
-	Version // of the data
+	Version // data version
 	Cversion
 	Aversion
 	Czxid
@@ -22,11 +22,12 @@ const (
 	Pzxid
 	Ctime
 	Mtime
-	Owner // session of an ephemeral node
+	Owner // owner session of an ephemeral node
 
-	// Everything has all of them.
+	// Everything includes all fields.
 	Everything = Owner<<1 - 1
-	// OfTransactions are those that a copy has only if it was made from the service's own transactions, and not by a client.
+	// OfTransactions is the set of fields that a copy preserves only if it was made from the service's own transactions rather than by a
+	// client.
 	OfTransactions = Version | Cversion | Aversion | Czxid | Mzxid | Pzxid | Ctime | Mtime | Owner
 )
 
@@ -41,16 +42,16 @@ var whatNames = []struct {
 	{"versions", Version | Cversion | Aversion}, {"zxids", Czxid | Mzxid | Pzxid}, {"times", Ctime | Mtime},
 }
 
-// WhatNames lists what ParseWhat takes.
+// WhatNames returns the names that ParseWhat accepts.
 func WhatNames() []string {
 	names := make([]string, 0, len(whatNames))
-	for _, n := range whatNames[1:] { // nobody can leave out existence
+	for _, n := range whatNames[1:] { // existence cannot be deselected
 		names = append(names, n.name)
 	}
 	return names
 }
 
-// String gives the name of one thing.
+// String returns the name of a field or of a named group of fields.
 func (w What) String() string {
 	for _, n := range whatNames {
 		if n.what == w {
@@ -60,10 +61,10 @@ func (w What) String() string {
 	return fmt.Sprintf("what %#x", uint16(w))
 }
 
-// MarshalText gives the name, for JSON.
+// MarshalText returns the name, for JSON.
 func (w What) MarshalText() ([]byte, error) { return []byte(w.String()), nil }
 
-// ParseWhat reads names that are parted by commas.
+// ParseWhat parses a comma-separated list of field names.
 func ParseWhat(text string) (What, error) {
 	var all What
 	for name := range strings.SplitSeq(text, ",") {
@@ -76,7 +77,7 @@ func ParseWhat(text string) (What, error) {
 	return all, nil
 }
 
-// UnmarshalText reads a name, from JSON.
+// UnmarshalText parses a name from JSON.
 func (w *What) UnmarshalText(text []byte) error {
 	for _, n := range whatNames {
 		if n.name == string(text) {

@@ -14,62 +14,62 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// What has happened to a node.
+// The kinds of change to a node.
 const (
 	Created    = "created"
-	Changed    = "changed" // its data
+	Changed    = "changed" // the data changed
 	Deleted    = "deleted"
 	ChangedACL = "acl"
 )
 
-// Change is one line of a history. Times are milliseconds since 1970.
+// Change is one entry in a history. Times are in Unix milliseconds.
 type Change struct {
 	Zxid      messages.Zxid      `json:"-"`
 	ZxidText  string             `json:"zxid"`
-	TimeMs    int64              `json:"time_ms"` // 0: not known
+	TimeMs    int64              `json:"time_ms"` // 0 if unknown
 	Path      string             `json:"path"`
 	Change    string             `json:"change"`
-	Version   int32              `json:"version"` // of the data, or with "acl" of the ACL; 0 with "deleted"
-	Bytes     int                `json:"bytes"`   // of the data
+	Version   int32              `json:"version"` // data version, or ACL version for "acl"; 0 for "deleted"
+	Bytes     int                `json:"bytes"`   // size of the data
 	Text      string             `json:"text,omitempty"`
-	Cut       bool               `json:"text_cut,omitempty"` // Text is only how the data begins; without a Text the data isn't text
+	Cut       bool               `json:"text_cut,omitempty"` // Text is only a prefix of the data; binary data has no Text
 	Ephemeral bool               `json:"ephemeral,omitempty"`
 	Session   messages.SessionID `json:"-"`
-	SessionID string             `json:"session,omitempty"` // "": the server itself, or not known
+	SessionID string             `json:"session,omitempty"` // "" if unknown or if the server made the change
 	User      string             `json:"user,omitempty"`
 	Address   string             `json:"address,omitempty"`
-	// PutBack tells that a restore or undelete has brought it, with the counters and times that the node had.
+	// PutBack indicates that a restore or undelete wrote the node, using its former counters and timestamps.
 	PutBack bool `json:"put_back,omitempty"`
-	// SessionEnded tells that the node went with its session.
+	// SessionEnded indicates that the node was deleted because its session ended.
 	SessionEnded bool `json:"session_ended,omitempty"`
-	// FromSnapshot tells that no log has the change: what is known is its result.
+	// FromSnapshot indicates that no log contains the change, so only its result is known.
 	FromSnapshot bool `json:"from_snapshot,omitempty"`
 }
 
-// Changes is a history.
+// Changes is the history of a node or subtree.
 type Changes struct {
 	Path    string   `json:"path"`
-	Changes []Change `json:"changes"` // the newest first
-	More    bool     `json:"more"`    // there are older ones
-	// Reach is where the log begins. What was before is known only by its last value.
+	Changes []Change `json:"changes"` // newest first
+	More    bool     `json:"more"`    // older changes exist
+	// Reach is the zxid at which the log starts. For earlier changes, only the last value is known.
 	Reach   string   `json:"reaches_zxid"`
 	ReachMs int64    `json:"reaches_time_ms"`
 	Notes   []string `json:"notes,omitempty"`
 }
 
-// Query says what a history is to have.
+// Query selects the changes to list.
 type Query struct {
 	Path    string
-	Below   bool          // also what is under the path
-	Limit   int           // how many changes at most, the newest
-	SinceMs int64         // only what was made then or later, in milliseconds since 1970
-	Since   messages.Zxid // only what has that zxid or a later one
+	Below   bool          // include descendants of the path
+	Limit   int           // maximum number of changes; the newest are kept
+	SinceMs int64         // only changes made at or after this time, in Unix milliseconds
+	Since   messages.Zxid // only changes with this zxid or a later one
 }
 
-// MostChanges is the highest Limit.
+// MostChanges is the maximum value of Query.Limit.
 const MostChanges = 10_000
 
-// Read finds the changes of a node.
+// Read returns the changes that match q.
 func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 	r, err := s.open(ctx)
 	if err != nil {
@@ -99,13 +99,13 @@ type lister struct {
 	*reader
 	found    []Change
 	more     bool
-	complete bool          // the oldest change that was found is the node's creation, or a snapshot's
-	began    bool          // something was found in the log
-	first    messages.Zxid // in the log …
-	firstMs  int64         // … and when it was made
+	complete bool          // the oldest change found is the node's creation or comes from a snapshot
+	began    bool          // the log contained a matching change
+	first    messages.Zxid // first transaction in the log
+	firstMs  int64         // time of that transaction
 	notes    []string
-	newest   messages.Zxid // of the changes of the data
-	exists   bool          // the node, as far as is known
+	newest   messages.Zxid // zxid of the newest data change
+	exists   bool          // whether the node exists, as far as is known
 }
 
 func (l *lister) txn(t *txn) error {
@@ -128,14 +128,16 @@ func (l *lister) txn(t *txn) error {
 	})
 }
 
-// noteGap points out missing transactions. Those before the oldest log are not missing, nor are those that the log is about to get.
+// noteGap adds a note about missing transactions. Transactions before the oldest log, and those about to be written to the log, do not
+// count as missing.
 func (l *lister) noteGap(g gap) {
 	if l.first != 0 && g.upto < l.Upto {
 		l.notes = append(l.notes, g.String()+": their changes are not listed")
 	}
 }
 
-// fromSnapshot adds what a snapshot has and the log hasn't. Below a path only the changes of a gap in the log are told.
+// fromSnapshot adds the changes that a snapshot contains and the log does not. For a subtree query, it adds only changes that fall into
+// a gap in the log.
 func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 	if l.Below && first {
 		return nil
@@ -167,7 +169,7 @@ func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 		}
 		if persistence.IsRestore(n.Mzxid) {
 			c.TimeMs, c.PutBack = 0, true
-		} else if !first && n.Mzxid <= was { // a restore of an earlier release has kept the zxids
+		} else if !first && n.Mzxid <= was { // a restore by an earlier release preserved the zxids
 			c.Zxid, c.TimeMs, c.PutBack = f.Zxid, 0, true
 		}
 		l.newest = max(l.newest, n.Mzxid)
@@ -180,7 +182,7 @@ func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 	return nil
 }
 
-// add keeps a change if it is wanted.
+// add records a change if it matches the query.
 func (l *lister) add(c Change, data []byte) {
 	if c.Zxid < l.Since || c.TimeMs != 0 && c.TimeMs < l.SinceMs {
 		l.more = true
@@ -201,10 +203,10 @@ func (l *lister) trim(limit int) {
 	}
 }
 
-// mostText is how many bytes of a value a list of changes has.
+// maxTextBytes is the maximum number of bytes of a value included in a list of changes.
 const mostText = 240
 
-// preview is how data begins, if it is text.
+// preview returns a prefix of data if it is text, and reports whether it was truncated.
 func preview(data []byte) (text string, cut bool) {
 	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
 		return "", false
@@ -219,7 +221,7 @@ func preview(data []byte) (text string, cut bool) {
 	return string(data[:end]), true
 }
 
-// eachChange tells what a transaction has done to nodes, with the data that they have then.
+// eachChange calls emit for each node change in a transaction, with the node's resulting data.
 func eachChange(t *txn, tell func(c Change, data []byte) error) error {
 	c := Change{Zxid: t.Zxid, TimeMs: t.Seen, Session: t.Session, PutBack: t.Op == messages.OpPut}
 	switch b := t.Body.(type) {
@@ -246,7 +248,7 @@ func eachChange(t *txn, tell func(c Change, data []byte) error) error {
 	return tellOne(c, t.Body, tell)
 }
 
-// putOps is the operation of a put that has the node's data: what else it does is a part of that.
+// putOps returns the operations of a put that carry the node's data. Its deletes and ACL changes are only steps of the put.
 func putOps(m *messages.MultiTxn) []messages.MultiOp {
 	return slices.DeleteFunc(messages.PutOps(m), func(op messages.MultiOp) bool {
 		return op.Op == messages.OpDelete || op.Op == messages.OpSetACL
@@ -270,10 +272,10 @@ func tellOne(c Change, body messages.TxnBody, tell func(c Change, data []byte) e
 	return tell(c, data)
 }
 
-// ErrNoValue says that a node had no value at a moment.
+// ErrNoValue indicates that a node did not exist at the requested point in history.
 var ErrNoValue = errors.New("there was no such node")
 
-// Value finds the data that a node had right after a transaction, as it was.
+// Value returns the exact data that a node had right after a transaction.
 func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte, error) {
 	if at > s.Upto {
 		return nil, fmt.Errorf("%v is not there yet: this server has applied %v", at, s.Upto)
@@ -287,7 +289,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, err
 	}
 	var data []byte
-	var missing *gap // the last one before at
+	var missing *gap // the last gap before at
 	known, exists := false, false
 	take := func(f lineage.Base) error {
 		nodes, err := r.snapshotNodes(f, path, false)
@@ -320,7 +322,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 			})
 		},
 	})
-	if err == nil && !known { // unchanged since the log began: any snapshot has it whose node is old enough
+	if err == nil && !known { // unchanged since the start of the log, so any snapshot with an old enough version of the node has the value
 		data, known, err = r.unchangedValue(path, at, missing)
 		exists = known
 	}

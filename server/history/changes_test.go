@@ -18,7 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// lines are the changes in short, the newest first.
+// lines returns a short form of each change, newest first.
 func (k *kit) lines(q history.Query) (lines []string) {
 	k.t.Helper()
 	if q.Limit == 0 {
@@ -70,7 +70,7 @@ func TestChangesOfANode(t *testing.T) {
 	k.expect("since a zxid", k.lines(history.Query{Path: "/app", Since: messages.MakeZxid(1, 8)}), "/app deleted v0", "/app acl v1")
 }
 
-// TestHistoryReachesBeforePurgedLogs asks for nodes whose changes are only in snapshots by now.
+// TestHistoryReachesBeforePurgedLogs queries nodes whose changes remain only in snapshots.
 func TestHistoryReachesBeforePurgedLogs(t *testing.T) {
 	k := newKit(t)
 	k.create(ann, "/old", "1")
@@ -124,7 +124,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// TestHistoryKnowsARestore replaces all data by what they were earlier, which no log tells.
+// TestHistoryKnowsARestore restores an earlier state of all data, which no log records.
 func TestHistoryKnowsARestore(t *testing.T) {
 	k := newKit(t)
 	k.create(ann, "/a", "1")
@@ -150,7 +150,7 @@ func TestHistoryKnowsARestore(t *testing.T) {
 	}
 }
 
-// TestArchiveReachesFurther purges a server's log, of which an archive has a copy that another server's continues.
+// TestArchiveReachesFurther purges a server's log while an archive holds a copy of it, continued by another server's log.
 func TestArchiveReachesFurther(t *testing.T) {
 	k := newKit(t)
 	k.create(ann, "/a", "1")

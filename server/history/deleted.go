@@ -13,30 +13,30 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Subtree is what there was at and below a path at some moment, without ephemerals.
+// Subtree holds a node and its descendants at some point in history, without ephemeral nodes.
 type Subtree struct {
 	Path  string
-	At    messages.Zxid // the deletion, or the transaction that was asked for
+	At    messages.Zxid // zxid of the deletion, or the requested transaction
 	Nodes []Node        // parents before their children
-	Bytes int64         // of paths and data
+	Bytes int64         // total size of paths and data
 
-	// Of the deletion; zero if a transaction was asked for.
+	// The time and session of the deletion. Both are zero if a transaction was requested.
 	TimeMs  int64
 	Session messages.SessionID
 }
 
-// ErrNotDeleted says that no deletion of a node was found.
+// ErrNotDeleted indicates that no deletion of the node was found.
 var ErrNotDeleted = errors.New("no deletion of it is in this server's log")
 
-// MostBytes is how much a subtree may have that Find puts together, of paths and data.
+// MostBytes is the maximum total size of paths and data in a subtree that Find reconstructs.
 const MostBytes = 512 << 20
 
-// pause is the longest time within the deletion of one subtree in which its session deletes nothing, in milliseconds. A client deletes
-// a subtree node by node, the children first, while others may work on.
+// maxDeleteGapMs is the longest pause, in milliseconds, between two deletes that belong to the deletion of one subtree. A client
+// deletes a subtree node by node, children first, while other clients may keep working.
 const pauseMs = 60_000
 
-// Find puts together what was at and below a path: right after the transaction at, or with 0 before it was deleted last. To the deletion
-// of a subtree belongs what the same session has deleted below the path directly before it.
+// Find reconstructs the subtree at path as it was right after the transaction at or, if at is 0, before its most recent deletion. The
+// deletion of a subtree includes the descendants that the same session deleted immediately before the node itself.
 func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtree, error) {
 	r, err := s.open(ctx)
 	if err != nil {
@@ -62,7 +62,7 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.nodes)) {
 		if name != path && b.nodes[messages.ParentPath(name)] == nil {
-			b.drop(name) // somebody else has deleted what it was in
+			b.drop(name) // another session deleted its parent
 			continue
 		}
 		found.Nodes = append(found.Nodes, *b.nodes[name])
@@ -84,7 +84,7 @@ type run struct {
 	timeMs      int64
 }
 
-// lastDeletion finds out how the node was deleted last.
+// lastDeletion returns the run of deletes that most recently deleted the node.
 func (r *reader) lastDeletion(path string) (*run, error) {
 	var last *run
 	runs := map[messages.SessionID]*run{}
@@ -123,17 +123,17 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 	return last, err
 }
 
-// builder keeps a subtree while transactions change it.
+// builder maintains a subtree while transactions are replayed onto it.
 type builder struct {
 	path     string
 	nodes    map[string]*Node
 	bytes    int64
 	deletion *Subtree
-	begun    messages.Zxid // from here on what the session of the deletion deletes stays
+	begun    messages.Zxid // from this zxid on, deletes by the deleting session are ignored
 	missing  gap           // the last gap that no snapshot has filled; zero if there is none
 }
 
-// build begins with the newest snapshot up to a zxid that can be read, or else with nothing, and goes on to the end of b.
+// build starts from the newest readable snapshot at or before upto, or from an empty subtree, and replays the log up to b.deletion.At.
 func (r *reader) build(b *builder, upto messages.Zxid) error {
 	var after messages.Zxid
 	for _, f := range slices.Backward(r.line.Bases) {
@@ -153,7 +153,7 @@ func (r *reader) build(b *builder, upto messages.Zxid) error {
 	_, err := r.visit(visitor{
 		after: after,
 		gap: func(g gap) {
-			if g.after < b.deletion.At { // the subtree is complete only if it is created after this
+			if g.after < b.deletion.At { // the subtree is complete only if it was created after the gap
 				b.replace(nil)
 				b.missing = g
 			}

@@ -20,7 +20,8 @@ func (k *kit) find(path string, at messages.Zxid) (paths []string) {
 	return paths
 }
 
-// TestDeletedSubtreeIsPutTogether deletes a subtree node by node while another client works on, and wants back what there was before.
+// TestDeletedSubtreeIsPutTogether deletes a subtree node by node while another client keeps working, and expects the earlier state
+// back.
 func TestDeletedSubtreeIsPutTogether(t *testing.T) {
 	for _, withSnapshot := range []bool{false, true} {
 		k := newKit(t)
@@ -31,7 +32,7 @@ func TestDeletedSubtreeIsPutTogether(t *testing.T) {
 		k.create(ann, "/apple", "")
 		k.ephemeral(bob, "/app/lock")
 		k.set(bob, "/app/a/x", "y")
-		k.delete(bob, "/app/job") // its work is done
+		k.delete(bob, "/app/job") // a normal delete by another client
 		before := k.state.Tree.LastZxid()
 		if withSnapshot {
 			k.snapshot()
@@ -64,7 +65,7 @@ func TestDeletedSubtreeIsPutTogether(t *testing.T) {
 	}
 }
 
-// TestWhatWasDeletedBeforeStaysDeleted has pauses and other work of the same client between deletions.
+// TestEarlierDeletesStayDeleted separates a client's deletes with pauses and other writes.
 func TestWhatWasDeletedBeforeStaysDeleted(t *testing.T) {
 	k := newKit(t)
 	for _, path := range []string{"/app", "/app/a", "/app/b", "/app/c"} {

@@ -1,9 +1,10 @@
-// Package history finds out from a server's snapshots and transaction log what a node was, who changed it, and what a deleted subtree had.
+// Package history reads a server's snapshots and transaction log to find a node's past values, who changed them, and the contents of a
+// deleted subtree.
 //
-// It reads files alone, as they are on disk, while the server serves: in one pass, a part at a time with pauses between, and with the
-// memory of its answer. Store.Hold keeps the files from being purged meanwhile. Transactions that the server hasn't applied are left out,
-// because they may never have happened. So are other ensembles' files and abandoned branches, see server/internal/lineage. A value or a
-// subtree is never rebuilt across missing transactions.
+// It reads only the files on disk, while the server keeps serving. It makes one pass, pauses between chunks, and needs memory only for
+// its result. Store.Hold prevents the files from being purged during the read. Transactions that the server has not applied are ignored
+// because they may never be committed. Files of other ensembles and abandoned branches are ignored too; see server/internal/lineage. A
+// value or subtree is never reconstructed across missing transactions.
 //
-// How far back it reaches is decided by purging: the log begins before the oldest snapshot that is kept.
+// Purging determines how far back the history reaches: the log starts before the oldest retained snapshot.
 package history

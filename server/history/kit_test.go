@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// kit writes a server's files, a transaction at a time. Each one is made a second after the one before.
+// kit writes a server's files one transaction at a time. Transactions are one second apart.
 type kit struct {
 	t     *testing.T
 	fs    *disk.MemFS
@@ -80,7 +80,7 @@ func (k *kit) delete(by messages.SessionID, paths ...string) (last messages.Zxid
 	return last
 }
 
-// snapshot writes one, and begins a new log file, as a server does.
+// snapshot writes a snapshot and starts a new log segment, as a server does.
 func (k *kit) snapshot() {
 	k.t.Helper()
 	disktest.Must(k.t, k.state.Log.Sync())

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// Recent tells of all changes of the transactions behind a zxid up to s.Upto, as this server's log has them. The log is read from the file
-// on that has the first of them, so it is for transactions that have just been made. The log may end a moment behind s.Upto.
+// Recent calls emit for every change in this server's log from the first transaction following after, up to s.Upto. It starts reading
+// at the segment that contains that transaction, so it is meant for recent transactions. The log may briefly lag behind s.Upto.
 func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change)) error {
 	defer s.Store.Hold()()
 	own := s.Store.Dir()
@@ -38,7 +38,7 @@ func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change
 			return err
 		}
 		t.Seen = t.Made()
-		_ = eachChange(&t, func(c Change, data []byte) error { // tell returns no errors
+		_ = eachChange(&t, func(c Change, data []byte) error { // the callback never fails
 			c.complete(data)
 			tell(c)
 			return nil
@@ -47,7 +47,7 @@ func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change
 	return nil
 }
 
-// complete adds the texts of ids and how the data begins.
+// complete fills in the text forms of the ids, the data size and the data preview.
 func (c *Change) complete(data []byte) {
 	c.ZxidText = c.Zxid.String()
 	if c.Session != 0 {

@@ -13,20 +13,20 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Node is all that a node had at some moment.
+// Node is the complete state of a node at some point in history.
 type Node struct {
 	Path              string
-	Data              []byte // nil is kept apart from empty
+	Data              []byte // nil is distinct from empty
 	ACL               []messages.ACL
 	Owner             messages.Owner
 	Czxid, Mzxid      messages.Zxid
-	Ctime, Mtime      int64 // milliseconds since 1970
+	Ctime, Mtime      int64 // Unix milliseconds
 	Version, Aversion int32
-	Creates           int32 // children ever created
+	Creates           int32 // number of children ever created
 }
 
-// snapshotNodes reads the node of a path from a snapshot, and with below those under it. The file is read twice: first to learn which
-// records are meant, because a node's record names its parent by a number, and parents may come after their children.
+// snapshotNodes reads the node at path from a snapshot and, if below is true, its descendants. It reads the file twice. The first pass
+// identifies the relevant records, because a record refers to its parent by slot number and parents may come after their children.
 func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node, error) {
 	s := &selection{names: strings.Split(strings.Trim(path, "/"), "/"), below: below, named: map[uint32]string{}}
 	if path == messages.RootPath {
@@ -65,7 +65,7 @@ func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node,
 	return found, err
 }
 
-// recordReader is that of a snapshot or a backup.
+// recordReader reads the records of a snapshot or a backup.
 type recordReader interface {
 	Next() (kind byte, record []byte, err error)
 	Close() error
@@ -78,7 +78,7 @@ func (r *reader) openBase(b lineage.Base) (recordReader, error) {
 	return snapshot.Open(r.FS, b.Path, r.Store.Dir().DatabaseID)
 }
 
-// eachRecord passes the records of a snapshot on. Each is valid until the next one.
+// eachRecord calls add for each record of a snapshot. A record is valid only until the next call.
 func (r *reader) eachRecord(b lineage.Base, add func(record any)) error {
 	in, err := r.openBase(b)
 	if err != nil {
@@ -104,13 +104,13 @@ func (r *reader) eachRecord(b lineage.Base, add func(record any)) error {
 	}
 }
 
-// selection finds out which records of a snapshot belong to a path.
+// selection determines which records of a snapshot belong to a path.
 type selection struct {
-	names   []string // of the path
+	names   []string // path components
 	below   bool
-	parents []uint32          // by slot
-	member  []byte            // by slot: unknown, inside or outside
-	named   map[uint32]string // names that matter
+	parents []uint32          // indexed by slot
+	member  []byte            // indexed by slot: 0 (unknown), inside or outside
+	named   map[uint32]string // names of the relevant slots
 	top     uint32
 }
 
@@ -131,7 +131,7 @@ func (s *selection) learn(n *tree.NodeRecord) {
 	}
 }
 
-// find tells whether there is a node of the path.
+// find reports whether the snapshot has a node at the path.
 func (s *selection) find() bool {
 	s.member = make([]byte, len(s.parents))
 	for slot := range s.named {
@@ -152,7 +152,7 @@ func (s *selection) find() bool {
 	return false
 }
 
-// has tells whether a record is meant.
+// has reports whether the record in a slot is selected.
 func (s *selection) has(slot uint32) bool {
 	if !s.below || s.member[slot] != 0 {
 		return s.member[slot] == inside
@@ -174,7 +174,7 @@ func (s *selection) has(slot uint32) bool {
 	return answer == inside
 }
 
-// path is that of a slot below the one that was looked for.
+// path returns the path of a slot in the selected subtree, whose root has the path top.
 func (s *selection) path(slot uint32, top string) string {
 	var names []string
 	for ; slot != s.top; slot = s.parents[slot] {

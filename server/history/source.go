@@ -13,18 +13,18 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Source is where the history of a server lies.
+// Source specifies where a server's history is stored.
 type Source struct {
 	FS    disk.FS
 	Store *persistence.Store
 	Upto  messages.Zxid // the last transaction that the server has applied
-	// Archive is a folder of backups with the logs of their ensemble, see package server/backup/archive; "": there is none.
+	// Archive is a directory of backups and archived logs (see package server/backup/archive), or "" if there is none.
 	Archive string
-	// Tree is the server's present state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
+	// Tree is the server's current state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
 	Tree *tree.Shared
 }
 
-// reader goes through what there is, from the oldest transaction on.
+// reader iterates over the available history, starting with the oldest transaction.
 type reader struct {
 	Source
 	ctx     context.Context //nolint:containedctx // it is the life of one answer
@@ -45,26 +45,26 @@ func (s Source) open(ctx context.Context) (*reader, error) {
 
 func (r *reader) close() { r.release() }
 
-// txn is one transaction of the log. The buffers of its body are valid until the next one.
+// txn is one transaction from the log. The buffers of its body are valid only until the next transaction is read.
 type txn struct {
 	messages.TxnHeader
 	Body messages.TxnBody
-	// Seen is the newest time of a transaction up to here, in milliseconds since 1970: when this one was made, to the best of what is known.
+	// Seen is the latest transaction time so far, in Unix milliseconds. It is the best available estimate of this transaction's time.
 	Seen int64
 }
 
-// visitor is shown all transactions behind a zxid, and each state that has what the logs don't: the oldest, and those that a leader or a
-// restore has brought, before the transactions that follow them.
+// visitor receives all transactions after a zxid. It also receives each snapshot that holds state which the logs lack, before the
+// transactions that follow it: the oldest snapshot, and those installed by a leader or a restore.
 type visitor struct {
 	after    messages.Zxid
 	snapshot func(b lineage.Base, first bool) error
 	txn      func(t *txn) error
-	// gap is called where transactions are missing, before the snapshot that may follow. What the visitor knows of the tree is invalid
-	// after that.
+	// gap is called where transactions are missing, before any snapshot that follows. The visitor must then discard what it knows about
+	// the tree.
 	gap func(g gap)
 }
 
-// gap is the transactions in (after, upto], which are in no log.
+// gap is a range of transactions, (after, upto], that is in no log.
 type gap struct{ after, upto messages.Zxid }
 
 // String describes the gap in notes and errors.
@@ -72,10 +72,10 @@ func (g gap) String() string {
 	return fmt.Sprintf("the transactions after %v up to %v are in no remaining log", g.after, g.upto)
 }
 
-// errDone ends a visit early.
+// errDone stops a visit early.
 var errDone = errors.New("enough was seen")
 
-// visit returns the first zxid whose transaction it has seen; 0: none.
+// visit runs v over the history and returns the zxid of the first transaction visited, or 0 if there was none.
 func (r *reader) visit(v visitor) (first messages.Zxid, err error) {
 	log := r.line.Cursor()
 	defer log.Close()
@@ -138,20 +138,20 @@ func notDone(err error) error {
 	return err
 }
 
-// pace leaves the disk and a processor to the server for as long as it takes them, but no longer than mostRest at a time: on a busy machine
-// reading takes long by itself.
+// pace yields the disk and CPU to the server by pausing for as long as the preceding read took. A pause is capped at maxPause, because
+// reading is already slow on a busy machine.
 type pace struct {
 	bytes int
 	began time.Time
 }
 
-// paceBytes is how much is read between two pauses.
+// paceBytes is the number of bytes read between pauses.
 const (
 	paceBytes = 8 << 20
 	mostRest  = 200 * time.Millisecond
 )
 
-// rest notes that bytes were read, and pauses when it is time. It fails when ctx has ended.
+// rest accounts for bytes read and pauses when a pause is due. It returns an error if ctx is canceled during the pause.
 func (p *pace) rest(ctx context.Context, bytes int) error {
 	if p.began.IsZero() {
 		p.began = time.Now()

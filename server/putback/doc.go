@@ -1,7 +1,7 @@
-// Package putback puts nodes back into a running ensemble with data, ACLs and times: a deleted subtree, or a subtree as a backup has it.
-// Their counters continue above every value that a client can have seen.
-// Sessions and their ephemerals stay, and watches fire as for any change.
+// Package putback restores nodes into a running ensemble with their data, ACLs and timestamps, either from a deleted subtree or from a
+// backup. Their counters continue above every value that a client can have seen. Sessions and their ephemeral nodes are kept, and
+// watches fire as for any other change.
 //
-// Each node is a request of its own, parents first, with some on the way at once. So clients are served meanwhile, and what was
-// interrupted goes on when it is started again: nodes that are as they should be are passed over.
+// Each node is written by a separate request, parents first, with several requests in flight. Clients are therefore served throughout.
+// An interrupted restore resumes when it is run again, because nodes that are already correct are skipped.
 package putback

@@ -15,33 +15,33 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// Difference counts how a subtree differs from a backup's: what a restore does, or has done.
+// Difference counts the differences between a subtree and its backup, which are the changes that a restore would make or has made.
 type Difference struct {
 	Path    string `json:"path"`
 	Added   int64  `json:"added"`
 	Changed int64  `json:"changed"`
 	Deleted int64  `json:"deleted"`
-	// Kept are nodes that the backup lacks and that stay all the same: ephemerals of clients, and what is above them.
+	// Kept counts nodes that are not in the backup but are kept anyway: clients' ephemeral nodes and their ancestors.
 	Kept  int64 `json:"kept"`
-	Bytes int64 `json:"bytes"` // of the data that is added and changed
-	// Subtrees are the parts below the path in which something differs, the most different first, at most MostSubtrees.
+	Bytes int64 `json:"bytes"` // size of the added and changed data
+	// Subtrees lists up to MostSubtrees child subtrees that differ, those with the most differences first.
 	Subtrees []Difference `json:"subtrees,omitempty"`
 }
 
-// MostSubtrees is how many parts are listed.
+// MostSubtrees is the maximum length of Difference.Subtrees.
 const MostSubtrees = 50
 
 func (d *Difference) total() int64 { return d.Added + d.Changed + d.Deleted }
 
-// ErrNotInBackup says that a path can't be restored, because nothing was there.
+// ErrNotInBackup indicates that a path cannot be restored because the backup does not contain it.
 var ErrNotInBackup = errors.New("the backup has no such node")
 
-// RestoreSubtree makes a subtree what a backup has: nodes that are missing are added, different ones get the backup's data, ACL and
-// times, and those that the backup lacks are deleted. Ephemerals and sessions stay, and so does /zookeeper. Nobody may change the
-// backup meanwhile. progress may be nil; it is called often.
+// RestoreSubtree makes a subtree match a backup. It adds missing nodes, gives differing nodes the backup's data, ACL and timestamps,
+// and deletes nodes that are not in the backup. Ephemeral nodes, sessions and /zookeeper are kept. The backup tree must not be modified
+// during the call. progress may be nil; it is called frequently.
 //
-// The counters of each node that is written continue above all that clients can have seen at its path. A node that was deleted
-// and created again since the backup gets its old creation time if it has no children.
+// The counters of each written node continue above any value that clients can have seen at its path. A node that was deleted and
+// recreated since the backup gets its old creation time if it has no children.
 func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tree, progress func(Difference)) (Difference, error) {
 	total := newCounter(path)
 	for range passes {
@@ -69,14 +69,14 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 	return total.result(), fmt.Errorf("clients change %s all the time, so that a part of it may differ from the backup; try again", path)
 }
 
-// Compare tells what RestoreSubtree would do. Only t.Read is used.
+// Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
 	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path)}
 	err := r.run(path)
 	return r.counter.result(), err
 }
 
-// kind is what is done to a node.
+// kind is the action taken on a node.
 type kind uint8
 
 const (
@@ -86,7 +86,7 @@ const (
 	kept
 )
 
-// counter counts by subtree.
+// counter counts actions per subtree.
 type counter struct {
 	sum   Difference
 	parts map[string]*Difference
@@ -129,15 +129,15 @@ func (c *counter) result() Difference {
 	return out
 }
 
-// restorer looks through a subtree once.
+// restorer makes one pass over a subtree.
 type restorer struct {
 	Target
 	ctx     context.Context //nolint:containedctx // it is the life of one restore
 	backup  *tree.Tree
 	counter *counter
-	w       *writer // nil: the differences are only counted
+	w       *writer // nil if the differences are only counted
 	doing   map[string]kind
-	guards  bool // the leader keeps counters from going back
+	guards  bool // the leader prevents counters from decreasing
 }
 
 func (r *restorer) run(path string) error {
@@ -155,7 +155,7 @@ func (r *restorer) run(path string) error {
 	if err := r.surplus(path); err != nil {
 		return err
 	}
-	if r.w != nil { // a node without children can be replaced
+	if r.w != nil { // finish the deletes first, because only a childless node can be replaced
 		if err := r.w.flush(); err != nil {
 			return err
 		}
@@ -166,7 +166,7 @@ func (r *restorer) run(path string) error {
 	return r.w.flush()
 }
 
-// children lists the names below a node of the ensemble, and which of them are ephemeral.
+// children returns the names of a live node's children and whether each one is ephemeral.
 func (r *restorer) children(path string) (names []string, ephemeral []bool, err error) {
 	if err = r.ctx.Err(); err != nil {
 		return nil, nil, err
@@ -185,7 +185,7 @@ func (r *restorer) children(path string) (names []string, ephemeral []bool, err 
 	return names, ephemeral, err
 }
 
-// surplus deletes what the backup lacks.
+// deleteSurplus deletes the descendants of path that are not in the backup.
 func (r *restorer) surplus(path string) error {
 	names, ephemeral, err := r.children(path)
 	if err != nil {
@@ -210,7 +210,7 @@ func (r *restorer) surplus(path string) error {
 	return nil
 }
 
-// remove deletes a subtree, but for ephemerals and what is above them.
+// remove deletes a subtree, except for ephemeral nodes and their ancestors.
 func (r *restorer) remove(path string) (stays bool, err error) {
 	names, ephemeral, err := r.children(path)
 	for i, name := range names {
@@ -229,7 +229,7 @@ func (r *restorer) remove(path string) (stays bool, err error) {
 	return false, r.do(path, deleted, 0, func() error { return r.w.delete(path) })
 }
 
-// do counts something, and does it if this is no comparison.
+// do counts an action and, unless this is only a comparison, performs it.
 func (r *restorer) do(path string, k kind, bytes int, send func() error) error {
 	r.counter.add(path, k, int64(bytes))
 	if r.w == nil {
@@ -239,7 +239,7 @@ func (r *restorer) do(path string, k kind, bytes int, send func() error) error {
 	return send()
 }
 
-// restore puts a node of the backup where it differs, and then those below it.
+// restore writes a node from the backup if it differs, and then does the same for its descendants.
 func (r *restorer) restore(path string) error {
 	if err := r.ctx.Err(); err != nil {
 		return err
@@ -288,7 +288,7 @@ func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
 	return r.do(then.Path, k, len(then.Data), func() error { return r.w.put(request(then, now, then.Path, mode, reserve)) })
 }
 
-// modeFor tells whether a node differs from the backup's, and how to put it.
+// modeFor reports whether a node differs from the backup and returns the put mode to use.
 func modeFor(now *live, then *history.Node) (mode jute.PutMode, differs bool) {
 	switch {
 	case !now.exists:
@@ -296,7 +296,7 @@ func modeFor(now *live, then *history.Node) (mode jute.PutMode, differs bool) {
 	case now.children == 0 && then.Path != messages.RootPath && (now.Ctime != then.Ctime || now.Owner != then.Owner):
 		return jute.PutReplace, true
 	}
-	timely := now.Mtime == then.Mtime || now.Owner.TTL() > 0 && now.Mtime > then.Mtime // a put may have begun its time anew
+	timely := now.Mtime == then.Mtime || now.Owner.TTL() > 0 && now.Mtime > then.Mtime // a put may have restarted its TTL
 	same := bytes.Equal(now.Data, then.Data) && (now.Data == nil) == (then.Data == nil) && slices.Equal(now.ACL, then.ACL) &&
 		timely && countersOf(&now.Node).Max(countersOf(then)) == countersOf(&now.Node)
 	return jute.PutChange, !same

@@ -14,20 +14,21 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// Target is the ensemble that nodes are put into.
+// Target is the ensemble that nodes are restored into.
 type Target struct {
-	// Client may do everything.
+	// Client must have full permissions.
 	Client *client.Client
-	// Read calls f with the tree of the server that the client is connected to, as tree.Shared does. It fails while nothing is served.
+	// Read calls f with the tree of the server that the client is connected to, like tree.Shared.Read. It fails while the server is not
+	// serving.
 	Read func(f func(*tree.Tree)) error
 }
 
-// live is what the ensemble has of a node.
+// live is the current state of a node in the ensemble.
 type live struct {
 	history.Node
 	exists   bool
 	children int
-	buried   tree.Counters // an upper bound of the counters of deleted nodes at its path
+	buried   tree.Counters // upper bound on the counters of deleted nodes at this path
 }
 
 func (t *Target) look(path string) (l live, err error) {
@@ -41,7 +42,7 @@ func (t *Target) look(path string) (l live, err error) {
 	return l, err
 }
 
-// nodeOf shares the tree's data.
+// nodeOf converts a tree node. The result shares its data with the tree.
 func nodeOf(n tree.Node, path string) history.Node {
 	s := n.Stat()
 	return history.Node{
@@ -50,20 +51,20 @@ func nodeOf(n tree.Node, path string) history.Node {
 	}
 }
 
-// Some requests are on the way at once, so that a server far away from its leader isn't waited for at each.
+// Several requests are in flight at once, so that a server far from its leader does not cost one round trip per node.
 const (
 	mostSent  = 256
 	sentBytes = 4 << 20
 )
 
-// writer sends requests and takes their answers in order.
+// writer sends requests and processes their replies in order.
 type writer struct {
 	ctx   context.Context //nolint:containedctx // it is the life of one restore
 	c     *client.Client
 	sent  []sent
 	bytes int
-	done  func(path string, bytes int) // hears of each request that was carried out
-	again bool                         // something was in the way, or its answer was lost: another look is needed
+	done  func(path string, bytes int) // called for each successful request
+	again bool                         // a request conflicted or its reply was lost, so another pass is needed
 }
 
 type sent struct {
@@ -91,7 +92,7 @@ func (w *writer) send(op messages.OpCode, path string, bytes int, r client.Recor
 	return nil
 }
 
-// flush waits for all answers.
+// flush waits for all replies.
 func (w *writer) flush() error {
 	for len(w.sent) > 0 {
 		if err := w.take(); err != nil {
@@ -101,7 +102,7 @@ func (w *writer) flush() error {
 	return nil
 }
 
-// take waits for the oldest answer.
+// take waits for the oldest outstanding reply.
 func (w *writer) take() error {
 	s := w.sent[0]
 	err := s.call.Wait(w.ctx)
@@ -116,7 +117,7 @@ func (w *writer) take() error {
 		return nil
 	case errors.Is(err, messages.ErrNodeExists), errors.Is(err, messages.ErrNoNode), errors.Is(err, messages.ErrNotEmpty),
 		errors.Is(err, client.ErrConnectionLoss):
-		w.again = true // clients are at work, too
+		w.again = true // other clients may be changing the subtree
 		return nil
 	case errors.Is(err, messages.ErrUnimplemented):
 		return client.ErrNoPut
@@ -124,14 +125,14 @@ func (w *writer) take() error {
 	return fmt.Errorf("%s: %w", s.path, err)
 }
 
-// patience is how long a server may take to serve again, as after a change of leaders.
+// syncTimeout is how long a server may take to serve again, for example after a leader change.
 const (
 	patience = 30 * time.Second
 	askAgain = 100 * time.Millisecond
 )
 
-// await returns when the server has every write that was acknowledged before, and reports whether the leader keeps counters from going
-// back. Without it a server that lags, or is cut off, would find nothing to do.
+// await waits until the server has every previously acknowledged write, and reports whether the leader prevents counters from
+// decreasing. Without this wait, a lagging or partitioned server could find nothing to do.
 func (t *Target) await(ctx context.Context) (guards bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -152,26 +153,28 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 	}
 }
 
-// passes is how often a subtree is looked through while others change it. What is still different then is left to them.
+// maxPasses is the maximum number of passes over a subtree that other clients keep changing. Differences that remain after that are
+// left as they are.
 const passes = 5
 
 func countersOf(n *history.Node) tree.Counters {
 	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
 }
 
-// reserve returns what is added to the counters that a node had at the zxid source, see tree.Tree.Reserve.
+// reserve returns the amount to add to the counters that a node had at the zxid source; see tree.Tree.Reserve.
 func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (reserve int32, err error) {
 	err = t.Read(func(t *tree.Tree) { reserve = t.Reserve(source, now.exists && now.Czxid == then.Czxid) })
 	return reserve, err
 }
 
-// request returns a put that gives a node its former data, ACL and times, with counters above those that it had then, has now, and had when
-// it was deleted. The leader raises them further if it knows more; one of an earlier release takes them as they are.
+// request returns a put that gives a node its former data, ACL and timestamps. The counters are set above the node's former values, its
+// current values, and its values at deletion. The leader raises them further if it knows of higher values; a leader of an earlier
+// release uses them unchanged.
 func request(then *history.Node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
 	seen := countersOf(then).Plus(reserve).Max(now.buried).Max(countersOf(&now.Node))
 	next := seen.Above(now.children)
 	if mode == jute.PutChange && seen.Creates == now.Creates && now.Czxid == then.Czxid {
-		next.Creates = now.Creates // it has counted on all the time
+		next.Creates = now.Creates // the counter has never been reset
 	}
 	return &jute.PutRequest{
 		Path: path, Mode: mode, Data: then.Data, ACL: then.ACL, Owner: then.Owner, Ctime: then.Ctime, Mtime: then.Mtime,

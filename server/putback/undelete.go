@@ -12,28 +12,28 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// Undeleted is what Undelete has done, or with a dry run would do.
+// Undeleted describes what Undelete did, or would do in a dry run.
 type Undeleted struct {
-	Nodes    int   `json:"nodes"`          // that there were
-	Missing  int   `json:"missing"`        // of them, which are put back
-	Bytes    int64 `json:"missing_bytes"`  // of their data
-	Existing int   `json:"existing_nodes"` // that exist by now, and stay as they are
-	// Behind counts the existing nodes whose sequence numbers are behind those of the deleted ones, and are raised.
+	Nodes    int   `json:"nodes"`          // nodes in the original subtree
+	Missing  int   `json:"missing"`        // nodes that are missing and get restored
+	Bytes    int64 `json:"missing_bytes"`  // data size of the missing nodes
+	Existing int   `json:"existing_nodes"` // nodes that already exist and are left unchanged
+	// Behind counts the existing nodes whose sequence counters are behind those of the deleted nodes and must be advanced.
 	Behind   int   `json:"sequences_behind"`
-	Put      int   `json:"put"` // put back so far
+	Put      int   `json:"put"` // nodes restored so far
 	PutBytes int64 `json:"put_bytes"`
-	// Examples are the first of the missing ones.
+	// Examples lists the paths of the first few missing nodes.
 	Examples []string `json:"examples"`
 }
 
-// mostExamples is how many nodes are named.
+// maxExamples is the maximum length of Undeleted.Examples.
 const mostExamples = 10
 
-// ErrParentMissing says that there is nothing to put a node into.
+// ErrParentMissing indicates that the parent of the node to restore does not exist.
 var ErrParentMissing = errors.New("the node above it is missing")
 
-// Undelete puts back what is missing of a subtree at the path as. Counters continue above those that the nodes had. What exists by now
-// keeps its data, but its sequence numbers continue after those of the deleted node. progress may be nil.
+// Undelete restores the missing nodes of a subtree at the path as. Counters continue above the nodes' former values. A node that
+// already exists keeps its data, but its sequence numbers continue after those of the deleted node. progress may be nil.
 func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryRun bool, progress func(Undeleted)) (Undeleted, error) {
 	u := &undeletion{Target: t, Subtree: s, as: as, left: make([]int, 0, len(s.Nodes)), progress: progress}
 	u.result = Undeleted{Nodes: len(s.Nodes), Examples: []string{}}
@@ -68,16 +68,16 @@ type undeletion struct {
 	Target
 	*history.Subtree
 	as       string
-	left     []int // indices of the nodes that are to be put
-	guards   bool  // the leader knows jute.PutCreates
+	left     []int // indices of the nodes that remain to be written
+	guards   bool  // the leader supports jute.PutCreates
 	result   Undeleted
 	progress func(Undeleted)
 }
 
-// place is where a node goes.
+// destination returns the path that a node is restored to.
 func (u *undeletion) place(n *history.Node) string { return u.as + n.Path[len(u.Path):] }
 
-// compare finds out what is missing.
+// compare determines which nodes are missing.
 func (u *undeletion) compare() error {
 	for i := range u.Nodes {
 		n := &u.Nodes[i]
@@ -103,13 +103,14 @@ func (u *undeletion) compare() error {
 	return nil
 }
 
-// begun tells whether a node is the first half of a put whose second half was lost with a leader.
+// halfWritten reports whether a node is the result of the first half of a put whose second half was lost in a leader change.
 func begun(now *live, n *history.Node) bool {
 	return now.Ctime == n.Ctime && now.Mtime == n.Ctime && now.Czxid == now.Mzxid && now.Czxid != n.Czxid &&
 		(n.Mtime != n.Ctime || now.Version == 0 && n.Version != 0)
 }
 
-// behind reports whether a node that a client has created in place of a deleted one may repeat its sequence numbers or its cversion.
+// behind reports whether a node that a client created in place of a deleted one could repeat the deleted node's sequence numbers or
+// cversion.
 func behind(now *live, n *history.Node) bool {
 	return now.exists && !now.Owner.IsEphemeral() && now.Czxid != n.Czxid && n.Creates > 0 && now.Creates <= n.Creates &&
 		now.Creates < math.MaxInt32
@@ -122,7 +123,7 @@ func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
 		return nil, err
 	}
 	var reserve int32
-	if u.TimeMs == 0 { // the counters are those of some moment, not the last ones
+	if u.TimeMs == 0 { // the counters are from an arbitrary point in history, so they may have grown afterward
 		if reserve, err = u.reserve(u.At, &now, n); err != nil {
 			return nil, err
 		}
@@ -136,10 +137,10 @@ func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
 		creates := request(n, &now, u.place(n), jute.PutCreates, reserve).Creates
 		return &jute.PutRequest{Path: u.place(n), Mode: jute.PutCreates, Creates: creates}, nil
 	}
-	return nil, nil // a reply was lost, or a client has created it
+	return nil, nil // a reply was lost, or a client created the node
 }
 
-// pass puts what is left, and finds out what is left then.
+// pass writes the remaining nodes and then determines which ones still remain.
 func (u *undeletion) pass(ctx context.Context) error {
 	raised := map[string]bool{}
 	w := &writer{ctx: ctx, c: u.Client, done: func(path string, bytes int) {

@@ -9,12 +9,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Address is one location at which a member is, or once was.
+// Address is a current or former address of a member.
 type Address struct {
-	ID       messages.ServerID `json:"id"`                 // 0: an address that the operator named and that matches no member
+	ID       messages.ServerID `json:"id"`                 // 0 for an operator-supplied address that matches no member
 	Election string            `json:"election,omitempty"` // host:port
 	Client   string            `json:"client,omitempty"`   // host:port
-	// Guessed means that the line has no client port, so Client has the asking server's. Another server may listen there.
+	// Guessed means that the server line has no client port, so Client uses the querying server's port. A different server may be
+	// listening there.
 	Guessed bool `json:"guessed,omitempty"`
 	// Former means that no current member has this address.
 	Former bool `json:"former,omitempty"`
@@ -30,7 +31,7 @@ func (a Address) host() string {
 
 // AddressBook collects the addresses of members and former members, without duplicates. Current members must be added first.
 type AddressBook struct {
-	ClientPort int // assumed for lines without one; 0: none is assumed
+	ClientPort int // assumed for server lines without a client port; 0 assumes none
 	Addresses  []Address
 }
 
@@ -57,7 +58,8 @@ func (b *AddressBook) AddReport(r *Report) {
 	}
 }
 
-// AddClients adds client addresses, host:port. One on the host of exactly one member whose client port is unknown is that member's.
+// AddClients adds client addresses (host:port). If an address's host has exactly one member, and that member's client port is unknown,
+// the address is attributed to it.
 func (b *AddressBook) AddClients(clients []string) {
 	for _, client := range clients {
 		named := Address{Client: client}
@@ -96,7 +98,7 @@ func (b *AddressBook) addLines(lines []string, former bool) {
 func (b *AddressBook) addMembers(all messages.Membership, former bool) {
 	for _, m := range all.Members {
 		for _, at := range m.Addresses {
-			if wildcard(at.Host) { // a server's own line
+			if wildcard(at.Host) { // a server's own line may use a wildcard
 				continue
 			}
 			a := Address{ID: m.ID, Election: net.JoinHostPort(at.Host, strconv.Itoa(at.ElectionPort)), Former: former}
@@ -113,13 +115,13 @@ func (b *AddressBook) addMembers(all messages.Membership, former bool) {
 	}
 }
 
-// loopbackOnly reports whether a member on another machine listens for clients on its loopback address, which means nothing here.
+// loopbackOnly reports whether a member on another machine listens for clients on its loopback address, which is unreachable from here.
 func loopbackOnly(client, host string) bool {
 	local := func(name string) bool { return name == "localhost" || net.ParseIP(name).IsLoopback() }
 	return local(client) && !local(host)
 }
 
-// add merges an address into an entry for the same election port, or appends what is new about it.
+// add merges an address into the entry with the same election address, or appends the parts that are new.
 func (b *AddressBook) add(a Address) {
 	if slices.ContainsFunc(b.Addresses, func(o Address) bool { return o.Client == a.Client && !o.Guessed }) {
 		a.Client, a.Guessed = "", false

@@ -15,9 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Decide compares the states of an ensemble's servers. The order is nil if there is nothing to recover, or if it can't be done; the report
-// says why. A server without a state counts as lost. Of several states with one id the most informative counts, then the first, but
-// a leader in any of them prevents the recovery. nowMs is the time since 1970. Decide is pure.
+// Decide compares the states of an ensemble's servers. The order is nil if recovery is unnecessary or impossible, and the report gives
+// the reason. A server without a state counts as lost. If several states have the same id, the most informative one is used, or the
+// first among equals, but a leader in any of them prevents the recovery. nowMs is the current time in Unix milliseconds. Decide is a
+// pure function.
 func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 	d, err := compare(states)
 	if err != nil {
@@ -40,11 +41,11 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 	return d.report, o
 }
 
-// decision is what Decide knows so far.
+// decision holds the intermediate results of Decide.
 type decision struct {
-	states  []State             // of this ensemble, and of whatever else answers at the address of a member
-	members messages.Membership // the newest that anybody knows
-	rules   []quorum.Rule       // whose votes are needed to elect a leader
+	states  []State             // this ensemble's servers, and any other server that responds at a member's address
+	members messages.Membership // the newest membership that any server knows
+	rules   []quorum.Rule       // the quorum rules that a leader election must satisfy
 	written bool                // some server of this ensemble has a transaction
 	best    *State
 	report  Report
@@ -71,8 +72,8 @@ func compare(states []State) (*decision, error) {
 	return d, nil
 }
 
-// ensembleOf returns the id of the ensemble to recover: that of the servers that the operator named or, if those have no data, that of
-// the others. It is 0 if they have none.
+// ensembleOf returns the id of the ensemble to recover. It is taken from the servers that the operator specified or, if those have no
+// data, from the others. It is 0 if none of them has an id.
 func ensembleOf(states []State) (messages.EnsembleID, error) {
 	for _, asked := range []bool{true, false} {
 		var first *State
@@ -97,7 +98,7 @@ func (d *decision) otherEnsemble(s *State) bool {
 	return s.Excluded == cluster.ExcludedOlderEnsemble || s.Ensemble != 0 && d.report.Ensemble != 0 && s.Ensemble != d.report.Ensemble
 }
 
-// foreign reports whether a server's data must not be mixed with the data that is recovered.
+// foreign reports whether a server's data must not be mixed with the data being recovered.
 func (d *decision) foreign(s *State) bool {
 	if d.best == nil || !s.reportsData() {
 		return d.otherEnsemble(s)
@@ -106,7 +107,7 @@ func (d *decision) foreign(s *State) bool {
 	return forked || d.otherEnsemble(s)
 }
 
-// readMembers finds out whom the ensemble consists of.
+// readMembers determines the ensemble's membership.
 func (d *decision) readMembers() error {
 	var proposed messages.Membership
 	for i := range d.states {
@@ -144,7 +145,7 @@ func (d *decision) readMembers() error {
 	return nil
 }
 
-// state returns the most informative state of a server; nil if there is none.
+// state returns the most informative state of a server, or nil if there is none.
 func (d *decision) state(id messages.ServerID) (found *State) {
 	rank := func(s *State) int {
 		switch {
@@ -180,7 +181,7 @@ func (d *decision) mayVote(s *State) bool {
 	return s.earlier || s.partial || d.survives(s) && s.Excluded == ""
 }
 
-// findBest chooses among members and former members. A tree that differs from the others' is the last resort.
+// findBest chooses the server with the best data among current and former members. A server with a digest mismatch is the last resort.
 func (d *decision) findBest() {
 	var best *State
 	for i := range d.states {
@@ -202,7 +203,7 @@ func (d *decision) isMember(s *State) bool {
 	return ok
 }
 
-// prefer compares two states by a property that is better to have.
+// prefer compares two states by a desirable property.
 func prefer(a, b *State, has func(*State) bool) int {
 	switch {
 	case has(a) == has(b):
@@ -217,7 +218,7 @@ func compareHistories(a, b *State) int {
 	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last))
 }
 
-// quorum tells whether the servers for which holds are enough to elect a leader.
+// quorum reports whether the servers that satisfy holds are enough to elect a leader.
 func (d *decision) quorum(holds func(*State) bool) bool {
 	for _, rule := range d.rules {
 		if !rule.Quorum(func(id messages.ServerID) bool { s := d.state(id); return s != nil && holds(s) }) {
@@ -227,7 +228,7 @@ func (d *decision) quorum(holds func(*State) bool) bool {
 	return true
 }
 
-// leaderObstacle names a server that serves with a leader; "" if there is none.
+// leaderObstacle describes a server that is serving under a leader, or returns "" if there is none.
 func (d *decision) leaderObstacle() string {
 	for i := range d.states {
 		s := &d.states[i]
@@ -249,7 +250,7 @@ func (d *decision) leaderObstacle() string {
 	return ""
 }
 
-// unsettled names a server that is between two roles, so that its data and its leader are not known yet; "" if there is none.
+// unsettled describes a server that is changing roles, so that its data and leader are not known yet. It returns "" if there is none.
 func (d *decision) unsettled() string {
 	for i := range d.states {
 		switch s := &d.states[i]; {
@@ -271,7 +272,7 @@ func (d *decision) majorityObstacle() string {
 	return majorityPresent + d.inTheWay()
 }
 
-// dataObstacle says why no server's data can be chosen; "" if d.best can.
+// dataObstacle explains why no server's data can be chosen, or returns "" if d.best can be used.
 func (d *decision) dataObstacle() string {
 	for i := range d.states {
 		if s := &d.states[i]; s.earlier && !s.at.Former {
@@ -291,7 +292,7 @@ func (d *decision) dataObstacle() string {
 	return ""
 }
 
-// inTheWay says what keeps a majority from electing a leader.
+// electionAdvice explains what prevents a majority from electing a leader.
 func (d *decision) inTheWay() string {
 	var apart []string
 	for i := range d.states {
@@ -316,13 +317,13 @@ func (d *decision) inTheWay() string {
 	return "They have just found each other, or their logs say what is wrong: look again in a moment"
 }
 
-// unreachableRemedy is the advice for a member that runs, but that the survivors cannot reach.
+// unreachableRemedy returns the advice for a running member that the survivors cannot reach.
 func unreachableRemedy(s *State) string {
 	return fmt.Sprintf("Server %d answers at %s, but the others do not reach its election port: repair the connection or, if it has "+
 		"lost its data, stop it", s.ID, s.answeredAt())
 }
 
-// missing says what may be lost with the others.
+// missing describes the writes that may have been lost with the lost servers, or returns "" if there can be none.
 func (d *decision) missing() string {
 	var gone []string
 	for _, m := range d.members.Members {

@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// of makes what the servers of an ensemble tell: the first ones are there, each with the counter of its last transaction, the others lost.
+// of returns the states of an ensemble's servers. The first ones survive, each with the given counter as its last transaction, and the
+// rest are lost.
 func of(servers int, last ...uint32) (states []State) {
 	var members strings.Builder
 	for i := range servers {
@@ -75,8 +76,8 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// A server may stand in its own configuration with the address on which it listens: the others need one that leads to it. An observer that
-// is all that is left has to lead.
+// A server's own configuration may list its wildcard listen address, but the others need a routable one. If only an observer survives,
+// it must become a voter.
 func TestMembersOfRecoveredEnsemble(t *testing.T) {
 	states := of(5, 9, 7)
 	states[0].Members = strings.Replace(states[0].Members, "=h1:", "=0.0.0.0:", 1)
@@ -100,8 +101,8 @@ func idle(id messages.ServerID) State {
 	return *parseSrvr(Address{ID: id, Client: "h:2181"}, "This ZooKeeper instance is not currently serving requests\n")
 }
 
-// TestOtherPortsRefuse: an answer at a client port prevents a recovery, whether the survivor or the command receives it, and stops a
-// stored order.
+// TestOtherPortsRefuse checks that a response at a client port prevents a recovery, whether the survivor or the command receives it,
+// and also blocks a stored order.
 func TestOtherPortsRefuse(t *testing.T) {
 	for name, seen := range map[string]State{"leader": serving(2, leader), "follower": serving(3, follower), "majority": idle(2)} {
 		t.Run(name, func(t *testing.T) {
@@ -125,7 +126,7 @@ func TestOtherPortsRefuse(t *testing.T) {
 func TestWhoseDataCounts(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(s []State) []State
-		voters []messages.ServerID // nil: refused
+		voters []messages.ServerID // nil if the recovery is refused
 	}{
 		"an empty directory": {func(s []State) []State { s[1].Last, s[1].Current = 0, 0; return s }, []messages.ServerID{1}},
 		"another ensemble": {func(s []State) []State {

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// describe fills in the servers of the report.
+// describe fills in the report's list of servers.
 func (d *decision) describe() {
 	for _, m := range d.members.Members {
 		r := d.row(m.ID)
@@ -59,7 +59,7 @@ func timeOf(ms int64) *time.Time {
 	return &t
 }
 
-// lastHeard is when one of the others last had a connection to a lost server.
+// lastSeen returns when any other server last had a connection to a lost server.
 func (d *decision) lastHeard(id messages.ServerID) *time.Time {
 	var last int64
 	for i := range d.states {

@@ -1,6 +1,7 @@
-// Package recovery finds out what is left of an ensemble that has lost the majority of its servers, and lets it go on with that.
+// Package recovery determines what remains of an ensemble that has lost a majority of its servers, and lets the survivors continue.
 //
-// The survivors that run tell what they know, each by a call; Decide compares them and says whose data count and what may be missing, or
-// why there is nothing to recover. The act is an order to the one that knows most (persistence.RecoveryOrder): it gets members with a
-// version newer than any other, and the other survivors follow it as after any change of members.
+// Each running survivor reports its state through a call. Decide compares the states and determines whose data to use and which writes
+// may be missing, or why there is nothing to recover. The recovery itself is an order (persistence.RecoveryOrder) to the server with
+// the newest data. That server installs a membership with a version newer than any other, and the other survivors adopt it as they
+// would after any reconfiguration.
 package recovery

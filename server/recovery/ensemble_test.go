@@ -26,10 +26,10 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// patience is the timeout of a whole test, with all its starts and elections on a real disk.
+// testTimeout is the timeout for a whole test, including all server starts and elections on a real disk.
 const patience = 2 * time.Minute
 
-// ensemble is one on a real disk, so that a server can lose its folder.
+// ensemble is an embedded ensemble on a real disk, so that a server can lose its data directory.
 type ensemble struct {
 	*server.Embedded
 	t   *testing.T
@@ -38,7 +38,7 @@ type ensemble struct {
 	log *lines
 }
 
-// lines keep what the servers log.
+// lines collects the servers' log output.
 type lines struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -98,7 +98,7 @@ func (e *ensemble) port(n int) *adminport.Port {
 	return p
 }
 
-// recover asks a survivor as an operator does.
+// recover runs a recovery through a survivor, as an operator would.
 func (e *ensemble) recover(n int) (r recovery.Report) {
 	e.t.Helper()
 	e.eventually("a recovery is possible", func() bool {
@@ -113,7 +113,7 @@ func (e *ensemble) recover(n int) (r recovery.Report) {
 	return r
 }
 
-// members are the voters by what a client reads.
+// members returns the voters in the configuration that a client reads.
 func (e *ensemble) members(c *client.Client) (voters []messages.ServerID) {
 	text, _, err := c.Config(e.ctx, false)
 	if err != nil {
@@ -137,7 +137,7 @@ func (e *ensemble) connect(servers ...int) *client.Client {
 	return c
 }
 
-// begin starts servers without waiting for them. The function that it returns stops them.
+// startAsync starts servers without waiting for them to serve. The returned function stops them.
 func (e *ensemble) begin(servers ...int) (stop func()) {
 	ctx, cancel := context.WithCancel(e.ctx)
 	var all sync.WaitGroup
@@ -156,8 +156,8 @@ func (e *ensemble) begin(servers ...int) (stop func()) {
 	}
 }
 
-// TestMajorityLost loses three of five servers under writes. The others go on with all that the better of them had, for the same clients;
-// the lost ones are kept out with their old data, and become members again without.
+// TestMajorityLost loses three of five servers during writes. The survivors continue with the newest data among them and keep their
+// client sessions. The lost servers are rejected with their old data, and rejoin once it is removed.
 func TestMajorityLost(t *testing.T) {
 	e := newEnsemble(t, 5, nil)
 	c := e.connect(1, 2, 3, 4, 5)
@@ -217,7 +217,7 @@ func TestMajorityLost(t *testing.T) {
 		}
 	}
 	e.eventually("five servers vote", func() bool { return len(e.members(c)) == 5 })
-	e.StopServer(1) // the survivors aren't needed any more
+	e.StopServer(1) // the survivors are no longer needed
 	e.StopServer(2)
 	write(110, 120)
 	if _, err := c.Exists(e.ctx, "/n0"); err != nil {
@@ -225,11 +225,11 @@ func TestMajorityLost(t *testing.T) {
 	}
 }
 
-// TestStoppedSurvivor recovers an ensemble on the data folder of a server that is stopped, and its next start takes it.
+// TestStoppedSurvivor stores a recovery order in a stopped server's data directory and checks that the next start executes it.
 func TestStoppedSurvivor(t *testing.T) {
 	e := newEnsemble(t, 3, map[string]string{"reconfigEnabled": "true"})
 	c := e.connect(1)
-	e.StopServer(2) // now each quorum needs the disk of the survivor
+	e.StopServer(2) // now every quorum includes the survivor
 	e.eventually("a write", func() bool {
 		_, err := c.Create(e.ctx, "/kept", []byte("x"), client.Persistent)
 		return err == nil || strings.Contains(err.Error(), "exists")
@@ -250,7 +250,7 @@ func TestStoppedSurvivor(t *testing.T) {
 	if order == nil || r.Servers[0].LastTime == nil {
 		t.Fatalf("the report is %+v", r)
 	}
-	for range 2 { // the command may have been interrupted, and run again
+	for range 2 { // the command may be interrupted and run again
 		if err := f.OrderRecovery(order); err != nil {
 			t.Fatal(err)
 		}
@@ -270,7 +270,7 @@ func TestStoppedSurvivor(t *testing.T) {
 	}
 }
 
-// order stores an order in the directory of a stopped server, which it returns open.
+// order stores a recovery order in a stopped server's directory and returns the directory, still open.
 func (e *ensemble) order(n int) *persistence.Stopped {
 	e.t.Helper()
 	f, err := persistence.Inspect(disk.OSFS{}, filepath.Join(e.dir, strconv.Itoa(n)), "", func(text string) { e.t.Log(text) })
@@ -287,7 +287,7 @@ func (e *ensemble) order(n int) *persistence.Stopped {
 	return f
 }
 
-// TestStoredOrder: an order can be withdrawn, and does not run while the others have a leader.
+// TestStoredOrder checks that an order can be withdrawn, and that it does not run while the other members have a leader.
 func TestStoredOrder(t *testing.T) {
 	e := newEnsemble(t, 3, map[string]string{"reconfigEnabled": "true"})
 	if _, err := e.connect(1).Create(e.ctx, "/kept", nil, client.Persistent); err != nil {

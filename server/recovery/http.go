@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// orderPatience is how long the server whose data count may take to carry the order out.
+// orderTimeout is how long the server with the newest data may take to execute the order.
 const orderPatience = 30 * time.Second
 
 const runsAlone = "this server runs alone: there is no majority to lose"
 
-// Look is the handler that tells what is left of the ensemble. write answers with a document. A nil Service is that of a server that runs
-// alone.
+// Look returns the handler that reports what remains of the ensemble. write sends a JSON response. A nil Service represents a
+// standalone server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
@@ -24,8 +24,8 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 	}
 }
 
-// Act is the handler that lets the ensemble go on with what is left. The parameter agreed is the fingerprint of what Look has told. done
-// hears how it went, for the audit log.
+// Act returns the handler that performs the recovery. The query parameter agreed is the fingerprint of the report from Look. done is
+// called with the outcome, for the audit log.
 func (s *Service) Act(
 	write func(w http.ResponseWriter, status int, answer any), done func(r *http.Request, failed bool),
 ) http.HandlerFunc {

@@ -11,9 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Servers that are recovered separately cannot agree on anything, so each server id has its own range of epochs in every generation.
-// The time selects a position in the first half of the range, which separates two recoveries from copies of one data directory unless
-// their times are equal modulo timeSlots. The second half leaves room for 8192 elections before the next range starts.
+// Servers that are recovered separately cannot coordinate, so each server id has its own range of epochs in every generation. The
+// current time selects a position in the first half of the range. That separates two recoveries from copies of the same data directory,
+// unless their times are equal modulo timeSlots. The second half leaves room for 8192 elections before the next range starts.
 const (
 	epochsPerServer     = 1 << 14
 	epochsPerGeneration = (messages.MaxServerID + 1) * epochsPerServer
@@ -21,8 +21,8 @@ const (
 	epochsPerSlot       = 8
 )
 
-// firstEpoch returns the epoch of a recovery with a server's data, when the survivors know of epochs up to highest. ok is false if the
-// epochs are used up, after about 500 recoveries: clients treat a zxid as a signed number.
+// firstEpoch returns the epoch for a recovery with a server's data, given the highest epoch that the survivors know. ok is false if the
+// epochs are exhausted, which happens after about 500 recoveries because clients treat a zxid as a signed number.
 func firstEpoch(highest uint32, server messages.ServerID, nowMs int64) (epoch uint32, ok bool) {
 	if highest > math.MaxInt32-2*epochsPerGeneration {
 		return 0, false
@@ -31,10 +31,10 @@ func firstEpoch(highest uint32, server messages.ServerID, nowMs int64) (epoch ui
 	return generation*epochsPerGeneration + uint32(server)*epochsPerServer + uint32(uint64(nowMs)%timeSlots)*epochsPerSlot, true
 }
 
-// maxGivenUp limits the lines that a mark keeps of members that were given up.
+// maxGivenUp limits the number of server lines of abandoned members that a recovery mark keeps.
 const maxGivenUp = messages.MaxServerID
 
-// order returns the order for the server with the newest data, or the reason why there is none.
+// order returns the recovery order for the server with the newest data, or the reason why there is none.
 func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle string) {
 	epoch, ok := firstEpoch(d.highestEpoch(), d.best.ID, nowMs)
 	if !ok {
@@ -62,7 +62,8 @@ func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle st
 	return o, ""
 }
 
-// highestEpoch includes servers that will not stay, so that none of the zxids that they are known to have is issued again.
+// highestEpoch returns the highest known epoch. It includes servers that will not stay, so that none of their known zxids is issued
+// again.
 func (d *decision) highestEpoch() uint32 {
 	highest := d.members.Version.Epoch()
 	for i := range d.states {
@@ -72,7 +73,8 @@ func (d *decision) highestEpoch() uint32 {
 	return highest
 }
 
-// bestLine returns the line of the server with the newest data. It gets a vote even if it was an observer, or no longer a member.
+// bestLine returns the server line of the server with the newest data. That server becomes a voter even if it was an observer or no
+// longer a member.
 func (d *decision) bestLine() (m messages.Member, ok bool) {
 	m, ok = d.members.Member(d.best.ID)
 	if own, known := parseLine(d.best.Line); known && (!ok || d.best.Excluded == cluster.ExcludedReplaced) {
@@ -82,7 +84,7 @@ func (d *decision) bestLine() (m messages.Member, ok bool) {
 	return m, ok
 }
 
-// givenUp returns the lines at which a second leader could appear.
+// givenUp returns the server lines of abandoned addresses, where a second leader could appear.
 func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) {
 	all := slices.Clone(lost)
 	if listed, ok := d.members.Member(own.ID); ok && !slices.Equal(listed.Addresses, own.Addresses) {
@@ -96,7 +98,7 @@ func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) 
 	return lines
 }
 
-// givenUpBy returns the lines of the members that a mark records as given up. Marks of the previous release only have Lost.
+// givenUpBy returns the server lines of the members that a mark records as abandoned. Marks from the previous release have only Lost.
 func givenUpBy(mark *messages.RecoveryMark) []string {
 	if mark == nil {
 		return nil
@@ -104,7 +106,7 @@ func givenUpBy(mark *messages.RecoveryMark) []string {
 	return slices.Concat(mark.GivenUp, mark.Lost)
 }
 
-// reachable is a member's line as others can use it: in its own configuration a server may stand with the address 0.0.0.0.
+// reachable returns a member with addresses that other servers can use. A server's own configuration may list it as 0.0.0.0.
 func (d *decision) reachable(m messages.Member) messages.Member {
 	for i := range d.states {
 		if !unspecified(m) {

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Recheck returns why an order must not run now, or "" if it may. states include that of the server that has the order, with Asked
-// set. temporary means that some server is between two roles, so that a later check may pass. Recheck is pure.
+// Recheck returns the reason why an order must not run now, or "" if it may. states must include the state of the server that has the
+// order, with Asked set. temporary means that some server is changing roles, so a later check may pass. Recheck is a pure function.
 func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string, temporary bool) {
 	d, err := compare(states)
 	if err != nil {
@@ -25,7 +25,8 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 	return cmp.Or(d.majorityObstacle(), d.superseded(order)), false
 }
 
-// superseded names a server that should be recovered instead. Of two servers with equal data and an order each, the lower epoch yields.
+// superseded describes a server whose data should be used instead, or returns "". If two servers have equal data and an order each, the
+// order with the lower epoch yields.
 func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
 	for i := range d.states {
@@ -43,8 +44,8 @@ func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 	return ""
 }
 
-// Confirm adds the result of a Survey from another machine to a survivor's report. The recovery becomes impossible if that machine
-// reaches a leader, or a majority, that the survivor is cut off from.
+// Confirm merges the result of a Survey from another machine into a survivor's report. The recovery becomes impossible if that machine
+// reaches a leader or a majority that the survivor cannot reach.
 func (r *Report) Confirm(seen []State) {
 	if !r.Possible {
 		return
@@ -64,7 +65,7 @@ func (r *Report) Confirm(seen []State) {
 				cutOff = &seen[i]
 			}
 		}
-		if row >= 0 || s.hasLeader() { // of the others the survivor knows more
+		if row >= 0 || s.hasLeader() { // for the other servers, the survivor has better information
 			states = append(states, s)
 		}
 	}
@@ -89,7 +90,7 @@ func (r *Report) Confirm(seen []State) {
 	}
 }
 
-// membership returns the members. A report of the previous release has only their ids and roles.
+// membership returns the members. A report from the previous release has only their ids and roles.
 func (r *Report) membership() messages.Membership {
 	m, err := messages.ParseMembership(r.Members)
 	if err == nil && len(m.Members) > 0 {
@@ -106,8 +107,8 @@ func (r *Report) membership() messages.Membership {
 	return m
 }
 
-// Pending returns what this report lacks of the outcome that an earlier one announced, or "" if nothing: one of the servers that were
-// to stay leads with the recovered history, and the others are in sync with it.
+// Pending describes what is still missing from the outcome that an earlier report announced. It returns "" once one of the remaining
+// servers is the leader with the recovered history and the others are in sync with it.
 func (r *Report) Pending(announced *Report) string {
 	previousRelease := r.Members == "" // it reports neither Serving nor Recovery
 	leads := false

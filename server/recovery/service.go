@@ -26,23 +26,23 @@ const (
 	orderCall = "recovery.order"
 )
 
-// Options are what a Service knows its own server by.
+// Options connect a Service to its server.
 type Options struct {
 	Members *members.Calls
 	Board   *cluster.StatusBoard
-	// TxnTime is when a transaction was made, in milliseconds since 1970; 0: it is not in the log any more.
+	// TxnTime returns the time of a transaction in Unix milliseconds, or 0 if it is no longer in the log.
 	TxnTime func(messages.Zxid) int64
-	Peer    func(cluster.Recover) // sends it to this server's quorum peer
-	Now     func() int64          // milliseconds since 1970
+	Peer    func(cluster.Recover) // sends the message to this server's quorum peer
+	Now     func() int64          // Unix milliseconds
 
-	Store      *persistence.Store  // nil: there is no stored order, and no former address
-	Configured messages.Membership // as the configuration lists the members
-	ClientPort int                 // this server's, assumed for members whose line has none; 0: unknown
-	Admin      AdminPorts          // how the admin ports of other members are asked
+	Store      *persistence.Store  // if nil, there are no stored orders and no former addresses
+	Configured messages.Membership // the members listed in the configuration
+	ClientPort int                 // this server's port, assumed for members whose line has none; 0 if unknown
+	Admin      AdminPorts          // how to reach the admin ports of other members
 	Log        zerolog.Logger
 }
 
-// Service answers for one server of an ensemble, and asks the others.
+// Service reports one server's state to the other members and queries theirs.
 type Service struct {
 	o             Options
 	secondLeaders atomic.Pointer[[]SecondLeader]
@@ -50,7 +50,7 @@ type Service struct {
 	watch         watch
 }
 
-// New makes the service and lets it answer the other members.
+// New creates the service and registers its handlers for calls from other members.
 func New(o Options) *Service {
 	s := &Service{o: o}
 	o.Members.Handle(stateCall, func(_ context.Context, _ *members.Request, answer io.Writer) error {
@@ -61,7 +61,7 @@ func New(o Options) *Service {
 		if err := r.Read(&order); err != nil {
 			return err
 		}
-		// This server may reach members that the caller does not.
+		// This server may be able to reach members that the caller cannot.
 		if obstacle, _ := Recheck(&order, s.survey(ctx, s.addresses(&order))); obstacle != "" {
 			return fmt.Errorf("%w: %s", ErrImpossible, obstacle)
 		}
@@ -73,10 +73,10 @@ func New(o Options) *Service {
 	return s
 }
 
-// orderPause is the time between two attempts to give an order to a server that is between two searches for a leader.
+// orderRetryInterval is the time between attempts to deliver an order to a server that is between two elections.
 const orderPause = 50 * time.Millisecond
 
-// carryOut lets the ensemble go on with this server's data.
+// execute passes the order to the quorum peer, so that the ensemble continues with this server's data.
 func (s *Service) carryOut(ctx context.Context, order *persistence.RecoveryOrder) error {
 	again := time.NewTicker(orderPause)
 	defer again.Stop()
@@ -100,7 +100,7 @@ func (s *Service) carryOut(ctx context.Context, order *persistence.RecoveryOrder
 	}
 }
 
-// stateName is the word that a server's status has for its state.
+// stateName returns the name of a server state as used in reports.
 func stateName(s messages.ServerState) string {
 	switch s {
 	case messages.Leading:
@@ -113,7 +113,7 @@ func stateName(s messages.ServerState) string {
 	return Looking
 }
 
-// state is what this server tells of itself.
+// state returns this server's own state.
 func (s *Service) state() State {
 	now := s.o.Board.Status()
 	a := State{
@@ -147,7 +147,8 @@ func (s *Service) state() State {
 	return a
 }
 
-// kept returns what the data directory records about the members. The peer reports a file that is unreadable.
+// kept returns the memberships and identity recorded in the data directory. It ignores an unreadable file, which the quorum peer
+// reports.
 func (s *Service) kept() (m persistence.Memberships, id persistence.Identity) {
 	if s.o.Store != nil {
 		m, _, _ = s.o.Store.Membership()
@@ -156,7 +157,7 @@ func (s *Service) kept() (m persistence.Memberships, id persistence.Identity) {
 	return m, id
 }
 
-// addresses returns every address of a member that this server, or an order, knows. order may be nil.
+// addresses returns every member address known to this server or listed in order, which may be nil.
 func (s *Service) addresses(order *persistence.RecoveryOrder) []Address {
 	now := s.o.Board.Status()
 	kept, identity := s.kept()
@@ -181,12 +182,12 @@ func (s *Service) addresses(order *persistence.RecoveryOrder) []Address {
 func (s *Service) survey(ctx context.Context, addresses []Address) []State {
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(a Address) bool { return a.ID == s.o.Members.Self() && !a.Former })
 	others := Survey(ctx, s.o.Members, s.o.Admin, addresses)
-	own := s.state() // last, because the others may take seconds
+	own := s.state() // read last, because querying the others may take seconds
 	own.Asked = true
 	return append([]State{own}, others...)
 }
 
-// Report asks all members and former members, and compares their states.
+// Report queries all current and former members and compares their states.
 func (s *Service) Report(ctx context.Context) Report {
 	addresses := s.addresses(nil)
 	states := s.survey(ctx, addresses)
@@ -195,13 +196,13 @@ func (s *Service) Report(ctx context.Context) Report {
 	return r
 }
 
-// ErrChanged tells that the ensemble is not any more what a person has agreed to.
+// ErrChanged indicates that the ensemble no longer matches the report that the operator confirmed.
 var ErrChanged = errors.New("the servers that are left, or what they know, have changed meanwhile: look again")
 
-// ErrImpossible tells that the ensemble can't be recovered, or needn't be.
+// ErrImpossible indicates that the ensemble cannot be recovered or does not need to be.
 var ErrImpossible = errors.New("nothing was changed")
 
-// Recover lets the ensemble go on with the survivors. agreed is the fingerprint of the report that a person has seen.
+// Recover continues the ensemble with the survivors. agreed is the fingerprint of the report that the operator confirmed.
 func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	states := s.survey(ctx, s.addresses(nil))
 	r, order := Decide(states, s.o.Now())
@@ -219,7 +220,7 @@ func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	return r, err
 }
 
-// Fingerprint names what a person agrees to: whose data count, up to where, and who stays.
+// Fingerprint identifies what the operator confirms: whose data is used, which servers stay, and their last zxids.
 func (r *Report) Fingerprint() string {
 	text := fmt.Sprintf("%d", r.DataOf)
 	for _, s := range r.Servers {

@@ -19,24 +19,25 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// askTimeout is how long a server may take to answer before it counts as lost.
+// queryTimeout is how long a server may take to respond before it counts as lost.
 const askTimeout = 3 * time.Second
 
-// The states of a server that has a leader, which are also the modes of srvr.
+// The states of a server that has a leader. They match the modes that srvr reports.
 const (
 	leader   = "leader"
 	follower = "follower"
 	observer = "observer"
 )
 
-// AdminPorts specify how the admin ports of members are asked. The membership does not list them, so all are assumed to have one number.
+// AdminPorts specifies how to reach the admin ports of members. The membership does not list them, so all members are assumed to use
+// the same port number.
 type AdminPorts struct {
-	HTTP   *http.Client // nil: they are not asked
+	HTTP   *http.Client // if nil, admin ports are not queried
 	Scheme string       // http or https
 	Port   string
 }
 
-// Survey asks at all addresses concurrently, and returns a state for each. If the answers name further members, it asks those too.
+// Survey queries all addresses concurrently and returns a state for each. If the responses list further members, it queries those too.
 func Survey(ctx context.Context, calls *members.Calls, admin AdminPorts, addresses []Address) []State {
 	states := askAll(ctx, calls, admin, addresses)
 	b := AddressBook{Addresses: slices.Clone(addresses)}
@@ -59,8 +60,8 @@ func askAll(ctx context.Context, calls *members.Calls, admin AdminPorts, address
 	return states
 }
 
-// ask tries all ports of one address concurrently. The election port gives the complete state. The others answer when that one is
-// filtered or requires credentials, and show only whether the server runs and serves.
+// query tries all ports of one address concurrently. The election port provides the complete state. The other ports help when it is
+// filtered or requires credentials, but show only whether the server is running and serving.
 func ask(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
 	var others sync.WaitGroup
 	defer others.Wait()
@@ -88,7 +89,7 @@ func ask(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address)
 	return State{ID: a.ID, answerErr: err, earlier: earlier, at: a}
 }
 
-// answeredAt returns the address at which a server answered; "" if it was not asked over the network.
+// answeredAt returns the address at which a server responded, or "" if it was not queried over the network.
 func (s *State) answeredAt() string {
 	if s.partial {
 		return s.at.Client
@@ -96,12 +97,12 @@ func (s *State) answeredAt() string {
 	return s.at.Election
 }
 
-// askClientPort sends srvr, which every release answers regardless of the whitelist. It returns nil without a conclusive answer.
+// queryClientPort sends srvr, which every release accepts regardless of the whitelist. It returns nil if the reply is inconclusive.
 func askClientPort(ctx context.Context, a Address) *State {
 	if a.Client == "" {
 		return nil
 	}
-	text, _ := client.FourLetterWord(ctx, a.Client, "srvr") // a failure leaves no text
+	text, _ := client.FourLetterWord(ctx, a.Client, "srvr") // a failure returns empty text
 	return parseSrvr(a, text)
 }
 
@@ -122,7 +123,7 @@ func parseSrvr(a Address, text string) *State {
 		s.State, s.Leader = mode, a.ID
 	case mode == follower, mode == observer, mode == "standalone" && !a.Guessed && !a.Former:
 		s.State = mode
-	case a.Guessed, mode == "standalone": // it may be the asking server itself, or an unrelated one
+	case a.Guessed, mode == "standalone": // it may be the querying server itself, or an unrelated one
 		return nil
 	case mode == "" && !strings.Contains(text, "not currently serving"):
 		return nil
@@ -130,8 +131,8 @@ func parseSrvr(a Address, text string) *State {
 	return s
 }
 
-// ask returns nil unless the admin port on the host of a current member identifies itself as that member's. Former addresses are not
-// asked, because the client may hold credentials and the address may have a new owner.
+// query returns nil unless the admin port on a current member's host identifies itself as that member. Former addresses are not
+// queried, because the HTTP client may send credentials and the address may have a new owner.
 func (p AdminPorts) ask(ctx context.Context, a Address) *State {
 	if p.HTTP == nil || a.Former || a.ID == 0 {
 		return nil

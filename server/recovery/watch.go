@@ -13,29 +13,30 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// WatchInterval is the pause between two calls of Watch.
+// WatchInterval is the time between calls to Watch.
 const WatchInterval = time.Second
 
 const (
-	// orderChecks is how many consecutive checks a stored order must pass. Members that start together need a moment to listen.
+	// orderChecks is the number of consecutive checks that a stored order must pass. Members that start together need a moment to open
+	// their ports.
 	orderChecks = 2
-	// probeRounds is the number of calls of Watch from one probe of the given-up addresses to the next.
+	// probeRounds is the number of calls to Watch between probes of the abandoned addresses.
 	probeRounds = 3
-	// alarmRepeatMs is the time between two log lines about the same second leader.
+	// alarmRepeatMs is the time between log messages about the same second leader.
 	alarmRepeatMs = 60_000
 )
 
-// watch is the state that only Watch uses.
+// watch holds the state that only Watch uses.
 type watch struct {
 	orderDone bool   // there is no stored order, or it has been run or withdrawn
 	passed    int    // consecutive checks that the stored order has passed
-	delayed   string // the last logged reason for which it waits
+	delayed   string // the last logged reason for delaying the order
 	rounds    int
 	alarmedMs int64
 }
 
-// Watch does one round of the service's background work: it checks and runs an order that was stored while the server was stopped, and
-// probes the addresses that a recovery gave up. Calls must not overlap.
+// Watch performs one round of background work. It checks and runs an order that was stored while the server was stopped, and probes the
+// addresses that a recovery abandoned. Calls must not overlap.
 func (s *Service) Watch(ctx context.Context) {
 	if !s.watch.orderDone && s.o.Store != nil {
 		s.watch.orderDone = s.checkStoredOrder(ctx)
@@ -46,11 +47,11 @@ func (s *Service) Watch(ctx context.Context) {
 	s.watch.rounds++
 }
 
-// checkStoredOrder runs the stored order if the majority is still lost, and otherwise withdraws it: an order that stayed would run
-// at some later outage. It reports whether the order is dealt with.
+// checkStoredOrder runs the stored order if the majority is still lost. Otherwise it withdraws the order, which would run during some
+// later outage if it were kept. It reports whether the order has been dealt with.
 func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	order, err := s.o.Store.StoredRecovery()
-	if order == nil || err != nil { // the peer does not start with an unreadable order
+	if order == nil || err != nil { // the quorum peer refuses to start with an unreadable order
 		s.ordered.Store(0)
 		return err == nil
 	}
@@ -60,7 +61,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	s.ordered.Store(order.Mark.Epoch)
 	obstacle, temporary := Recheck(order, s.survey(ctx, s.addresses(order)))
 	switch {
-	case ctx.Err() != nil: // the survey was cut short
+	case ctx.Err() != nil: // the survey was interrupted
 		return false
 	case temporary:
 		if s.watch.passed = 0; obstacle != s.watch.delayed {
@@ -73,7 +74,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 			return false
 		}
 		if obstacle = s.runStoredOrder(ctx, order); obstacle == "" {
-			return false // the next round finds the order gone, or tries again
+			return false // the next round finds the order gone, or retries
 		}
 	}
 	s.o.Log.Error().Str("reason", obstacle).Msg("the stored order of troupe recover is withdrawn; this server's data is unchanged")
@@ -84,7 +85,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	return true
 }
 
-// runStoredOrder passes the order to the peer. It returns the reason if the order has not begun and never will.
+// runStoredOrder passes the order to the quorum peer. It returns a reason if the order has not started and never will.
 func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder) (obstacle string) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -98,7 +99,7 @@ func (s *Service) runStoredOrder(ctx context.Context, order *persistence.Recover
 	return ""
 }
 
-// probeGivenUp asks the addresses that a recovery gave up, and raises the alarm if one of them serves with another leader.
+// probeGivenUp queries the addresses that a recovery abandoned, and raises an alarm if one of them is serving under another leader.
 func (s *Service) probeGivenUp(ctx context.Context) {
 	now := s.o.Board.Status()
 	if now.Recovery == nil {
@@ -135,7 +136,7 @@ func (s *Service) raiseAlarm(found []SecondLeader) {
 	s.secondLeaders.Store(&found)
 }
 
-// secondLeaders returns the servers at former addresses that serve outside the recovered ensemble of own.
+// secondLeaders returns the servers at former addresses that are serving outside the recovered ensemble that own describes.
 func secondLeaders(own cluster.Status, states []State, nowMs int64) (found []SecondLeader) {
 	for i := range states {
 		s := &states[i]
@@ -148,10 +149,10 @@ func secondLeaders(own cluster.Status, states []State, nowMs int64) (found []Sec
 	return found
 }
 
-// epochSlack is by how many elections a server of this ensemble may be ahead of what this server has just read.
+// epochSlack is the number of elections by which a server of this ensemble may be ahead of the status that this server has just read.
 const epochSlack = 4
 
-// servesElsewhere reports whether a server that has a leader has another one than this ensemble.
+// servesElsewhere reports whether a server's leader differs from this ensemble's leader.
 func servesElsewhere(own cluster.Status, s *State) bool {
 	if s.partial { // only the epoch of its last transaction is known
 		epoch, established := s.Last.Epoch(), own.State != messages.Looking && own.Phase == zab.PhaseBroadcast
@@ -178,15 +179,16 @@ func sharesServer(a, b messages.Membership) bool {
 	})
 }
 
-// SecondLeader is a server that a recovery gave up and that serves clients outside this ensemble: it leads, or follows another leader.
+// SecondLeader is a server that a recovery abandoned but that is serving clients outside this ensemble, as a leader or as a follower of
+// another leader.
 type SecondLeader struct {
 	Server  messages.ServerID `json:"server"`
-	Address string            `json:"address"`  // where it answered, host:port
-	SinceMs int64             `json:"since_ms"` // when it first did, in milliseconds since 1970
+	Address string            `json:"address"`  // host:port at which it responded
+	SinceMs int64             `json:"since_ms"` // when it was first detected, in Unix milliseconds
 }
 
-// SecondLeaders returns the result of this server's last probe of the addresses that a recovery gave up, ordered by server id. Any entry
-// means that the ensemble is split. It does not block, and a nil Service has none. The caller must not modify the result.
+// SecondLeaders returns the result of this server's last probe of the addresses that a recovery abandoned, ordered by server id. Any
+// entry means that the ensemble is split. It does not block, and returns nil for a nil Service. The caller must not modify the result.
 func (s *Service) SecondLeaders() []SecondLeader {
 	if s == nil {
 		return nil

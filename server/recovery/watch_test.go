@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestSecondLeaderAlarm: a given-up server that serves the old history raises the alarm once, and one that has rejoined raises none.
+// TestSecondLeaderAlarm checks that an abandoned server that serves the old history raises the alarm once, and that one that has
+// rejoined raises none.
 func TestSecondLeaderAlarm(t *testing.T) {
 	states := of(3, 7, 7, 7)
 	_, order := Decide(states[:1], 3)

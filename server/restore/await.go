@@ -11,13 +11,14 @@ import (
 )
 
 const (
-	// reportInterval is the time between two reports while new sessions are refused.
+	// reportInterval is the time between progress reports while new sessions are refused.
 	reportInterval = time.Second
-	// electionAllowance is how much longer than the session delay a restore waits for a session: each new leader starts the delay again.
+	// electionAllowance is the extra time, beyond the session delay, that a restore waits for a session. Each new leader restarts the
+	// delay.
 	electionAllowance = time.Minute
 )
 
-// sessionDelay returns the longest time for which the leader refuses sessions; 0 if this server does not serve.
+// sessionDelay returns the maximum time for which the leader refuses new sessions, or 0 if this server is not serving.
 func (s *Service) sessionDelay() (delay time.Duration) {
 	if view := s.o.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { delay = time.Duration(t.SessionDelay()) * time.Millisecond })
@@ -25,7 +26,7 @@ func (s *Service) sessionDelay() (delay time.Duration) {
 	return delay
 }
 
-// awaitSessions returns when the restored ensemble serves a new session. That session also ends the delay for later leaders.
+// awaitSessions waits until the restored ensemble serves a new session. That session also ends the delay for later leaders.
 func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
 	began, delay := s.o.Clock.MonoUs(), s.sessionDelay()
 	for timeout := reportInterval; ; {
@@ -37,7 +38,7 @@ func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
 		case ctx.Err() != nil, waited > 2*delay+electionAllowance:
 			return fmt.Errorf("%w; see troupe status", err)
 		case waited >= delay:
-			timeout = min(2*timeout, electionAllowance/4) // no delay is left, so the servers may just be slow
+			timeout = min(2*timeout, electionAllowance/4) // the delay is over, so the servers may just be slow
 		}
 		say(&Report{Phase: PhaseWait, WaitSeconds: int(max(delay-waited, 0)/time.Second) + 1})
 	}
@@ -45,8 +46,8 @@ func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
 
 var errNoSession = errors.New("the ensemble does not accept new sessions yet")
 
-// trySession opens a session and passes a request through the leader, which a local session has not met before. A failure takes the
-// whole timeout, so that callers can retry immediately.
+// trySession opens a session and sends a request through the leader, because opening a local session does not involve the leader. A
+// failure takes the whole timeout, so that callers can retry immediately.
 func (s *Service) trySession(ctx context.Context, timeout time.Duration) error {
 	if s.o.Connect == nil {
 		return nil

@@ -20,25 +20,25 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// done is the last restore that this server has carried out.
+// done records the last restore that this server performed.
 type done struct {
-	sum     uint64 // of the file
+	sum     uint64 // hash of the file
 	at      int64  // monotonic microseconds
 	outcome Outcome
-	asked   map[messages.ServerID]bool // which servers were asked for it
+	asked   map[messages.ServerID]bool // the servers that have received a request for it
 }
 
-// onceFor is how long a restore that a script asks each server for counts as one.
+// dedupWindow is how long identical restore requests that a script sends to each server count as one restore.
 const onceFor = 10 * time.Minute
 
-// unknownEpochs is how many elections a backup's ensemble is assumed to have had at most after the backup, if this ensemble was
-// bootstrapped from it.
+// unknownEpochs is the assumed maximum number of elections in a backup's source ensemble since the backup. It applies if this ensemble
+// was bootstrapped from that backup.
 const unknownEpochs = 10_000
 
-// spareBytes are left free on the disk behind all that a restore writes.
+// spareBytes is the disk space that must remain free after everything that a restore writes.
 const spareBytes = 64 << 20
 
-// nodeBytes is about what a node has in a snapshot beside its name and data.
+// nodeBytes is the approximate size of a node in a snapshot, excluding its name and data.
 const nodeBytes = 64
 
 func (s *Service) leads() bool {
@@ -46,7 +46,7 @@ func (s *Service) leads() bool {
 	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
 }
 
-// carryOut is a restore on the leader. It returns nil for a dry run.
+// execute performs a restore on the leader. It returns a nil Outcome for a dry run.
 func (s *Service) carryOut(ctx context.Context, q *Request, r *members.Request, say func(*Report)) (*Outcome, error) {
 	if !s.leads() {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
@@ -86,7 +86,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 	say(&Report{Phase: PhaseCompare, Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
 	}})
-	compared := make(chan Changes, 1) // beside the saving, which takes as long
+	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
 	go func() { compared <- compare(view.Tree, restored) }()
 	if q.DryRun {
 		changes := <-compared
@@ -119,7 +119,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 	return outcome, nil
 }
 
-// room refuses a restore for which the disk is too small.
+// checkFreeSpace returns an error if the disk has too little free space for the restore.
 func (s *Service) room(bytes int64) error {
 	free, err := s.o.FS.Free(s.o.Dir)
 	if need := bytes + spareBytes; err == nil && free < need {
@@ -129,13 +129,13 @@ func (s *Service) room(bytes int64) error {
 	return err
 }
 
-// presentBytes is about how large a backup of the present data is.
+// presentBytes returns the approximate size of a backup of the current data.
 func (s *Service) presentBytes() int64 {
 	_, bytes := s.o.Store.NewestSnapshot()
 	return bytes
 }
 
-// save makes a backup of the present data.
+// save backs up the current data.
 func (s *Service) save(ctx context.Context, say func(*Report)) (*Saved, file.Info, error) {
 	say(&Report{Phase: PhaseSave})
 	stream, err := s.o.Backups.TakeAtOnce(ctx)
@@ -153,7 +153,7 @@ func (s *Service) save(ctx context.Context, say func(*Report)) (*Saved, file.Inf
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// replace has the data replaced. Who has asked may have gone by now: what has begun is finished.
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
 func (s *Service) replace(
 	view *actors.View, restored *tree.Tree, newest messages.Zxid, outcome *Outcome, say func(*Report),
 ) (*tree.Tree, error) {
@@ -183,8 +183,8 @@ func (s *Service) replace(
 	return a.was, a.err
 }
 
-// saveLast saves the very state that was replaced, if something was written since the backup of it. If that fails there is still the
-// backup.
+// saveLast saves the exact state that was replaced, if there were writes after the earlier backup. If that fails, the earlier backup
+// remains.
 func (s *Service) saveLast(saved Saved, info file.Info, was *tree.Tree) Saved {
 	if was.LastZxid() == info.Zxid {
 		return saved

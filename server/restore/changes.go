@@ -11,7 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Counts are nodes that a restore adds, changes and deletes. Ephemerals are not counted: all sessions end.
+// Counts holds the numbers of nodes that a restore adds, changes and deletes. Ephemeral nodes are not counted, because all sessions
+// expire.
 type Counts struct {
 	Added   int `json:"added"`
 	Changed int `json:"changed"`
@@ -24,29 +25,29 @@ func (c *Counts) add(o Counts) {
 	c.Added, c.Changed, c.Deleted = c.Added+o.Added, c.Changed+o.Changed, c.Deleted+o.Deleted
 }
 
-// Subtree is what changes at and below a path.
+// Subtree counts the changes at and below a path.
 type Subtree struct {
 	Path string `json:"path"`
 	Counts
 }
 
-// Changes are what a restore does to the present data.
+// Changes describes the effect of a restore on the current data.
 type Changes struct {
 	Counts
 	Sessions int       `json:"sessions_ending"`
-	Subtrees []Subtree `json:"subtrees"` // the largest changes first; what is below none of them is at "/"
+	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
 }
 
-// mostSubtrees is how many of them a person reads.
+// maxSubtrees limits the list of subtrees to a readable length.
 const mostSubtrees = 20
 
-// mostCounted is how many paths changes are counted by.
+// maxCountedPaths limits the number of paths for which changes are counted separately.
 const mostCounted = 1000
 
-// visitsAtOnce is how many nodes are looked at while the writer of the live tree waits.
+// visitsPerLock is the number of nodes visited while the live tree's writer is blocked.
 const visitsAtOnce = 256
 
-// compare tells how the live tree differs from a backup's. Writes go on meanwhile.
+// compare returns the differences between the live tree and a backup. Writes continue during the comparison.
 func compare(live *tree.Shared, backup *tree.Tree) Changes {
 	c := comparison{backup: backup, by: map[string]*Counts{}, parts: 2, todo: []string{messages.RootPath}}
 	sessions := 0
@@ -69,8 +70,8 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 
 type comparison struct {
 	backup *tree.Tree
-	by     map[string]*Counts // by the first parts of the path,
-	parts  int                // which are so many
+	by     map[string]*Counts // keyed by path prefix
+	parts  int                // number of path components in a key
 	todo   []string
 }
 
@@ -88,7 +89,7 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow:
 		c.at(path).Deleted++
 	case wasThen && strings.Count(path, "/") >= c.parts:
-		c.at(path).Added += lastingBelow(then) // all of it counts for one path
+		c.at(path).Added += lastingBelow(then) // the whole subtree counts toward one key
 		return
 	case wasThen:
 		c.at(path).Added++
@@ -110,13 +111,13 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	}
 }
 
-// lasting finds a node that doesn't end with a session.
+// persistentNode looks up a node that is not ephemeral.
 func lasting(t *tree.Tree, path string) (tree.Node, bool) {
 	n, ok := t.LookupString(path)
 	return n, ok && !n.Owner().IsEphemeral()
 }
 
-// lastingBelow counts a node and all below it.
+// countPersistent counts a node and its descendants, excluding ephemeral nodes.
 func lastingBelow(n tree.Node) (count int) {
 	if n.Owner().IsEphemeral() {
 		return 0
@@ -128,7 +129,7 @@ func lastingBelow(n tree.Node) (count int) {
 	return count
 }
 
-// same compares what a restore brings back. Counters and zxids are left out: a restore raises them.
+// same compares the fields that a restore brings back. It ignores counters and zxids, which a restore advances.
 func same(a, b tree.Node) bool {
 	x, y := a.Stat(), b.Stat()
 	return x.Ctime == y.Ctime && x.Mtime == y.Mtime && a.Owner() == b.Owner() && slices.Equal(a.ACL(), b.ACL()) &&
@@ -150,7 +151,7 @@ func (c *comparison) at(path string) *Counts {
 	return c.by[top]
 }
 
-// cut is the path up to so many parts.
+// cut truncates a path to the given number of components.
 func cut(path string, parts int) string {
 	for i := 1; i < len(path); i++ {
 		if path[i] == '/' {
@@ -162,10 +163,10 @@ func cut(path string, parts int) string {
 	return path
 }
 
-// shortened sums up by fewer parts of the paths.
+// shortened aggregates the counts by shorter path prefixes.
 func shortened(by map[string]*Counts, parts int) map[string]*Counts {
 	sums := map[string]*Counts{}
-	for path, n := range by { // a sum: the order makes no difference
+	for path, n := range by { // iteration order does not affect a sum
 		top := cut(path, parts)
 		if sums[top] == nil {
 			sums[top] = &Counts{}
@@ -175,7 +176,7 @@ func shortened(by map[string]*Counts, parts int) map[string]*Counts {
 	return sums
 }
 
-// grouped makes a list that a person can read of the counts by path.
+// grouped turns the counts by path into a short, sorted list.
 func grouped(by map[string]*Counts) []Subtree {
 	if len(by) > mostSubtrees {
 		by = shortened(by, 1)

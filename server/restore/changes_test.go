@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// treeOf has nodes with their own path as data. An ephemeral one begins with ~.
+// treeOf returns a tree in which each node's data is its own path. A path prefixed with ~ is ephemeral.
 func treeOf(t *testing.T, paths ...string) *tree.Tree {
 	t.Helper()
 	tr, out := tree.New(), tree.Result{}
@@ -42,7 +42,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// However many nodes there are and however they lie, the list stays short and complete.
+// The list stays short and its totals complete, whatever the number and layout of the nodes.
 func TestManyChanges(t *testing.T) {
 	for name, form := range map[string]string{"below the root": "/n%d", "below one node": "/a/n%d", "deep": "/a/b/n%d"} {
 		paths := []string{"/a", "/a/b"}

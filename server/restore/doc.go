@@ -1,9 +1,9 @@
-// Package restore replaces the data of a running ensemble by a backup. Any member takes the file and passes it on to the leader, which
-// checks it, saves the present state, and carries the restore out. What that means for the ensemble is in cluster/DESIGN.md.
+// Package restore replaces the data of a running ensemble with a backup. Any member accepts the file and forwards it to the leader,
+// which verifies it, saves the current state, and performs the restore. cluster/DESIGN.md describes the effect on the ensemble.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Nothing changes before the whole backup has been verified and the present state is saved.
-//   - No counter that a client has seen goes back, and success is reported only after a new session has been served.
-//   - Who asks is told which of the two states the ensemble has, or that nobody knows yet and how to find out.
+//   - Nothing changes until the whole backup has been verified and the current state has been saved.
+//   - No counter that a client has seen decreases, and success is reported only after a new session has been served.
+//   - The caller learns whether the ensemble has the old or the restored state or, if that is not yet known, how to find out.
 package restore

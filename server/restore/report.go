@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Phases of a restore, in this order. A dry run ends with the second one.
+// The phases of a restore, in order. A dry run ends after PhaseCompare.
 const (
-	PhaseArchive = "looking for that moment in backups and logs" // in place of the next one
+	PhaseArchive = "looking for that moment in backups and logs" // replaces PhaseVerify in a point-in-time restore
 	PhaseVerify  = "verifying the backup"
 	PhaseCompare = "comparing it with the present data"
 	PhaseSave    = "saving the present data"
@@ -17,7 +17,7 @@ const (
 	PhaseWait    = "waiting until no member can be serving an old session"
 )
 
-// Report is one line that the leader says while it works. The last one has an Outcome or an Error, unless it was a dry run.
+// Report is one progress line that the leader sends during a restore. The last one has an Outcome or an Error, except in a dry run.
 type Report struct {
 	Phase   string   `json:"phase,omitempty"`
 	Backup  *Backup  `json:"backup,omitempty"`
@@ -25,49 +25,50 @@ type Report struct {
 	Saved   *Saved   `json:"saved,omitempty"`
 	Outcome *Outcome `json:"outcome,omitempty"`
 	Error   string   `json:"error,omitempty"`
-	Status  int      `json:"status,omitempty"` // of HTTP, beside Error
-	// Zxid is that of the restore, as soon as the data may be replaced: by it GET /restore tells whether they were.
+	Status  int      `json:"status,omitempty"` // HTTP status that accompanies Error
+	// Zxid is the zxid of the restore. It is sent just before the data is replaced, so that GET /restore can later report whether that
+	// happened.
 	Zxid string `json:"restore_zxid,omitempty"`
-	// WaitSeconds is how much longer PhaseWait is expected to take at most.
+	// WaitSeconds is the expected maximum remaining duration of PhaseWait.
 	WaitSeconds int `json:"wait_seconds,omitempty"`
 }
 
-// Backup is what is restored.
+// Backup describes the state being restored.
 type Backup struct {
 	Zxid       string    `json:"zxid"`
 	Time       time.Time `json:"time"`
 	Nodes      uint64    `json:"nodes"`
-	Ephemerals uint64    `json:"ephemerals"` // which are left out
+	Ephemerals uint64    `json:"ephemerals"` // these are not restored
 }
 
-// Saved is where the state before the restore is.
+// Saved specifies where the state before the restore was saved.
 type Saved struct {
-	Server int    `json:"server"` // on whose disk; 0: a server that runs alone
+	Server int    `json:"server"` // the server whose disk holds the file; 0 for a standalone server
 	File   string `json:"file"`
 	Zxid   string `json:"zxid"`
 }
 
-// Outcome is a restore that was carried out.
+// Outcome describes a completed restore.
 type Outcome struct {
-	Zxid       string  `json:"restore_zxid"` // later transactions have higher ones
+	Zxid       string  `json:"restore_zxid"` // later transactions have higher zxids
 	BackupZxid string  `json:"backup_zxid"`
 	Nodes      int     `json:"nodes"`
 	Saved      Saved   `json:"saved"`
 	Seconds    float64 `json:"seconds"`
-	// Already tells that the ensemble had just been restored from the same file, and that nothing was done.
+	// Already indicates that nothing was done because the ensemble had just been restored from the same file.
 	Already bool `json:"already,omitempty"`
 }
 
-// Error is why a restore wasn't carried out. Its text says in which state the ensemble is.
+// Error is the reason why a restore failed. Its text states which data the ensemble now has.
 type Error struct {
-	Status int // of HTTP
+	Status int // HTTP status
 	Err    error
 }
 
 // Error implements error.
 func (e *Error) Error() string { return e.Err.Error() }
 
-// Unwrap gives the cause.
+// Unwrap returns the underlying error.
 func (e *Error) Unwrap() error { return e.Err }
 
 func problem(status int, err error) error {
@@ -77,7 +78,7 @@ func problem(status int, err error) error {
 	return &Error{status, err}
 }
 
-// statusOf is the status of HTTP for an error.
+// statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	var e *Error
 	if errors.As(err, &e) {
@@ -86,7 +87,7 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-// Add takes what a later report says.
+// Add merges a later report into r.
 func (r *Report) Add(next *Report) {
 	if next.Phase != "" {
 		r.Phase = next.Phase
@@ -108,7 +109,7 @@ func (r *Report) Add(next *Report) {
 	}
 }
 
-// Fail notes why there is no outcome.
+// Fail records the error that ended the restore.
 func (r *Report) Fail(err error) {
 	r.Error, r.Status = err.Error(), statusOf(err)
 }

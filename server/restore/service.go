@@ -23,34 +23,35 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// What members ask each other for.
+// Names of the calls between members.
 const (
 	callRestore = "restore"
-	// callSupersede is callRestore under a name that earlier releases do not know: their restores take counters back.
+	// callSupersede is callRestore under a name that earlier releases do not know. They must not handle it, because their restores move
+	// counters backward.
 	callSupersede = "supersede"
 	callRestored  = "restored"
 )
 
-// Options say which server this is.
+// Options connect a Service to its server.
 type Options struct {
 	Members *members.Calls
 	Root    *actor.RootContext
-	Role    *actor.PID // takes actors.ReplaceState
+	Role    *actor.PID // receives actors.ReplaceState
 	View    func() *actors.View
 	Leader  func() (id messages.ServerID, ok bool)
-	Epoch   func() uint32 // of the leader; 0 on a server that runs alone
+	Epoch   func() uint32 // returns the leader's epoch; 0 on a standalone server
 	Store   *persistence.Store
 	FS      disk.FS
 	Dir     string // where the state before a restore is saved
-	Archive string // where backups and copies of the log are; "": there are none but in Store
+	Archive string // directory of backups and archived logs; if "", only Store is used
 	Clock   engine.Clock
 	Release string
 	Backups *backup.Service
-	// Connect opens a session on this server, retrying until the context ends. With nil a restore does not wait for new sessions.
+	// Connect opens a session on this server, retrying until the context is done. If it is nil, a restore does not wait for new sessions.
 	Connect func(context.Context) (*client.Client, error)
 }
 
-// Service restores backups. Any goroutine may use it.
+// Service restores backups. It is safe for concurrent use.
 type Service struct {
 	o    Options
 	busy atomic.Bool
@@ -58,7 +59,7 @@ type Service struct {
 	last done
 }
 
-// New makes the Service of a server, which from then on answers the other members.
+// New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
 	s := &Service{o: o}
 	o.Members.Handle(callRestore, s.answer)
@@ -67,19 +68,19 @@ func New(o Options) *Service {
 	return s
 }
 
-// Request is what is wanted of a restore.
+// Request holds the parameters of a restore.
 type Request struct {
 	DryRun bool  `json:"dry_run,omitempty"`
-	Bytes  int64 `json:"bytes,omitempty"` // of the file; 0: unknown
-	// Once is for scripts that ask each server for the same restore, one after the other: it is carried out once for all of them.
+	Bytes  int64 `json:"bytes,omitempty"` // size of the file; 0 if unknown
+	// Once is for scripts that send the same restore to each server in turn. The restore is performed only once for all of them.
 	Once bool `json:"once,omitempty"`
-	// AtMs or AtZxid ask for the state of a moment, in place of a file: milliseconds since 1970, or its last transaction.
+	// AtMs or AtZxid selects a point in history instead of a file, by Unix milliseconds or by its last transaction.
 	AtMs   int64         `json:"at_ms,omitempty"`
 	AtZxid messages.Zxid `json:"at_zxid,omitempty"`
 }
 
-// Restore passes a backup on to the leader, and its reports to told, in order. The last one is the result. An *Error is what the leader
-// says; any other error means that nobody knows how far it has come.
+// Restore forwards a backup to the leader and calls onReport with each of the leader's reports, in order. It returns the last report.
+// An *Error means that the outcome is known; after any other error it is unknown.
 func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told func(*Report)) (*Report, error) {
 	leader, ok := s.o.Leader()
 	if !ok {
@@ -113,7 +114,7 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told f
 	}
 }
 
-// Restored tells whether the restore of a zxid is part of the ensemble's data.
+// Restored reports whether the restore with the given zxid is part of the ensemble's history.
 func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error) {
 	leader, ok := s.o.Leader()
 	if !ok {
@@ -122,7 +123,7 @@ func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error
 	return members.Ask[bool](ctx, s.o.Members, leader, callRestored, zxid)
 }
 
-// answerRestored is for a leader that serves: what it has is history.
+// serveRestored handles callRestored. Only a serving leader responds, because its history is committed.
 func (s *Service) answerRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var zxid messages.Zxid
 	if err := r.Read(&zxid); err != nil {
@@ -141,14 +142,14 @@ func (s *Service) answerRestored(ctx context.Context, r *members.Request, answer
 	return json.NewEncoder(answer).Encode(restored)
 }
 
-// answer is what a leader does for a member.
+// serveRestore handles a member's restore request on the leader.
 func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var q Request
 	if err := r.Read(&q); err != nil {
 		return err
 	}
 	out := json.NewEncoder(answer)
-	say := func(report *Report) { _ = out.Encode(report) } // who doesn't listen any more has no say either
+	say := func(report *Report) { _ = out.Encode(report) } // a caller that has disconnected must not affect the restore
 	outcome, err := s.carryOut(ctx, &q, r, say)
 	switch {
 	case err != nil:

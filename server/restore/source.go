@@ -20,17 +20,17 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// source is what is to be restored.
+// source is the state to restore.
 type source struct {
 	tree *tree.Tree
 	info file.Info
-	sum  uint64   // of the file; 0: there is none
-	done *Outcome // it has just been restored
+	sum  uint64   // hash of the file; 0 if there is no file
+	done *Outcome // set if the same file has just been restored
 }
 
-// source takes the backup that is sent, or a state that the leader finds in its archive.
+// source receives the uploaded backup, or reconstructs the requested state from the leader's archive.
 //
-// Nothing is said before all of the file has come: HTTP answers when it has read the question.
+// It sends no report until the whole file has arrived, because an HTTP server must read the request body before it responds.
 func (s *Service) source(ctx context.Context, q *Request, r *members.Request, say func(*Report)) (*source, error) {
 	if q.AtMs != 0 || q.AtZxid != 0 {
 		say(&Report{Phase: PhaseArchive})
@@ -58,7 +58,7 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, sa
 	return &source{tree: restored, info: info, sum: sum}, nil
 }
 
-// AboutSent lets an error about a backup that was sent name that, not the file in which it lay for a moment.
+// AboutSent rewrites an error so that it refers to the uploaded backup instead of the temporary file that held it.
 func AboutSent(err error, file string) error {
 	return errors.New(strings.ReplaceAll(err.Error(), file, "the backup that was sent"))
 }
@@ -80,7 +80,7 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.o.Release, "")}, nil
 }
 
-// receive writes a backup to a file, and returns a hash of it.
+// receive writes a backup to a file and returns its hash.
 func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
 	f, err := disk.CreateFresh(s.o.FS, name)
 	if err != nil {
@@ -91,7 +91,8 @@ func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
 	return hash.Sum64(), errors.Join(err, f.Close())
 }
 
-// justDone is the outcome for a server that is asked, as the others were before, for a restore that was carried out for all of them.
+// justDone returns the outcome of the last restore if the same file was recently restored through other servers and has not yet been
+// requested through this one. Otherwise it returns nil.
 func (s *Service) justDone(sum uint64, asked messages.ServerID) *Outcome {
 	s.mu.Lock()
 	defer s.mu.Unlock()

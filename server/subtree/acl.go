@@ -10,35 +10,35 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// ACLOptions say how SetACL goes about it.
+// ACLOptions configure SetACL.
 type ACLOptions struct {
-	Version int32 // that each node's ACL must have; -1 fits all
-	// Changed hears of each node that has got the ACL; it may be nil.
+	Version int32 // expected ACL version of each node; -1 matches any
+	// Changed is called for each node whose ACL was set. It may be nil.
 	Changed func(path string, stat messages.Stat)
-	// Left hears of each node that has not, and why; it may be nil.
+	// Left is called with the reason for each node whose ACL was not set. It may be nil.
 	Left func(path string, err error)
-	// Progress hears how many of how many nodes are done; it may be nil.
+	// Progress is called with the number of nodes done and the total. It may be nil.
 	Progress func(done, of int)
 }
 
-// Rights is how a subtree's ACLs stand to a new one.
+// Rights summarizes how a subtree's ACLs compare with a new ACL.
 type Rights struct {
 	Path   string `json:"path"`
 	Nodes  int64  `json:"nodes"`
-	Same   int64  `json:"same"` // of them, which have the ACL already
+	Same   int64  `json:"same"` // nodes that already have the ACL
 	Denied int64  `json:"denied"`
 
 	paths []string
 }
 
-// CompareACL lists the nodes of a subtree before SetACL changes the first: the new ACL may forbid to list what is below. each hears of
-// the nodes that have another ACL, and may be nil.
+// CompareACL lists all nodes of a subtree before SetACL changes any, because the new ACL may forbid listing their children. each is
+// called for every node that has a different ACL, and may be nil.
 func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path string, has []messages.ACL) error) (*Rights, error) {
 	r := &Rights{Path: p.Path}
 	denied := p.Denied
 	p.Denied = func(path string) {
 		r.Denied++
-		r.paths = append(r.paths, path) // who may administer a node needs no right to read it
+		r.paths = append(r.paths, path) // the admin permission does not require the read permission
 		if denied != nil {
 			denied(path)
 		}
@@ -59,13 +59,13 @@ func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path
 	return r, err
 }
 
-// SetACL gives all the nodes that CompareACL has listed the same ACL, and returns how many have got it. A node that can't be changed
-// doesn't keep the others from it.
+// SetACL sets the same ACL on all nodes that CompareACL listed, and returns how many it changed. A node that cannot be changed does not
+// stop the others.
 func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.ACL, o ACLOptions) (changed int64, err error) {
 	w := writer{c: c}
 	for i, path := range r.paths {
 		s := &write{path: path, op: messages.OpSetACL, record: &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version}}
-		var stat messages.Stat // where the answer was lost
+		var stat messages.Stat // filled in by settled if the reply was lost
 		s.settled = func(ctx context.Context) bool {
 			got, now, err := c.ACL(ctx, path)
 			stat = now
@@ -73,7 +73,7 @@ func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.AC
 		}
 		s.done = func(err error) error {
 			switch {
-			case errors.Is(err, messages.ErrNoNode) && path != r.Path: // it vanished meanwhile
+			case errors.Is(err, messages.ErrNoNode) && path != r.Path: // it was deleted in the meantime
 			case errors.Is(err, messages.ErrNoAuth), errors.Is(err, messages.ErrBadVersion):
 				if o.Left != nil {
 					o.Left(path, err)
@@ -102,11 +102,11 @@ func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.AC
 	return changed, err
 }
 
-// LocksOut tells whether a session could change an ACL no more once a node has got it, as nothing in it gives the right to administer to
-// one of its identities. Where that can't be told, as with a network of addresses, it is false.
+// LocksOut reports whether setting acl on a node would prevent the session from changing the node's ACL again, because no entry grants
+// the admin permission to one of its identities. It returns false if that cannot be determined, as with an ip entry.
 func LocksOut(ctx context.Context, c *client.Client, acl []messages.ACL) (bool, error) {
 	ids, err := c.WhoAmI(ctx)
-	if errors.Is(err, messages.ErrUnimplemented) { // older servers close the connection over it
+	if errors.Is(err, messages.ErrUnimplemented) { // older servers close the connection after this request
 		return false, awaitServer(ctx, c)
 	}
 	if err != nil {
@@ -120,7 +120,7 @@ func LocksOut(ctx context.Context, c *client.Client, acl []messages.ACL) (bool, 
 			return false, nil
 		}
 		for _, id := range ids {
-			user, _, _ := strings.Cut(a.ID.ID, ":") // whoAmI tells the user of a digest without the hash
+			user, _, _ := strings.Cut(a.ID.ID, ":") // whoAmI returns a digest user without the hash
 			if id.Scheme == a.ID.Scheme && (id.ID == a.ID.ID || id.ID == user) {
 				return false, nil
 			}

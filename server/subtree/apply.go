@@ -10,48 +10,48 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// ApplyOptions say what Apply does about nodes that are there already. The zero value leaves them as they are.
+// ApplyOptions specify how Apply treats nodes that already exist. The zero value leaves them unchanged.
 type ApplyOptions struct {
-	Overwrite bool // those that differ get data and ACL of the source; their versions go on
-	Delete    bool // those that the source lacks are deleted
-	Move      bool // Plan.DeleteMoved follows, so the identity of each node of the source is kept
-	// Left hears of each node that stays as it is, though it should not, and why: others have changed it since Compare, or a right is
-	// missing. It may be nil.
+	Overwrite bool // nodes that differ get the source's data and ACL; their versions keep increasing
+	Delete    bool // nodes that are not in the source are deleted
+	Move      bool // Plan.DeleteMoved will follow, so the identity of each source node is recorded
+	// Left is called with the reason for each node that should have been changed but was not, because another client changed it since
+	// Compare or a permission is missing. It may be nil.
 	Left func(path string, err error)
-	// Progress hears how far it has come, at each node; it may be nil.
+	// Progress is called after each node. It may be nil.
 	Progress func(Applied)
 }
 
-// Applied is what Apply has done.
+// Applied summarizes what Apply did.
 type Applied struct {
 	Path    string `json:"path"`
 	Added   int64  `json:"added"`
 	Changed int64  `json:"changed"`
 	Deleted int64  `json:"deleted"`
-	Left    int64  `json:"left"`  // nodes that ApplyOptions.Left has heard of
-	Bytes   int64  `json:"bytes"` // of the data that was written
+	Left    int64  `json:"left"`  // nodes reported to ApplyOptions.Left
+	Bytes   int64  `json:"bytes"` // size of the data written
 }
 
-// ErrSinceChanged tells of a node that others have made, changed or deleted since it was looked at.
+// ErrSinceChanged reports a node that another client created, changed or deleted after it was read.
 var ErrSinceChanged = errors.New("it was changed meanwhile")
 
-// ErrMasked tells of ACLs that nobody could use.
+// ErrMasked reports ACLs without password hashes, which would make the copied nodes inaccessible.
 var ErrMasked = errors.New("the source shows ACLs without the hashes of their passwords, as its user may not administer the nodes: " +
 	"with these ACLs nobody could use them; log in there as somebody who may")
 
-// applier carries out a Plan.
+// applier executes a Plan.
 type applier struct {
 	*Plan
 	o      ApplyOptions
 	w      writer
 	result Applied
 	guards bool // see supportsGuards
-	// missing is how many more children a node has had at the source, by its path relative to the top.
+	// missing is the amount by which a node's count of created children lags behind the source's, keyed by relative path.
 	missing map[string]int32
 }
 
-// Apply adds what is missing, and changes and deletes what the options say, as far as it is as Compare has seen it. What was
-// interrupted goes on with a new Compare: nodes that are the same are passed over.
+// Apply adds the missing nodes, and changes and deletes existing ones as the options specify, provided that they are still as Compare
+// saw them. To resume after an interruption, call Compare again; identical nodes are skipped.
 func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 	a := &applier{Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int32{}}
 	if p.Masked > 0 {
@@ -100,7 +100,7 @@ func (a *applier) node(ctx context.Context, n *Node) error {
 	return a.change(ctx, n, path, now)
 }
 
-// countChild counts a node that is made for the one above it.
+// countChild accounts for the creation of a node in its parent's count of children.
 func (a *applier) countChild(path string) {
 	up := above(path)
 	switch {
@@ -112,7 +112,7 @@ func (a *applier) countChild(path string) {
 	}
 }
 
-// add makes a node, with counters and times where the user may.
+// add returns the write that creates a node, with its counters and timestamps if the user is permitted to set them.
 func (a *applier) add(n *Node, path string) *write {
 	at := a.to.Client.ServerPath(path)
 	r := &write{path: path, bytes: len(n.Data), done: a.count(path, &a.result.Added, len(n.Data))}
@@ -138,8 +138,8 @@ func (a *applier) add(n *Node, path string) *write {
 	return r
 }
 
-// isCounted tells whether the parent's count of children has a node already: a parent that was put has the count of the source. One that
-// others have made goes on counting.
+// isCounted reports whether the parent's count of created children already includes the node. A parent written by a put has the
+// source's count. A parent that another client created keeps counting.
 func (a *applier) isCounted(n *Node) bool {
 	if n.Path == "" {
 		return false
@@ -148,7 +148,8 @@ func (a *applier) isCounted(n *Node) bool {
 	return up == nil || up.whole
 }
 
-// isPut tells whether a put was carried out. If a leader was lost between its two transactions, the same put with PutChange completes it.
+// isPut reports whether a put was executed. If the leader was lost between the put's two transactions, isPut completes it with
+// PutChange.
 func (a *applier) isPut(ctx context.Context, path string, q *jute.PutRequest) bool {
 	data, stat, err := a.to.Client.Get(ctx, path)
 	if err != nil || dataDigest(data) != dataDigest(q.Data) || stat.Ctime != q.Ctime {
@@ -163,13 +164,13 @@ func (a *applier) isPut(ctx context.Context, path string, q *jute.PutRequest) bo
 	return err == nil
 }
 
-// holds tells whether a node has these data.
+// holds reports whether a node has the given data.
 func (a *applier) holds(ctx context.Context, path string, data []byte) bool {
 	got, _, err := a.to.Client.Get(ctx, path)
 	return err == nil && dataDigest(got) == dataDigest(data)
 }
 
-// change gives an existing node what the source has, over the versions that Compare has seen.
+// change updates an existing node to match the source, conditional on the versions that Compare saw.
 func (a *applier) change(ctx context.Context, n *Node, path string, now *existing) error {
 	at := a.to.Client.ServerPath(path)
 	data, acl := now.data != dataDigest(n.Data), !n.keepACL && !now.hasACL(n.ACL)
@@ -192,7 +193,7 @@ func (a *applier) change(ctx context.Context, n *Node, path string, now *existin
 	}
 	changed := &a.result.Changed
 	if data {
-		changed = new(int64) // the node counts once
+		changed = new(int64) // count the node only once
 	}
 	r := &write{path: path, op: messages.OpSetACL, done: a.count(path, changed, 0)}
 	r.record = &jute.SetACLRequest{Path: at, ACL: n.ACL, Version: now.aversion}
@@ -209,7 +210,7 @@ func (a *applier) change(ctx context.Context, n *Node, path string, now *existin
 	return a.w.send(ctx, r)
 }
 
-// count makes what hears of a write's end. That others were faster ends nothing but this write.
+// count returns the completion callback for a write. A conflict with another client fails only this write.
 func (a *applier) count(path string, counter *int64, bytes int) func(error) error {
 	return func(err error) error {
 		switch {
@@ -247,7 +248,7 @@ func (a *applier) deleteSurplus(ctx context.Context) error {
 	return a.w.end(ctx, nil)
 }
 
-// raiseAll lets sequential nodes go on with the numbers of the source.
+// raiseAll advances sequence counters so that sequential nodes continue with the source's numbers.
 func (a *applier) raiseAll(ctx context.Context) error {
 	for path, by := range a.missing {
 		err := raiseCreates(ctx, a.to.Client, a.to.at(path), by)

@@ -12,30 +12,31 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Plan is what it takes to bring a source to a place, as Compare has found it.
+// Plan holds the changes that Compare found necessary to make a destination match a source.
 type Plan struct {
 	Path       string `json:"path"`
 	Added      int64  `json:"added"`   // nodes that are missing
-	Changed    int64  `json:"changed"` // nodes with other data or another ACL
+	Changed    int64  `json:"changed"` // nodes with different data or a different ACL
 	Same       int64  `json:"same"`
-	Surplus    int64  `json:"surplus"`    // nodes that the source lacks, without those that are kept
-	Kept       int64  `json:"kept"`       // ephemerals that are there, and what is above them: they are never changed
-	Ephemerals int64  `json:"ephemerals"` // nodes of the source that belong to sessions and are left out
-	Bytes      int64  `json:"bytes"`      // of the data of all nodes that are missing or differ
-	// Masked are nodes of the source whose ACL has lost the hashes of passwords: nobody could use them.
+	Surplus    int64  `json:"surplus"`    // nodes that are not in the source, excluding those kept
+	Kept       int64  `json:"kept"`       // existing ephemeral nodes and their ancestors, which are never changed
+	Ephemerals int64  `json:"ephemerals"` // ephemeral nodes in the source, which are skipped
+	Bytes      int64  `json:"bytes"`      // data size of all nodes that are missing or differ
+	// Masked counts source nodes whose ACL lacks its password hashes. Copies of them would be inaccessible.
 	Masked int64 `json:"masked"`
-	// Counters tells that versions, times and counters can be kept, because the user may do everything there.
+	// Counters indicates that versions, timestamps and counters can be preserved, because the user has full permissions at the
+	// destination.
 	Counters bool `json:"counters"`
-	// Examples are the first paths that exist and differ.
+	// Examples lists the first few paths that exist and differ.
 	Examples []string `json:"-"`
 
 	source Source
 	to     Place
 	now    map[string]*existing
-	copied map[string]jute.Guard // the source's nodes as Apply has read them, with ApplyOptions.Move
+	copied map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
 }
 
-// existing is what there is of a node.
+// existing is the state of a node at the destination.
 type existing struct {
 	data, acl         digest
 	version, aversion int32
@@ -43,12 +44,12 @@ type existing struct {
 	ctime             int64
 	czxid             messages.Zxid
 	ephemeral         bool
-	masked            bool // the ACL is shown without hashes
-	stays             bool // the source has it, or it is above an ephemeral
-	whole             bool // it was made as the source has it, with the count of all its children
+	masked            bool // the ACL was returned without password hashes
+	stays             bool // it is in the source, or is an ancestor of an ephemeral node
+	whole             bool // it was created as a copy of the source node, including the count of created children
 }
 
-// ChangeKind is what happens to a node.
+// ChangeKind is the action to take on a node.
 type ChangeKind string
 
 // Kinds of changes.
@@ -58,25 +59,25 @@ const (
 	Delete ChangeKind = "delete"
 )
 
-// Change is one node of a Plan.
+// Change describes the change to one node in a Plan.
 type Change struct {
 	Kind ChangeKind `json:"change"`
 	Path string     `json:"path"`
-	Data bool       `json:"data,omitempty"` // with Modify: the data differ
+	Data bool       `json:"data,omitempty"` // with Modify: the data differs
 	ACL  bool       `json:"acl,omitempty"`  // with Modify: the ACL differs
 }
 
-// mostExamples is how many paths are kept as examples.
+// maxExamples is the maximum length of Plan.Examples.
 const mostExamples = 10
 
-// Errors of places that nothing can be brought to.
+// Errors for invalid destinations.
 var (
 	ErrSystem        = errors.New("below /zookeeper an ensemble keeps what is its own")
 	ErrParentMissing = errors.New("the node above it is missing")
 )
 
-// Compare finds out what Apply would do at a place. each hears of every node that is missing or different there, or that the source
-// lacks; it may be nil. Memory is needed for the nodes that are there already.
+// Compare determines what Apply would do at the destination. each is called for every node that is missing or different there, or that
+// is not in the source; it may be nil. Memory use grows with the number of nodes already at the destination.
 func Compare(ctx context.Context, source Source, to Place, each func(Change) error) (*Plan, error) {
 	p := &Plan{Path: to.Path, source: source, to: to, now: map[string]*existing{}}
 	if each == nil {
@@ -103,7 +104,7 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 	return p, nil
 }
 
-// look reads what there is.
+// readDestination reads the nodes that exist at the destination.
 func (p *Plan) look(ctx context.Context) error {
 	c, path := p.to.Client, p.to.Path
 	if messages.HasPathPrefix(c.ServerPath(path), messages.SystemPath) {
@@ -113,7 +114,7 @@ func (p *Plan) look(ctx context.Context) error {
 	if p.Counters, err = keepsCounters(ctx, c); err != nil {
 		return err
 	}
-	if err := ignoreCode(c.Sync(ctx, messages.RootPath)); err != nil { // a server that lags would show nothing to do
+	if err := ignoreCode(c.Sync(ctx, messages.RootPath)); err != nil { // a lagging server could show nothing to do
 		return err
 	}
 	_, err = c.Exists(ctx, path)
@@ -172,7 +173,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 	return each(change)
 }
 
-// hasACL compares as much of an ACL as the user is shown.
+// hasACL compares the parts of the ACL that the user is allowed to see.
 func (e *existing) hasACL(acl []messages.ACL) bool {
 	if e.masked {
 		acl = mask(acl)
@@ -180,7 +181,7 @@ func (e *existing) hasACL(acl []messages.ACL) bool {
 	return e.acl == aclDigest(acl)
 }
 
-// keep marks a node and those above it, which can't be deleted then.
+// keep marks a node and its ancestors so that they are not deleted.
 func (p *Plan) keep(path string) {
 	for {
 		if e := p.now[path]; e == nil || e.stays {
@@ -195,7 +196,7 @@ func (p *Plan) keep(path string) {
 	}
 }
 
-// surplus lists what the source lacks, children before their parents.
+// surplus returns the nodes that are not in the source, children before their parents.
 func (p *Plan) surplus() []string {
 	var paths []string
 	for path, e := range p.now {

@@ -10,8 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// keepsCounters tells whether nodes can be made with counters and times. It asks with a put that can't do anything, as the root exists: who
-// may put learns that, others that they may not. ZooKeeper doesn't know the request, and closes the connection over it.
+// keepsCounters reports whether nodes can be created with counters and timestamps. It probes with a put of the root, which has no
+// effect because the root exists; the error shows whether the user is permitted to put. ZooKeeper does not know the request and closes
+// the connection.
 func keepsCounters(ctx context.Context, c *client.Client) (bool, error) {
 	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath}).Wait(ctx)
 	switch {
@@ -23,7 +24,7 @@ func keepsCounters(ctx context.Context, c *client.Client) (bool, error) {
 	return false, ignoreCode(err)
 }
 
-// ignoreCode drops what a server has answered, and keeps the errors of connections and contexts.
+// ignoreCode returns nil for an error code from a server, and keeps connection and context errors.
 func ignoreCode(err error) error {
 	var code messages.ErrCode
 	if errors.As(err, &code) {
@@ -32,18 +33,19 @@ func ignoreCode(err error) error {
 	return err
 }
 
-// ErrCounter tells that the next sequential child of a node gets a lower number than at the source.
+// ErrCounter indicates that a node's next sequential child will get a lower number than it would at the source.
 var ErrCounter = errors.New("the next sequential node begins with a lower number than at the source")
 
 const (
-	// mostRaised is how far the count of a node is raised by creating and deleting.
+	// maxRaise is the maximum amount by which a sequence counter is advanced by creating and deleting children.
 	mostRaised = 100_000
-	// raisedAtOnce is how many nodes one request creates and deletes.
+	// raiseBatch is the number of children that one request creates and deletes.
 	raisedAtOnce = 250
 )
 
-// raiseCreates lets a node have had that many more children, so that a sequential one gets a name that was never used. Everybody may do
-// that who may create and delete them, with every server: each child that comes and goes within one transaction counts, and isn't seen.
+// raiseCreates advances a node's count of created children, so that the next sequential child gets a name that was never used. This
+// works on every server for any user who may create and delete children. A child that is created and deleted within one transaction is
+// counted but never visible.
 func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) error {
 	if by > mostRaised {
 		return fmt.Errorf("%w: by %d", ErrCounter, by)

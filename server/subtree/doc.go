@@ -1,8 +1,9 @@
-// Package subtree copies, compares, saves and deletes a node with all below it, for the shell, the console and other programs. It asks
-// servers through server/client alone, as the user whom that has logged in, and so it works with ZooKeeper as well.
+// Package subtree copies, compares, exports and deletes a node with its descendants, for the shell, the console and other programs. It
+// accesses servers only through server/client, as the logged-in user, so it also works with ZooKeeper.
 //
-// A Source has nodes: an ensemble has them at a Place, or a File that Export has written. Compare finds out what a source would change
-// somewhere, and Apply does that and no more: what others have changed since is left as they made it, and named.
+// A Source provides nodes. It is either a Place in an ensemble or a File written by Export. Compare determines what a source would
+// change at a destination, and Apply makes exactly those changes. Nodes that other clients have changed in between are left alone and
+// reported.
 //
-// Ephemeral nodes belong to sessions. They are counted, and never made anew.
+// Ephemeral nodes belong to sessions. They are counted but never recreated.
 package subtree

@@ -7,21 +7,22 @@ import (
 	"time"
 )
 
-// Exported is what an export has.
+// Exported summarizes an export.
 type Exported struct {
 	Path       string `json:"path"`
 	Nodes      int64  `json:"nodes"`
-	Bytes      int64  `json:"bytes"`      // of their data
-	Ephemerals int64  `json:"ephemerals"` // of the nodes; an import leaves them out
-	Denied     int64  `json:"denied"`     // nodes that the user may not read, and that are missing with all below them
-	// Masked are nodes whose ACL the server shows without the hashes of passwords, because the user may not administer them.
+	Bytes      int64  `json:"bytes"`      // total data size
+	Ephemerals int64  `json:"ephemerals"` // included in Nodes; an import skips them
+	Denied     int64  `json:"denied"`     // nodes that the user may not read; they and their descendants are omitted
+	// Masked counts nodes whose ACL was returned without password hashes, because the user lacks the admin permission on them.
 	Masked int64 `json:"masked"`
 }
 
-// Export writes a subtree as lines of JSON that a File reads. Nodes that change meanwhile are written as they are when it comes to them.
+// Export writes a subtree as JSON lines that a File can read. A node that changes during the export is written as it is when it is
+// visited.
 func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 	r := Exported{Path: p.Path}
-	if _, err := p.Client.Exists(ctx, p.Path); err != nil { // shows the present zxid as well
+	if _, err := p.Client.Exists(ctx, p.Path); err != nil { // also updates the client's last zxid
 		return r, err
 	}
 	out := bufio.NewWriterSize(w, 1<<20)

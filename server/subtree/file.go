@@ -14,23 +14,22 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// File is an export, as Export has written it or as people have changed it since: blank lines, other line ends and another order do no
-// harm.
+// File is an export, either as Export wrote it or edited by hand. Blank lines, other line endings and reordered lines are accepted.
 type File struct {
 	Source string // the path that was exported
-	Count  int64  // how many nodes there are
-	Says   int64  // how many there are by the last line
-	Denied int64  // how many could not be read when it was written, and are missing with all below them
+	Count  int64  // number of nodes in the file
+	Says   int64  // number of nodes according to the last line
+	Denied int64  // number of nodes that the export could not read; their descendants are missing too
 
 	name  string
 	open  func() (io.ReadCloser, error)
-	nodes []*Node // parents first, where the lines have another order; else nil
+	nodes []*Node // the nodes, parents first, if the lines are out of order; otherwise nil
 }
 
-// FileError tells of a line that can't be used.
+// FileError reports an invalid line or file.
 type FileError struct {
 	File string
-	Line int // counted from 1; 0: it is about the whole file
+	Line int // starts at 1; 0 if the error concerns the whole file
 	Err  error
 }
 
@@ -42,31 +41,31 @@ func (e *FileError) Error() string {
 	return fmt.Sprintf("%s:%d: %v", e.File, e.Line, e.Err)
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the underlying error.
 func (e *FileError) Unwrap() error { return e.Err }
 
-// Errors of a file that isn't whole.
+// Errors for an incomplete file.
 var (
 	ErrCutShort = errors.New("the file is cut short: the last line of an export says how many nodes it has")
 	ErrCount    = errors.New("the last line says another number of nodes than there are")
 	ErrPart     = errors.New("not all nodes could be read when it was saved")
 )
 
-// lineMax is more than a line can have whose data a server takes, in bytes.
+// maxLineBytes exceeds the length of any line whose data a server would accept.
 const lineMax = 128 << 20
 
-// OpenFile reads an export through and finds out whether all of it can be used. open gives its text from the beginning, and is called once
-// more for each use; name is for errors.
+// OpenFile reads a whole export and validates it. open returns the text from the beginning, and is called again for each later use.
+// name appears in errors.
 func OpenFile(ctx context.Context, name string, open func() (io.ReadCloser, error)) (*File, error) {
 	f := &File{name: name, open: open}
 	return f, f.check(ctx)
 }
 
 func (f *File) check(ctx context.Context) error {
-	// The hashes of the paths take less memory than the paths.
+	// Hashes of the paths take less memory than the paths.
 	seed := maphash.MakeSeed()
 	lines := map[uint64]int{}
-	early := map[string]int{} // missing parents, and where they were missed first
+	early := map[string]int{} // parents not seen yet, with the line that first needed each
 	headed, ended := false, false
 	err := f.lines(ctx, func(number int, l *anyLine) error {
 		switch {
@@ -124,7 +123,7 @@ func (f *File) check(ctx context.Context) error {
 	return nil
 }
 
-// sort brings parents before their children.
+// sort loads all nodes and orders parents before their children.
 func (f *File) sort(ctx context.Context) error {
 	var nodes []*Node
 	err := f.Nodes(ctx, func(n *Node) error {
@@ -136,8 +135,8 @@ func (f *File) sort(ctx context.Context) error {
 	return err
 }
 
-// Whole makes sure that the file has all nodes that there were, and as many as its last line says. Where people have added or taken away
-// some it has not. That does no harm unless nodes are deleted that the file lacks.
+// Whole checks that the export was able to read all nodes and that the file has as many as its last line specifies. The check fails if
+// lines were added or removed by hand, which matters only if nodes that are not in the file will be deleted.
 func (f *File) Whole() error {
 	if f.Denied > 0 {
 		return f.fail(0, fmt.Errorf("%w: %d of them are missing, with what is below them", ErrPart, f.Denied))
@@ -163,7 +162,7 @@ func (f *File) Nodes(ctx context.Context, visit func(*Node) error) error {
 	if f.nodes != nil {
 		return nil
 	}
-	var failed error // of visit, which has nothing to do with a line
+	var failed error // error from visit, which is not about a line of the file
 	err := f.lines(ctx, func(_ int, l *anyLine) error {
 		if l.Path == nil {
 			return nil
@@ -181,14 +180,14 @@ func (f *File) Nodes(ctx context.Context, visit func(*Node) error) error {
 	return err
 }
 
-// lines parses line by line. Errors are FileErrors then.
+// lines parses the file line by line. Errors after opening the file are returned as *FileError.
 func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) error) error {
 	in, err := f.open()
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	s := bufio.NewScanner(messages.NewTextReader(in)) // editors write UTF-16 or a byte order mark now and then
+	s := bufio.NewScanner(messages.NewTextReader(in)) // some editors write UTF-16 or a byte order mark
 	s.Buffer(make([]byte, 0, 1<<16), lineMax)
 	number := 0
 	for s.Scan() {

@@ -18,7 +18,7 @@ const (
 	ab   = `{"path":"a/b","dataBase64":"/w==","ctime":"2026-12-20 18:19:16.538Z","mtime":1}` + "\n"
 )
 
-// TestFileAsPeopleSaveIt reads what editors, sort and other systems make of an export.
+// TestFileAsPeopleSaveIt reads an export after editors, sort and other systems have rewritten it.
 func TestFileAsPeopleSaveIt(t *testing.T) {
 	text := head + top + a + ab + end
 	wide := "\xff\xfe"
@@ -46,7 +46,7 @@ func TestFileAsPeopleSaveIt(t *testing.T) {
 	}
 }
 
-// TestFileMistakes names the line and the field of what can't be used.
+// TestFileMistakes checks that errors identify the invalid line and field.
 func TestFileMistakes(t *testing.T) {
 	for text, want := range map[string]string{
 		head + top + `{"path":"a",}` + end:                        `app.jsonl:3: column 13: a comma`,

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// guarded is a request that a guard follows.
+// guarded is a request followed by a guard.
 type guarded struct {
 	record client.Record
 	guard  jute.Guard
@@ -23,7 +23,8 @@ func guardOf(n *Node) jute.Guard {
 	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
 }
 
-// supportsGuards also waits until the client is served again, as ZooKeeper closes the connection over the request.
+// supportsGuards reports whether the server supports guards. ZooKeeper closes the connection after the request, so supportsGuards also
+// waits until the client has reconnected.
 func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	ok, err := c.SupportsGuards(ctx)
 	if ok || err != nil && !errors.Is(err, client.ErrConnectionLoss) {
@@ -32,7 +33,7 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	return false, awaitServer(ctx, c)
 }
 
-// deleteSame deletes a node only if it matches a guard; otherwise done gets ErrBadVersion. guards is the result of supportsGuards.
+// deleteSame deletes a node only if it matches a guard; otherwise done receives ErrBadVersion. guards is the result of supportsGuards.
 func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {
 	if !guards {
 		if err := w.flush(ctx); err != nil {
@@ -79,18 +80,18 @@ func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Gua
 		}
 		sent = true
 		_, err = c.Multi(ctx, ops...)
-		if pinned && errors.Is(err, messages.ErrNoAuth) { // its ACL lets the user create children, but not delete them
+		if pinned && errors.Is(err, messages.ErrNoAuth) { // the ACL lets the user create children but not delete them
 			return fmt.Errorf("%w (%s stays until this session ends)", err, pin)
 		}
 		return err
 	})
 	if err != nil && pinned {
-		_ = c.Delete(ctx, pin, -1) // otherwise it ends with the session
+		_ = c.Delete(ctx, pin, -1) // if this fails, the pin is deleted when the session ends
 	}
 	return err
 }
 
-// repeat calls f again when the connection is lost.
+// repeat calls f, and retries it if the connection is lost.
 func repeat(ctx context.Context, c *client.Client, f func() error) error {
 	err := f()
 	for i := 0; i < mostAgain && errors.Is(err, client.ErrConnectionLoss); i++ {

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// TestImportElsewhere brings some thousand nodes to another ensemble: for who may do everything nothing differs but the zxids, for others
-// versions and times do. The next sequential node gets the next number in both cases.
+// TestImportElsewhere imports a few thousand nodes into another ensemble. For the superuser only the zxids differ; for other users,
+// versions and timestamps differ too. In both cases the next sequential node gets the next number.
 func TestImportElsewhere(t *testing.T) {
 	from, to := login(t, start(t), super), start(t)
 	root := login(t, to, super)
@@ -38,7 +38,8 @@ func TestImportElsewhere(t *testing.T) {
 	}
 }
 
-// TestImportOverNodes changes only what a preview has seen, and deletes only what others haven't touched.
+// TestImportOverNodes checks that an import changes only what the preview saw, and deletes only nodes that other clients have not
+// touched.
 func TestImportOverNodes(t *testing.T) {
 	e := start(t)
 	c := login(t, e, "")
@@ -75,7 +76,7 @@ func TestImportOverNodes(t *testing.T) {
 	}
 }
 
-// TestImportNeedsAPlace doesn't touch what belongs to the ensemble, and names the parent that is missing.
+// TestImportNeedsAPlace checks that an import rejects a reserved destination and one whose parent is missing.
 func TestImportNeedsAPlace(t *testing.T) {
 	c := login(t, start(t), "")
 	f, err := file(`{"format":"troupe-export/1"}` + "\n" + `{"path":"."}` + "\n" + `{"nodes":1}`)
@@ -87,7 +88,7 @@ func TestImportNeedsAPlace(t *testing.T) {
 	}
 }
 
-// TestMaskedACL refuses ACLs from which the server has taken the hashes.
+// TestMaskedACL checks that ACLs whose password hashes the server has hidden are rejected.
 func TestMaskedACL(t *testing.T) {
 	e := start(t)
 	root, c := login(t, e, super), login(t, e, "")

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// start starts a server whose super user has the password "secret".
+// start starts a server whose superuser has the password "secret".
 func start(t *testing.T) *server.Embedded {
 	t.Helper()
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: map[string]string{
@@ -29,7 +29,7 @@ func start(t *testing.T) *server.Embedded {
 	return e
 }
 
-// login opens a session, with the credentials of a digest if there are any.
+// login opens a session, with digest credentials if user is not empty.
 func login(t *testing.T, e *server.Embedded, user string) *client.Client {
 	t.Helper()
 	o := client.Options{Servers: []string{e.Address(1)}, Timeout: time.Minute}
@@ -66,7 +66,7 @@ func set(t *testing.T, c *client.Client, path, data string) {
 	must(t, err)
 }
 
-// grow makes a subtree in which each counter has moved, with n leaves.
+// grow creates a subtree with n leaves, in which every kind of counter has advanced.
 func grow(t *testing.T, c *client.Client, top string, n int) {
 	t.Helper()
 	plain := client.CreateOptions{}
@@ -102,7 +102,7 @@ func grow(t *testing.T, c *client.Client, top string, n int) {
 	}
 }
 
-// describe tells all that must be kept of a subtree, a node a line.
+// describe returns everything about a subtree that a copy must preserve, one node per line.
 func describe(t *testing.T, c *client.Client, top string, counters bool) string {
 	t.Helper()
 	var b strings.Builder
@@ -120,11 +120,11 @@ func describe(t *testing.T, c *client.Client, top string, counters bool) string 
 	})
 	must(t, err)
 	lines := strings.Split(b.String(), "\n")
-	slices.Sort(lines) // servers have children in any order
+	slices.Sort(lines) // servers return children in any order
 	return strings.Join(lines, "\n")
 }
 
-// same compares two subtrees by walking both.
+// same compares the descriptions of two subtrees line by line.
 func same(t *testing.T, got, want string) {
 	t.Helper()
 	g, w := strings.Split(got, "\n"), strings.Split(want, "\n")
@@ -146,7 +146,7 @@ func export(t *testing.T, c *client.Client, path string) string {
 	return b.String()
 }
 
-// file makes a File of a text.
+// file returns a File with the given text.
 func file(text string) (*subtree.File, error) {
 	open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
 	return subtree.OpenFile(context.Background(), "app.jsonl", open)

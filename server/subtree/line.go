@@ -15,10 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// An export is text, a JSON object a line: a head, the nodes with parents before their children, and an end, without which it is known
-// to be cut short. The manual's page clients describes it.
+// An export is a text file with one JSON object per line: a header, the nodes with parents before their children, and an end line whose
+// absence indicates truncation. The manual describes the format.
 
-// format is what the head says of the form of all that follows.
+// format is the format identifier in the header.
 const (
 	formatName = "troupe-export"
 	format     = formatName + "/1"
@@ -28,34 +28,34 @@ const (
 type headLine struct {
 	Format string `json:"format,omitempty"`
 	Source string `json:"source,omitempty"` // the path that was exported, without a chroot
-	Zxid   string `json:"zxid,omitempty"`   // the newest change that all lines have; some may be newer
+	Zxid   string `json:"zxid,omitempty"`   // every line reflects at least this zxid; some may be newer
 	Time   moment `json:"time,omitempty"`
 }
 
-// nodeLine is a node. What is left out is as create makes it.
+// nodeLine describes a node. Omitted fields get the defaults of a newly created node.
 type nodeLine struct {
 	Path    *string   `json:"path,omitempty"` // relative to the source; "." is the source itself
-	Data    *string   `json:"data,omitempty"` // without it and dataBase64 the node has none
+	Data    *string   `json:"data,omitempty"` // if this and dataBase64 are absent, the data is null
 	Base64  *string   `json:"dataBase64,omitempty"`
 	ACL     *[]string `json:"acl,omitempty"` // scheme:id:perms
 	Kind    string    `json:"kind,omitempty"`
-	TTL     int64     `json:"ttl,omitempty"`     // of kind ttl, in milliseconds
-	Session string    `json:"session,omitempty"` // of kind ephemeral
+	TTL     int64     `json:"ttl,omitempty"`     // for kind ttl, in milliseconds
+	Session string    `json:"session,omitempty"` // for kind ephemeral
 	Creates int32     `json:"creates,omitempty"`
 	Version int32     `json:"dataVersion,omitempty"`
 	Aver    int32     `json:"aclVersion,omitempty"`
 	Ctime   moment    `json:"ctime,omitempty"`
 	Mtime   moment    `json:"mtime,omitempty"`
-	Czxid   string    `json:"cZxid,omitempty"` // tells where the node comes from, and is not imported
+	Czxid   string    `json:"cZxid,omitempty"` // informational; not imported
 }
 
 // endLine is the last line.
 type endLine struct {
-	Nodes  *int64 `json:"nodes,omitempty"`  // how many lines have one
-	Denied int64  `json:"denied,omitempty"` // how many nodes could not be read
+	Nodes  *int64 `json:"nodes,omitempty"`  // number of node lines
+	Denied int64  `json:"denied,omitempty"` // number of nodes that could not be read
 }
 
-// anyLine is what a line may be.
+// anyLine is the union of all line types.
 type anyLine struct {
 	headLine
 	nodeLine
@@ -112,7 +112,7 @@ func newNodeLine(n *Node) nodeLine {
 	return l
 }
 
-// parseLine reads one line. The error names the field.
+// parseLine parses one line. The error identifies the field or column.
 func parseLine(text []byte) (*anyLine, error) {
 	if !utf8.Valid(text) {
 		return nil, errors.New("the line is no UTF-8: save the file as UTF-8; values that are no text stand in dataBase64")
@@ -146,10 +146,10 @@ func explainJSON(err error, length int) error {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return fmt.Errorf("column %d: the line ends within its object", length+1)
 	}
-	return errors.New(strings.TrimPrefix(err.Error(), "json: ")) // names the unknown field
+	return errors.New(strings.TrimPrefix(err.Error(), "json: ")) // the message names the unknown field
 }
 
-// node makes the node of a line.
+// node converts a line to a Node.
 func (l *nodeLine) node() (*Node, error) {
 	n := &Node{
 		ACL: messages.WorldACL(messages.PermAll), Creates: l.Creates, Version: l.Version, Aversion: l.Aver, Ctime: int64(l.Ctime),
@@ -211,7 +211,7 @@ func (l *nodeLine) owner() (messages.Owner, error) {
 	case kindEphemeral:
 		id, err := strconv.ParseUint(strings.TrimPrefix(l.Session, "0x"), 16, 64)
 		if err != nil || !messages.SessionOwner(messages.SessionID(id)).IsEphemeral() {
-			id = 1 // which session it was doesn't matter any more
+			id = 1 // the original session id no longer matters
 		}
 		return messages.SessionOwner(messages.SessionID(id)), nil
 	}
@@ -231,7 +231,7 @@ func parseACL(entries []string) ([]messages.ACL, error) {
 			return nil, fmt.Errorf("acl: %q means whoever creates the node: name that identity, as getAcl prints it", text)
 		}
 		for _, l := range text[last+1:] {
-			at := strings.IndexRune("rwcda", l) // in the order of the bits
+			at := strings.IndexRune("rwcda", l) // in the order of the permission bits
 			if at < 0 {
 				return nil, fmt.Errorf("acl: %q: %q is no permission: the letters are c, d, r, w and a", text, l)
 			}
@@ -241,15 +241,15 @@ func parseACL(entries []string) ([]messages.ACL, error) {
 	return list, nil
 }
 
-// moment is a time in milliseconds since 1970. It is written for people.
+// timestamp is a time in Unix milliseconds. It is encoded in human-readable form.
 type moment int64
 
 const momentForm = "2006-01-02T15:04:05.000Z"
 
-// momentForms are those that other programs make of it.
+// acceptedTimeLayouts are the layouts accepted on import, including those that other programs may convert a time to.
 var momentForms = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05Z0700"}
 
-// mostMoment is the end of the year 9999, the last one that the form can say.
+// maxTimestamp is the end of the year 9999, the last time that timeLayout can represent.
 const mostMoment = 253402300799999
 
 // MarshalJSON implements json.Marshaler.
@@ -260,7 +260,7 @@ func (m moment) MarshalJSON() ([]byte, error) {
 	return []byte(`"` + time.UnixMilli(int64(m)).UTC().Format(momentForm) + `"`), nil
 }
 
-// UnmarshalJSON implements json.Unmarshaler. Numbers and other time zones do, too.
+// UnmarshalJSON implements json.Unmarshaler. It also accepts numbers and other time zones.
 func (m *moment) UnmarshalJSON(text []byte) error {
 	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		*m = moment(n)

@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// line carries connections to a server. It can lose requests, as a leader does that dies: then the connection ends.
+// proxy forwards connections to a server. It can drop requests and then close the connection, like a leader that dies.
 type line struct {
 	address string
-	lose    atomic.Int64 // how many bytes of requests get lost before the cut; 0: there is none
+	lose    atomic.Int64 // bytes of requests to drop before closing the connection; 0 disables this
 }
 
 func newLine(t *testing.T, server string) *line {

@@ -9,23 +9,23 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Measured is what a subtree has, for people who are about to delete or move it.
+// Measured summarizes a subtree for a user who is about to delete or move it.
 type Measured struct {
 	Path       string   `json:"path"`
 	Nodes      int64    `json:"nodes"`
-	Bytes      int64    `json:"bytes"` // of their data
+	Bytes      int64    `json:"bytes"` // total data size
 	Ephemerals int64    `json:"ephemerals"`
-	Holders    []Holder `json:"holders"` // that own them, the one with the most first
+	Holders    []Holder `json:"holders"` // sessions that own the ephemeral nodes, those with the most first
 }
 
-// Holder is a session with the ephemerals that it has in a subtree.
+// Holder is a session that owns ephemeral nodes in a subtree.
 type Holder struct {
 	Session    string `json:"session"` // in the form 0x…
 	Ephemerals int64  `json:"ephemerals"`
 	Example    string `json:"example"` // path of one of them
 }
 
-// Measure counts what there is. progress may be nil.
+// Measure counts the nodes, data and ephemeral nodes of a subtree. p.Progress may be nil.
 func Measure(ctx context.Context, p Place) (*Measured, error) {
 	u, err := p.Client.Usage(ctx, p.Path, client.UsageOptions{Most: 1, Progress: p.Progress})
 	if err != nil {

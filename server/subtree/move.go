@@ -13,11 +13,11 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// ErrWithin tells of a subtree that was to be copied into itself.
+// ErrWithin reports an attempt to copy a subtree into itself.
 var ErrWithin = errors.New("a subtree can't be copied into itself")
 
-// CheckApart makes sure that a copy doesn't lie within what is copied, where it would be copied, too, without an end. Two clients may have
-// logged in to the same ensemble.
+// CheckApart verifies that the destination is not inside the source, where the copy would recurse forever. It also detects two clients
+// that are connected to the same ensemble.
 func CheckApart(ctx context.Context, from, to Place) error {
 	a, b := from.Client.ServerPath(from.Path), to.Client.ServerPath(to.Path)
 	if !messages.HasPathPrefix(b, a) {
@@ -36,7 +36,7 @@ func CheckApart(ctx context.Context, from, to Place) error {
 	return fmt.Errorf("%w: %s lies in %s", ErrWithin, to.Path, from.Path)
 }
 
-// statOf reads the Stat of a node by the path that the server has for it.
+// statOf reads the Stat of a node by its server-side path, ignoring the client's chroot.
 func statOf(ctx context.Context, c *client.Client, path string) (messages.Stat, error) {
 	call := c.Send(messages.OpExists, &jute.PathWatch{Path: []byte(path)})
 	if err := call.Wait(ctx); err != nil {
@@ -51,35 +51,35 @@ func isGone(ctx context.Context, c *client.Client, path string) bool {
 	return errors.Is(err, messages.ErrNoNode)
 }
 
-// ErrDiffers tells of a copy that doesn't have all that there is.
+// ErrDiffers reports a copy that does not match the current source.
 var ErrDiffers = errors.New("the copy doesn't have all of it as it is now")
 
-// Deletion is how far DeleteCopied has come.
+// Deletion is the progress of DeleteCopied.
 type Deletion struct {
-	Nodes   int64 // that there are
+	Nodes   int64 // total number of nodes
 	Deleted int64
 }
 
-// ErrConsumed reports a node that was deleted at the source after it was copied, so that the copy brings it back.
+// ErrConsumed reports a node that was deleted at the source after it was copied, so that the copy would bring it back.
 var ErrConsumed = errors.New("another client deleted it after it was copied, and the copy still has it")
 
-// original is a node that has a copy.
+// original is a source node that has been copied.
 type original struct {
 	path  string
 	guard jute.Guard
 	owner messages.Owner
 }
 
-// DeleteCopied deletes a subtree after it has made sure that there is a copy of all of it, at another place or in a File. Ephemerals, which
-// have none, go too. Nothing is deleted if the copy lacks something, and no node that was changed or created again since: that is an
-// ErrSinceChanged. progress may be nil.
+// DeleteCopied deletes a subtree after verifying that a complete copy exists, at another Place or in a File. Ephemeral nodes, which are
+// never copied, are deleted too. If the copy is incomplete, nothing is deleted. A node that was changed or recreated after the check is
+// kept and causes ErrSinceChanged. progress may be nil.
 func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Deletion)) (Deletion, error) {
 	r := remover{from: from, progress: progress, changed: func(string, error) {}}
 	return r.run(ctx, to)
 }
 
-// DeleteMoved is DeleteCopied after an Apply with the option Move. Each node must be the very one that Apply has read. changed is
-// called for each that is not, with ErrSinceChanged or ErrConsumed, and the result is an error then.
+// DeleteMoved is like DeleteCopied, for use after an Apply with the Move option. Each node must be exactly the one that Apply read. For
+// each node that is not, it calls changed with ErrSinceChanged or ErrConsumed, and it then returns an error.
 func (p *Plan) DeleteMoved(
 	ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion),
 ) (Deletion, error) {
@@ -87,14 +87,14 @@ func (p *Plan) DeleteMoved(
 	return r.run(ctx, p.to)
 }
 
-// remover deletes a subtree that has a copy.
+// remover deletes a subtree that has been copied.
 type remover struct {
 	from     Place
-	copied   map[string]jute.Guard // nil: only data and ACLs are compared
+	copied   map[string]jute.Guard // if nil, only data and ACLs are compared
 	progress func(Deletion)
 	changed  func(path string, err error)
 	result   Deletion
-	failed   error // about the first node that has changed
+	failed   error // error for the first node that has changed
 }
 
 func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
@@ -110,24 +110,24 @@ func (r *remover) run(ctx context.Context, to Source) (Deletion, error) {
 	w := writer{c: r.from.Client}
 	for _, n := range slices.Backward(nodes) {
 		path := r.from.at(n.path)
-		if path == messages.RootPath { // it stays
+		if path == messages.RootPath { // the root cannot be deleted
 			continue
 		}
 		if err = w.deleteSame(ctx, path, n.guard, guards, func(err error) error { return r.deleted(path, n.owner, err) }); err != nil {
 			break
 		}
 	}
-	err = w.end(ctx, err) // counts, too
+	err = w.end(ctx, err) // also updates the counts
 	return r.result, cmp.Or(err, r.failed)
 }
 
-// deleted takes the result of one delete. A node that has changed stays, and so do those above it; the others are still deleted.
+// deleted handles the result of one delete. A node that has changed is kept, along with its ancestors; the others are still deleted.
 func (r *remover) deleted(path string, owner messages.Owner, err error) error {
 	gone := errors.Is(err, messages.ErrNoNode)
 	switch {
 	case errors.Is(err, messages.ErrBadVersion), errors.Is(err, messages.ErrNotEmpty):
 		r.report(path, ErrSinceChanged)
-	case gone && r.copied != nil && owner == 0: // the server itself deletes ephemerals, and containers and TTL nodes that have become empty
+	case gone && r.copied != nil && owner == 0: // the server itself may delete ephemeral nodes, and empty container and TTL nodes
 		r.report(path, ErrConsumed)
 	case err != nil && !gone:
 		return err
@@ -146,7 +146,7 @@ func (r *remover) report(path string, err error) {
 	}
 }
 
-// verify lists the nodes of the subtree, parents first, if the copy has all of them.
+// verify checks that the copy has all nodes of the subtree and returns them, parents first.
 func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 	type values struct{ data, acl digest }
 	copies := map[string]values{}

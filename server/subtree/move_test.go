@@ -19,7 +19,7 @@ func copyTree(t *testing.T, from, to subtree.Place) {
 	must(t, err)
 }
 
-// TestDeleteCopied deletes a subtree only if all of it is elsewhere.
+// TestDeleteCopied checks that a subtree is deleted only if a complete copy exists.
 func TestDeleteCopied(t *testing.T) {
 	e := start(t)
 	c := login(t, e, super)
@@ -33,7 +33,7 @@ func TestDeleteCopied(t *testing.T) {
 		t.Fatalf("%+v: %v", d, err)
 	}
 	set(t, c, "/moved/set", "newer than the copy")
-	// Somebody writes when the first nodes are gone already; the top goes last.
+	// Another client writes after the first nodes have been deleted. The top node is deleted last.
 	_, err := subtree.DeleteCopied(t.Context(), from, to, func(d subtree.Deletion) {
 		if d.Deleted == 1 {
 			set(t, c, "/app", "mine")
@@ -53,8 +53,8 @@ func TestDeleteCopied(t *testing.T) {
 	}
 }
 
-// TestMoveNamesWhatChanged lets a client consume one node and create another one again, with the same data and version: before the deletes
-// start, and between them.
+// TestMoveNamesWhatChanged lets a client delete one node and recreate another with the same data and version, both before the move's
+// deletes start and between them.
 func TestMoveNamesWhatChanged(t *testing.T) {
 	c := login(t, start(t), super)
 	for top, late := range map[string]bool{"/early": false, "/late": true} {
@@ -90,7 +90,7 @@ func TestMoveNamesWhatChanged(t *testing.T) {
 	}
 }
 
-// TestMoveWithoutTarget loses the target's ensemble in the middle of a copy: the source stays whole.
+// TestMoveWithoutTarget stops the destination ensemble in the middle of a copy and checks that the source stays intact.
 func TestMoveWithoutTarget(t *testing.T) {
 	far := start(t)
 	c, to := login(t, start(t), super), login(t, far, super)
@@ -110,8 +110,8 @@ func TestMoveWithoutTarget(t *testing.T) {
 	same(t, describe(t, c, "/app", true), want)
 }
 
-// TestLostConnections cuts the connection while a subtree is copied and while it is deleted: requests behind the lost ones come too early,
-// and nothing but that is wrong with them.
+// TestLostConnections breaks the connection while a subtree is copied and while it is deleted. Requests that follow the lost ones fail
+// only because they arrive too early, and must be retried.
 func TestLostConnections(t *testing.T) {
 	e := start(t)
 	line := newLine(t, e.Address(1))
@@ -146,7 +146,7 @@ func TestLostConnections(t *testing.T) {
 	}
 }
 
-// TestCheckApart finds a copy within what is copied, also through another session or a chroot.
+// TestCheckApart detects a destination inside the source, including through another session or a chroot.
 func TestCheckApart(t *testing.T) {
 	e, other := start(t), start(t)
 	c := login(t, e, "")
@@ -173,7 +173,7 @@ func TestCheckApart(t *testing.T) {
 	}
 }
 
-// TestSetACLBelow goes on where a node can't be changed, and names it.
+// TestSetACLBelow checks that a node that cannot be changed is reported and does not stop the others.
 func TestSetACLBelow(t *testing.T) {
 	e := start(t)
 	root, c := login(t, e, super), login(t, e, "ann:secret")
@@ -202,7 +202,7 @@ func TestSetACLBelow(t *testing.T) {
 	}
 }
 
-// TestMeasure counts what goes with a subtree.
+// TestMeasure checks the counts of what would be deleted with a subtree.
 func TestMeasure(t *testing.T) {
 	e := start(t)
 	c := login(t, e, "")

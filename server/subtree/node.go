@@ -11,29 +11,30 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Node is one of a subtree, with all that it takes to make it again.
+// Node is a node of a subtree, with everything needed to recreate it.
 type Node struct {
-	Path string // relative to the top, as "a/b"; "" is the top itself
-	Data []byte // nil: it has none, which isn't the same as empty data
+	Path string // relative to the top, such as "a/b"; "" is the top itself
+	Data []byte // nil is distinct from empty data
 	ACL  []messages.ACL
-	// Owner is the session of an ephemeral, or tells containers and TTL nodes. A server that isn't Troupe keeps the latter to itself.
+	// Owner is the session of an ephemeral node, or marks a container or TTL node. Servers other than Troupe do not reveal those two
+	// types.
 	Owner        messages.Owner
-	Creates      int32 // children ever created: the number in the name of the next sequential one
-	Version      int32 // of the data
-	Aversion     int32 // of the ACL
-	Ctime, Mtime int64 // milliseconds since 1970
+	Creates      int32 // number of children ever created, which is the next sequence number
+	Version      int32 // data version
+	Aversion     int32 // ACL version
+	Ctime, Mtime int64 // Unix milliseconds
 	Czxid        messages.Zxid
 
-	keepACL bool // an existing node keeps the ACL that it has
+	keepACL bool // an existing node keeps its current ACL
 }
 
-// Source has nodes.
+// Source provides the nodes of a subtree.
 type Source interface {
-	// Nodes calls f with each node until that fails, parents before their children. f may keep the node.
+	// Nodes calls f for each node, parents before their children, until f returns an error. f may retain the node.
 	Nodes(ctx context.Context, f func(*Node) error) error
 }
 
-// WithACL is a source that gives all new nodes the same ACL, for users who could not work with those of the source.
+// WithACL returns a source that gives all new nodes the same ACL, for users who could not work with the source's ACLs.
 func WithACL(s Source, acl []messages.ACL) Source { return uniform{s, acl} }
 
 type uniform struct {
@@ -49,17 +50,17 @@ func (u uniform) Nodes(ctx context.Context, f func(*Node) error) error {
 	})
 }
 
-// Place is a node of an ensemble, with all below it.
+// Place is a subtree in an ensemble.
 type Place struct {
 	Client *client.Client
 	Path   string
-	// Denied hears of nodes that the user may not read; nil: nobody does.
+	// Denied is called for each node that the user may not read. It may be nil.
 	Denied func(path string)
-	// Progress hears now and then how many nodes have been seen; may be nil.
+	// Progress is called periodically with the number of nodes seen. It may be nil.
 	Progress func(seen int)
 }
 
-// Nodes implements Source. /zookeeper is part of a subtree only if the place lies in there: each ensemble keeps its own.
+// Nodes implements Source. It skips /zookeeper unless the Place is inside it, because each ensemble maintains its own.
 func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 	sorted := sorter{next: f}
 	err := p.walk(ctx, true, func(w *client.Walked) error {
@@ -78,7 +79,7 @@ func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 	return sorted.flush()
 }
 
-// walk visits the nodes that belong to the place.
+// walk visits the nodes that belong to the Place.
 func (p Place) walk(ctx context.Context, whole bool, f func(*client.Walked) error) error {
 	o := client.WalkOptions{Data: whole, ACL: whole, Progress: p.Progress, Denied: func(path string) {
 		if p.Denied != nil && !p.isSystem(path) {
@@ -93,13 +94,13 @@ func (p Place) walk(ctx context.Context, whole bool, f func(*client.Walked) erro
 	})
 }
 
-// isSystem tells of the nodes that an ensemble keeps for itself.
+// isSystem reports whether path is reserved for the ensemble and must be skipped.
 func (p Place) isSystem(path string) bool {
 	return messages.HasPathPrefix(p.Client.ServerPath(path), messages.SystemPath) &&
 		!messages.HasPathPrefix(p.Client.ServerPath(p.Path), messages.SystemPath)
 }
 
-// at is the path of a node of a subtree that lies at this place.
+// at returns the absolute path for a path relative to the Place.
 func (p Place) at(relative string) string {
 	if relative == "" {
 		return p.Path
@@ -107,7 +108,7 @@ func (p Place) at(relative string) string {
 	return messages.JoinPath(p.Path, relative)
 }
 
-// relative takes the top away from the path of a node at or below it.
+// relative returns path relative to top, which must be the path itself or one of its ancestors.
 func relative(top, path string) string {
 	switch {
 	case path == top:
@@ -118,13 +119,14 @@ func relative(top, path string) string {
 	return path[len(top)+1:]
 }
 
-// above is the relative path of the node above one that isn't the top.
+// parentOf returns the relative path of a node's parent. The node must not be the top.
 func above(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
-// creates is how many children a node has ever had. Servers show twice that without the present ones.
+// creates returns the number of children that a node has ever had. The cversion that servers report is twice that number minus the
+// number of current children.
 func creates(s *messages.Stat) int32 { return int32(uint32(s.Cversion+s.NumChildren) / 2) }
 
-// digest stands for a node's data, or its ACL, when two nodes are compared.
+// digest is a hash of a node's data or ACL, used to compare nodes.
 type digest [16]byte
 
 func dataDigest(data []byte) digest {
@@ -147,17 +149,17 @@ func aclDigest(acl []messages.ACL) digest {
 	return digest(sum[:16])
 }
 
-// noHash is what servers show in the place of a password's hash to those who may not administer the node.
+// noHash is what servers return in place of a password hash to users without the admin permission on the node.
 const noHash = ":x"
 
-// isMasked tells of an ACL that lacks the hashes of passwords: nobody could use a node that got it.
+// isMasked reports whether an ACL lacks its password hashes. No user could match such an entry.
 func isMasked(acl []messages.ACL) bool {
 	return slices.ContainsFunc(acl, func(a messages.ACL) bool {
 		return a.ID.Scheme == messages.SchemeDigest && strings.HasSuffix(a.ID.ID, noHash)
 	})
 }
 
-// mask takes the hashes away, as servers do.
+// mask removes the password hashes, as servers do.
 func mask(acl []messages.ACL) []messages.ACL {
 	acl = slices.Clone(acl)
 	for i, a := range acl {

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// sortedBytes is how much of a subtree is held to bring it into order.
+// sortedBytes is the maximum amount of a subtree that is buffered for sorting.
 const sortedBytes = 64 << 20
 
-// sorter gives nodes in the order of their names, so that two exports of the same nodes can be compared: servers have children in any
-// order. A subtree that is larger than sortedBytes comes as it is.
+// sorter emits nodes ordered by name, so that two exports of the same nodes can be compared; servers return children in any order. A
+// subtree larger than sortedBytes is emitted unsorted.
 type sorter struct {
 	next  func(*Node) error
 	nodes []*Node
@@ -27,7 +27,7 @@ func (s *sorter) add(n *Node) error {
 	return nil
 }
 
-// nodeBytes is about what a node takes beside its data and path.
+// nodeBytes is the approximate memory use of a node, excluding its data and path.
 const nodeBytes = 200
 
 func (s *sorter) flushAsIs() error {
@@ -45,7 +45,7 @@ func (s *sorter) flush() error {
 	return s.flushAsIs()
 }
 
-// comparePaths orders a node before what is below it, and that before the next child of the same parent.
+// comparePaths orders a node before its descendants, and those before the node's next sibling.
 func comparePaths(a, b string) int {
 	for i := range min(len(a), len(b)) {
 		switch {

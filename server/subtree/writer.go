@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Some requests are on their way at once, so that a server far away isn't waited for at each.
+// Several requests are in flight at once, so that a distant server does not cost one round trip per node.
 const (
 	mostSent  = 256
 	sentBytes = 4 << 20
@@ -19,25 +19,24 @@ const (
 
 // write is a request that changes a node.
 type write struct {
-	path   string // of the client
+	path   string // as the client sees it
 	op     messages.OpCode
 	record client.Record
-	bytes  int // of the data
-	// settled looks whether the node is as the write leaves it: a write whose answer was lost may have been carried out. It completes
-	// what a lost leader has left half done.
+	bytes  int // size of the data
+	// settled reports whether the node is in the state that the write would leave, because a write whose reply was lost may have been
+	// executed. It also completes a write that a failed leader left half done.
 	settled func(context.Context) bool
-	// done hears how it ended. Its error ends all.
+	// done is called with the result. If it returns an error, the whole operation stops.
 	done func(error) error
 	call *client.Call
 }
 
-// writer sends requests and takes their answers in order. A connection that breaks doesn't end the work: what has had no answer is sent
-// again.
+// writer sends requests and processes their replies in order. If the connection breaks, it resends the requests that got no reply.
 type writer struct {
 	c      *client.Client
 	sent   []*write
 	bytes  int
-	broken bool // a request on the way was lost or refused and comes again, so that later ones may have come too early
+	broken bool // an in-flight request was lost or throttled and is being resent, so later ones may have arrived too early
 }
 
 func (w *writer) send(ctx context.Context, r *write) error {
@@ -52,7 +51,7 @@ func (w *writer) send(ctx context.Context, r *write) error {
 	return nil
 }
 
-// flush waits for all answers.
+// flush waits for all replies.
 func (w *writer) flush(ctx context.Context) error {
 	for len(w.sent) > 0 {
 		if err := w.take(ctx); err != nil {
@@ -63,11 +62,11 @@ func (w *writer) flush(ctx context.Context) error {
 	return nil
 }
 
-// restTime is how long the answers of requests are waited for that are on their way when the work ends early.
+// drainTimeout is how long to wait for the replies to in-flight requests when the operation stops early.
 const restTime = 3 * time.Second
 
-// end is flush after the last request, or after an error, which it returns. What is on its way then is carried out all the same, and
-// counts.
+// end flushes the writer after the last request or after an error, which it returns. Requests that are already in flight are still
+// executed, so they are counted.
 func (w *writer) end(ctx context.Context, err error) error {
 	if err == nil {
 		err = w.flush(ctx)
@@ -79,14 +78,14 @@ func (w *writer) end(ctx context.Context, err error) error {
 	defer cancel()
 	for _, r := range w.sent {
 		if r.call.Wait(rest) == nil {
-			_ = r.done(nil) // the first error is the one to tell
+			_ = r.done(nil) // only the first error is reported
 		}
 	}
 	w.sent = nil
 	return err
 }
 
-// take waits for the oldest answer.
+// take waits for the oldest outstanding reply.
 func (w *writer) take(ctx context.Context) error {
 	r := w.sent[0]
 	err := r.call.Wait(ctx)
@@ -97,7 +96,8 @@ func (w *writer) take(ctx context.Context) error {
 	w.bytes -= r.bytes
 	lost := errors.Is(err, client.ErrConnectionLoss) || errors.Is(err, messages.ErrThrottledOp)
 	w.broken = w.broken || lost
-	early := errors.Is(err, messages.ErrNoNode) || errors.Is(err, messages.ErrNotEmpty) // for its parent, or for its children to be gone
+	// its parent may not exist yet, or its children may still exist
+	early := errors.Is(err, messages.ErrNoNode) || errors.Is(err, messages.ErrNotEmpty)
 	if lost || w.broken && early {
 		err = w.again(ctx, r)
 	}
@@ -107,10 +107,10 @@ func (w *writer) take(ctx context.Context) error {
 	return r.done(err)
 }
 
-// mostAgain is how often a request is sent when connections break over it.
+// maxResends is how often a request is resent if the connection keeps breaking.
 const mostAgain = 5
 
-// again sends a request that may have been carried out.
+// resend repeats a request that may already have been executed.
 func (w *writer) again(ctx context.Context, r *write) error {
 	var err error
 	for range mostAgain {
@@ -139,12 +139,12 @@ func (w *writer) again(ctx context.Context, r *write) error {
 }
 
 const (
-	// patience is how long an ensemble may take to serve again, as after a change of leaders.
+	// reconnectTimeout is how long an ensemble may take to serve again, for example after a leader change.
 	patience = 30 * time.Second
 	askAgain = 100 * time.Millisecond
 )
 
-// awaitServer returns when the client is served, or can't be any more.
+// awaitServer waits until a server responds to the client, or until the client fails permanently or times out.
 func awaitServer(ctx context.Context, c *client.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

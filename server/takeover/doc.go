@@ -1,8 +1,10 @@
-// Package takeover lets the members of an ensemble end their following of a ZooKeeper together, once that has ended for good, and go on
-// by themselves.
+// Package takeover lets the members of an ensemble stop following ZooKeeper together, once ZooKeeper has shut down permanently, and
+// continue on their own.
 //
-// What enters: what each member tells of itself, and where ZooKeeper's history ends. What leaves: a Report on how far the move has come,
-// and to each member the order to take over. What must always hold: nobody is told to take over while a member still hears of a leader of
-// ZooKeeper, or before a quorum of the members have all of its history. A member that has taken over never goes back, and a quorum of them
-// serves writes; so whoever gives the orders may die between two of them, and another one may give the rest.
+// Its inputs are each member's state and ZooKeeper's last zxid. Its outputs are a Report on the progress of the migration and an order
+// to each member to take over.
+//
+// Invariants: No member is ordered to take over while any member is still connected to a ZooKeeper leader, or before a quorum of the
+// members has ZooKeeper's complete history. A member that has taken over never reverts, and a quorum of such members serves writes. The
+// coordinator may therefore die between two orders, and another one can send the rest.
 package takeover

@@ -6,25 +6,26 @@ import (
 	"time"
 )
 
-// actPatience is how long the ensemble may take to serve writes. The act goes on if whoever asked for it is gone.
+// actTimeout is how long the ensemble may take to serve writes. The step continues even if the caller disconnects.
 const actPatience = 30 * time.Second
 
 // The parameters of POST /takeover.
 const (
 	ParameterStep = "step" // one of the steps
-	ParameterZxid = "zxid" // where ZooKeeper's history ends
+	ParameterZxid = "zxid" // ZooKeeper's last zxid
 )
 
-// The steps that the members take.
+// The steps that the members perform.
 const (
-	StepEnded  = "ended"  // they keep in mind where ZooKeeper's history ends
-	StepUndo   = "undo"   // it goes on
-	StepFinish = "finish" // they take over
+	StepEnded  = "ended"  // record ZooKeeper's last zxid
+	StepUndo   = "undo"   // discard it, because ZooKeeper resumes
+	StepFinish = "finish" // take over
 )
 
 const runsAlone = "this server runs alone: only members of an ensemble can follow a ZooKeeper"
 
-// Look is the handler that tells how far the members are. write answers with a document. A nil Service is that of a server that runs alone.
+// Look returns the handler that reports the members' progress. write sends a JSON response. A nil Service represents a standalone
+// server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
@@ -35,7 +36,7 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 	}
 }
 
-// Act is the handler that takes a step. done hears how the members' taking over went, for the audit log.
+// Act returns the handler that performs a step. done is called with the outcome of StepFinish, for the audit log.
 func (s *Service) Act(
 	write func(w http.ResponseWriter, status int, answer any), done func(r *http.Request, failed bool),
 ) http.HandlerFunc {

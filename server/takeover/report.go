@@ -11,10 +11,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Zxid is one that JSON has as ZooKeeper's tools print it: 0x and hexadecimal digits.
+// Zxid is a zxid that is encoded in JSON as ZooKeeper's tools print it: 0x followed by hexadecimal digits.
 type Zxid messages.Zxid
 
-// String is the form that people read.
+// String returns the zxid in hexadecimal.
 func (z Zxid) String() string { return messages.Zxid(z).String() }
 
 // MarshalText implements encoding.TextMarshaler.
@@ -31,21 +31,21 @@ func (z *Zxid) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Following is how one server follows a ZooKeeper ensemble, as zookeeper.Status says it.
+// Following describes how one server follows a ZooKeeper ensemble. It mirrors zookeeper.Status.
 type Following struct {
 	Phase    zookeeper.Phase `json:"phase"`
-	Reason   string          `json:"reason"`   // why there is no leader, or why the following has stopped; "" while all is well
-	Leader   string          `json:"leader"`   // host:port at which ZooKeeper's leader takes observers; "": there is none
-	Epoch    uint32          `json:"epoch"`    // of that leader, or of the last one
-	Zxid     Zxid            `json:"zxid"`     // of the last transaction that the server has
-	Proposed Zxid            `json:"proposed"` // the last one that the leader had proposed when it last pinged
-	Behind   int             `json:"behind"`   // transactions that the server lacks of these
-	Quiet    int             `json:"quiet"`    // pings of the leader since the last transaction
-	Waiting  int             `json:"waiting"`  // writes of this server's clients that ZooKeeper hasn't answered
-	Members  string          `json:"members"`  // ZooKeeper's own configuration, from 3.5 on; "": unknown
+	Reason   string          `json:"reason"`   // why there is no leader or why following has stopped; "" if healthy
+	Leader   string          `json:"leader"`   // host:port at which ZooKeeper's leader accepts observers; "" if there is none
+	Epoch    uint32          `json:"epoch"`    // epoch of that leader, or of the last one
+	Zxid     Zxid            `json:"zxid"`     // the last transaction that the server has
+	Proposed Zxid            `json:"proposed"` // the last transaction that the leader had proposed at its last ping
+	Behind   int             `json:"behind"`   // number of those transactions that the server lacks
+	Quiet    int             `json:"quiet"`    // pings from the leader since the last transaction
+	Waiting  int             `json:"waiting"`  // writes from this server's clients that await ZooKeeper's reply
+	Members  string          `json:"members"`  // ZooKeeper's own configuration (3.5 and later); "" if unknown
 }
 
-// FollowingOf turns what a server knows into what it tells; nil: it never followed anybody.
+// FollowingOf converts a server's follow status. It returns nil if the server has never followed ZooKeeper.
 func FollowingOf(s *zookeeper.Status) *Following {
 	if s == nil {
 		return nil
@@ -56,52 +56,52 @@ func FollowingOf(s *zookeeper.Status) *Following {
 	}
 }
 
-// State is what a member tells of itself.
+// State is a member's report about itself.
 type State struct {
 	ID        messages.ServerID `json:"id"`
-	Client    string            `json:"client"` // host:port at which it listens for clients
-	State     string            `json:"state"`  // leader, follower, observer or looking, within the members' own ensemble
-	Leader    messages.ServerID `json:"leader"` // of that ensemble, when it serves; 0: there is none
-	Epoch     uint32            `json:"epoch"`  // of it
+	Client    string            `json:"client"` // client address, as host:port
+	State     string            `json:"state"`  // leader, follower, observer or looking, within the Troupe ensemble
+	Leader    messages.ServerID `json:"leader"` // leader of the Troupe ensemble while it serves; 0 if there is none
+	Epoch     uint32            `json:"epoch"`  // epoch of the Troupe ensemble
 	Following *Following        `json:"following"`
-	// Ended is where ZooKeeper's history ends, if somebody has seen that it has; 0: nobody has.
+	// Ended is ZooKeeper's last zxid as recorded by a takeover, or 0 if none is recorded.
 	Ended Zxid `json:"ended"`
 
-	// What has to be the same as ZooKeeper's.
+	// These settings must match ZooKeeper's.
 	TickMs       int64 `json:"tick_ms"`
-	SyncLimit    int64 `json:"sync_limit"` // ticks
+	SyncLimit    int64 `json:"sync_limit"` // in ticks
 	MinSessionMs int64 `json:"min_session_timeout_ms"`
 	MaxSessionMs int64 `json:"max_session_timeout_ms"`
 }
 
-// follows tells whether a member has a leader of ZooKeeper.
+// follows reports whether a member is connected to a ZooKeeper leader.
 func (s *State) follows() bool {
 	return s.Following != nil && s.Following.Phase == zookeeper.PhaseFollowing
 }
 
-// TakenOver tells whether a member has ended its following for good.
+// TakenOver reports whether a member has permanently stopped following ZooKeeper.
 func (s *State) TakenOver() bool {
 	return s.Following != nil && s.Following.Phase == zookeeper.PhaseTakenOver
 }
 
-// Member is one of the members, as the one sees it that was asked.
+// Member describes one member as seen by the server that built the report.
 type Member struct {
 	ID      messages.ServerID `json:"id"`
 	Votes   bool              `json:"votes"`
-	Client  string            `json:"client"`  // host:port; "": unknown
-	State   *State            `json:"state"`   // null: it doesn't answer
-	Problem string            `json:"problem"` // why not
+	Client  string            `json:"client"`  // host:port; "" if unknown
+	State   *State            `json:"state"`   // nil if it did not respond
+	Problem string            `json:"problem"` // why it did not respond
 }
 
-// Report is how far the members have come with the move from ZooKeeper.
+// Report describes the members' progress in the migration from ZooKeeper.
 type Report struct {
-	Membership string   `json:"membership"` // of the ensemble that takes over
-	Members    []Member `json:"members"`    // by rising id
+	Membership string   `json:"membership"` // membership of the ensemble that takes over
+	Members    []Member `json:"members"`    // ordered by id
 }
 
-// Rule is that by which the members decide.
+// Rule returns the ensemble's quorum rule.
 func (r *Report) Rule() (quorum.Rule, error) {
-	if len(r.Members) == 1 && r.Members[0].Votes { // a server that runs alone has no address for others, and so no line
+	if len(r.Members) == 1 && r.Members[0].Votes { // a standalone server has no quorum address and therefore no server line
 		return quorum.NewMajority([]messages.ServerID{r.Members[0].ID}), nil
 	}
 	m, err := messages.ParseMembership(r.Membership)
@@ -111,7 +111,7 @@ func (r *Report) Rule() (quorum.Rule, error) {
 	return quorum.RuleOf(m)
 }
 
-// Quorum tells whether the members of a kind that answer are a quorum.
+// Quorum reports whether the members that responded and satisfy the predicate form a quorum.
 func (r *Report) Quorum(is func(m *Member) bool) bool {
 	rule, err := r.Rule()
 	return err == nil && rule.Quorum(func(id messages.ServerID) bool {
@@ -120,7 +120,7 @@ func (r *Report) Quorum(is func(m *Member) bool) bool {
 	})
 }
 
-// Leader is who leads the ensemble that has taken over, 0: nobody does, or nobody has taken over.
+// Leader returns the leader of the ensemble that has taken over, or 0 if it has no leader or has not taken over.
 func (r *Report) Leader() messages.ServerID {
 	for _, m := range r.Members {
 		if m.State != nil && m.State.TakenOver() && m.State.Leader == m.ID && m.ID != 0 {
@@ -130,12 +130,13 @@ func (r *Report) Leader() messages.ServerID {
 	return 0
 }
 
-// Begun tells whether a member has taken over already.
+// Begun reports whether any member has already taken over.
 func (r *Report) Begun() bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.State != nil && m.State.TakenOver() })
 }
 
-// Ended is where ZooKeeper's history ends, as far as members have been told or have taken over there; ok is false if none has.
+// Ended returns ZooKeeper's last zxid, as recorded by members or as the point at which they took over. ok is false if no member knows
+// it.
 func (r *Report) Ended() (at Zxid, ok bool) {
 	for _, m := range r.Members {
 		if m.State == nil {
@@ -149,7 +150,7 @@ func (r *Report) Ended() (at Zxid, ok bool) {
 	return at, at != 0
 }
 
-// Followed is what the members know of ZooKeeper's leader: who of them follows it in the latest epoch. nil: nobody follows one.
+// Followed returns the state of the member that follows a ZooKeeper leader in the latest epoch, or nil if no member follows one.
 func (r *Report) Followed() (latest *Following) {
 	for _, m := range r.Members {
 		if m.State != nil && m.State.follows() && (latest == nil || m.State.Following.Epoch > latest.Epoch) {
@@ -159,12 +160,12 @@ func (r *Report) Followed() (latest *Following) {
 	return latest
 }
 
-// At tells whether a member has ZooKeeper's history up to a zxid, and no more.
+// At reports whether a member has ZooKeeper's history up to exactly this zxid.
 func (m *Member) At(zxid Zxid) bool {
 	return m.State != nil && m.State.Following != nil && m.State.Following.Phase != zookeeper.PhaseStopped && m.State.Following.Zxid == zxid
 }
 
-// Beyond finds a member that has more of ZooKeeper's history than up to a zxid; nil: there is none.
+// Beyond returns a member whose copy of ZooKeeper's history extends beyond zxid, or nil if there is none.
 func (r *Report) Beyond(zxid Zxid) *Member {
 	i := slices.IndexFunc(r.Members, func(m Member) bool {
 		return m.State != nil && m.State.Following != nil && m.State.Following.Phase != zookeeper.PhaseStopped && m.State.Following.Zxid > zxid
@@ -175,8 +176,8 @@ func (r *Report) Beyond(zxid Zxid) *Member {
 	return &r.Members[i]
 }
 
-// Successor is who is to lead: of the voters that have all of ZooKeeper's history that with the highest id, whom an election would choose,
-// too. 0: nobody can.
+// Successor returns the member that should lead: the voter with the highest id among those with ZooKeeper's complete history, which an
+// election would also choose. It returns 0 if there is none.
 func (r *Report) Successor(zxid Zxid) (to messages.ServerID) {
 	rule, err := r.Rule()
 	if err != nil {

@@ -31,51 +31,53 @@ const (
 )
 
 const (
-	// askPatience is how long members may take to tell their state. Clients wait while an operator's command asks again and again.
+	// stateTimeout is how long members may take to report their state. It is short because clients are blocked while the takeover command
+	// polls.
 	askPatience = time.Second
-	// orderPatience is how long a member may take to end its following, which writes a mark to its disk.
+	// orderTimeout is how long a member may take to stop following, which includes writing a marker to its disk.
 	orderPatience = 5 * time.Second
-	// lookEvery is the time between two looks of a member that follows ZooKeeper at whether the others still do.
+	// watchInterval is how often a member that follows ZooKeeper checks whether the others still do.
 	lookEvery = 3 * time.Second
-	// endedFor is how long a member that still hears of ZooKeeper's leader believes that its history has ended.
+	// endedTTL is how long a member that is still connected to ZooKeeper's leader keeps the recorded last zxid.
 	endedFor = 30 * time.Second
 )
 
-// Options are what a Service knows its own server by.
+// Options connect a Service to its server.
 type Options struct {
 	Members *members.Calls
-	// Membership are those of this server's own ensemble.
+	// Membership returns the members of this server's own ensemble.
 	Membership func() messages.Membership
 	Status     func() cluster.Status
-	Client     func() string // host:port at which this server listens for clients
-	// TakeOver ends this server's following; nil: it isn't configured to follow anybody.
+	Client     func() string // returns this server's client address, as host:port
+	// TakeOver makes this server stop following. It is nil if the server is not configured to follow ZooKeeper.
 	TakeOver func(zookeeper.TakeOver)
-	// Inherit records on a server that was never configured to follow that its ensemble has taken over; nil: it is not recorded.
+	// Inherit records, on a server that was never configured to follow, that its ensemble has taken over. If it is nil, nothing is
+	// recorded.
 	Inherit func(zookeeper.TakeOver)
-	// Write makes a write as a client of this server, to see that the ensemble serves.
+	// Write performs a write as a client of this server, to verify that the ensemble is serving.
 	Write   func(ctx context.Context) error
 	Session config.Session
-	// SyncLimit is that of the ensemble, in ticks.
+	// SyncLimit is the ensemble's syncLimit, in ticks.
 	SyncLimit int
 	Log       zerolog.Logger
-	// Runtime runs the watcher and provides the clock; nil: the service creates a runtime of its own.
+	// Runtime runs the watcher and provides the clock. If it is nil, the service creates its own.
 	Runtime *engine.Runtime
 }
 
-// OptionsOf are those of a running server; false if it runs alone.
+// OptionsOf returns the Options for a running server, and false if the server is standalone.
 func OptionsOf(env *command.Environment) (Options, bool) {
 	o := Options{
 		Members: env.Members, Runtime: env.Runtime,
 		Membership: func() messages.Membership {
 			if now := env.Board.Status(); len(now.Members.Members) > 0 {
-				return now.Members // of a server that runs alone, too
+				return now.Members // also set on a standalone server
 			}
 			return env.Config.Ensemble.Membership
 		},
 		Status: func() cluster.Status { return env.Board.Status() },
 		Client: env.ClientAddress,
 		Write: func(ctx context.Context) error {
-			c, err := env.Connect(ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}}) // a session is a write
+			c, err := env.Connect(ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}}) // creating a session is a write
 			if err != nil {
 				return err
 			}
@@ -91,19 +93,19 @@ func OptionsOf(env *command.Environment) (Options, bool) {
 	return o, env.Board != nil
 }
 
-// Service answers for one member, and asks the others. Any goroutine may use it.
+// Service reports one member's state to the others and queries theirs. It is safe for concurrent use.
 type Service struct {
 	o         Options
-	stopLoops func() // of the service's own runtime; nil: it has none
+	stopLoops func() // stops the service's own runtime; nil if it has none
 	watcher   *periodic.Task
 	inquired  uint32 // the last epoch in which the watcher learned that no member has taken over
 
 	mu      sync.Mutex
-	ended   messages.Zxid // where ZooKeeper's history ends, as an operator's command has seen; 0: none has
+	ended   messages.Zxid // ZooKeeper's last zxid as reported by the takeover command; 0 if none
 	endedAt time.Time
 }
 
-// Start makes the service, which answers the other members until Close.
+// Start creates the service, which handles calls from other members until Close.
 func Start(o Options) *Service {
 	s := &Service{o: o}
 	if o.Runtime == nil {
@@ -142,7 +144,7 @@ func Start(o Options) *Service {
 	return s
 }
 
-// Close ends the service, if there is one.
+// Close stops the service. It does nothing if s is nil.
 func (s *Service) Close() {
 	if s == nil {
 		return
@@ -153,13 +155,13 @@ func (s *Service) Close() {
 	}
 }
 
-// order tells a member to take over.
+// order instructs a member to take over.
 type order struct {
 	To   messages.ServerID `json:"to"`
 	Zxid Zxid              `json:"zxid"`
 }
 
-// stateName is the word that a server's status has for its state.
+// stateName returns the name of a server state as used in reports.
 func stateName(s messages.ServerState) string {
 	switch s {
 	case messages.Leading:
@@ -172,7 +174,7 @@ func stateName(s messages.ServerState) string {
 	return "looking"
 }
 
-// state is what this server tells of itself.
+// state returns this server's own state.
 func (s *Service) state() State {
 	now := s.o.Status()
 	a := State{
@@ -187,7 +189,7 @@ func (s *Service) state() State {
 	return a
 }
 
-// noteEnd keeps in mind that ZooKeeper's history ends at a zxid; 0: it goes on.
+// noteEnd records ZooKeeper's last zxid. Zero clears it because ZooKeeper resumes.
 func (s *Service) noteEnd(at messages.Zxid) error {
 	f := s.o.Status().Following
 	if at != 0 && (f == nil || f.Phase == zookeeper.PhaseStopped || f.Zxid != at) {
@@ -201,7 +203,8 @@ func (s *Service) noteEnd(at messages.Zxid) error {
 
 func (s *Service) now() time.Time { return time.UnixMilli(s.o.Runtime.Clock.WallMs()) }
 
-// end is where ZooKeeper's history ends, as far as that still holds: not once more transactions have come, or its leader has lived on.
+// end returns the recorded last zxid of ZooKeeper. The record is discarded once more transactions arrive or ZooKeeper's leader outlives
+// endedTTL.
 func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,10 +215,10 @@ func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 	return s.ended
 }
 
-// ErrFollows tells that ZooKeeper hasn't ended.
+// ErrFollows indicates that ZooKeeper has not shut down.
 var ErrFollows = errors.New("ZooKeeper still has a leader")
 
-// carryOut ends the following of this server.
+// execute makes this server stop following ZooKeeper.
 func (s *Service) carryOut(ctx context.Context, order order) error {
 	f := s.o.Status().Following
 	switch {
@@ -236,11 +239,11 @@ func (s *Service) carryOut(ctx context.Context, order order) error {
 	}
 }
 
-// joinOthers ends the following of this server if the others lead an ensemble of their own.
+// joinOthers makes this server stop following if the other members have taken over and have a leader.
 func (s *Service) joinOthers(ctx context.Context) {
 	f := s.o.Status().Following
 	if f == nil || f.Phase == zookeeper.PhaseTakenOver || f.Phase == zookeeper.PhaseStopped {
-		return // one that has stopped may have other data under the same zxids
+		return // a server that has stopped following may have different data under the same zxids
 	}
 	r := s.Report(ctx)
 	if r.Leader() == 0 {
@@ -250,12 +253,12 @@ func (s *Service) joinOthers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, orderPatience)
 	defer cancel()
 	at, _ := r.Ended()
-	_ = s.carryOut(ctx, order{Zxid: at}) // the next look tells whether it has
+	_ = s.carryOut(ctx, order{Zxid: at}) // the next round checks whether this succeeded
 }
 
-// inherit records on a member that joined later that its ensemble has taken over. Without that record it would take a member that was down
-// during the takeover, and still follows, for a sign of mixed configurations, and stop serving. It queries the members once per epoch,
-// and in every round while it is stopped.
+// inherit records, on a member that joined later, that its ensemble has taken over. Without that record, the member would stop serving
+// when it meets one that was down during the takeover and still follows, because that looks like a mixed configuration. It queries the
+// members once per epoch, and in every round while it is stopped.
 func (s *Service) inherit(ctx context.Context) {
 	now := s.o.Status()
 	stopped := now.Following != nil && now.Following.Phase == zookeeper.PhaseStopped

@@ -29,17 +29,17 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// end is where ZooKeeper's history ends.
+// end is ZooKeeper's last zxid.
 const end = messages.Zxid(0x500000010)
 
-// fake is a member whose following a test scripts.
+// fake is a member whose follow status is scripted by the test.
 type fake struct {
 	*Service
 	mu     sync.Mutex
 	status cluster.Status
 	told   []zookeeper.TakeOver
-	refuse error         // what it answers to an order
-	taken  *atomic.Int32 // how many members have taken over: with the second they have a leader, server 3
+	refuse error         // its response to an order
+	taken  *atomic.Int32 // number of members that have taken over; from two on, server 3 is their leader
 }
 
 func (f *fake) now() cluster.Status {
@@ -52,14 +52,14 @@ func (f *fake) now() cluster.Status {
 	return s
 }
 
-// follows puts up how the member follows ZooKeeper.
+// follows sets the member's follow status.
 func (f *fake) follows(phase zookeeper.Phase, zxid messages.Zxid) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.status.Following = &zookeeper.Status{Phase: phase, Leader: "zk1:2888", Epoch: 5, Zxid: zxid}
 }
 
-// takeOver does as a member: it ends the following for good.
+// takeOver permanently stops following, as a real member would.
 func (f *fake) takeOver(m zookeeper.TakeOver) {
 	f.mu.Lock()
 	f.told = append(f.told, m)
@@ -78,7 +78,7 @@ func (f *fake) orders() []zookeeper.TakeOver {
 	return slices.Clone(f.told)
 }
 
-// newMembers starts three members that can call each other, and have ZooKeeper's history up to end.
+// newMembers starts three members that can call each other and have ZooKeeper's history up to end.
 func newMembers(t *testing.T) (list [3]*fake) {
 	t.Helper()
 	network := link.NewTCP(link.DefaultTCPOptions())
@@ -145,7 +145,8 @@ func TestAllTakeOver(t *testing.T) {
 	}
 }
 
-// TestNobodyTakesOverTooEarly: one member that still hears of a leader, or too few that have everything, and nobody is told anything.
+// TestNoEarlyTakeover checks that no order is sent while a member still follows a ZooKeeper leader or too few members have the complete
+// history.
 func TestNobodyTakesOverTooEarly(t *testing.T) {
 	all := newMembers(t)
 	all[0].follows(zookeeper.PhaseFollowing, end)
@@ -172,7 +173,8 @@ func TestNobodyTakesOverTooEarly(t *testing.T) {
 	}
 }
 
-// TestCoordinatorDies between two members: another one finds out where ZooKeeper's history ends, and tells the others.
+// TestCoordinatorDies stops the coordinator between two orders. Another member must find ZooKeeper's last zxid and send the remaining
+// orders.
 func TestCoordinatorDies(t *testing.T) {
 	all := newMembers(t)
 	if err := all[0].carryOut(t.Context(), order{To: 3, Zxid: Zxid(end)}); err != nil {
@@ -196,7 +198,7 @@ func TestCoordinatorDies(t *testing.T) {
 	}
 }
 
-// TestTooFewObey: the caller hears who refuses, and why.
+// TestTooFewObey checks that the error lists which members refused and why.
 func TestTooFewObey(t *testing.T) {
 	all := newMembers(t)
 	all[0].refuse, all[1].refuse = errors.New("its disk is full"), errors.New("its disk is full")
@@ -205,7 +207,7 @@ func TestTooFewObey(t *testing.T) {
 	}
 }
 
-// TestEndIsForgotten when ZooKeeper goes on.
+// TestEndIsForgotten checks that the recorded last zxid is discarded when ZooKeeper resumes.
 func TestEndIsForgotten(t *testing.T) {
 	all := newMembers(t)
 	for what, goesOn := range map[string]func(){
@@ -227,11 +229,12 @@ func TestEndIsForgotten(t *testing.T) {
 	}
 }
 
-// TestLateMemberJoins: who was away takes over by itself, but only once the others have a leader, and never with data that may differ.
+// TestLateMemberJoins checks that a member that was down takes over by itself, but only once the others have a leader, and never with
+// data that may differ.
 func TestLateMemberJoins(t *testing.T) {
 	all := newMembers(t)
 	late := all[0]
-	late.follows(zookeeper.PhaseFollowing, end-7) // an old ZooKeeper that was started again
+	late.follows(zookeeper.PhaseFollowing, end-7) // an old ZooKeeper that was restarted
 	for _, f := range all[1:] {
 		f.follows(zookeeper.PhaseTakenOver, end)
 	}
@@ -259,7 +262,7 @@ func TestZxid(t *testing.T) {
 	}
 }
 
-// TestRoute asks as the command does, and as somebody who guesses.
+// TestRoute sends both the command's requests and invalid ones to the HTTP handlers.
 func TestRoute(t *testing.T) {
 	all := newMembers(t)
 	failed := []bool{}

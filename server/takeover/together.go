@@ -10,14 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 )
 
-// Report asks all members how far they are.
+// Report queries the state of all members.
 func (s *Service) Report(ctx context.Context) *Report {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()
 	m := s.o.Membership()
 	r := &Report{Membership: m.String(), Members: []Member{}}
 	for _, a := range members.AskAll[*State](ctx, s.o.Members, callState, nil) {
-		if a.ID == 0 && a.Value != nil { // it runs alone, and is its own ensemble's only member
+		if a.ID == 0 && a.Value != nil { // a standalone server is the only member of its ensemble
 			a.ID = a.Value.ID
 		}
 		line, _ := m.Member(a.ID)
@@ -32,7 +32,7 @@ func (s *Service) Report(ctx context.Context) *Report {
 	return r
 }
 
-// clientOf is where clients reach a member whose line doesn't say it. It may listen at all addresses of its machine.
+// clientOf returns the client address of a member whose server line has none. The member may listen on a wildcard address.
 func clientOf(s *State, line messages.Member) string {
 	host, port, err := net.SplitHostPort(s.Client)
 	if ip := net.ParseIP(host); err == nil && len(line.Addresses) > 0 && (host == "" || ip != nil && ip.IsUnspecified()) {
@@ -41,8 +41,8 @@ func clientOf(s *State, line messages.Member) string {
 	return s.Client
 }
 
-// NoteEnd lets the members keep in mind where ZooKeeper's history ends, before it is ended: whoever goes on with a take-over that was
-// broken off learns it from them. 0: ZooKeeper goes on. It fails unless a quorum of them is there.
+// NoteEnd makes the members record ZooKeeper's last zxid before ZooKeeper is shut down, so that an interrupted takeover can be resumed.
+// Zero clears the record because ZooKeeper resumes. NoteEnd fails unless a quorum of the members has reached that zxid.
 func (s *Service) NoteEnd(ctx context.Context, at Zxid) (*Report, error) {
 	asked, cancel := context.WithTimeout(ctx, askPatience)
 	answers := members.AskAll[bool](asked, s.o.Members, callEnded, at)
@@ -54,7 +54,7 @@ func (s *Service) NoteEnd(ctx context.Context, at Zxid) (*Report, error) {
 	return r, fmt.Errorf("no quorum of the members has all of ZooKeeper's transactions up to %v%s", at, reasons(answers))
 }
 
-// reasons lists why members have refused.
+// reasons lists the errors of the members that refused.
 func reasons(answers []members.Answer[bool]) (text string) {
 	for _, a := range answers {
 		if a.Err != nil {
@@ -64,11 +64,11 @@ func reasons(answers []members.Answer[bool]) (text string) {
 	return text
 }
 
-// leaderPause is the time between two looks for the new leader.
+// leaderPollInterval is the time between checks for the new leader.
 const leaderPause = 20 * time.Millisecond
 
-// TakeOver ends the following of all members that are at a zxid, where ZooKeeper's history ends, and returns when their ensemble has
-// committed a write. It can be repeated: members that have taken over stay so.
+// TakeOver makes all members that have reached ZooKeeper's last zxid, at, stop following, and returns once their ensemble has committed
+// a write. It is safe to repeat, because members that have taken over stay that way.
 func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 	r := s.Report(ctx)
 	if r.Leader() == 0 {
@@ -81,7 +81,7 @@ func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 	}
 	again := time.NewTicker(leaderPause)
 	defer again.Stop()
-	for { // the members may need another moment to tell who leads
+	for { // the members may need a moment to report their leader
 		if r = s.Report(ctx); r.Leader() != 0 {
 			return r, nil
 		}
@@ -93,7 +93,7 @@ func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 	}
 }
 
-// order tells all members to take over that can.
+// order sends the takeover order to all members.
 func (s *Service) order(ctx context.Context, r *Report, at Zxid) error {
 	if f := r.Followed(); f != nil {
 		return fmt.Errorf("%w, at %s: it must have ended before another ensemble takes its clients", ErrFollows, f.Leader)

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 )
 
-// New makes the command.
+// New returns the backup command.
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
@@ -26,17 +26,17 @@ func New() *cobra.Command {
 	return c
 }
 
-// document tells what is in a backup. Scripts read it.
+// document describes a backup. Its JSON form is read by scripts.
 type document struct {
 	File       string   `json:"file"`
 	Zxid       string   `json:"zxid"` // hexadecimal: 0x100000002
 	Time       string   `json:"time"` // RFC 3339, in UTC
 	Release    string   `json:"release"`
-	Members    []string `json:"members"` // as lines of zoo.cfg
+	Members    []string `json:"members"` // server lines in zoo.cfg syntax
 	Nodes      uint64   `json:"nodes"`
 	Ephemerals uint64   `json:"ephemerals"`
 	Sessions   uint64   `json:"sessions"`
-	DataBytes  uint64   `json:"data_bytes"` // of all paths and all data
+	DataBytes  uint64   `json:"data_bytes"` // total size of all paths and data
 	FileBytes  int64    `json:"file_bytes"`
 
 	Ensemble   string   `json:"ensemble"` // "" if the ensemble had no id yet
@@ -49,7 +49,7 @@ type timeline struct {
 	ID        string `json:"id"`         // its first zxid; 0x0 for the initial timeline
 	StartedBy string `json:"started_by"` // bootstrap, recover or restore
 	Parent    string `json:"parent,omitempty"`
-	Fork      string `json:"fork,omitempty"` // the parent's last transaction before it, if that is known
+	Fork      string `json:"fork,omitempty"` // the last transaction on the parent before the fork, if known
 }
 
 func timelineOf(t backup.Timeline) timeline {
@@ -95,7 +95,7 @@ func documentOf(file string, i backup.Info) document {
 	return d
 }
 
-// write tells it to a person.
+// write prints the document in human-readable form.
 func (d *document) write(w io.Writer) {
 	at, _ := time.Parse(time.RFC3339Nano, d.Time)
 	row := func(name, format string, args ...any) {
@@ -119,7 +119,7 @@ func (d *document) write(w io.Writer) {
 	}
 }
 
-// shown is a file's name as a command line takes it.
+// shellQuote quotes a file name, if necessary, for use in a shell command.
 func shown(file string) string {
 	if strings.ContainsAny(file, " '\"$`\\") {
 		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"

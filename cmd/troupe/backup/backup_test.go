@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// whole is a backup of an empty ensemble.
+// validBackup returns a valid backup of an empty ensemble.
 func whole(t *testing.T) []byte {
 	t.Helper()
 	tr := tree.New()
@@ -48,7 +48,7 @@ func run(args ...string) (string, error) {
 	return out.String(), err
 }
 
-// TestSave has a server send a backup, half of one, and a damaged one: only the first replaces the file that is there.
+// TestSave has a server send a truncated, a damaged and a valid backup. Only the valid one may replace the existing file.
 func TestSave(t *testing.T) {
 	good := whole(t)
 	damaged := bytes.Clone(good)
@@ -57,7 +57,7 @@ func TestSave(t *testing.T) {
 		name      string
 		body      []byte
 		announced int
-		problem   string // "": none
+		problem   string // expected error text; "" for success
 	}{
 		{"half", good[:len(good)/2], len(good), "broke off"},
 		{"damaged", damaged, len(damaged), "damaged at byte"},
@@ -107,7 +107,7 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-// TestSaveKeepsWhatIsNoFile names a pipe. A device is the same kind of thing: root must not lose /dev/null to a backup.
+// TestSaveRejectsSpecialFile saves to a named pipe. Devices take the same path: a backup run as root must not replace /dev/null.
 func TestSaveKeepsWhatIsNoFile(t *testing.T) {
 	asked := false
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))

@@ -1,2 +1,2 @@
-// Package backup is the command `troupe backup`: it saves an ensemble's data to a file, tells what is in one, and gives it back.
+// Package backup implements `troupe backup`, which saves an ensemble's data to a file, inspects such a file, and restores it.
 package backup

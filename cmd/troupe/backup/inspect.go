@@ -18,7 +18,7 @@ const inspectLong = `Reads all of a backup, verifies it by building its tree in 
 
 Exit code: 0 it is whole; 1 it is damaged or can't be read; 2 used wrongly.`
 
-// inspection is a document with what only the tree tells, or with what is wrong.
+// inspection is the output of inspect: either a document plus the largest subtrees, or a description of the damage.
 type inspection struct {
 	*document
 	Subtrees []subtree `json:"largest_subtrees,omitempty"`

@@ -12,8 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// warnAboutOrigin points out a named file that is possibly incomplete, or that is not known to come from the ensemble that it is about
-// to be restored into.
+// warnAboutOrigin prints a warning if the backup file is possibly incomplete or is not known to come from the target ensemble.
 func (r *restoring) warnAboutOrigin(ctx context.Context) error {
 	if r.file == "" {
 		return nil
@@ -32,7 +31,7 @@ func (r *restoring) warnAboutOrigin(ctx context.Context) error {
 	var target struct{ Ensemble string }
 	var refused *adminport.Error
 	err = r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
-	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // 400 is from an earlier release
+	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // earlier releases respond with 400
 		return err
 	}
 	for _, text := range originWarnings(info, target.Ensemble) {
@@ -41,7 +40,8 @@ func (r *restoring) warnAboutOrigin(ctx context.Context) error {
 	return nil
 }
 
-// originWarnings returns predicates for a file's name. target is the id of the ensemble, or "" if it has none.
+// originWarnings returns warnings that are each printed after the file name. target is the id of the target ensemble, or "" if it has
+// none.
 func originWarnings(info backup.Info, target string) (warnings []string) {
 	switch id := info.Ensemble.String(); {
 	case info.Ensemble == 0 && target != "":
@@ -57,7 +57,7 @@ func originWarnings(info backup.Info, target string) (warnings []string) {
 	return warnings
 }
 
-// connect finds a member once, so that the restore goes to the ensemble that the warnings are about.
+// connect picks a member on the first call and reuses it, so that the warnings and the restore apply to the same ensemble.
 func (r *restoring) connect(ctx context.Context) (err error) {
 	if r.port == nil {
 		r.port, err = r.flags.Port(ctx, r.cmd)

@@ -13,14 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 )
 
-// progress tells on standard error how far long work has come: in one line at a terminal, else in a line now and then.
+// progress reports the progress of a long operation on standard error. It redraws one line on a terminal and logs periodically
+// otherwise.
 type progress struct {
 	line *terminal.Progress
-	log  io.Writer // nil at a terminal
+	log  io.Writer // nil on a terminal
 	next time.Time
 }
 
-// logEvery is the time between two lines of a log.
+// logInterval is the time between progress lines when standard error is not a terminal.
 const logEvery = 10 * time.Second
 
 func newProgress(cmd *cobra.Command) *progress {

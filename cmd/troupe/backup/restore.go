@@ -77,17 +77,17 @@ func newRestore() *cobra.Command {
 	return c
 }
 
-// restoring is one run of the command.
+// restoreRun holds the state of one invocation of `troupe backup restore`.
 type restoring struct {
 	flags *restoreFlags
 	cmd   *cobra.Command
 	port  *adminport.Port
-	file  string     // "": the state of a moment
-	query url.Values // which moment
-	bytes int64      // of the file
+	file  string     // "" for a point-in-time restore
+	query url.Values // selects the point in time
+	bytes int64      // size of the file
 }
 
-// from finds out what is to be restored. A file is looked into before anybody is asked.
+// selectSource determines what to restore. It opens and checks a backup file before any server is contacted.
 func (r *restoring) from(args []string) error {
 	switch {
 	case r.flags.at != "" && len(args) > 0:
@@ -141,7 +141,7 @@ func (r *restoring) run(ctx context.Context) (err error) {
 	})
 }
 
-// ask sends the request, shows how far the leader is, and returns all that it has said.
+// request sends the restore request, shows the leader's progress, and returns the merged reports.
 func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, error) {
 	query := url.Values{"progress": {""}}
 	for key, value := range r.query {
@@ -197,7 +197,7 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 	}
 }
 
-// sending shows how much of a file has been sent.
+// uploadReader wraps a file and shows how much of it has been sent.
 type sending struct {
 	in          io.Reader
 	sent, total int64
@@ -212,11 +212,11 @@ func (s *sending) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// lookPatience is how long an ensemble may take to have a leader again that knows how a restore has ended, and accepts sessions.
+// outcomeTimeout is how long to wait for the ensemble to have a leader that knows the outcome of a restore and accepts sessions.
 const lookPatience = 2 * time.Minute
 
-// lookAgain finds out what has come of a restore when the connection has broken. The ensemble elects a leader amid a restore, so the
-// members may need a moment.
+// pollOutcome determines the outcome of a restore after the connection was lost. A restore includes a leader election, so the members
+// may be unable to respond at first.
 func (r *restoring) lookAgain(sum *restore.Report, cause error) (*restore.Report, error) {
 	if sum.Zxid == "" {
 		return nil, r.unknown(cause)
@@ -251,7 +251,8 @@ func (r *restoring) lookAgain(sum *restore.Report, cause error) (*restore.Report
 	}
 }
 
-// unknown says how to find out in which state the ensemble is. It has one of two: a restore is never done by halves.
+// unknownOutcome returns an error that explains how to check the ensemble's state. A restore is atomic, so only two states are
+// possible.
 func (r *restoring) unknown(cause error) error {
 	what := "--at '" + r.flags.at + "'"
 	if r.file != "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// writePlan says what a restore changes.
+// writePlan prints the changes that a restore makes.
 func writePlan(w io.Writer, plan *restore.Report) {
 	if b := plan.Backup; b != nil {
 		fmt.Fprintf(w, "state after transaction %s", b.Zxid)

@@ -75,7 +75,8 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	answer, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
-		if !allowIncomplete && strings.Contains(err.Error(), " serving") { // rejected before the route could name the flag
+		// the server rejected the request before the backup handler could suggest the flag
+		if !allowIncomplete && strings.Contains(err.Error(), " serving") {
 			err = fmt.Errorf("%w. Without a quorum, --allow-incomplete saves this server's own, possibly incomplete data", err)
 		}
 		return fmt.Errorf("nothing was saved: %w", err)
@@ -110,7 +111,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	})
 }
 
-// place is the file that is meant: in a folder it gets the name that the server gives it.
+// destination returns the path to save to. If file is a directory, it appends the file name that the server suggests.
 func place(file string, answer *http.Response) (string, error) {
 	if !isFolder(file) {
 		return file, nil
@@ -127,7 +128,8 @@ func place(file string, answer *http.Response) (string, error) {
 	return filepath.Join(file, name), nil
 }
 
-// plain rejects a device, a pipe or a socket: the finished backup takes the place of what has its name, and root may replace /dev/null.
+// rejectSpecialFile rejects a device, pipe or socket. The finished backup is renamed over the destination, so root could otherwise
+// replace /dev/null.
 func plain(file string) error {
 	if file == "-" || !isSpecial(file) {
 		return nil
@@ -136,7 +138,8 @@ func plain(file string) error {
 		shown(file), shown(file))}
 }
 
-// isSpecial says no of what can't be looked at. That can't be written either, which is said then.
+// isSpecial reports whether name is neither a regular file nor a directory. It returns false if Stat fails, because the later write
+// then reports the problem.
 func isSpecial(name string) bool {
 	about, err := os.Stat(name)
 	return err == nil && !about.IsDir() && !about.Mode().IsRegular()
@@ -157,7 +160,7 @@ func isFolder(name string) bool {
 	return err == nil && about.IsDir()
 }
 
-// stream is the body of an answer. When it breaks off it says so as a person would.
+// stream wraps a response body and returns a descriptive error if the download is interrupted.
 type stream struct {
 	body        io.Reader
 	read, total int64

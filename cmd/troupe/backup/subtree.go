@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin"
 )
 
-// subtree restores one path alone. Sessions stay, and everything outside of it.
+// subtree restores only the subtree at path. Sessions and all other nodes are unaffected.
 func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
 		return operate.UsageError{Err: fmt.Errorf("--path %q: a path starts with / and doesn't end with it", path)}
@@ -44,7 +44,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 	return r.flags.Print(r.cmd, done, func(w io.Writer) { writeSubtree(w, done) })
 }
 
-// askSubtree sends the request and follows the answer to its end.
+// requestSubtree sends the request and reads progress reports until the final one.
 func (r *restoring) askSubtree(ctx context.Context, path string, dryRun bool) (*admin.SubtreeRestore, error) {
 	query := url.Values{"path": {path}, "dry_run": {strconv.FormatBool(dryRun)}}
 	for key, value := range r.query {

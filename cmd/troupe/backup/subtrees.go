@@ -8,20 +8,20 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// subtree is a node with all that is below it.
+// subtree summarizes a node and all its descendants.
 type subtree struct {
 	Path  string `json:"path"`
 	Nodes int    `json:"nodes"`
-	Bytes int64  `json:"data_bytes"` // of names and data
+	Bytes int64  `json:"data_bytes"` // total size of names and data
 }
 
 const (
 	subtreesShown = 10
-	// A subtree most of which lies below one child isn't shown: that child stands for it.
+	// If one child's subtree holds more than this share of a subtree's bytes, only the child is listed.
 	mostShare = 0.9
 )
 
-// largest finds the largest subtrees with children, the largest first.
+// largest returns the largest subtrees that have children, in descending order of size.
 func largest(t *tree.Tree) []subtree {
 	var list []subtree
 	var measure func(n tree.Node, name int) subtree

@@ -1,2 +1,3 @@
-// Package history has the commands history and undelete: what a node was, and a deleted subtree put back.
+// Package history implements `troupe history`, which lists a node's past values, and `troupe undelete`, which restores a deleted
+// subtree.
 package history

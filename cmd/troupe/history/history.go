@@ -35,7 +35,7 @@ const historyExample = `  troupe history /app/config
   troupe history /app/config --diff 0x100000005 0x100000009
   troupe history /app/config --value 0x100000005 > config.old`
 
-// New makes the command history.
+// New returns the history command.
 func New() *cobra.Command {
 	var query struct {
 		all, diff    bool
@@ -102,7 +102,7 @@ func checkPath(path string) error {
 	return nil
 }
 
-// since adds the beginning that a person has written to a request.
+// since parses the value of --since and adds it to the query parameters.
 func since(values url.Values, text string, now time.Time) error {
 	if text == "" {
 		return nil
@@ -119,7 +119,7 @@ func since(values url.Values, text string, now time.Time) error {
 	return nil
 }
 
-// value asks for the data that a node had at a zxid.
+// value fetches the data that a node had at a zxid.
 func value(ctx context.Context, port *adminport.Port, path, zxid string) ([]byte, error) {
 	answer, err := port.Do(ctx, http.MethodGet, "/history/value", url.Values{"path": {path}, "zxid": {zxid}}, nil)
 	if err != nil {
@@ -129,7 +129,7 @@ func value(ctx context.Context, port *adminport.Port, path, zxid string) ([]byte
 	return io.ReadAll(answer.Body)
 }
 
-// difference prints how two values differ, by lines.
+// difference prints a line-by-line diff of a node's values at two zxids.
 func difference(ctx context.Context, w io.Writer, port *adminport.Port, path, from, to string) error {
 	var values [2]string
 	for i, zxid := range []string{from, to} {
@@ -212,7 +212,7 @@ func line(w io.Writer, c *history.Change, paths bool) {
 	fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", version, size, by(c), shown(c))
 }
 
-// by is who has made a change.
+// author returns the user or session that made a change.
 func by(c *history.Change) string {
 	switch {
 	case c.User != "" && !strings.Contains(c.User, c.Address):
@@ -225,7 +225,7 @@ func by(c *history.Change) string {
 	return "-"
 }
 
-// mostShown is how many characters of a value stand in a line.
+// maxPreviewChars is the maximum number of characters of a value shown in the listing.
 const mostShown = 60
 
 func shown(c *history.Change) string {

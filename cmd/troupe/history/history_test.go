@@ -26,7 +26,8 @@ func TestSince(t *testing.T) {
 	}
 }
 
-// TestWhatUsersWroteIsEscaped prints a history and a plan in which everything that users choose would move the cursor.
+// TestUserInputIsEscaped prints a history and an undelete plan in which every user-controlled string contains a terminal escape
+// sequence.
 func TestWhatUsersWroteIsEscaped(t *testing.T) {
 	const evil = "\x1b[2J"
 	var out strings.Builder

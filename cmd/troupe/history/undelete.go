@@ -29,7 +29,7 @@ const undeleteExample = `  troupe undelete /app --dry-run
   troupe undelete /app --as /app-before
   troupe undelete /app --at 0x100000005 --yes`
 
-// NewUndelete makes the command undelete.
+// NewUndelete returns the undelete command.
 func NewUndelete() *cobra.Command {
 	var as, at string
 	var dryRun bool
@@ -97,7 +97,7 @@ func NewUndelete() *cobra.Command {
 	return cmd
 }
 
-// follow reads how far an undelete has come, up to its end.
+// follow reads an undelete's progress reports and returns the final one.
 func follow(in io.Reader, port *adminport.Port, progress func(*admin.Undeletion)) (last admin.Undeletion, err error) {
 	lines := json.NewDecoder(in)
 	for {

@@ -1,2 +1,3 @@
-// Package leave is the command that takes a member out of its ensemble: it asks any member over HTTP, and the leader changes the members.
+// Package leave implements `troupe leave`, which removes a member from its ensemble. The command sends an HTTP request to any member,
+// and the leader performs the reconfiguration.
 package leave

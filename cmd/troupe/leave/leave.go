@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin"
 )
 
-// New makes the command.
+// New returns the leave command.
 func New() *cobra.Command {
 	var f *operate.Flags
 	c := &cobra.Command{

@@ -42,15 +42,15 @@ const compareExample = `  troupe compare zk1:2181,zk2:2181 troupe1:2181
   troupe compare zk1:2181/app troupe1:2181/copy/app --resume app.resume
   troupe compare old new --json | jq -r 'select(.what == "data").path'`
 
-// exitUnfinished is the code of a comparison that can't say whether the sides are the same.
+// exitUnfinished is the exit code of a comparison that could not determine whether the sides are identical.
 const exitUnfinished = operate.ExitCode(3)
 
-// comparing is one call of troupe compare.
+// compareRun holds the state of one invocation of `troupe compare`.
 type comparing struct {
 	cmd        *cobra.Command
 	access     *bothSides
 	comparison *compare.Comparison
-	names      [2]string // of A and B, as they were given
+	names      [2]string // the arguments A and B as given
 	path       string
 	only       []string
 	ignore     []string
@@ -59,13 +59,13 @@ type comparing struct {
 	resume     string
 	json       bool
 	terminal   *terminal.Progress
-	keepAt     time.Time // when the file for --resume is written next
-	broken     error     // why nothing more can be printed
+	keepAt     time.Time // when to write the --resume file next
+	broken     error     // the first error from writing the output
 	stop       context.CancelFunc
-	begun      float64 // share that earlier calls have done
+	begun      float64 // fraction completed by earlier invocations
 }
 
-// NewCompare makes the command.
+// NewCompare returns the compare command.
 func NewCompare() *cobra.Command {
 	c := &comparing{}
 	c.cmd = &cobra.Command{
@@ -148,9 +148,9 @@ func (c *comparing) options() (o compare.Options, err error) {
 	return o, o.Check()
 }
 
-// walk compares, and tells the outcome.
+// walk runs the comparison and prints the result.
 func (c *comparing) walk(ctx context.Context) error {
-	if err := c.keep(); err != nil { // not after an hour
+	if err := c.keep(); err != nil { // fail now rather than after an hour of work
 		return operate.UsageError{Err: fmt.Errorf("compare: --resume: %w", err)}
 	}
 	err := c.comparison.Run(ctx)
@@ -175,7 +175,7 @@ func (c *comparing) walk(ctx context.Context) error {
 		c.say("ended after %s, as --limit says; --limit 0 finds all%s", operate.Count(p.Differences, "difference"), c.goOn(kept))
 		return outcome(&p)
 	}
-	if c.broken != nil { // who reads the output has gone, or the disk is full
+	if c.broken != nil { // the pipe was closed, or the disk is full
 		return c.unfinished(fmt.Errorf("the output can't be written: %w", c.broken))
 	}
 	c.summary(&p, false)
@@ -196,7 +196,7 @@ func outcome(p *compare.Progress) error {
 	return nil
 }
 
-// unfinished tells why, and ends the program with the code for that.
+// unfinished prints err and returns the exit code for an unfinished comparison.
 func (c *comparing) unfinished(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return operate.Interrupted
@@ -205,7 +205,7 @@ func (c *comparing) unfinished(err error) error {
 	return exitUnfinished
 }
 
-// say prints a sentence for a person.
+// notify prints a human-readable message to standard error.
 func (c *comparing) say(format string, args ...any) {
 	c.terminal.Done()
 	fmt.Fprintln(c.cmd.ErrOrStderr(), "troupe:", messages.PrintableLines(fmt.Sprintf(format, args...)))

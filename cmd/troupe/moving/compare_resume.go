@@ -15,20 +15,21 @@ import (
 )
 
 const (
-	// keepEvery is the least time between two writes of the file for --resume, for a program that is killed.
+	// checkpointInterval is the minimum time between writes of the --resume file. Periodic writes preserve progress if the process is
+	// killed.
 	keepEvery = 5 * time.Second
-	// keepShare makes it longer for large files: so many times what the last write took.
+	// checkpointFactor lengthens the interval for large files: it is at least this multiple of the duration of the last write.
 	keepShare = 50
 )
 
-// resumeFile is what the file for --resume has.
+// resumeFile is the content of the --resume file.
 type resumeFile struct {
-	Comparison int `json:"troupeComparison"` // version of the format: 1
+	Comparison int `json:"troupeComparison"` // format version; always 1
 	comparisonOf
 	Position *compare.Position `json:"position"`
 }
 
-// comparisonOf says which comparison a file belongs to.
+// comparisonID identifies the comparison that a resume file belongs to.
 type comparisonOf struct {
 	A      string   `json:"a"`
 	B      string   `json:"b"`
@@ -41,7 +42,7 @@ func (c *comparing) of() comparisonOf {
 	return comparisonOf{c.names[0], c.names[1], c.path, c.only, c.ignore}
 }
 
-// earlier reads where an earlier call was; nil if there was none.
+// loadCheckpoint returns the position saved by an earlier invocation, or nil if there is none.
 func (c *comparing) earlier() (*compare.Position, error) {
 	if c.resume == "" {
 		return nil, nil
@@ -65,7 +66,7 @@ func (c *comparing) earlier() (*compare.Position, error) {
 	return file.Position, nil
 }
 
-// keep writes how far a comparison is, if there is a file for it.
+// saveCheckpoint writes the current position to the --resume file, if one was specified.
 func (c *comparing) keep() error {
 	if c.resume == "" {
 		return nil
@@ -81,7 +82,7 @@ func (c *comparing) keep() error {
 	return disk.WriteFileAtomic(disk.OSFS{}, c.resume, text.Bytes())
 }
 
-// forget removes the file of a comparison that is over.
+// removeCheckpoint removes the --resume file of a finished comparison.
 func (c *comparing) forget() error {
 	if c.resume == "" {
 		return nil
@@ -89,7 +90,7 @@ func (c *comparing) forget() error {
 	return os.Remove(c.resume)
 }
 
-// goOn says how an unfinished comparison is gone on with.
+// resumeHint returns a message suffix that explains how to resume an unfinished comparison.
 func (c *comparing) goOn(kept error) string {
 	switch {
 	case kept != nil:

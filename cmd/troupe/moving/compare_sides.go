@@ -14,16 +14,16 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// bothSides are the flags that say how to reach two services: each flag is there for both, and for either one.
+// bothSides holds the connection flags for the two services. Each flag exists once for both sides and once for each side.
 type bothSides struct {
 	given map[string]*repeated
-	hosts []string // names without a port, which may be meant as contexts
+	hosts []string // arguments without a port, which the user may have meant as context names
 }
 
-// prefixes stand in front of the flags of one side.
+// prefixes are the name prefixes of the flags that apply to only one side.
 var prefixes = [2]string{"a-", "b-"}
 
-// repeated is a flag that remembers all that it was set to.
+// repeated is a flag value that records every string it was set to.
 type repeated struct {
 	pflag.Value
 	texts []string
@@ -42,7 +42,7 @@ func addBothSides(cmd *cobra.Command) *bothSides {
 		connect.Add(own, nil)
 		own.VisitAll(func(f *pflag.Flag) {
 			if f.Name == contextFlag {
-				return // A and B are names of contexts themselves
+				return // A and B can be context names themselves
 			}
 			value := &repeated{Value: f.Value}
 			f.Name, f.Value, f.Hidden = prefix+f.Name, value, prefix != ""
@@ -54,7 +54,7 @@ func addBothSides(cmd *cobra.Command) *bothSides {
 	return s
 }
 
-// maybeProfile adds to the error of a connection that a name was taken for a host's.
+// maybeProfile extends a connection error to explain that an argument was treated as a host because no context has that name.
 func (s *bothSides) maybeProfile(err error) error {
 	if len(s.hosts) == 0 {
 		return err
@@ -67,7 +67,7 @@ const (
 	serverFlag  = "server"
 )
 
-// options finds out how to reach a side that was given as a connection string or by the name of a context.
+// options returns the client options for a side, which name specifies as a connection string or a context name.
 func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client.Options, err error) {
 	letter := strings.ToUpper(prefixes[side][:1])
 	wrong := func(err error) (client.Options, error) {
@@ -127,8 +127,8 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 	return o, nil
 }
 
-// variablesOf gives the variables of one side: TROUPE_A_AUTH counts more than TROUPE_AUTH. A context that a variable names for everything
-// would send its credentials to a service that they aren't for.
+// envFor returns the environment lookup for one side, in which TROUPE_A_AUTH overrides TROUPE_AUTH. A context selected by an unprefixed
+// variable is ignored, because its credentials would be sent to a service that they are not meant for.
 func variablesOf(letter string) func(name string) string {
 	return func(name string) string {
 		rest, ours := strings.CutPrefix(name, "TROUPE_")

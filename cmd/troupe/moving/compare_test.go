@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// compareAB executes a command line and returns what it prints, and its exit code.
+// compareAB executes a command line and returns its output and exit code.
 func compareAB(t *testing.T, args ...string) (out, errOut string, code int) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
@@ -39,7 +39,7 @@ func compareAB(t *testing.T, args ...string) (out, errOut string, code int) {
 	return stdout.String(), stderr.String(), code
 }
 
-// two starts two servers with a node that only the user ann may read. Data of two others differ.
+// startTwoServers starts two servers with a node that only the user ann may read. Two other nodes have different data.
 func two(t *testing.T) (addresses [2]string) {
 	t.Helper()
 	for i, data := range []string{"x", "evil\x1b[31m\n" + strings.Repeat("ä", 5000)} {

@@ -13,12 +13,12 @@ import (
 	"github.com/troupekeeper/troupe/server/compare"
 )
 
-// findingJSON is a line of --json.
+// findingJSON is one line of --json output.
 type findingJSON struct {
 	Path    string          `json:"path"`
 	Verdict compare.Verdict `json:"verdict"`
 	What    string          `json:"what,omitempty"`
-	A       any             `json:"a"` // with the verdict unreadable: why; null where a side could be read
+	A       any             `json:"a"` // for an unreadable node, the error, or null if this side was readable
 	B       any             `json:"b"`
 }
 
@@ -52,7 +52,7 @@ func (c *comparing) found(f compare.Finding) {
 
 func shown(value any) string { return messages.Printable(fmt.Sprint(value)) }
 
-// reason is an error as JSON has it.
+// reason returns the JSON value for an error: its text, or nil.
 func reason(err error) any {
 	if err == nil {
 		return nil
@@ -60,7 +60,7 @@ func reason(err error) any {
 	return err.Error()
 }
 
-// document prints a line of JSON that a terminal can show.
+// document prints one line of JSON, escaped so that it is safe for a terminal.
 func (c *comparing) document(v any) {
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
@@ -78,7 +78,7 @@ func (c *comparing) print(format string, args ...any) {
 	}
 }
 
-// fail ends a comparison of which nobody would see more.
+// fail stops the comparison because its output can no longer be written.
 func (c *comparing) fail(err error) {
 	if c.broken == nil {
 		c.broken = err
@@ -86,7 +86,7 @@ func (c *comparing) fail(err error) {
 	c.stop()
 }
 
-// progress draws the line at a terminal, and keeps the file for --resume up to date.
+// progress redraws the progress line on a terminal and keeps the --resume file up to date.
 func (c *comparing) progress(p compare.Progress) {
 	if c.resume != "" && time.Now().After(c.keepAt) {
 		if err := c.keep(); err != nil {
@@ -103,15 +103,15 @@ func (c *comparing) progress(p compare.Progress) {
 		operate.Count(p.Differences, "difference"))
 }
 
-// summaryJSON is the last line of --json.
+// summaryJSON is the last line of --json output.
 type summaryJSON struct {
-	Same     bool `json:"same"`     // all was compared, and nothing differs
-	Complete bool `json:"complete"` // false: it was ended before
+	Same     bool `json:"same"`     // everything was compared and nothing differs
+	Complete bool `json:"complete"` // false if the comparison stopped early
 	compare.Counts
 	Seconds float64 `json:"seconds"`
 }
 
-// summary prints the verdict.
+// summary prints the overall result.
 func (c *comparing) summary(p *compare.Progress, complete bool) {
 	if c.json {
 		same := complete && p.Different+p.Changing+p.Unreadable == 0
@@ -153,7 +153,7 @@ func writeSummary(w io.Writer, p *compare.Progress, complete bool) {
 	}
 }
 
-// byWhat tells how many nodes differ in what.
+// countsByField lists, for each field, how many nodes differ in it.
 func byWhat(p *compare.Progress) string {
 	var parts []string
 	for _, side := range []struct {
@@ -172,7 +172,7 @@ func byWhat(p *compare.Progress) string {
 	return strings.Join(parts, ", ")
 }
 
-// clientsCopy tells that nearly all nodes differ, but not in what a client can copy.
+// isClientCopy reports whether nearly all nodes differ, but only in fields that a client cannot copy.
 func clientsCopy(p *compare.Progress) bool {
 	return p.Nodes > 10 && p.Differ[compare.Czxid] > p.Nodes*9/10 && p.Differ[compare.Data]+p.Differ[compare.ACL] < p.Nodes/10
 }

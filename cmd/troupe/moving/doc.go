@@ -1,2 +1,2 @@
-// Package moving has the commands for a move from ZooKeeper to Troupe, and back: import, takeover, export and compare.
+// Package moving implements the commands for migrating from ZooKeeper to Troupe and back: import, takeover, export and compare.
 package moving

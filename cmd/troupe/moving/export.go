@@ -45,30 +45,30 @@ Exit code: 0 exported; 1 not exported; 2 used wrongly.`
 const exportExample = `  troupe export --zookeeper /var/lib/zookeeper --release 3.8 --data /var/lib/troupe
   troupe export --zookeeper /backups/zookeeper --every 10m --server zk1:2181,zk2:2181`
 
-// leastEvery is the shortest time between two exports: each one takes a snapshot on the server.
+// minExportInterval is the minimum time between exports, because each export takes a snapshot on the server.
 const leastEvery = time.Second
 
-// exporting is one call of troupe export.
+// exportRun holds the state of one invocation of `troupe export`.
 type exporting struct {
 	*operate.Flags
 	cmd     *cobra.Command
 	dir     string
-	text    string // of --release
+	text    string // value of --release
 	release zookeeper.Release
 	data    []string
 	myID    uint8
 	every   time.Duration
-	ask     adminport.Options // how members are asked; made once, as a person may be asked for a password
-	last    string            // the snapshot that was written last
-	before  backup.Info       // of that export
+	ask     adminport.Options // built once, because building them may prompt for a password
+	last    string            // path of the last snapshot written
+	before  backup.Info       // describes the last export
 	pace    pace
 	line    *terminal.Progress
 }
 
-// errUnchanged says that the folder has the present state already.
+// errUnchanged indicates that the directory already contains the current state.
 var errUnchanged = errors.New("nothing was written since the last export")
 
-// NewExport makes the command.
+// NewExport returns the export command.
 func NewExport() *cobra.Command { return newExporting().cmd }
 
 func newExporting() *exporting {
@@ -142,7 +142,7 @@ func (e *exporting) run(ctx context.Context) error {
 	return e.repeat(ctx)
 }
 
-// repeat exports again and again until ctx ends, which is no error.
+// repeat exports periodically until ctx is canceled, and then returns nil.
 func (e *exporting) repeat(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
@@ -161,7 +161,7 @@ func (e *exporting) repeat(ctx context.Context) error {
 		case errors.Is(err, errUnchanged):
 			continue
 		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)):
-			return err // the same would happen for ever
+			return err // retrying cannot help
 		case err != nil:
 			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s not exported; it is tried again in %v: %s\n", now(), e.every,
 				messages.PrintableLines(err.Error()+operate.Hint(err)))
@@ -179,18 +179,18 @@ func (e *exporting) repeat(ctx context.Context) error {
 
 func now() string { return time.Now().Format("2006-01-02 15:04:05") }
 
-// state is what is exported.
+// state is the data to export.
 type state struct {
 	tree *tree.Tree
-	at   time.Time // when it was the ensemble's; zero: the server has ended
-	from string    // whose it is
-	myID []byte    // the file, if the data folder has one
+	at   time.Time // when the state was captured; zero for a stopped server
+	from string    // the source server or data directory
+	myID []byte    // content of the myid file, if the data directory has one
 
-	ensemble messages.EnsembleID // 0: it has none
-	epoch    uint32              // of the last leader that a stopped server was synchronised with
+	ensemble messages.EnsembleID // 0 if the ensemble has no id
+	epoch    uint32              // epoch of the last leader that a stopped server synchronized with
 }
 
-// once exports the data as they are now.
+// once exports the current data.
 func (e *exporting) once(ctx context.Context) (*exported, error) {
 	e.pace.begin(e.every > 0)
 	s, err := e.load(ctx)
@@ -222,7 +222,7 @@ func (e *exporting) once(ctx context.Context) (*exported, error) {
 	return d, nil
 }
 
-// load builds the tree in this process. That costs its memory, but nothing on the server, which sends a snapshot.
+// load builds the tree in this process. The server only sends a snapshot, so the memory cost falls on the command.
 func (e *exporting) load(ctx context.Context) (state, error) {
 	if len(e.data) > 0 {
 		return e.loadStopped()
@@ -254,7 +254,7 @@ func (e *exporting) load(ctx context.Context) (state, error) {
 	return state{tree: t, at: info.Time, from: port.String(), ensemble: info.Ensemble}, err
 }
 
-// isThere tells whether the state after a transaction was written before, and is still there.
+// alreadyExported reports whether the state after transaction last was already written and its file still exists.
 func (e *exporting) isThere(last messages.Zxid) bool {
 	if filepath.Base(e.last) != zookeeper.SnapshotName(last) {
 		return false
@@ -263,7 +263,7 @@ func (e *exporting) isThere(last messages.Zxid) bool {
 	return err == nil
 }
 
-// arriving is a backup on its way.
+// download is a backup that is being received from a server.
 type arriving struct {
 	io.ReadCloser
 	size int64

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 )
 
-// continues returns an error if a state must not replace the previous export, which is the zero value at first.
+// checkContinues returns an error if next must not replace the previous export. For the first export, before is the zero value.
 func continues(before, next backup.Info) error {
 	switch {
 	case differentEnsembles(before.Ensemble, next.Ensemble):
@@ -23,8 +23,8 @@ func continues(before, next backup.Info) error {
 
 func differentEnsembles(a, b messages.EnsembleID) bool { return a != 0 && b != 0 && a != b }
 
-// loadStopped takes the data directory that an election would choose: the newest epoch, then the highest zxid. A deposed leader's log
-// may be longer, but its end was never committed.
+// loadStopped loads the data directory that an election would choose: the newest epoch, then the highest zxid. A deposed leader's log
+// may be longer, but its tail was never committed.
 func (e *exporting) loadStopped() (best state, err error) {
 	var ends []historyEnd
 	var chosen historyEnd
@@ -52,7 +52,7 @@ func (e *exporting) loadStopped() (best state, err error) {
 		}
 	}
 	if len(e.data) > 1 {
-		best.myID = nil // the folder is for all members
+		best.myID = nil // the export is meant for all members
 	}
 	return best, nil
 }
@@ -62,7 +62,7 @@ type historyEnd struct {
 	from     string
 	ensemble messages.EnsembleID
 	last     messages.Zxid
-	recovery *messages.RecoveryMark // the last one; nil if there was none
+	recovery *messages.RecoveryMark // the most recent recovery; nil if there was none
 }
 
 // supersedes returns an error if another history is neither an ancestor of this one nor a branch that this one abandoned.

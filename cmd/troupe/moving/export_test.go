@@ -27,7 +27,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// export runs the command, and returns what it prints.
+// export runs the command and returns its output.
 func export(ctx context.Context, args ...string) (string, error) {
 	return execute(ctx, NewExport(), args...)
 }
@@ -42,12 +42,12 @@ func execute(ctx context.Context, c *cobra.Command, args ...string) (string, err
 	return out.String(), err
 }
 
-// ensemble answers with a backup of a tree that has one node more each time, and with an error at the second call.
+// ensemble is a fake server that responds with a backup of a growing tree. It fails the second request.
 type ensemble struct {
 	testing.TB
 	tree  *tree.Tree
 	calls atomic.Int32
-	stop  func() // called at the fifth call
+	stop  func() // called on the fifth request
 }
 
 func (e *ensemble) create(path string, owner messages.Owner) {
@@ -71,7 +71,7 @@ func (e *ensemble) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 		e.stop()
 		return
 	}
-	if call != 4 { // then nothing is new
+	if call != 4 { // the fourth request finds no changes
 		e.create("/node"+strconv.Itoa(call), messages.TTLOwner(1000))
 	}
 	file := filepath.Join(e.TempDir(), "b")
@@ -139,7 +139,7 @@ func TestExportFromAStoppedServer(t *testing.T) {
 	}
 }
 
-// TestExportAgainAndAgain has the second of three exports fail.
+// TestExportRepeatedly makes the second of three exports fail.
 func TestExportAgainAndAgain(t *testing.T) {
 	e, admin := serve(t)
 	dir := t.TempDir()

@@ -14,22 +14,22 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// exported tells what was written. Scripts read it.
+// exported describes a finished export. Its JSON form is read by scripts.
 type exported struct {
 	Folder     string   `json:"folder"`
-	Snapshot   string   `json:"snapshot"` // the file
-	Bytes      int64    `json:"bytes"`    // of that file
-	From       string   `json:"from"`     // the server that was asked, or the data folder
-	Zxid       string   `json:"zxid"`     // of the last transaction that is in it: 0x100000002
-	Time       string   `json:"time"`     // when the data were so; "" for those of a stopped server
+	Snapshot   string   `json:"snapshot"` // path of the snapshot file
+	Bytes      int64    `json:"bytes"`    // size of the snapshot file
+	From       string   `json:"from"`     // the source server or data directory
+	Zxid       string   `json:"zxid"`     // the last transaction included, such as 0x100000002
+	Time       string   `json:"time"`     // when the state was captured; "" for a stopped server
 	Release    string   `json:"release"`
 	Nodes      int      `json:"nodes"`
 	Ephemerals int      `json:"ephemerals"`
 	Containers int      `json:"containers"`
 	TTLNodes   int      `json:"ttl_nodes"`
 	Sessions   int      `json:"sessions"`
-	Lost       int      `json:"sessions_lost"` // whose clients ZooKeeper won't know again
-	Settings   []string `json:"settings"`      // that ZooKeeper needs, to have all nodes
+	Lost       int      `json:"sessions_lost"` // sessions whose passwords ZooKeeper will reject
+	Settings   []string `json:"settings"`      // settings that ZooKeeper needs to load all nodes
 	Warnings   []string `json:"warnings"`
 
 	report zookeeper.Report
@@ -56,7 +56,7 @@ func (d *exported) warn(format string, args ...any) {
 	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
 }
 
-// owners tells of nodes that a ZooKeeper deletes without a word, or keeps for longer.
+// owners warns about container and TTL nodes that ZooKeeper would silently delete or would keep too long.
 func (d *exported) owners(release zookeeper.Release) {
 	ttl, containers := &d.report.TTL, &d.report.Containers
 	switch {
@@ -73,7 +73,7 @@ func (d *exported) owners(release zookeeper.Release) {
 	}
 }
 
-// sizes tells of nodes that a ZooKeeper doesn't read unless it is told to, and doesn't start then.
+// sizes warns about nodes that are too large for ZooKeeper's default jute.maxbuffer and would prevent it from starting.
 func (d *exported) sizes(release zookeeper.Release) {
 	if size := release.MaxBuffer(d.report.Largest); size > 0 {
 		setting := fmt.Sprintf("-Djute.maxbuffer=%d", size)
@@ -83,7 +83,7 @@ func (d *exported) sizes(release zookeeper.Release) {
 	}
 }
 
-// named counts nodes and names some.
+// listPaths lists the first few paths, followed by the number of remaining ones.
 func named(kinds ...*zookeeper.Paths) string {
 	count, first := 0, []string{}
 	for _, p := range kinds {
@@ -97,7 +97,7 @@ func named(kinds ...*zookeeper.Paths) string {
 	return text
 }
 
-// write tells it to a person, and what to do next.
+// write prints a human-readable summary and the next steps.
 func (d *exported) write(w io.Writer) {
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "  %-9s %s\n", name, messages.Printable(fmt.Sprintf(format, args...)))
@@ -128,20 +128,20 @@ func (d *exported) next(w io.Writer) {
 		messages.Printable(d.Folder), files)
 }
 
-// writeLine tells of one export among many.
+// writeLine prints a one-line summary for a repeated export.
 func (d *exported) writeLine(w io.Writer) {
 	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, operate.Count(d.Nodes, "node"), dump.Size(d.Bytes))
 }
 
-// pace lets an export that nobody waits for work half of the time, as clients may be served by the same machine.
+// pace limits a periodic export to working half of the time, because the same machine may be serving clients.
 type pace struct {
 	on   bool
-	last time.Time // when it has rested
+	last time.Time // when the last pause ended
 }
 
 func (p *pace) begin(on bool) { p.on, p.last = on, time.Now() }
 
-// rest takes as long as the work since the last one.
+// rest sleeps for as long as the work since the previous pause took.
 func (p *pace) rest(ctx context.Context) {
 	if !p.on {
 		return

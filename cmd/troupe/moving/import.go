@@ -32,20 +32,20 @@ refuse them. --allow-partial imports what is there; "troupe serve" then starts.
 
 Exit code: 0 imported, or it can be; 1 it can't be; 2 used wrongly; 130 Ctrl-C.`
 
-// importing is one call of troupe import.
+// importRun holds the state of one invocation of `troupe import`.
 type importing struct {
 	cmd     *cobra.Command
 	flags   operate.Flags
 	dryRun  bool
 	partial bool // --allow-partial
 	conf    *config.Config
-	source  string // what was named
-	file    string // the zoo.cfg; "": none was found
-	moved   bool   // its relative paths are those of its own folder
-	member  bool   // of an ensemble
+	source  string // the command-line argument
+	file    string // path of zoo.cfg; "" if none was found
+	moved   bool   // relative paths in zoo.cfg were resolved against its own directory
+	member  bool   // the server is an ensemble member
 }
 
-// NewImport makes the command.
+// NewImport returns the import command.
 func NewImport() *cobra.Command {
 	i := &importing{}
 	i.cmd = &cobra.Command{
@@ -87,13 +87,13 @@ func (i *importing) run(source string) error {
 	return p.Partial()
 }
 
-// importEnd is how the reading ended.
+// importResult is the result of reading ZooKeeper's data.
 type importEnd struct {
 	p   *persistence.Import
 	err error
 }
 
-// read does the work, until that ends or the person says Ctrl-C.
+// read runs the import or the dry run until it finishes or the user presses Ctrl-C.
 func (i *importing) read(o persistence.StoreOptions) (*persistence.Import, error) {
 	ctx, stop := operate.Context(i.cmd)
 	defer stop()
@@ -141,7 +141,7 @@ func (i *importing) read(o persistence.StoreOptions) (*persistence.Import, error
 	}
 }
 
-// convert does what the first start does.
+// convert imports the data in the same way as the first start of a server.
 func convert(o persistence.StoreOptions, progress func(persistence.Progress)) (p *persistence.Import, err error) {
 	if err := persistence.CheckImport(o); err != nil {
 		return nil, err
@@ -159,13 +159,13 @@ func convert(o persistence.StoreOptions, progress func(persistence.Progress)) (p
 	return p, r.Log.Close()
 }
 
-// monotonic is a clock in microseconds.
+// monotonic returns a monotonic clock that counts microseconds.
 func monotonic() func() int64 {
 	start := time.Now()
 	return func() int64 { return time.Since(start).Microseconds() }
 }
 
-// ownFolders are those that a server of Troupe makes within dataDir and dataLogDir.
+// ownDirs returns the directories that Troupe creates within dataDir and dataLogDir.
 func ownFolders(c *config.Config) []string {
 	return []string{filepath.Join(c.Data.Dir, "troupe"), filepath.Join(c.Data.LogDir, "troupe")}
 }
@@ -179,7 +179,7 @@ func missing(folders []string) (gone []string) {
 	return gone
 }
 
-// undo removes what this call has made.
+// undo removes the directories that this invocation created.
 func undo(made []string) error {
 	for _, dir := range made {
 		if err := os.RemoveAll(dir); err != nil {

@@ -16,15 +16,15 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// importReport tells what a ZooKeeper has left. Scripts read it.
+// importReport describes the ZooKeeper data that was found. Its JSON form is read by scripts.
 type importReport struct {
-	Imported      bool     `json:"imported"` // false: --dry-run
+	Imported      bool     `json:"imported"` // false with --dry-run
 	DataDir       string   `json:"data_dir"`
 	LogDir        string   `json:"data_log_dir"`
-	Release       string   `json:"release"` // of ZooKeeper, as far as its files show; "": they don't
-	Member        bool     `json:"member"`  // of an ensemble
+	Release       string   `json:"release"` // ZooKeeper's release as inferred from its files; "" if unknown
+	Member        bool     `json:"member"`  // the server is an ensemble member
 	Zxid          string   `json:"zxid"`    // ZooKeeper's last transaction
-	Begins        string   `json:"begins"`  // zxid with which Troupe goes on
+	Begins        string   `json:"begins"`  // the zxid at which Troupe continues
 	AcceptedEpoch uint32   `json:"accepted_epoch"`
 	CurrentEpoch  uint32   `json:"current_epoch"`
 	Nodes         int      `json:"nodes"`
@@ -32,16 +32,16 @@ type importReport struct {
 	Containers    int      `json:"containers"`
 	TTLNodes      int      `json:"ttl_nodes"`
 	Sessions      int      `json:"sessions"`
-	DataBytes     int64    `json:"data_bytes"` // of all paths and all data
+	DataBytes     int64    `json:"data_bytes"` // total size of all paths and data
 	Largest       subject  `json:"largest_node"`
-	Snapshot      string   `json:"snapshot"` // "": there was none
-	Logs          int      `json:"logs"`     // files
-	Replayed      int64    `json:"replayed"` // transactions
+	Snapshot      string   `json:"snapshot"` // "" if there was no snapshot
+	Logs          int      `json:"logs"`     // number of log files
+	Replayed      int64    `json:"replayed"` // number of transactions
 	Checked       int64    `json:"digests_checked"`
-	Digest        string   `json:"digest"` // members with the same tree have the same one
+	Digest        string   `json:"digest"` // equal on members that have the same tree
 	Notices       []string `json:"notices"`
 	Missing       []string `json:"missing"` // signs that transactions are missing
-	Advice        []string `json:"advice"`  // what will differ, or needs a setting
+	Advice        []string `json:"advice"`  // behavior that will differ, and settings that are needed
 	Seconds       float64  `json:"seconds"`
 }
 
@@ -50,7 +50,7 @@ type subject struct {
 	Bytes int    `json:"bytes"`
 }
 
-// reportOf makes the report. configured: the configuration is that of the server, not the defaults.
+// reportOf builds the report. configured is true if c is the server's own configuration rather than the defaults.
 func reportOf(p *persistence.Import, c *config.Config, configured bool, warnings []config.Warning) *importReport {
 	sum := p.Tree.Summary()
 	r := &importReport{
@@ -63,7 +63,7 @@ func reportOf(p *persistence.Import, c *config.Config, configured bool, warnings
 	if p.Snapshot != "" {
 		r.Snapshot = absolute(p.Snapshot)
 	}
-	if p.Changed != "" { // what the file's end looked like doesn't matter then
+	if p.Changed != "" { // notices about the tail of a file that is still being written are irrelevant
 		r.Notices = slices.DeleteFunc(r.Notices, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
 		r.Notices = append(r.Notices, "ZooKeeper runs, and has written more meanwhile: "+p.Changed)
 	}
@@ -84,7 +84,7 @@ func absolute(dir string) string {
 	return dir
 }
 
-// count looks at each node, and tells how many ephemeral ones have no session.
+// count visits every node to fill in the report, and returns the number of ephemeral nodes that have no session.
 func (r *importReport) count(t *tree.Tree) (lost int) {
 	for path, n := range t.Walk {
 		if size := n.DataLength(); size > r.Largest.Bytes {
@@ -104,14 +104,14 @@ func (r *importReport) count(t *tree.Tree) (lost int) {
 	return lost
 }
 
-// knownSchemes are those for which a server needs no provider of its own.
+// knownSchemes lists the ACL schemes that need no custom authentication provider.
 var knownSchemes = []string{"world", "auth", "digest", "ip", "sasl", "x509", "super"}
 
 func (r *importReport) add(format string, args ...any) {
 	r.Advice = append(r.Advice, fmt.Sprintf(format, args...))
 }
 
-// compareLimits says which limits of the configuration the data don't keep.
+// compareLimits adds advice about data that conflicts with the configuration.
 func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 	if r.TTLNodes > 0 && !c.Nodes.ExtendedTypes {
 		r.add("%s with a time to live, but extendedTypesEnabled=false: the present ones end when their time is over, and no new ones can be made",
@@ -129,7 +129,8 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 	}
 }
 
-// advise says what will be different, or needs a setting. lost is how many ephemeral nodes have no session.
+// advise adds advice about behavior that will differ and settings that are needed. lost is the number of ephemeral nodes without a
+// session.
 func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int) {
 	if int64(r.Largest.Bytes) > c.Limits.FrameMax {
 		r.add("%s has %s, and requests may have %s: to write nodes as large as that, set jute.maxbuffer as ZooKeeper had it",
@@ -151,7 +152,7 @@ func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int)
 	}
 }
 
-// write tells it to a person.
+// write prints the report in human-readable form.
 func (r *importReport) write(w io.Writer, i *importing) {
 	verdict := "can be imported"
 	switch {

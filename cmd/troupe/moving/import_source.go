@@ -13,10 +13,10 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// databaseFolder is where a ZooKeeper has its files, within dataDir and dataLogDir.
+// databaseDir is the subdirectory of dataDir and dataLogDir that holds ZooKeeper's files.
 const databaseFolder = "version-2"
 
-// configure finds out where the data are and what the server is that will have them.
+// configure locates the data and loads the configuration of the server that will use it.
 func (i *importing) configure() ([]config.Warning, error) {
 	info, err := os.Stat(i.source)
 	if err != nil {
@@ -37,8 +37,8 @@ func (i *importing) configure() ([]config.Warning, error) {
 	return nil, err
 }
 
-// load reads a zoo.cfg. Its relative paths are, as for a server, relative to the working directory. Where they lead nowhere the file's own
-// folder is tried, since most servers are started there.
+// load reads a zoo.cfg. Relative paths are resolved against the working directory, as a server would do. If no data is found there,
+// load tries the file's own directory, where most servers are started.
 func (i *importing) load(file string) (warnings []config.Warning, err error) {
 	file, err = filepath.Abs(file)
 	if err != nil {
@@ -59,7 +59,7 @@ func (i *importing) load(file string) (warnings []config.Warning, err error) {
 	return warnings, err
 }
 
-// serve is the command that starts the server.
+// serve returns the shell command that starts the server.
 func (i *importing) serve() string {
 	switch {
 	case i.moved:
@@ -72,7 +72,7 @@ func (i *importing) serve() string {
 	return "troupe serve --data-dir " + quoted(absolute(i.conf.Data.Dir))
 }
 
-// quoted is a file's name as a command line takes it.
+// quoted quotes a file name, if necessary, for use in a shell command.
 func quoted(file string) string {
 	if strings.ContainsAny(file, " '\"$`\\&;()<>|*?") {
 		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
@@ -85,7 +85,7 @@ func isThere(name string) bool {
 	return err == nil
 }
 
-// checkPort makes sure that no ZooKeeper runs on the data: it would have the client port that its configuration names.
+// checkPort verifies that ZooKeeper is not running on the data, by checking that its configured client port is free.
 func (i *importing) checkPort() error {
 	if i.file == "" || i.conf.Client.Port <= 0 {
 		return nil
@@ -99,7 +99,7 @@ func (i *importing) checkPort() error {
 		err = l.Close()
 	}
 	if errors.Is(err, syscall.EADDRNOTAVAIL) || errors.Is(err, syscall.EACCES) {
-		return nil // the folder is a copy from another machine, or the port is for root
+		return nil // the directory was copied from another machine, or the port is privileged
 	}
 	return err
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// leftBehind makes the folder of a ZooKeeper that ran alone: a container, a node with a time to live, an ephemeral one with its session.
+// writeZooKeeperDir creates the data directory of a standalone ZooKeeper with a container, a TTL node, and an ephemeral node with its
+// session.
 func leftBehind(t *testing.T) (dir string) {
 	t.Helper()
 	left, result := tree.New(), tree.Result{}
@@ -59,7 +60,7 @@ func runImport(t *testing.T, args ...string) (string, error) {
 	return out.String(), err
 }
 
-// A dry run tells what there is and writes nothing; then the import does what was told, once.
+// A dry run reports the data and writes nothing. The import then does what was reported, and only once.
 func TestImport(t *testing.T) {
 	dir := leftBehind(t)
 	own := filepath.Join(dir, "troupe")
@@ -89,7 +90,7 @@ func TestImport(t *testing.T) {
 	}
 }
 
-// What can't be imported leaves nothing behind.
+// A failed import leaves no files behind.
 func TestImportFails(t *testing.T) {
 	if _, err := runImport(t, filepath.Join(t.TempDir(), "none")); !errors.As(err, &operate.UsageError{}) {
 		t.Errorf("no folder: %v", err)

@@ -2,7 +2,7 @@ package operate
 
 import "fmt"
 
-// Count names a number of things in English: 1 node, 2 nodes. Name is that of one thing.
+// Count formats a count with an English noun, such as "1 node" or "2 nodes". name is the singular form.
 func Count[N int | int64](n N, name string) string {
 	if n == 1 {
 		return "1 " + name

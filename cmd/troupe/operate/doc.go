@@ -1,3 +1,3 @@
-// Package operate is what the commands for operators have in common: whom they ask, how they print, and what they want to hear before
-// they change something. Each of these commands is a package beside it.
+// Package operate contains what the operator commands share: flags that select a server, output formatting, and confirmation prompts.
+// Each of those commands is a sibling package.
 package operate

@@ -22,42 +22,42 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// DefaultServer is where clients find a server that was started without a configuration.
+// DefaultServer is the client address of a server that was started without a configuration.
 const DefaultServer = "127.0.0.1:2181"
 
-// UsageError is a command line that makes no sense. The program ends with 2.
+// UsageError reports an invalid command line. The process exits with code 2.
 type UsageError struct{ Err error }
 
 // Error implements error.
 func (e UsageError) Error() string { return e.Err.Error() }
 
-// Unwrap lets the cause be found.
+// Unwrap returns the underlying error.
 func (e UsageError) Unwrap() error { return e.Err }
 
-// ExitCode ends the program with a code; everything has been said.
+// ExitCode is an error that makes the process exit with that code without printing anything further.
 type ExitCode int
 
 // Error implements error.
 func (e ExitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
-// Interrupted is the code of a program that a signal has ended.
+// Interrupted is the exit code of a command that was stopped by a signal.
 const Interrupted = ExitCode(128 + int(syscall.SIGINT))
 
-// Flags are those that each command for operators has.
+// Flags holds the flags that all operator commands share.
 type Flags struct {
 	Servers string
 	Admin   string
 	JSON    bool
 	Yes     bool
 
-	changes bool // the command isn't one that only looks
+	changes bool // the command modifies the ensemble
 	access  *connect.Flags
 	context connect.Context
-	sure    []string // names of protected contexts where changes are meant
-	agreed  bool     // the person has been asked for the name
+	sure    []string // protected contexts named with --confirm
+	agreed  bool     // the change to the protected context has been confirmed
 }
 
-// Add gives a command the flags. changes tells of a command that wants to be sure, and so has --yes.
+// Add registers the shared flags on cmd. If changes is true, the command requires confirmation and also gets --yes and --confirm.
 func Add(cmd *cobra.Command, changes bool) *Flags {
 	f := &Flags{changes: changes}
 	set := cmd.Flags()
@@ -74,7 +74,7 @@ func Add(cmd *cobra.Command, changes bool) *Flags {
 	return f
 }
 
-// Target are the flags of a command that say which ensemble is meant, for one that is to be typed next; "" if there are none.
+// Target returns the flags of cmd that select the ensemble, for use in a suggested follow-up command. It returns "" if none is set.
 func Target(cmd *cobra.Command) (flags string) {
 	for _, name := range []string{"context", "server", "admin"} {
 		if f := cmd.Flags().Lookup(name); f.Changed {
@@ -84,7 +84,8 @@ func Target(cmd *cobra.Command) (flags string) {
 	return flags
 }
 
-// HTTP makes the client that knows the credentials which flags, variables and profiles have. Warnings go to standard error.
+// HTTP returns the options for admin requests, with credentials from flags, environment variables and contexts. It prints warnings to
+// standard error.
 func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	f.access.Ask = connect.AskAtTerminal()
 	to, err := f.access.Connection()
@@ -98,11 +99,11 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 	}
 	admin := f.Admin
-	if admin == "" && !cmd.Flags().Changed("server") { // no server was named
+	if admin == "" && !cmd.Flags().Changed("server") { // no server was specified
 		admin = "127.0.0.1:" + adminport.DefaultPort
 	}
 	f.context = to.Context
-	if f.changes && to.Context.Current { // it is easily forgotten
+	if f.changes && to.Context.Current { // users easily forget which context is current
 		fmt.Fprintf(cmd.ErrOrStderr(), "in %s, the current context\n", messages.Printable(to.Context.Name))
 	}
 	ask := connect.NewHTTP(to.TLS, func() []client.Auth { return to.Auth })
@@ -114,7 +115,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	return o, nil
 }
 
-// Hint says how to give the credentials that a server wants; "" if an error is about something else.
+// Hint returns a message suffix that explains how to provide credentials, or "" if err is not an authentication error.
 func Hint(err error) string {
 	var e *adminport.Error
 	if errors.As(err, &e) && e.Status == http.StatusUnauthorized {
@@ -123,7 +124,7 @@ func Hint(err error) string {
 	return ""
 }
 
-// Port finds a member that answers for its ensemble.
+// Port returns the admin port of a member that responds.
 func (f *Flags) Port(ctx context.Context, cmd *cobra.Command) (*adminport.Port, error) {
 	o, err := f.HTTP(cmd)
 	if err != nil {
@@ -132,7 +133,7 @@ func (f *Flags) Port(ctx context.Context, cmd *cobra.Command) (*adminport.Port, 
 	return adminport.Find(ctx, o)
 }
 
-// Context is that of a command: it ends with Ctrl-C.
+// Context returns a context for the command that is canceled by Ctrl-C or SIGTERM.
 func Context(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 	ctx := cmd.Context()
 	if ctx == nil {
@@ -141,7 +142,7 @@ func Context(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 }
 
-// Print writes an answer: as an indented JSON document, or as text makes it.
+// Print writes the result as indented JSON if --json is set, and otherwise calls text.
 func (f *Flags) Print(cmd *cobra.Command, answer any, text func(w io.Writer)) error {
 	out := cmd.OutOrStdout()
 	if !f.JSON {
@@ -154,7 +155,7 @@ func (f *Flags) Print(cmd *cobra.Command, answer any, text func(w io.Writer)) er
 	return e.Encode(answer)
 }
 
-// Confirm asks the person at the terminal whether to go on; nil: yes. A script says --yes.
+// Confirm prompts on the terminal and returns nil if the user agrees. Scripts pass --yes instead.
 func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 	if f.context.Protected {
 		return f.consent(cmd, question)
@@ -174,7 +175,7 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 	return errors.New("nothing was changed")
 }
 
-// consent asks for the name of a protected context, once.
+// consent prompts for the name of a protected context, unless the user has already confirmed it.
 func (f *Flags) consent(cmd *cobra.Command, question string) error {
 	var answer func(string) string
 	if isatty.IsTerminal(os.Stdin.Fd()) {

@@ -9,10 +9,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// momentForms are how a time may be written, beside an hour of the last day.
+// dateLayouts are the accepted time formats, in addition to a time of day within the last 24 hours.
 var momentForms = []string{"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", time.RFC3339}
 
-// Moment reads what a person calls a moment: 2h (ago), 03:12, "2026-01-31 03:12", or a zxid as 0x100000005. One of the results is set.
+// Moment parses a point in time: 2h (ago), 03:12, "2026-01-31 03:12", or a zxid such as 0x100000005. It returns either a time or a
+// zxid.
 func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid, err error) {
 	if strings.HasPrefix(text, "0x") {
 		n, err := strconv.ParseUint(text, 0, 64)

@@ -12,7 +12,7 @@ func TestMoment(t *testing.T) {
 	for text, want := range map[string]time.Time{
 		"2h":                   now.Add(-2 * time.Hour),
 		"03:12":                time.Date(2026, 5, 4, 3, 12, 0, 0, time.UTC),
-		"23:12:05":             time.Date(2026, 5, 3, 23, 12, 5, 0, time.UTC), // yesterday's
+		"23:12:05":             time.Date(2026, 5, 3, 23, 12, 5, 0, time.UTC), // yesterday
 		"2026-01-31 03:12":     time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
 		"2026-01-31T03:12:00Z": time.Date(2026, 1, 31, 3, 12, 0, 0, time.UTC),
 	} {

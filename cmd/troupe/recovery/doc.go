@@ -1,2 +1,2 @@
-// Package recovery is the command troupe recover, for an ensemble that has lost the majority of its servers for good.
+// Package recovery implements `troupe recover`, which recovers an ensemble that has permanently lost a majority of its servers.
 package recovery

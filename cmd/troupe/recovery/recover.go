@@ -43,7 +43,7 @@ type command struct {
 	with     []uint
 }
 
-// New makes the command.
+// New returns the recover command.
 func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
@@ -79,7 +79,7 @@ func (c *command) run(args []string) error {
 	return c.running(ctx)
 }
 
-// running recovers through a survivor that runs.
+// running performs the recovery through a running survivor.
 func (c *command) running(ctx context.Context) error {
 	access, err := c.HTTP(c.cmd)
 	if err != nil {
@@ -115,17 +115,17 @@ func (c *command) running(ctx context.Context) error {
 	return c.await(ctx, port, &announced)
 }
 
-// namedServers returns the addresses of --server. Its default may belong to any server, so that is left out.
+// namedServers returns the addresses given with --server. The default address is omitted because it may belong to an unrelated server.
 func (c *command) namedServers() []string {
 	if !c.cmd.Flags().Changed("server") && c.Servers == operate.DefaultServer {
 		return nil
 	}
-	servers, _, _ := client.ParseServers(c.Servers) // an invalid list names no address
+	servers, _, _ := client.ParseServers(c.Servers) // an invalid list yields no addresses
 	return servers
 }
 
-// agree shows what is left, and finds out whether to go on. word returns what a person has to type. check asks the members and updates r.
-// It runs again after the prompt, which may have been open for a long time.
+// agree shows the surviving servers and reports whether to proceed. word returns the text that the user must type to confirm. check
+// queries the members and updates r; it runs again after the prompt, which may have been open for a long time.
 func (c *command) agree(ctx context.Context, r *recovery.Report, word func() string, check func() error) (bool, error) {
 	if err := check(); err != nil {
 		return false, err
@@ -174,11 +174,11 @@ func readLine(ctx context.Context) string {
 }
 
 const (
-	leaderPatience = time.Minute // for the survivors to elect a leader
+	leaderPatience = time.Minute // time for the survivors to elect a leader
 	leaderPause    = 200 * time.Millisecond
 )
 
-// await returns when the survivors serve the recovered data, and fails if a second leader answers.
+// await returns once the survivors serve the recovered data. It fails if it finds a second leader.
 func (c *command) await(ctx context.Context, port *adminport.Port, announced *recovery.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderPatience)
 	defer cancel()

@@ -22,15 +22,15 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// folder is where a stopped server has its data.
+// dataDir describes the data directories of a stopped server.
 type folder struct {
 	id        messages.ServerID
 	data, log string
-	conf      *config.Config // nil if only the directory was named
+	conf      *config.Config // nil if only the directory was specified
 	*persistence.Stopped
 }
 
-// stopped compares data folders, and leaves the order in the best one.
+// stopped compares the data directories of stopped servers and stores the recovery order in the one with the newest data.
 func (c *command) stopped(ctx context.Context, configs []string) error {
 	for _, id := range c.with {
 		if id == 0 || id > messages.MaxServerID {
@@ -96,7 +96,8 @@ func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
 	})
 }
 
-// states returns the states of the directories, of the members that answer at any known address, and of those named by --with.
+// states returns the states of the data directories, of the members that respond at any known address, and of the servers listed in
+// --with.
 func (c *command) states(ctx context.Context, folders []*folder, access adminport.Options) (states []recovery.State, err error) {
 	var book recovery.AddressBook
 	var conf *config.Config
@@ -120,7 +121,7 @@ func (c *command) states(ctx context.Context, folders []*folder, access adminpor
 	return states, err
 }
 
-// defaultClientPort is assumed for members whose port neither their line nor a zoo.cfg gives.
+// defaultClientPort is assumed for members whose client port is given neither by their server line nor by a zoo.cfg.
 const defaultClientPort = 2181
 
 func stoppedOf(folders []*folder) (all []*persistence.Stopped) {
@@ -130,9 +131,9 @@ func stoppedOf(folders []*folder) (all []*persistence.Stopped) {
 	return all
 }
 
-// withdrawn is what --withdraw --json prints.
+// withdrawn is the output of --withdraw --json.
 type withdrawn struct {
-	Directories []string `json:"withdrawn"` // that held an order
+	Directories []string `json:"withdrawn"` // directories that held an order
 }
 
 // withdrawOrders removes stored orders. It fails if there is none, because the order is then elsewhere or has already run.
@@ -157,7 +158,7 @@ func (c *command) withdrawOrders(folders []*folder) error {
 
 func (c *command) warn(text string) { fmt.Fprintln(c.cmd.ErrOrStderr(), "warning:", text) }
 
-// places are the functions that find the folders of each server that was named.
+// locators returns one function per specified server that locates its data directories.
 func (c *command) places(configs []string) (find []func() (*folder, error)) {
 	for _, name := range configs {
 		find = append(find, func() (*folder, error) {

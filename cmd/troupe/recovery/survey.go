@@ -21,8 +21,8 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// survey asks at the addresses from this machine. conf has the credentials for election ports; with nil, those that require any refuse,
-// and only client and admin ports answer.
+// survey queries the addresses from this machine. conf holds the credentials for election ports. If it is nil, election ports that
+// require credentials refuse the connection, and only client and admin ports respond.
 func survey(ctx context.Context, conf *config.Config, access adminport.Options, addresses []recovery.Address) ([]recovery.State, error) {
 	network, err := memberNetwork(conf, addresses)
 	if err != nil {
@@ -42,8 +42,8 @@ func survey(ctx context.Context, conf *config.Config, access adminport.Options, 
 	}
 	calls.Connect(rt.System.Root, pid)
 	states := recovery.Survey(ctx, calls, adminPorts(conf, access), addresses)
-	_ = rt.System.Root.StopFuture(pid).Wait() // only connections that are no longer needed are left
-	return states, ctx.Err()                  // after Ctrl-C every member looks lost
+	_ = rt.System.Root.StopFuture(pid).Wait() // the remaining connections are no longer needed
+	return states, ctx.Err()                  // after Ctrl-C every member appears to be lost
 }
 
 func memberNetwork(conf *config.Config, addresses []recovery.Address) (link.Network, error) {
@@ -66,7 +66,7 @@ func memberNetwork(conf *config.Config, addresses []recovery.Address) (link.Netw
 	return links.Network(hosts)
 }
 
-// adminPorts assumes that all members have the admin port of the configuration, else that of --admin, else the default.
+// adminPorts assumes that all members use the same admin port: the configured one, else the port of --admin, else the default.
 func adminPorts(conf *config.Config, access adminport.Options) recovery.AdminPorts {
 	p := recovery.AdminPorts{HTTP: access.HTTP, Scheme: "http", Port: adminport.DefaultPort}
 	if conf != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// show prints what is left. next: it says how to go on, as nobody is going to be asked.
+// show prints the recovery report. If next is true, no prompt follows, so it also explains how to proceed.
 func show(w io.Writer, r *recovery.Report, next bool) {
 	var stay, lost []string
 	for _, s := range r.Servers {
@@ -37,7 +37,7 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 	for i := range r.Servers {
 		fmt.Fprintln(t, strings.Join(row(&r.Servers[i]), "\t"))
 	}
-	_ = t.Flush() // the output's own errors are found at the end
+	_ = t.Flush() // write errors are detected when the command ends
 	for _, second := range r.SecondLeaders {
 		fmt.Fprintf(w, "\nServer %d at %s serves clients under a second leader: stop it.\n", second.Server, messages.Printable(second.Address))
 	}
@@ -66,7 +66,7 @@ func servers(ids []string) string {
 	return "servers " + strings.Join(ids, ", ")
 }
 
-// row is a line of the table.
+// row returns the table cells for a server.
 func row(s *recovery.Server) []string {
 	state, epoch, zxid, of := s.State, "-", "-", "-"
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-// New makes the command.
+// New returns the roll command.
 func New() *cobra.Command {
 	var hook string
 	var dry, force bool
@@ -46,7 +46,7 @@ func New() *cobra.Command {
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()
-		context.AfterFunc(ctx, stop) // the second Ctrl-C ends the program
+		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		r := &roller{
 			ensemble: &ensemble{flags: flags, cmd: cmd}, hook: hook, force: force, wait: wait, pause: askPause, now: time.Now,
 			out: cmd.OutOrStdout(),
@@ -73,7 +73,7 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// incomplete returns the error of a dry run: a member is unreachable, or no leader reports who is in sync.
+// incomplete returns the error for a dry run that found an unreachable member, or no leader to report which members are in sync.
 func incomplete(plan *probes.Plan) error {
 	if i := slices.IndexFunc(plan.Members, unreachable); i >= 0 {
 		return fmt.Errorf("server %d is unreachable: %s", plan.Members[i].ID, plan.Members[i].NotReady)
@@ -84,7 +84,7 @@ func incomplete(plan *probes.Plan) error {
 	return nil
 }
 
-// outcome is what --json prints at the end.
+// outcome is the final output of --json.
 type outcome struct {
 	Restarted []restarted `json:"restarted"`
 }
@@ -100,7 +100,7 @@ func question(plan *probes.Plan) string {
 	return fmt.Sprintf("Restart the servers %s, one by one in this order?", strings.Join(order, ", "))
 }
 
-// printPlan shows the order, a line a member.
+// printPlan prints the restart order, one member per line.
 func printPlan(w io.Writer, plan *probes.Plan) {
 	if plan.Error != "" {
 		fmt.Fprintf(w, "Nobody can tell who is in step: %s\n\n", plan.Error)
@@ -113,7 +113,7 @@ func printPlan(w io.Writer, plan *probes.Plan) {
 	}
 }
 
-// version is what a member's program says of itself.
+// version returns the release and commit that a member reports.
 func version(m probes.Planned) string {
 	if m.EarlierRelease {
 		return "an earlier release"
@@ -121,7 +121,7 @@ func version(m probes.Planned) string {
 	return strings.TrimSpace(m.Release + " " + m.Commit)
 }
 
-// state is what a member is, in a word or two.
+// state describes a member's state in a word or two.
 func state(plan *probes.Plan, m probes.Planned) string {
 	switch {
 	case !m.Ready:
@@ -134,7 +134,7 @@ func state(plan *probes.Plan, m probes.Planned) string {
 	return m.Role
 }
 
-// obstacle is what speaks against a restart of a member, or what is wrong with it.
+// obstacle returns the reason why a member should not be restarted or is unhealthy, or "" if there is none.
 func obstacle(m probes.Planned) string {
 	switch {
 	case !m.SafeToStop:

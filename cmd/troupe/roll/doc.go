@@ -1,2 +1,2 @@
-// Package roll is the command troupe roll, which restarts the members of an ensemble one by one without a pause for its clients.
+// Package roll implements `troupe roll`, which restarts the members of an ensemble one at a time without interrupting service.
 package roll

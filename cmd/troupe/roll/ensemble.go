@@ -15,17 +15,17 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// ensemble is asked through any member that answers. That member restarts, too, so the next question may go to another one.
+// ensemble sends requests through any member that responds. That member is restarted too, so the next request may go to another one.
 type ensemble struct {
 	flags *operate.Flags
 	cmd   *cobra.Command
-	port  *adminport.Port // that has answered last; nil: none
+	port  *adminport.Port // the member that responded last; nil if none
 	http  *adminport.Options
 }
 
-// ask puts a question to a member's HTTP port.
+// call runs a request against a member's admin port.
 func (e *ensemble) ask(ctx context.Context, question func(p *adminport.Port) error) error {
-	if e.http == nil { // who asks for a password asks once
+	if e.http == nil { // prompt for a password only once
 		o, err := e.flags.HTTP(e.cmd)
 		if err != nil {
 			return err
@@ -55,7 +55,7 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 		return nil, errors.New("the server lists no members")
 	}
 	for i, m := range plan.Members {
-		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release, whose clock is assumed to agree with this one
+		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release reports no uptime; assume that its clock agrees with ours
 			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
 		}
 	}

@@ -18,28 +18,28 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-// askPause is the time between two questions to the ensemble.
+// pollInterval is the time between requests for the ensemble's state.
 const askPause = 500 * time.Millisecond
 
-// members is what a roller does to an ensemble.
+// members is the set of ensemble operations that a roller uses.
 type members interface {
 	plan(ctx context.Context) (*probes.Plan, error)
 	restart(ctx context.Context, id messages.ServerID, force bool) error
-	moveLeader(ctx context.Context) error // to any other member
+	moveLeader(ctx context.Context) error // transfers leadership to any other member
 }
 
-// roller restarts the members of an ensemble one by one.
+// roller restarts the members of an ensemble one at a time.
 type roller struct {
 	ensemble members
-	hook     string        // "": members restart themselves
-	force    bool          // also where writes stop meanwhile
-	wait     time.Duration // for each member
-	pause    time.Duration // between two looks
+	hook     string        // "" if members restart themselves
+	force    bool          // restart even if that interrupts writes
+	wait     time.Duration // timeout for each member
+	pause    time.Duration // time between polls
 	now      func() time.Time
 	out      io.Writer
 }
 
-// restarted is a member that is in step again.
+// restarted describes a member that has restarted and is back in sync.
 type restarted struct {
 	ID      messages.ServerID `json:"id"`
 	Release string            `json:"release"`
@@ -47,12 +47,12 @@ type restarted struct {
 	TookMs  int64             `json:"took_ms"`
 }
 
-// progress maps each member that belongs to the roll to whether it has been restarted.
+// progress records, for each member in the rolling restart, whether it has been restarted.
 type progress map[messages.ServerID]bool
 
-// roll restarts all members of the plan, and any that join meanwhile. The order is found anew for each, as the leader may change. If the
-// context ends, the present member still comes back, and no other one restarts. Success means that a final check found every member
-// restarted and in sync.
+// roll restarts all members in the plan and any that join in the meantime. It recomputes the order after each restart because the
+// leader may change. If ctx is canceled, it waits for the current member to come back and restarts no others. Success means that a
+// final check found every member restarted and in sync.
 func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted, err error) {
 	all := progress{}
 	for _, m := range plan.Members {
@@ -81,11 +81,12 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 	return done, fmt.Errorf("%w\n%s. When that is mended, begin again with troupe roll", err, summary)
 }
 
-// absenceChecks is in how many consecutive plans a member must be missing to end the roll. A busy member may miss a single question.
+// absenceChecks is the number of consecutive plans from which a member must be missing to abort the rolling restart. A busy member may
+// miss a single request.
 const absenceChecks = 3
 
-// next waits until the restarted members are in sync and the first one that is left is safe to stop. If it leads, another member does
-// then. The member is nil if none is left.
+// next waits until the restarted members are in sync and the first remaining member is safe to stop, and returns that member. If it is
+// the leader, next transfers leadership first. It returns nil if no member remains.
 func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err error) {
 	leads, absences := false, 0
 	err = r.until(ctx, func() error {
@@ -104,7 +105,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 			return err
 		}
 		leads = plan.Leader == m.ID && len(plan.Members) > 1
-		if m.SafeToStop || r.force || len(plan.Members) == 1 { // who restarts the only server knows that its clients wait
+		if m.SafeToStop || r.force || len(plan.Members) == 1 { // restarting the only server is expected to block its clients
 			return nil
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
@@ -122,7 +123,8 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 	return m, err
 }
 
-// absent returns an error for a member that has left the plan or does not answer. A hook may start one that has not had its turn.
+// absent returns an error if a member has left the plan or does not respond. With a hook, a member that has not been restarted yet may
+// be down, because the hook can start it.
 func (r *roller) absent(plan *probes.Plan, all progress) error {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if _, err := find(plan, id); err != nil {
@@ -184,10 +186,10 @@ func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, e
 	return restarted{m.ID, now.Release, now.Commit, took.Milliseconds()}, nil
 }
 
-// begin lets a member restart itself, or runs the hook.
+// startRestart requests that a member restart itself, or runs the hook.
 func (r *roller) begin(ctx context.Context, m probes.Planned) error {
 	if r.hook == "" {
-		return r.ensemble.restart(ctx, m.ID, !m.SafeToStop) // that was asked for, or there is one server
+		return r.ensemble.restart(ctx, m.ID, !m.SafeToStop) // an unsafe restart implies --force or a single server
 	}
 	host := m.Host
 	if host == "" {
@@ -202,7 +204,7 @@ func (r *roller) begin(ctx context.Context, m probes.Planned) error {
 	return nil
 }
 
-// returned waits until a member runs as another process than before, or as the same one that has begun anew, and is in step.
+// awaitRestart waits until a member has restarted, as a new process or by re-executing, and is in sync.
 func (r *roller) returned(ctx context.Context, before probes.Planned, begun time.Time) (now probes.Planned, err error) {
 	err = r.until(ctx, func() error {
 		plan, err := r.ensemble.plan(ctx)
@@ -218,7 +220,7 @@ func (r *roller) returned(ctx context.Context, before probes.Planned, begun time
 		case now.StartedMs == 0 && before.StartedMs == 0:
 			return errors.New("it still runs an earlier release, which does not report whether it has restarted")
 		case now.StartedMs == before.StartedMs,
-			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // it was only cut off
+			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // it was only unreachable
 			return errors.New("it has not stopped")
 		case !now.Ready:
 			return errors.New(now.NotReady)
@@ -230,12 +232,12 @@ func (r *roller) returned(ctx context.Context, before probes.Planned, begun time
 	return now, err
 }
 
-// finalError ends a wait at once.
+// finalError makes until return immediately instead of retrying.
 type finalError struct{ error }
 
 func final(err error) error { return finalError{err} }
 
-// until repeats an attempt until it succeeds, for as long as a member may take. Only the last reason is told.
+// until retries attempt until it succeeds or r.wait has elapsed. It returns only the last error.
 func (r *roller) until(ctx context.Context, attempt func() error) error {
 	for begun := r.now(); ; {
 		err := attempt()

@@ -17,12 +17,12 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-// fakeMembers are an ensemble whose members restart at once. It tells what was done to it.
+// fakeMembers is an ensemble whose members restart immediately. It records the operations performed on it.
 type fakeMembers struct {
 	now    probes.Plan
 	did    []string
-	during func() // called in each restart
-	look   func() // called before each answer
+	during func() // called during each restart
+	look   func() // called before each plan is returned
 }
 
 func newFake(n int) *fakeMembers {
@@ -87,7 +87,7 @@ func TestRollOrder(t *testing.T) {
 	}
 }
 
-// TestRollOfFew: where nobody can be done without, that has to be asked for; a server alone is restarted by who wants that.
+// TestRollSmallEnsembles checks that --force is required if no member can be spared, but not for a standalone server.
 func TestRollOfFew(t *testing.T) {
 	f := newFake(2)
 	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "--force") || len(f.did) > 0 {
@@ -102,7 +102,7 @@ func TestRollOfFew(t *testing.T) {
 	}
 }
 
-// TestRollInterrupted: the present member comes back, and no other restarts.
+// TestRollInterrupted checks that after an interrupt the current member comes back and no other member restarts.
 func TestRollInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	f := newFake(3)
@@ -114,7 +114,7 @@ func TestRollInterrupted(t *testing.T) {
 	}
 }
 
-// TestRollMissing: a member that doesn't run can't be asked to restart; a hook can start it.
+// TestRollMissing checks that a member that is down cannot restart itself, but that a hook can start it.
 func TestRollMissing(t *testing.T) {
 	f := newFake(3)
 	lost := &f.now.Members[0]
@@ -138,11 +138,11 @@ func TestRollMissing(t *testing.T) {
 	}
 }
 
-// TestRollVerifies: no roll succeeds unless every member has restarted and is still there.
+// TestRollVerifies checks that a rolling restart succeeds only if every member has restarted and is still present.
 func TestRollVerifies(t *testing.T) {
 	for name, c := range map[string]struct {
 		hook, says string
-		after      int // restarts before the change
+		after      int // number of restarts before the change
 		change     func(f *fakeMembers)
 	}{
 		"a hook that does nothing": {hook: "true", says: "it has not stopped", change: func(*fakeMembers) {}},

@@ -18,7 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// pack writes the bundle for a ticket, and tells on standard error how far it is.
+// writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) pack(ctx context.Context) error {
 	if c.bundle == "-" && isTerminal(c.cmd.OutOrStdout()) {
 		return operate.UsageError{Err: errors.New("a bundle isn't text for a terminal: name a file, or send it on: --bundle - | …")}
@@ -45,7 +45,8 @@ func (c *command) pack(ctx context.Context) error {
 	return nil
 }
 
-// save writes the file when all of it is there, so that half a bundle never looks like one. What isn't a plain file is written directly.
+// save writes the bundle to a temporary file and renames it when it is complete, so that a partial bundle never has the final name. A
+// destination that is not a regular file is written directly.
 func (c *command) save(body io.Reader) (int64, error) {
 	if info, err := os.Stat(c.bundle); err == nil && !info.Mode().IsRegular() {
 		f, err := os.OpenFile(c.bundle, os.O_WRONLY, 0)
@@ -54,7 +55,7 @@ func (c *command) save(body io.Reader) (int64, error) {
 		}
 		return 0, errors.Join(c.copyBundle(f, body), f.Close())
 	}
-	f, err := os.CreateTemp(filepath.Dir(c.bundle), ".troupe-status-*") // 0600: the log is nothing for other users of the machine
+	f, err := os.CreateTemp(filepath.Dir(c.bundle), ".troupe-status-*") // mode 0600 keeps the logs private from other users
 	if err != nil {
 		return 0, err
 	}
@@ -69,7 +70,7 @@ func (c *command) save(body io.Reader) (int64, error) {
 	return info.Size(), os.Rename(f.Name(), c.bundle)
 }
 
-// copyBundle copies a bundle and reads along: what members have come, and whether it is whole.
+// copyBundle copies a bundle while parsing it, to report which members have responded and to check that it is complete.
 func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 	body = io.TeeReader(body, to)
 	zip, err := gzip.NewReader(body)
@@ -100,7 +101,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 		}
 		last = member
 	}
-	if _, err := io.Copy(io.Discard, zip); err != nil { // the checksum
+	if _, err := io.Copy(io.Discard, zip); err != nil { // verifies the gzip checksum
 		return err
 	}
 	if _, err := io.Copy(io.Discard, body); err != nil {

@@ -1,2 +1,2 @@
-// Package status is the command troupe status: one verdict on an ensemble, from any of its members.
+// Package status implements `troupe status`, which reports the health of a whole ensemble through any of its members.
 package status

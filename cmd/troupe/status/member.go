@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// find returns the member with an id or a host.
+// find returns the member with the given id or host.
 func find(r *status.Report, name string) (*status.Member, error) {
 	var all []string
 	for i := range r.Members {
@@ -35,7 +35,7 @@ func find(r *status.Report, name string) (*status.Member, error) {
 	return nil, operate.UsageError{Err: fmt.Errorf("status: there is no member %q, only %s", name, strings.Join(all, ", "))}
 }
 
-// one shows the member that was named.
+// showMember prints the details of the member given on the command line.
 func (c *command) one(r *status.Report) error {
 	if len(r.Members) == 0 { // the server has no ensemble yet
 		return c.Print(c.cmd, r, func(w io.Writer) { c.write(w, r) })
@@ -62,11 +62,11 @@ func (c *command) one(r *status.Report) error {
 		for _, row := range details(r, m) {
 			fmt.Fprintf(t, "%s\t%s\n", row[0], printable(row[1]))
 		}
-		_ = t.Flush() // the output's own errors are found at the end
+		_ = t.Flush() // write errors are detected when the command ends
 	})
 }
 
-// silent says how to find out what keeps a member from answering.
+// writeUnreachableHelp prints commands for diagnosing a member that does not respond.
 func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
 	host := "its machine"
 	if len(m.Addresses) > 0 { // host:port:port
@@ -77,11 +77,11 @@ func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
 	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines say why it has ended")
 	fmt.Fprintln(w, "    systemctl restart troupe       # or: troupe serve zoo.cfg")
 	without := ""
-	if r.Writable { // members are changed by a write
+	if r.Writable { // a reconfiguration requires a quorum
 		without = fmt.Sprintf("troupe leave %d", m.ID)
 	}
 	for _, f := range r.Findings {
-		if strings.HasPrefix(f.Next, "troupe recover") { // the report knows when that is appropriate
+		if strings.HasPrefix(f.Next, "troupe recover") { // the server decides when recovery is appropriate
 			without = f.Next
 		}
 	}
@@ -90,7 +90,7 @@ func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
 	}
 }
 
-// details are all that is known of a member, in rows of a name and a text.
+// details returns everything known about a member as rows of label and value.
 func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	add := func(name, format string, args ...any) {
 		rows = append(rows, [2]string{name, fmt.Sprintf(format, args...)})

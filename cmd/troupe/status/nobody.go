@@ -15,11 +15,11 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// wordPatience is how long a server may take for a four-letter word.
+// fourLetterTimeout is how long a server may take to reply to a four-letter word.
 const wordPatience = 2 * time.Second
 
-// nobody tells what can be known without the HTTP port of any member: which ports were tried, which servers answer their clients, and what
-// to do.
+// reportUnreachable handles the case that no member's admin port responds. It prints the addresses that were tried, which servers
+// respond on their client ports, and what to do next.
 func (c *command) nobody(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return operate.Interrupted
@@ -39,7 +39,7 @@ func (c *command) nobody(ctx context.Context, err error) error {
 		fmt.Fprintf(out, "  %s\n", messages.Printable(strings.TrimRight(line, "\n")))
 	}
 	there := false
-	if c.Admin == "" || c.cmd.Flags().Changed("server") { // else that at the default port for clients may be another's
+	if c.Admin == "" || c.cmd.Flags().Changed("server") { // otherwise the default client port may belong to an unrelated server
 		for _, line := range c.words(ctx) {
 			there = there || line.there
 			fmt.Fprintf(out, "  %s\n", messages.Printable(line.text))
@@ -55,14 +55,14 @@ func (c *command) nobody(ctx context.Context, err error) error {
 	return exitDown
 }
 
-// answered is what a server says at its port for clients.
+// probeResult is the result of probing a server's client port.
 type answered struct {
 	there bool
 	text  string
-	mode  string // as srvr reports it; empty if the server does not serve
+	mode  string // as reported by srvr; empty if the server is not serving
 }
 
-// words asks the servers with a four-letter word that each of them answers.
+// probeClientPorts sends srvr, a four-letter word that every server accepts, to each server.
 func (c *command) words(ctx context.Context) []answered {
 	servers, _, err := client.ParseServers(c.Servers)
 	if err != nil {

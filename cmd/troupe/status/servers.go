@@ -15,11 +15,11 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// viewTimeout bounds the query of each named server. A server gives the other members two seconds.
+// viewTimeout bounds the query to each server in --server. The server itself waits up to two seconds for the other members.
 const viewTimeout = 3 * time.Second
 
-// ask gets a report from any member, and compares it with what each server of --server says: the sides of a split ensemble may both look
-// healthy. If the first server has no quorum, one on the other side of a partition may have the better report.
+// fetch gets a report from any member and compares it with the view of each server in --server, because both sides of a split ensemble
+// may look healthy. If the first server has no quorum, a server on the other side of a partition may have a better report.
 func (c *command) ask(ctx context.Context) (*status.Report, error) {
 	var views []status.View
 	var both sync.WaitGroup
@@ -38,7 +38,7 @@ func (c *command) ask(ctx context.Context) (*status.Report, error) {
 	return r, nil
 }
 
-// views queries the servers of --server, if it names several.
+// views queries each server in --server if the flag lists more than one.
 func (c *command) views(ctx context.Context) []status.View {
 	servers, _, err := client.ParseServers(c.port.Servers)
 	if err != nil || len(servers) < 2 {
@@ -57,7 +57,7 @@ func (c *command) views(ctx context.Context) []status.View {
 	all.Wait()
 	var distinct []status.View
 	var seen []string
-	for i, v := range views { // one server under two names is not two leaders
+	for i, v := range views { // one server listed under two names must not count as two leaders
 		if !slices.ContainsFunc(addresses[i], func(a string) bool { return slices.Contains(seen, a) }) {
 			distinct = append(distinct, v)
 		}
@@ -69,14 +69,14 @@ func (c *command) views(ctx context.Context) []status.View {
 // resolve returns the IP addresses of a server, each with its port.
 func resolve(ctx context.Context, server string) (addresses []string) {
 	host, port, _ := net.SplitHostPort(server)
-	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // a server that cannot be resolved does not answer either
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // a server that cannot be resolved does not respond either
 	for _, ip := range ips {
 		addresses = append(addresses, net.JoinHostPort(ip, port))
 	}
 	return addresses
 }
 
-// reportOf returns the report of one named server, or nil. With --admin, its HTTP port is assumed to have the same number.
+// reportOf returns the report of one server, or nil. With --admin, the server is assumed to use the same admin port number.
 func (c *command) reportOf(ctx context.Context, server string) *status.Report {
 	one := c.port
 	one.Servers = server
@@ -91,7 +91,7 @@ func (c *command) reportOf(ctx context.Context, server string) *status.Report {
 		one.Admin = scheme + "://" + net.JoinHostPort(host, port)
 	}
 	r, err := report(ctx, one)
-	// Another ensemble on the same host may own that HTTP port.
+	// Another ensemble on the same host may own that admin port.
 	if err != nil || !slices.ContainsFunc(r.Members, func(m status.Member) bool {
 		return m.Facts != nil && (strings.HasSuffix(m.Facts.ClientAddress, ":"+clientPort) ||
 			strings.HasSuffix(m.Facts.SecureClientAddress, ":"+clientPort))

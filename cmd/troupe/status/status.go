@@ -16,28 +16,28 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// The exit codes. Whoever doesn't answer may well serve, but nobody can say so.
+// The exit codes. exitDown is also used if no member responds: the ensemble may be serving, but that cannot be confirmed.
 const (
 	exitDegraded = operate.ExitCode(1)
 	exitDown     = operate.ExitCode(2)
 )
 
-// answerPatience is how long a server may take for the answer: it gives the others two seconds.
+// reportTimeout is how long a server may take to return its report. The server itself waits up to two seconds for the other members.
 const answerPatience = 10 * time.Second
 
-// command is one call of troupe status.
+// command holds the state of one invocation of `troupe status`.
 type command struct {
 	*operate.Flags
 	cmd    *cobra.Command
 	port   adminport.Options
-	member string // that is shown alone; "": all
+	member string // the member to show; "" for all
 	watch  bool
 	every  time.Duration
 	bundle string
-	target string // the flags that said which ensemble is meant
+	target string // the flags that select the ensemble
 }
 
-// New makes the command.
+// New returns the status command.
 func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
@@ -100,7 +100,7 @@ func (c *command) run() error {
 	return exit(r)
 }
 
-// exit is the outcome for scripts.
+// exit returns the exit code for a report as an error, or nil if the ensemble is healthy.
 func exit(r *status.Report) error {
 	switch r.Verdict {
 	case status.OK:
@@ -122,7 +122,7 @@ func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
 	return r, port.Get(ctx, "/status", nil, r)
 }
 
-// next is a command that is to be typed next, with the flags that say which ensemble is meant.
+// next appends the flags that select the ensemble to a suggested troupe command.
 func (c *command) next(command string) string {
 	if !strings.HasPrefix(command, "troupe ") || strings.HasPrefix(command, "troupe help ") {
 		return command

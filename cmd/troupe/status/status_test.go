@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// tell runs troupe status and returns its exit code with what it prints.
+// runStatus runs troupe status and returns its exit code and output.
 func tell(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
 	cmd := New()
@@ -68,7 +68,7 @@ func TestServerThatRunsAlone(t *testing.T) {
 	}
 }
 
-// TestWatchInAPipe stops a member while a pipe is read: each change is a line.
+// TestWatchInAPipe stops a member while the output goes to a pipe, and expects one line per change.
 func TestWatchInAPipe(t *testing.T) {
 	e := embed(t, 3)
 	gone := e.Leader()%3 + 1
@@ -108,7 +108,7 @@ func TestWatchInAPipe(t *testing.T) {
 	}
 }
 
-// TestNobodyAnswers asks where nothing listens.
+// TestNoMemberResponds queries an address where nothing is listening.
 func TestNobodyAnswers(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// write tells a person how an ensemble is: the verdict, what to do, then the figures.
+// write prints a report in human-readable form: the health status, suggested commands, and then the metrics.
 func (c *command) write(w io.Writer, r *status.Report) {
 	fmt.Fprintf(w, "%s: %s\n", r.Verdict, printable(headline(r)))
 	c.findings(w, r.Findings)
@@ -27,7 +27,7 @@ func (c *command) write(w io.Writer, r *status.Report) {
 	}
 }
 
-// headline is the summary, unless the findings below say the same.
+// headline returns the first finding with the report's severity, or the summary if there is none.
 func headline(r *status.Report) string {
 	for _, f := range r.Findings {
 		if f.Severity == r.Verdict {
@@ -37,7 +37,8 @@ func headline(r *status.Report) string {
 	return r.Summary
 }
 
-// findings lists each with the command to type next. The first one is the headline already, unless it is a note.
+// findings prints each finding with its suggested command. Unless the first finding is a note, it has already been printed as the
+// headline.
 func (c *command) findings(w io.Writer, list []status.Finding) {
 	said := ""
 	if len(list) > 0 && list[0].Severity != status.Note {
@@ -54,9 +55,9 @@ func (c *command) findings(w io.Writer, list []status.Finding) {
 	}
 }
 
-// table has a line for each member.
+// table prints one line per member.
 func table(w io.Writer, r *status.Report) {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // less than 80 columns for names of usual lengths
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // fits in 80 columns with typical host names
 	fmt.Fprintln(t, "member\tstate\tclients at\tbehind\tclients\tdisk free\tup")
 	for _, m := range r.Members {
 		clients, free, up := "-", "-", "-"
@@ -69,10 +70,10 @@ func table(w io.Writer, r *status.Report) {
 		at := printable(orDash(m.ClientAddress))
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", idOf(m), m.State, at, behind(r, m), clients, free, up)
 	}
-	_ = t.Flush() // the output's own errors are found at the end
+	_ = t.Flush() // write errors are detected when the command ends
 }
 
-// idOf is - for a server that runs alone, which needs none.
+// idOf formats a member's id. It returns "-" for a standalone server, which has none.
 func idOf(m status.Member) string {
 	if m.ID == 0 {
 		return "-"
@@ -99,7 +100,7 @@ func orDash(text string) string {
 	return text
 }
 
-// figures are those of the whole ensemble, each only if it is known.
+// metricLines returns the ensemble-wide metrics, omitting any that are unknown.
 func figures(r *status.Report) []string {
 	load := []string{rate("writes", r.WritesPerSec, r.WriteP99Ms), rate("reads", r.ReadsPerSec, r.ReadP99Ms)}
 	if r.FsyncP99Ms != nil {
@@ -139,7 +140,7 @@ func millis(ms float64) string {
 	return fmt.Sprintf("%.0f ms", ms)
 }
 
-// disk says when the first one is full.
+// disk describes when the first member's disk will be full.
 func disk(r *status.Report) string {
 	if r.DiskFullHours != nil {
 		return "full in " + status.Span(time.Duration(min(*r.DiskFullHours, 24*365*100)*float64(time.Hour))) + " at this rate"

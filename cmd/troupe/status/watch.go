@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// follow looks again and again until Ctrl-C. Members may come and go meanwhile: each look begins with whoever answers.
+// follow polls the status until Ctrl-C. Members may come and go, so each poll uses whichever member responds.
 func (c *command) follow(ctx context.Context) error {
 	out := c.cmd.OutOrStdout()
 	terminal := isTerminal(out) && !c.JSON
@@ -48,7 +48,7 @@ func (c *command) follow(ctx context.Context) error {
 	}
 }
 
-// line writes a report on one line. When nobody answers there is none.
+// line writes a report as one line of JSON. If no member responded, it writes a placeholder report with the status down.
 func line(out io.Writer, r *status.Report, failed error) error {
 	if failed != nil {
 		r = &status.Report{Verdict: status.Down, Summary: "no member's HTTP port answers: " + failed.Error(), Time: time.Now().UTC(),
@@ -57,7 +57,7 @@ func line(out io.Writer, r *status.Report, failed error) error {
 	return json.NewEncoder(out).Encode(r)
 }
 
-// redraw writes over what is on the screen, so that it doesn't flicker.
+// redraw overwrites the screen without clearing it first, to avoid flicker.
 func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 	const home, restOfLine, restOfScreen = "\x1b[H", "\x1b[K", "\x1b[J"
 	var text bytes.Buffer
@@ -71,7 +71,8 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 	return err
 }
 
-// changes is what a reader of a pipe wants to hear of: the verdict, who leads and the findings, without times that only grow.
+// changes returns the line that --watch prints to a pipe: the health status, the leader and the findings. It omits durations, which
+// would change on every poll.
 func changes(r *status.Report, failed error) string {
 	if failed != nil {
 		return "unknown: no member's HTTP port answers\n"

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-// member is a data directory that a test writes to, at the times that it chooses, in seconds after epochZero.
+// member is a data directory that a test writes to. Times are given in seconds after epochZero.
 type member struct {
 	t     *testing.T
 	fs    disk.FS
@@ -42,7 +42,7 @@ func (m *member) identify(id messages.EnsembleID) {
 	disktest.Must(m.t, m.store.SetIdentity(persistence.Identity{Roster: messages.Roster{Ensemble: id}}))
 }
 
-// create logs a node in a segment of its own.
+// create logs the creation of a node in its own segment.
 func (m *member) create(epoch, counter uint32, at int, path string, data []byte) {
 	h := messages.TxnHeader{Zxid: messages.MakeZxid(epoch, counter), Time: second(at).UnixMilli(), Op: messages.OpCreate}
 	body := &messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(at)}
@@ -53,7 +53,7 @@ func (m *member) create(epoch, counter uint32, at int, path string, data []byte)
 	disktest.Must(m.t, m.state.Log.Roll())
 }
 
-// archive saves a backup, and copies the finished log.
+// archive saves a backup and copies the finished log segments.
 func (m *member) archive(at int) {
 	info, directory := backup.Of(m.state.Tree.Summary(), second(at), "", ""), m.store.Dir().DatabaseID
 	info.Ensemble = m.store.EnsembleID()
@@ -72,7 +72,7 @@ func (m *member) source() history.Source {
 	return history.Source{FS: p.FS, Store: p.Store, Upto: p.Upto, Archive: p.Backups, Tree: p.Tree}
 }
 
-// expect checks which of the nodes /a to /z existed at a time, or how the error reads if want starts with "!".
+// expect checks which of the nodes /a to /z existed at a time. If want starts with "!", the rest is the expected error text.
 func (m *member) expect(at int, want string) {
 	m.t.Helper()
 	s, err := TreeAt(m.t.Context(), m.place(), When{Time: second(at)}, nil)
@@ -104,7 +104,7 @@ func TestEnsemblesShareADirectory(t *testing.T) {
 			other.archive(int(10*i + 11))
 		}
 		ours.archive(31)
-		ours.identify(0xa) // an upgrade: the files without an id stay ours
+		ours.identify(0xa) // simulates an upgrade: earlier files without an id still belong to this ensemble
 		disktest.Must(t, fsys.Remove(ours.store.Dir().LogDir+"/log.0000000100000002"))
 		ours.expect(25, "ab")
 		if changes, err := history.Read(t.Context(), ours.source(), history.Query{Path: "/y", Limit: 9}); err != nil || len(changes.Changes) > 0 {
@@ -162,7 +162,7 @@ func TestUncommittedTailIsNotReplayed(t *testing.T) {
 	deposed.expect(35, "ab")
 }
 
-// Neither a state nor a value nor a subtree is built across a missing segment.
+// No state, value or subtree is reconstructed across a missing segment.
 func TestGapIsNotCrossed(t *testing.T) {
 	m := newMember(t, disktest.New(t, backups), 1, 0xa)
 	for i, path := range []string{"/a", "/a/child", "/b", "/c"} {

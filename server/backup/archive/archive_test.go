@@ -21,18 +21,18 @@ func logDir(backups string, databaseID uint64) string {
 	return fmt.Sprintf("%s/log/%016x", backups, databaseID)
 }
 
-// moment is what the real tree was after a transaction.
+// moment records the real tree's digest after a transaction.
 type moment struct {
 	zxid   messages.Zxid
-	made   int64 // of the transaction, in milliseconds since 1970
+	made   int64 // transaction time in Unix milliseconds
 	digest uint64
 }
 
-// past is a server with a history, and what its tree was at each moment of it.
+// past holds servers with a shared history and records their tree after each transaction.
 type past struct {
 	t       *testing.T
 	fs      disk.FS
-	stores  []*persistence.Store // of servers that have the same history
+	stores  []*persistence.Store // one per server
 	states  []*persistence.Recovered
 	moments []moment
 	random  *rand.Rand
@@ -60,7 +60,7 @@ func (p *past) note(made int64) {
 	p.moments = append(p.moments, moment{p.tree().LastZxid(), made, p.tree().Digest()})
 }
 
-// write makes one transaction in an epoch. Now and then the leader's clock goes back.
+// write applies one transaction in an epoch. The leader's clock occasionally goes backward.
 func (p *past) write(epoch uint32) {
 	p.now += p.random.Int64N(100) - 20
 	last := p.tree().LastZxid()
@@ -90,7 +90,7 @@ func (p *past) place(server int) Place {
 	return Place{FS: p.fs, Backups: backups, Store: p.stores[server], Upto: p.tree().LastZxid()}
 }
 
-// check asks for each moment from a zxid on, by zxid and by time.
+// check requests every state in a range of zxids, both by zxid and by time.
 func (p *past) check(place Place, from, upto messages.Zxid) {
 	p.t.Helper()
 	for i, m := range p.moments {
@@ -101,7 +101,7 @@ func (p *past) check(place Place, from, upto messages.Zxid) {
 		if err != nil || s.Tree.Digest() != m.digest || s.Tree.LastZxid() != m.zxid {
 			p.t.Fatalf("the state at %v: %v", m.zxid, err)
 		}
-		// The state of a time is that before the first transaction that was made later.
+		// The state at a time is the state just before the first transaction with a later timestamp.
 		later := i
 		for later = range p.moments {
 			if p.moments[later].made > m.made {
@@ -122,8 +122,8 @@ func (p *past) check(place Place, from, upto messages.Zxid) {
 	}
 }
 
-// TestTreeAtEachTransaction compares each state of a history with the real one: from backups and the server's data, and from backups and
-// copied log files alone.
+// TestTreeAtEachTransaction compares each reconstructed state with the real one. It reconstructs them from backups and the server's
+// data, and then from backups and archived logs only.
 func TestTreeAtEachTransaction(t *testing.T) {
 	p := newPast(t, 1)
 	var copier Copier
@@ -149,7 +149,8 @@ func TestTreeAtEachTransaction(t *testing.T) {
 	}
 }
 
-// TestLeadersShareAFolder lets two servers lead in turn: each copies what the other hasn't, and every moment can be had.
+// TestLeadersShareADirectory lets two servers lead in turn. Each archives only what the other has not, and every state remains
+// available.
 func TestLeadersShareAFolder(t *testing.T) {
 	p := newPast(t, 2)
 	copiers := [2]Copier{}
@@ -172,7 +173,7 @@ func TestLeadersShareAFolder(t *testing.T) {
 	p.check(Place{FS: p.fs, Backups: backups}, messages.MakeZxid(1, 1), last)
 }
 
-// TestMissingLogIsNoticed removes a copied file: no state behind the hole is made up.
+// TestMissingLogIsNoticed removes an archived segment and checks that no state after the gap is returned.
 func TestMissingLogIsNoticed(t *testing.T) {
 	p := newPast(t, 1)
 	p.write(1)
@@ -193,7 +194,7 @@ func TestMissingLogIsNoticed(t *testing.T) {
 			t.Errorf("%+v: a state was found", when)
 		}
 	}
-	p.backup() // behind the hole there are states again
+	p.backup() // a new backup makes states after the gap available again
 	p.check(alone, p.tree().LastZxid(), p.tree().LastZxid())
 	removed, err := RemoveLog(p.fs, backups, p.tree().LastZxid())
 	if left, _ := txnlog.ListSegments(p.fs, logDir(backups, 1)); err != nil || removed != len(segments)-1 || len(left) > 0 {
@@ -201,7 +202,7 @@ func TestMissingLogIsNoticed(t *testing.T) {
 	}
 }
 
-// TestRestoreIsPartOfHistory asks for states before, at and behind a restore, which is in no log.
+// TestRestoreIsPartOfHistory requests states before, at and after a restore, which appears in no log.
 func TestRestoreIsPartOfHistory(t *testing.T) {
 	p := newPast(t, 1)
 	for range 10 {
@@ -234,7 +235,7 @@ func TestRestoreIsPartOfHistory(t *testing.T) {
 		p.write(2)
 	}
 	all()
-	before := p.moments[35].zxid + 100 // there is no such transaction
+	before := p.moments[35].zxid + 100 // no transaction has this zxid
 	if s, err := TreeAt(t.Context(), p.place(0), When{Zxid: before}, nil); err != nil || s.Tree.LastZxid() != p.moments[40].zxid {
 		t.Errorf("between the last transaction and the restore: %v", err)
 	}

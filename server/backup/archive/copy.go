@@ -12,14 +12,14 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Copier copies finished log files to where the backups are. One goroutine uses it.
+// Copier copies finished log segments to the backup directory. It is not safe for concurrent use.
 type Copier struct {
 	cache lineage.Cache
 }
 
-// Copy copies the finished log files of p.Store that reach beyond a zxid, that of the oldest backup. It begins where the copies of a server
-// that has led before end. Only files whose transactions are all committed are copied, so that nothing gets there that never became part of
-// history. It returns how many it has copied.
+// Copy copies the finished log segments of p.Store that extend beyond after, the zxid of the oldest backup, and returns how many it
+// copied. It starts where the copies made by earlier leaders end. It copies only segments whose transactions are all committed, so the
+// archive never contains a transaction that did not become part of the history.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	defer p.Store.Hold()()
 	h, err := p.open(&c.cache)
@@ -59,7 +59,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	return copied, nil
 }
 
-// copyFile makes a durable copy and reads it back.
+// copyFile makes a durable copy and verifies it by reading it back.
 func copyFile(fsys disk.FS, from, to string) error {
 	in, err := fsys.Open(from)
 	if err != nil {
@@ -88,7 +88,7 @@ func copyFile(fsys disk.FS, from, to string) error {
 	return nil
 }
 
-// transfer copies and sums up.
+// transfer copies the data and returns its CRC-32C checksum.
 func transfer(to io.Writer, from io.Reader) (uint32, error) {
 	sum := crc32.New(disk.Castagnoli)
 	_, err := io.CopyBuffer(struct{ io.Writer }{io.MultiWriter(to, sum)}, struct{ io.Reader }{from}, make([]byte, 256<<10))
@@ -113,8 +113,8 @@ func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, e
 	return Place{FS: fsys, Backups: backups}.RemoveLog(upto)
 }
 
-// RemoveLog removes the copies of log files that reach no further than a zxid, that of the oldest backup that is left. Files of other
-// ensembles and of abandoned branches stay.
+// RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
+// other ensembles and of abandoned branches.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
 	h, err := p.open(nil)
 	if err != nil {

@@ -1,10 +1,11 @@
-// Package archive has the state of an ensemble at any moment that backups and logs reach: the newest backup or snapshot before it, and the
-// transactions behind that one.
+// Package archive reconstructs an ensemble's state at any point in time that its backups and logs cover. It loads the newest backup or
+// snapshot before that point and replays the transactions that follow.
 //
-// A folder of backups holds files of package persistence/backup, whatever their names are as long as they end in Suffix, and beside them
-// the finished log files of all servers that have led: log/<database id>/log.<zxid>. The files of each server begin and end elsewhere, so a
-// reader goes from one server's log to the next by zxid. Several ensembles may share the directory, and it may hold branches that a
-// recovery abandoned. Package server/internal/lineage selects the files that lead to the present state; no others are used or removed.
+// A backup directory holds files in the format of package persistence/backup, with any name that ends in Suffix. It also holds the
+// finished log segments of every server that has been the leader, as log/<database id>/log.<zxid>. Segment boundaries differ between
+// servers, so a reader switches from one server's log to the next by zxid. Several ensembles may share the directory, and it may hold
+// branches that a recovery abandoned. Package server/internal/lineage selects the files that lead to the current state; no others are
+// used or removed.
 //
-// What must always hold: a state is given only if no transaction before it is missing. Otherwise the error says what is.
+// Invariant: a state is returned only if no transaction before it is missing. Otherwise the error identifies the missing transactions.
 package archive

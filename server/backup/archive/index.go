@@ -5,13 +5,13 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Index knows what is in the backups of a folder, and opens only those that are new. One goroutine uses it.
+// Index caches the metadata of the backups in a directory, so that only new files are opened. It is not safe for concurrent use.
 type Index struct {
 	cache lineage.Cache
 }
 
-// List finds the backups of all ensembles in a folder, sorted by zxid. unreadable tells of others that have their suffix. A folder that is
-// missing has none.
+// List returns the backups of all ensembles in a directory, sorted by zxid. unreadable has an error for each file that has the backup
+// suffix but cannot be read. A missing directory is treated as empty.
 func (x *Index) List(fsys disk.FS, dir string) (files []File, unreadable []error, err error) {
 	backups, unreadable, err := x.cache.Backups(fsys, dir)
 	for _, b := range backups {
@@ -20,7 +20,7 @@ func (x *Index) List(fsys disk.FS, dir string) (files []File, unreadable []error
 	return files, unreadable, err
 }
 
-// List is that of a new Index.
+// List calls Index.List on a new Index.
 func List(fsys disk.FS, dir string) (files []File, unreadable []error, err error) {
 	return new(Index).List(fsys, dir)
 }

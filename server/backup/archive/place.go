@@ -9,31 +9,31 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Suffix ends the names of backups.
+// Suffix is the file name suffix of backups.
 const Suffix = lineage.Suffix
 
-// Place says where the states of an ensemble are looked for: in a folder of backups, in a server's own data, or in both.
+// Place specifies where to look for an ensemble's past states: in a backup directory, in a server's own data, or in both.
 type Place struct {
 	FS      disk.FS
-	Backups string             // "": there are none
-	Store   *persistence.Store // nil: there is none, and Backups must not be shared by several ensembles
-	Upto    messages.Zxid      // the last transaction that the server of Store has applied; what its log has beyond doesn't count
-	// Tree is the server's present state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
+	Backups string             // backup directory; "" if there is none
+	Store   *persistence.Store // if nil, Backups must not be shared by several ensembles
+	Upto    messages.Zxid      // the last transaction that Store's server has applied; later log entries are ignored
+	// Tree is the server's current state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
 	Tree *tree.Shared
 }
 
-// File is a backup in a folder.
+// File is a backup file in a directory.
 type File struct {
 	Path string
 	Info backup.Info
 }
 
-// open selects the files that lead to the present state. cache may be nil.
+// open selects the files that lead to the current state. cache may be nil.
 func (p Place) open(cache *lineage.Cache) (*lineage.History, error) {
 	return lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache})
 }
 
-// load builds the tree of a base.
+// load builds the tree from a snapshot or backup.
 func (p Place) load(b *lineage.Base, progress func(persistence.Progress)) (*tree.Tree, error) {
 	if !b.Backup {
 		return persistence.LoadSnapshot(p.FS, b.Path, p.Store.Dir().DatabaseID, progress)

@@ -13,20 +13,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// When is a moment: a time, or else the transaction Zxid, which is the last one that counts.
+// When identifies a point in history: Time if it is set, and otherwise Zxid, the last transaction to include.
 type When struct {
 	Zxid messages.Zxid
 	Time time.Time
 }
 
-// State is the tree as it was.
+// State is the tree at a point in history.
 type State struct {
-	Tree *tree.Tree // Tree.LastZxid is the last transaction in it
-	// Newest tells that no later transaction is known. Those of the last minutes may not have been copied yet, if there is no Place.Store.
+	Tree *tree.Tree // Tree.LastZxid is the last transaction included
+	// Newest reports that no later transaction is known. Without Place.Store, transactions from the last few minutes may not have been
+	// archived yet.
 	Newest bool
 }
 
-// TreeAt builds the tree of a moment. progress may be nil.
+// TreeAt reconstructs the tree at a point in history. progress may be nil.
 func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
 	if progress == nil {
 		progress = func(persistence.Progress) {}
@@ -47,7 +48,7 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	}
 }
 
-// A log that is behind the tree is read this often, at this interval, before its end counts as missing.
+// If the log lags behind the tree, it is read up to logAttempts times before its tail counts as missing.
 const (
 	logAttempts      = 5
 	logRetryInterval = 100 * time.Millisecond
@@ -74,7 +75,7 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	return s, nil
 }
 
-// build makes the tree after a transaction from the newest state that is whole and not beyond it.
+// build reconstructs the tree after a transaction, starting from the newest intact snapshot or backup that is not later than it.
 func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(persistence.Progress)) (*State, error) {
 	if err := w.line.Abandoned(zxid); err != nil {
 		return nil, fmt.Errorf("%w; a backup of that branch can be restored by name", err)
@@ -88,7 +89,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 		t, bad := w.place.load(b, progress)
 		if errors.Is(bad, disk.ErrDamaged) {
 			err = bad
-			continue // the one before it and the log give the same
+			continue // an older base plus the log yields the same state
 		}
 		if bad != nil {
 			return nil, bad
@@ -99,10 +100,10 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 	return nil, err
 }
 
-// progressEvery is the number of transactions between two reports of progress.
+// progressEvery is the number of transactions between progress reports.
 const progressEvery = 16384
 
-// apply goes on to a transaction.
+// apply replays the log onto t up to the given zxid.
 func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, progress func(persistence.Progress)) (*State, error) {
 	var result tree.Result
 	for n := int64(1); ; n++ {
@@ -116,7 +117,7 @@ func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, pr
 		case err != nil:
 			return nil, err
 		case s.zxid() > zxid:
-			return &State{Tree: t}, nil // there is none of that very zxid
+			return &State{Tree: t}, nil // no transaction has exactly that zxid
 		case s.restore == nil:
 			err = t.Apply(&s.header, s.body, &result)
 		case w.line.BaseAt(s.zxid()) == nil:

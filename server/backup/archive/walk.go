@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// walker goes through the transactions and restores of one line of ancestry.
+// walker iterates over the transactions and restores of one line of ancestry.
 type walker struct {
 	place Place
 	line  *lineage.History
@@ -22,10 +22,10 @@ type walker struct {
 type step struct {
 	header  messages.TxnHeader
 	body    messages.TxnBody
-	restore *backup.Timeline // nil: it is a transaction
+	restore *backup.Timeline // nil for a transaction
 }
 
-// made is when it was made, in milliseconds since 1970; 0: not known.
+// timeMs returns when the step happened, in Unix milliseconds, or 0 if that is unknown.
 func (s *step) made() int64 {
 	if s.restore != nil {
 		return s.restore.TimeMs
@@ -40,10 +40,10 @@ func (s *step) zxid() messages.Zxid {
 	return s.header.Zxid
 }
 
-// gapError tells that transactions behind a zxid are missing, although there are later ones.
+// gapError reports that transactions after a zxid are missing although later ones exist.
 type gapError struct {
 	after, next messages.Zxid
-	reason      error // why a log that should have them can't be read; may be nil
+	reason      error // why a log that should contain them cannot be read; may be nil
 }
 
 // Error implements error.
@@ -55,11 +55,11 @@ func (e *gapError) Error() string {
 	return text
 }
 
-// Unwrap lets the reason be found.
+// Unwrap returns the underlying reason, if any.
 func (e *gapError) Unwrap() error { return e.reason }
 
-// errLogBehind reports that the logs end before the server's tree. That is normal for a moment, as a quorum of the others can commit a
-// transaction before this server has written it.
+// errLogBehind reports that the logs end before the last transaction in the server's tree. That is normal for a short time, because a
+// quorum of other members can commit a transaction before this server has written it.
 var errLogBehind = errors.New("the log ends before the last applied transaction")
 
 // next returns io.EOF when no later transaction is known, and a *gapError when some are missing.
@@ -91,10 +91,11 @@ func (w *walker) next() (*step, error) {
 	return nil, io.EOF
 }
 
-// clocksDiffer is how far the clocks of two leaders may be apart before a moment is searched for in the wrong part of the history.
+// maxClockSkew is how far the clocks of two leaders may differ before a time is searched for in the wrong part of the history.
 const clocksDiffer = 10 * time.Minute
 
-// find returns the last transaction of a moment: the one before the first that was made later. newest tells that there is no later one.
+// find returns the last transaction at a time, which is the one before the first transaction with a later timestamp. newest reports
+// that there is no later transaction.
 func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
 	for i := range w.line.Bases {
@@ -127,7 +128,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 	}
 }
 
-// beyond is the first state behind a zxid that isn't later than a moment.
+// beyond returns the first snapshot or backup after zxid that is not later than at, or nil.
 func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
 	for i := range w.line.Bases {
 		if b := &w.line.Bases[i]; b.Zxid > zxid && !b.Time.After(at) {
@@ -137,7 +138,7 @@ func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
 	return nil
 }
 
-// shownTime has the zone, as who reads it may be in another one.
+// timeLayout includes the time zone, because the reader may be in a different one.
 const shownTime = time.DateTime + " MST"
 
 func (w *walker) tooOld(what string) error {

@@ -38,7 +38,7 @@ runs in a shell, once for each step and member, several at once, and returns whe
 
 Exit code: 0 taken over, the ensemble accepts writes and ZooKeeper is not running, or with --dry-run: ready; 1 not; 2 used wrongly.`
 
-// command is one call of troupe takeover.
+// command holds the state of one invocation of `troupe takeover`.
 type command struct {
 	*operate.Flags
 	cmd       *cobra.Command
@@ -48,7 +48,7 @@ type command struct {
 	dryRun    bool
 }
 
-// New makes the command.
+// New returns the takeover command.
 func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
@@ -78,7 +78,7 @@ func (c *command) run() error {
 	}
 	ctx, stop := operate.Context(c.cmd)
 	defer stop()
-	context.AfterFunc(ctx, stop) // the second Ctrl-C ends the program
+	context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 	out := c.cmd.OutOrStdout()
 	if c.JSON {
 		out = c.cmd.ErrOrStderr()
@@ -110,7 +110,7 @@ func (c *command) run() error {
 	return c.act(ctx, m, l)
 }
 
-// act does all that changes something.
+// act performs the steps that change state.
 func (c *command) act(ctx context.Context, m *mover, l *Look) error {
 	var at takeover.Zxid
 	err := at.UnmarshalText([]byte(l.Zxid))
@@ -136,13 +136,13 @@ func (c *command) act(ctx context.Context, m *mover, l *Look) error {
 	return errors.Join(c.document(done), err)
 }
 
-// outcome is what --json prints.
+// outcome is the output of --json.
 type outcome struct {
 	*Look
-	WaitedMs int64 `json:"waited_ms"` // how long clients' writes have waited; 0: they haven't
+	WaitedMs int64 `json:"waited_ms"` // how long client writes were blocked; 0 if they were not
 }
 
-// document prints the outcome for programs, if it is wanted.
+// document prints the outcome as JSON if --json is set.
 func (c *command) document(o outcome) error {
 	if !c.JSON {
 		return nil
@@ -150,7 +150,8 @@ func (c *command) document(o outcome) error {
 	return c.Print(c.cmd, o, nil)
 }
 
-// lone tells of a ZooKeeper without others, which has no port for followers, so that none of our servers need run yet.
+// checkStandalone detects and reports a standalone ZooKeeper, which has no quorum port to follow. It works before any Troupe server is
+// running.
 func (c *command) lone(ctx context.Context, out io.Writer) (bool, error) {
 	if c.zookeeper == "" || strings.Contains(c.zookeeper, ",") {
 		return false, nil
@@ -166,16 +167,16 @@ func (c *command) lone(ctx context.Context, out io.Writer) (bool, error) {
 	return true, errors.Join(c.document(outcome{Look: l}), operate.ExitCode(1))
 }
 
-// followers are asked through any member that answers.
+// followers sends requests to the Troupe ensemble through any member that responds.
 type followers struct {
 	flags *operate.Flags
 	cmd   *cobra.Command
 	http  *adminport.Options
-	port  *adminport.Port // that has answered last; nil: none
+	port  *adminport.Port // the member that responded last; nil if none
 }
 
 func (f *followers) ask(ctx context.Context, question func(p *adminport.Port) error) error {
-	if f.http == nil { // who asks for a password asks once
+	if f.http == nil { // prompt for a password only once
 		o, err := f.flags.HTTP(f.cmd)
 		if err != nil {
 			return err

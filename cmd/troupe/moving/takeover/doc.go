@@ -1,2 +1,3 @@
-// Package takeover is the command troupe takeover: it ends a ZooKeeper and lets the servers that follow it take over.
+// Package takeover implements `troupe takeover`, which shuts down a ZooKeeper ensemble and lets the Troupe servers that follow it take
+// over.
 package takeover

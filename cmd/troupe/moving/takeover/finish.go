@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// undo lets ZooKeeper go on, if enough of it lives.
+// undo lets ZooKeeper resume, provided that a majority of its voters is still alive.
 func (m *mover) undo(ctx context.Context, why error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, undoPatience, errors.New("it took too long"))
 	defer cancel()
@@ -38,7 +38,8 @@ func (m *mover) undo(ctx context.Context, why error) error {
 	return fmt.Errorf("%w\nNothing has changed: ZooKeeper goes on, and troupe takeover can be tried again", why)
 }
 
-// thaw tries until all of the members answer. A hook that fails may have frozen nobody either, so its own word doesn't count.
+// thaw retries until all of the members respond. It trusts the probes rather than the hook's exit status, because a hook that fails may
+// also have failed to freeze anything.
 func (m *mover) thaw(ctx context.Context, members []keeper) error {
 	for pause := thawPause; ; pause = min(2*pause, thawPauseMost) {
 		err := m.act(ctx, Thaw, members, func(s Sight) bool { return s.Presence == Answers })
@@ -53,7 +54,7 @@ func (m *mover) thaw(ctx context.Context, members []keeper) error {
 	}
 }
 
-// finish lets ours take over, once they notice that ZooKeeper's leader is gone.
+// finish lets the Troupe servers take over once they have detected that ZooKeeper's leader is gone.
 func (m *mover) finish(ctx context.Context, at takeover.Zxid) (r *takeover.Report, err error) {
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), finishPatience, fmt.Errorf("it took longer than %v", finishPatience))
 	defer cancel()
@@ -78,7 +79,7 @@ func (m *mover) finish(ctx context.Context, at takeover.Zxid) (r *takeover.Repor
 	return r, nil
 }
 
-// staysGone warns if somebody starts ZooKeeper again.
+// checkStaysDown watches ZooKeeper's members briefly and returns an error if one is restarted.
 func (m *mover) staysGone(ctx context.Context) error {
 	gone := map[string]bool{}
 	for begun := time.Now(); time.Since(begun) < restartPatience; {

@@ -13,7 +13,7 @@ import (
 func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
 	for name, c := range map[string]struct {
 		script func(w *world)
-		want   string // in the error; "": none
+		want   string // expected error text; "" for success
 	}{
 		"all is well":          {func(w *world) { w.kill("zk1", "zk2", "zk3") }, ""},
 		"writes fail":          {func(w *world) { w.kill("zk1", "zk2", "zk3"); w.refuses = 1 }, "accepts writes"},

@@ -13,17 +13,17 @@ import (
 	"time"
 )
 
-// Step is what is done to a process of ZooKeeper.
+// Step is an action on a ZooKeeper process.
 type Step string
 
-// The steps.
+// The steps that a hook or the operator performs.
 const (
 	Freeze Step = "freeze"
 	Thaw   Step = "thaw"
 	Kill   Step = "kill"
 )
 
-// signal is what does a step.
+// signal returns the name of the signal that performs the step.
 func (s Step) signal() string {
 	switch s {
 	case Freeze:
@@ -34,17 +34,17 @@ func (s Step) signal() string {
 	return "KILL"
 }
 
-// hands are who freezes, thaws and kills ZooKeeper's processes.
+// A signaler sends SIGSTOP, SIGCONT and SIGKILL to ZooKeeper's processes, through a hook or by prompting the operator.
 type hands interface {
-	// do takes a step with some members. It may return before the step shows.
+	// do applies a step to the members. It may return before the step has taken effect.
 	do(ctx context.Context, step Step, members []keeper) error
-	// prompt tells whether a step shows soon after do, or else whenever a person has typed it.
+	// automatic reports whether a step takes effect soon after do, rather than whenever the operator runs the command.
 	prompt() bool
-	// leave says that nobody has to be thawed any more.
+	// release indicates that no member needs to be thawed any longer.
 	leave()
 }
 
-// person is asked to type the commands, and is done when they show.
+// manualSignaler prints the commands for the operator to run. The caller detects when they have taken effect.
 type person struct{ out io.Writer }
 
 func (p person) do(_ context.Context, step Step, members []keeper) error {
@@ -58,23 +58,23 @@ func (person) prompt() bool { return false }
 
 func (person) leave() {}
 
-// signal is the shell command that signals the process that listens at a member's client port, and no other one on its machine.
+// signal returns a shell command that signals only the process listening on a member's client port.
 func signal(step Step, k keeper) string {
 	port := k.Client[strings.LastIndexByte(k.Client, ':')+1:]
 	return fmt.Sprintf("sudo fuser -k -%s %s/tcp", step.signal(), port)
 }
 
-// hookPatience is how long a hook may take for one member.
+// hookTimeout is how long a hook may run for one member.
 const hookPatience = 10 * time.Second
 
-// hook runs a command for each step and member. While a member is frozen a guard stands by, a process of its own: it thaws the member if
-// this program ends without having done so.
+// hook runs a command for each step and member. While a member is frozen, a separate guard process stands by and thaws the member if
+// this process exits without doing so.
 type hook struct {
-	text     string // for a shell
+	text     string // shell command
 	patience time.Duration
 	out      io.Writer
 	mu       sync.Mutex
-	guards   map[string]func() // by the member's address: they dismiss the guard
+	guards   map[string]func() // functions that dismiss the guards, by member address
 }
 
 func newHook(text string, out io.Writer) *hook {
@@ -105,7 +105,7 @@ func (h *hook) one(ctx context.Context, step Step, k keeper) error {
 	cmd.Env = environment(step, k)
 	out := &lockedWriter{h: h}
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for this program, which undoes
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must reach only this process, which then undoes the steps
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
@@ -121,7 +121,7 @@ func (h *hook) one(ctx context.Context, step Step, k keeper) error {
 	return nil
 }
 
-// environment tells a hook what it is to do.
+// environment returns the environment variables that specify a hook's step and member.
 func environment(step Step, k keeper) []string {
 	all := append(os.Environ(), "STEP="+string(step), "SIGNAL="+step.signal(), "MEMBER_HOST="+k.host(), "MEMBER_CLIENT="+k.Client)
 	if k.ID != 0 {
@@ -130,11 +130,11 @@ func environment(step Step, k keeper) []string {
 	return all
 }
 
-// guard starts a process that thaws a member as soon as the pipe from this program closes before a line has come.
+// guard starts a process that thaws the member if the pipe from this process closes before a line has been written to it.
 func (h *hook) guard(k keeper) error {
 	cmd := exec.Command("/bin/sh", "-c", `read -r done || exec /bin/sh -c "$0"`, h.text)
 	cmd.Env = environment(Thaw, k)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // what ends this program's terminal doesn't end the guard
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the guard survives if this process's terminal is closed
 	in, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -163,7 +163,7 @@ func (h *hook) leave() {
 	}
 }
 
-// dismiss ends the guard of a member that isn't frozen any more.
+// dismiss stops the guard of a member that is no longer frozen.
 func (h *hook) dismiss(k keeper) {
 	h.mu.Lock()
 	guard := h.guards[k.Client]
@@ -174,7 +174,7 @@ func (h *hook) dismiss(k keeper) {
 	}
 }
 
-// lockedWriter lets hooks that run at once write to one output.
+// lockedWriter lets concurrent hooks share one output.
 type lockedWriter struct{ h *hook }
 
 func (w *lockedWriter) Write(p []byte) (int, error) {

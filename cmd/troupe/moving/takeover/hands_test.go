@@ -39,10 +39,10 @@ func TestHook(t *testing.T) {
 	}
 }
 
-// dies names the file that a process of this test writes to, which freezes a member and is killed.
+// childFileEnv is the environment variable that names the output file of a child process, which freezes a member and is then killed.
 const dies = "TAKEOVER_TEST_DIES"
 
-// TestKilledWhileFrozen: nobody is left frozen if this program dies.
+// TestKilledWhileFrozen checks that no member stays frozen if the command dies.
 func TestKilledWhileFrozen(t *testing.T) {
 	if file := os.Getenv(dies); file != "" {
 		h := newHook(`echo "$STEP $MEMBER_CLIENT" >>'`+file+`'`, io.Discard)
@@ -68,7 +68,7 @@ func TestKilledWhileFrozen(t *testing.T) {
 	}
 }
 
-// TestSight looks at a server that answers, one that is frozen, and one that is gone.
+// TestProbe probes a server that responds, one that is frozen, and one that is down.
 func TestSight(t *testing.T) {
 	listen := func() net.Listener {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -18,15 +18,15 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// keeper is a member of the ZooKeeper ensemble that is to end.
+// zkMember is a member of the ZooKeeper ensemble that is being shut down.
 type keeper struct {
-	ID     messages.ServerID // 0: unknown
-	Client string            // host:port for clients
-	Peer   string            // host:port at which it would take observers; "": unknown
+	ID     messages.ServerID // 0 if unknown
+	Client string            // client address, as host:port
+	Peer   string            // quorum address that observers connect to; "" if unknown
 	Votes  bool
 }
 
-// host is where the process runs.
+// host returns the host on which the member runs.
 func (k keeper) host() string {
 	host, _, _ := net.SplitHostPort(k.Client)
 	return host
@@ -40,31 +40,31 @@ func names(list []keeper) string {
 	return strings.Join(all, ", ")
 }
 
-// Presence is how the client port of a process behaves.
+// Presence describes how a process's client port responds to a probe.
 type Presence string
 
-// What a look at a port may show.
+// The possible results of a probe.
 const (
 	Answers     Presence = "answers"
-	Silent      Presence = "silent"      // nothing comes back, as from a process that is frozen
-	Gone        Presence = "gone"        // nobody listens
-	Unreachable Presence = "unreachable" // there is no such machine, or no way to it
+	Silent      Presence = "silent"      // no reply, as from a frozen process
+	Gone        Presence = "gone"        // the connection was refused
+	Unreachable Presence = "unreachable" // the host is unknown or there is no route to it
 )
 
-// Sight is what a member of ZooKeeper shows at its client port.
+// Sight is the result of probing a ZooKeeper member's client port.
 type Sight struct {
 	Client   string   `json:"client"`
 	Presence Presence `json:"presence"`
-	Mode     string   `json:"mode"` // leader, follower, observer or standalone; "": it serves nobody, or doesn't say
+	Mode     string   `json:"mode"` // leader, follower, observer or standalone; "" if it is not serving or does not report a mode
 	Version  string   `json:"version"`
 	Zxid     string   `json:"zxid"`
 }
 
-// How long a process may take to answer one word until it counts as silent: while nobody waits, and while clients do. Who has to be frozen
-// is looked at several times.
+// A process counts as silent if it does not reply to a four-letter word within these timeouts. The short one applies while clients are
+// blocked. A member that must be frozen is probed several times.
 const calmPatience, sightPatience = 3 * time.Second, 250 * time.Millisecond
 
-// sight looks at one member until the context ends.
+// probe sends srvr to one member and waits for the reply until ctx is done.
 func sight(ctx context.Context, address string) Sight {
 	text, err := client.FourLetterWord(ctx, address, "srvr")
 	s := Sight{Client: address, Presence: presence(err)}
@@ -82,21 +82,22 @@ func sight(ctx context.Context, address string) Sight {
 	return s
 }
 
-// presence reads the outcome of a question. A server that hangs up lives: it may have too many connections from here.
+// presence classifies the error from a probe. A server that closes the connection is alive: it may have too many connections from this
+// host.
 func presence(err error) Presence {
 	var network net.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Gone
 	case errors.As(err, &network) && network.Timeout():
-		return Silent // also before it is connected: a frozen process's queue of new connections gets full
+		return Silent // includes connect timeouts, because a frozen process's accept queue fills up
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH), errors.As(err, new(*net.DNSError)):
 		return Unreachable
 	}
 	return Answers
 }
 
-// sights looks at several members at once, for as long as patience.
+// probeAll probes several members concurrently, waiting at most timeout.
 func (m *mover) sights(ctx context.Context, of []keeper, patience time.Duration) []Sight {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -109,11 +110,12 @@ func (m *mover) sights(ctx context.Context, of []keeper, patience time.Duration)
 	return list
 }
 
-// settingsOf are what a member answers to the word conf, which is forbidden unless the configuration allows it.
+// settingsOf returns the numeric settings in a member's reply to the four-letter word conf, which ZooKeeper rejects unless it is
+// whitelisted.
 func settingsOf(ctx context.Context, address string) map[string]int64 {
 	ctx, cancel := context.WithTimeout(ctx, calmPatience)
 	defer cancel()
-	text, _ := client.FourLetterWord(ctx, address, "conf") // nothing is an answer, too
+	text, _ := client.FourLetterWord(ctx, address, "conf") // an error leaves the result empty, which the caller handles
 	all := map[string]int64{}
 	for line := range strings.Lines(text) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
@@ -124,7 +126,8 @@ func settingsOf(ctx context.Context, address string) map[string]int64 {
 	return all
 }
 
-// findKeepers lists the members: those of the flag, else of the configuration that ZooKeeper's leader has told one of ours.
+// findMembers returns the ZooKeeper members listed in flag or, if flag is empty, in the configuration that ZooKeeper's leader sent to a
+// Troupe server.
 func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
 	told := toldKeepers(r)
 	if flag == "" {
@@ -157,8 +160,8 @@ func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
 	return list, nil
 }
 
-// toldKeepers reads ZooKeeper's configuration, of which nothing may be known. Where a member's line has no client port, which is usual if
-// that stands in clientPort, it is taken for that of the others, unless they share a machine: then Client is "".
+// reportedMembers parses ZooKeeper's configuration, which may be unavailable. A server line usually has no client port if clientPort is
+// set. Such a member is assumed to use the same port as the others, unless it shares a host with another member; Client is then "".
 func toldKeepers(r *takeover.Report) (list []keeper) {
 	var told messages.Membership
 	for _, m := range r.Members {
@@ -182,7 +185,8 @@ func toldKeepers(r *takeover.Report) (list []keeper) {
 	return list
 }
 
-// keeperOf is where others reach a member, which may listen at all addresses of its machine.
+// zkMemberOf converts a server line. If the member listens on a wildcard address, the host of its quorum address is used for clients
+// too.
 func keeperOf(m messages.Member) keeper {
 	at := m.Addresses[0]
 	k := keeper{ID: m.ID, Votes: m.Role == messages.Participant, Peer: net.JoinHostPort(at.Host, strconv.Itoa(at.QuorumPort))}

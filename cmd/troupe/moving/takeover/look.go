@@ -12,24 +12,24 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// Stage is how far the move has come.
+// Stage indicates how far the migration has progressed.
 type Stage string
 
-// The stages.
+// The stages of a migration.
 const (
-	NotReady  Stage = "not_ready"  // see the obstacles
-	Ready     Stage = "ready"      // ZooKeeper runs, and ours have everything
-	Ended     Stage = "ended"      // ZooKeeper has ended, and nobody has taken over
-	TakenOver Stage = "taken_over" // our ensemble leads
-	Lone      Stage = "lone"       // ZooKeeper is a single server, which nobody can follow
+	NotReady  Stage = "not_ready"  // see Look.Obstacles
+	Ready     Stage = "ready"      // ZooKeeper is running, and the Troupe servers are in sync
+	Ended     Stage = "ended"      // ZooKeeper has stopped, and Troupe has not taken over
+	TakenOver Stage = "taken_over" // the Troupe ensemble has its own leader
+	Lone      Stage = "lone"       // ZooKeeper is standalone and cannot be followed
 )
 
-// Look is what can be seen of both sides.
+// Look is the result of checking both ZooKeeper and Troupe.
 type Look struct {
 	Stage     Stage            `json:"stage"`
-	Obstacles []string         `json:"obstacles"` // why it can't go on
-	Notes     []string         `json:"notes"`     // what an operator should compare or do
-	Zxid      string           `json:"zxid"`      // where ZooKeeper's history ends, or how far it has come
+	Obstacles []string         `json:"obstacles"` // reasons why the takeover cannot proceed
+	Notes     []string         `json:"notes"`     // things for the operator to check or do
+	Zxid      string           `json:"zxid"`      // ZooKeeper's final or current zxid
 	ZooKeeper []Sight          `json:"zookeeper"`
 	Troupe    *takeover.Report `json:"troupe"`
 }
@@ -43,14 +43,14 @@ func (l *Look) note(format string, args ...any) {
 }
 
 const (
-	// A copy counts as whole when it has been so in several looks, over more than one ping of ZooKeeper's leader.
+	// A server counts as in sync once several checks have found it caught up. The checks span more than one ping from ZooKeeper's leader.
 	wholeLooks, wholePause = 4, 400 * time.Millisecond
-	// wholePatience is how long that may take under load.
+	// syncTimeout is how long those checks may take under load.
 	wholePatience = 10 * time.Second
 )
 
-// whole looks again and again until a quorum of ours has had everything several times. It returns the last report, and how many times each
-// member has had everything.
+// awaitSync polls until a quorum of Troupe servers has been found caught up several times. It returns the last report and how often
+// each member was caught up.
 func (m *mover) whole(ctx context.Context) (r *takeover.Report, times map[messages.ServerID]int, err error) {
 	times = map[messages.ServerID]int{}
 	for begun := time.Now(); ; {
@@ -78,8 +78,8 @@ func (m *mover) whole(ctx context.Context) (r *takeover.Report, times map[messag
 	}
 }
 
-// look finds out how far the move has come, and what is in the way of the next step. zxid is where a person says that ZooKeeper's history
-// ends; 0: nobody says so.
+// check determines the stage of the migration and what blocks the next step. zxid is ZooKeeper's last zxid as specified by the
+// operator, or 0.
 func (m *mover) look(ctx context.Context, flag string, zxid takeover.Zxid) (*Look, error) {
 	l := &Look{Stage: NotReady, Obstacles: []string{}, Notes: []string{}, ZooKeeper: []Sight{}}
 	r, times, err := m.whole(ctx)
@@ -127,14 +127,15 @@ func (m *mover) look(ctx context.Context, flag string, zxid takeover.Zxid) (*Loo
 	return l, nil
 }
 
-// reached tells whether a server of ours is where ZooKeeper's history ends. One that isn't would refuse to take over there.
+// reached reports whether a Troupe server has reached ZooKeeper's last zxid. A server that has not would refuse to take over at that
+// zxid.
 func (l *Look) reached(end takeover.Zxid) bool {
 	return slices.ContainsFunc(l.Troupe.Members, func(one takeover.Member) bool {
 		return one.State != nil && one.State.Following != nil && one.State.Following.Zxid == end
 	})
 }
 
-// lives tells whether ZooKeeper has a leader, or can elect one.
+// isAlive reports whether ZooKeeper has a leader or can elect one.
 func (m *mover) lives(sights []Sight) bool {
 	answer := 0
 	for i, s := range sights {
@@ -148,7 +149,7 @@ func (m *mover) lives(sights []Sight) bool {
 	return answer*2 > m.votes()
 }
 
-// resurrected warns of processes that somebody has started again.
+// noteRestarted adds a note for each ZooKeeper process that is running after the takeover.
 func (m *mover) resurrected(l *Look) {
 	for _, s := range l.ZooKeeper {
 		if !isGone(s) {
@@ -157,7 +158,7 @@ func (m *mover) resurrected(l *Look) {
 	}
 }
 
-// nobodyFollows says why none of ours has a leader of ZooKeeper.
+// explainNotFollowing records why no Troupe server is connected to a ZooKeeper leader.
 func (l *Look) nobodyFollows(lives bool) {
 	any := false
 	for _, one := range l.Troupe.Members {
@@ -179,7 +180,7 @@ func (l *Look) nobodyFollows(lives bool) {
 	}
 }
 
-// theirs checks the members of ZooKeeper, and finds their leader.
+// checkZooKeeper checks ZooKeeper's members and finds their leader.
 func (m *mover) theirs(l *Look, followed *takeover.Following) {
 	leaders := 0
 	for i, s := range l.ZooKeeper {
@@ -212,13 +213,13 @@ func (m *mover) theirs(l *Look, followed *takeover.Following) {
 	}
 }
 
-// sameTerm tells whether a leader can be the one that ours follow.
+// sameTerm reports whether a leader with this zxid can be the one that the Troupe servers follow.
 func sameTerm(leader string, followed *takeover.Following) bool {
 	var z takeover.Zxid
 	return z.UnmarshalText([]byte(leader)) != nil || z == followed.Zxid || messages.Zxid(z).Epoch() == followed.Epoch
 }
 
-// settings compares what has to be the same on both sides, as far as ZooKeeper tells.
+// settings compares the settings that must match on both sides, as far as ZooKeeper reports them.
 func (m *mover) settings(ctx context.Context, l *Look) {
 	theirs := m.conf(ctx, m.leader.Client)
 	var ours *takeover.State
@@ -231,7 +232,7 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 	if ticks, ms := theirs["syncLimit"], theirs["tickTime"]; ticks > 0 && ms > 0 {
 		m.limit = time.Duration(ticks*ms) * time.Millisecond
 	}
-	m.limit = m.limit * 4 / 5 // the rest is for the thaw
+	m.limit = m.limit * 4 / 5 // leave the remaining time for thawing
 	if len(theirs) == 0 {
 		l.note("ZooKeeper doesn't tell its settings: compare tickTime, session timeouts and jute.maxbuffer by hand")
 		return
@@ -246,7 +247,7 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 	}
 }
 
-// ours checks the servers that are to take over.
+// checkTroupe checks the servers that will take over.
 func (l *Look) ours(times map[messages.ServerID]int, followed *takeover.Following) {
 	if !l.Troupe.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= wholeLooks }) {
 		l.obstacle("fewer than a majority of our servers have everything")
@@ -258,7 +259,7 @@ func (l *Look) ours(times map[messages.ServerID]int, followed *takeover.Followin
 	}
 }
 
-// lack says why a member of ours doesn't have everything.
+// whyNotInSync explains why a Troupe server is not in sync with ZooKeeper.
 func lack(m *takeover.Member, followed *takeover.Following) string {
 	if m.State == nil {
 		return "doesn't answer: " + strings.TrimPrefix(m.Problem, fmt.Sprintf("server %d: ", m.ID))

@@ -80,7 +80,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// TestKeepers finds ZooKeeper's members from what its leader has told.
+// TestFindMembers derives ZooKeeper's members from the configuration that its leader sent.
 func TestKeepers(t *testing.T) {
 	told := func(text string) *takeover.Report {
 		f := &takeover.Following{Phase: zookeeper.PhaseFollowing, Members: text}
@@ -90,7 +90,7 @@ func TestKeepers(t *testing.T) {
 		{"", "server.1=zk1:2888:3888:participant;0.0.0.0:2181\nserver.2=zk2:2888:3888:observer;10.0.0.2:2182\nversion=0",
 			"zk1:2181 true, 10.0.0.2:2182 false"},
 		{"", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant", "zk1:2181 true, zk2:2181 true"},
-		{"", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk1:2889:3889:participant", "--zookeeper HOST:PORT"}, // one machine
+		{"", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk1:2889:3889:participant", "--zookeeper HOST:PORT"}, // both on one host
 		{"", "", "--zookeeper HOST:PORT"},
 		{"zk1,zk2:2182", "", "zk1:2181 true, zk2:2182 true"},
 		{"zk1", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant", "name all"},

@@ -14,32 +14,32 @@ import (
 )
 
 const (
-	// lookPause is the time between two looks at something that is about to change.
+	// pollInterval is the time between checks while waiting for a change.
 	lookPause = 50 * time.Millisecond
-	// showPatience is how long what a hook has done may take to show at a port.
+	// effectTimeout is how long a hook's action may take to become visible at a client port.
 	showPatience = 5 * time.Second
-	// undoPatience is how long it is tried to thaw ZooKeeper's followers.
+	// undoTimeout is how long to keep trying to thaw ZooKeeper's followers.
 	undoPatience = time.Minute
-	// thawPause is before a hook that has failed to thaw them is called again, and doubles up to thawPauseMost.
+	// thawBackoff is the delay before retrying a hook that failed to thaw the followers. It doubles up to maxThawBackoff.
 	thawPause, thawPauseMost = 500 * time.Millisecond, 8 * time.Second
-	// finishPatience is how long members of ours may take to notice that ZooKeeper's leader is gone, and to serve. Where its machine has
-	// lost power they notice by its silence.
+	// finishTimeout is how long the Troupe servers may take to detect that ZooKeeper's leader is gone and to start serving. If the
+	// leader's machine lost power, they detect that only through a timeout.
 	finishPatience = time.Minute
-	// restartPatience is how long a supervisor may take to start again what was killed.
+	// restartWindow is how long to watch for a supervisor restarting a killed process.
 	restartPatience, restartPause = 3 * time.Second, 250 * time.Millisecond
-	// quietPings is how many pings of ZooKeeper's leader, behind the freeze, show that nothing is on the way.
+	// quietPings is the number of pings from ZooKeeper's leader, after the freeze, that prove that no transaction is in flight.
 	quietPings = 2
 )
 
-// ensemble is the one that takes over.
+// ensemble is the Troupe ensemble that takes over.
 type ensemble interface {
 	report(ctx context.Context) (*takeover.Report, error)
-	// step lets the members take a step of the package takeover.
+	// step makes the members perform one of the steps defined in package server/takeover.
 	step(ctx context.Context, step string, at takeover.Zxid) (*takeover.Report, error)
 }
 
-// mover ends a ZooKeeper and lets an ensemble of ours take over. Each step is undone if a later one fails, until ZooKeeper has lost its
-// majority for good; from there on a repeated call goes on.
+// migration shuts down ZooKeeper and lets a Troupe ensemble take over. If a step fails, the earlier steps are undone, until ZooKeeper
+// has permanently lost its majority. After that, running the command again resumes the takeover.
 type mover struct {
 	ours    ensemble
 	sight   func(ctx context.Context, address string) Sight
@@ -47,16 +47,16 @@ type mover struct {
 	hands   hands
 	keepers []keeper
 	leader  keeper
-	gone    map[string]bool // members that don't run, by Client
-	limit   time.Duration   // that followers may be frozen until ZooKeeper's leader gives up
+	gone    map[string]bool // members that are not running, by client address
+	limit   time.Duration   // how long the followers may stay frozen before ZooKeeper's leader drops them
 	out     io.Writer
 
 	mu      sync.Mutex
-	waiting time.Time         // since when clients wait; zero: they don't
-	tooLong func(cause error) // ends the steps that may not take longer than limit
+	waiting time.Time         // when clients became blocked; zero if they are not
+	tooLong func(cause error) // cancels the steps that must finish within limit
 }
 
-// say prints a line about what has happened. While clients wait it begins with how long they have.
+// printf prints a progress line. While clients are blocked, the line starts with the elapsed time.
 func (m *mover) say(format string, args ...any) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -66,7 +66,7 @@ func (m *mover) say(format string, args ...any) {
 	fmt.Fprintf(m.out, format+"\n", args...)
 }
 
-// waits begins to count how long clients wait.
+// startBlocked starts measuring how long clients are blocked.
 func (m *mover) waits() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -76,7 +76,7 @@ func (m *mover) waits() {
 	}
 }
 
-// waited is how long clients have waited until now.
+// waited returns how long clients have been blocked so far.
 func (m *mover) waited() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -90,10 +90,10 @@ var errTooLong = errors.New("ZooKeeper's followers have been frozen for as long 
 
 var errInterrupted = errors.New("it was interrupted")
 
-// finalError ends a wait at once.
+// finalError makes until return immediately instead of retrying.
 type finalError struct{ error }
 
-// until repeats a look until it shows nothing that is missing.
+// until calls missing repeatedly until it returns nil or a finalError, or ctx is done.
 func until(ctx context.Context, missing func() error) error {
 	for {
 		err := missing()
@@ -108,7 +108,7 @@ func until(ctx context.Context, missing func() error) error {
 	}
 }
 
-// act takes a step with members of ZooKeeper and waits until it shows.
+// act applies a step to ZooKeeper members and waits until probes show its effect.
 func (m *mover) act(ctx context.Context, step Step, members []keeper, shows func(s Sight) bool) error {
 	if len(members) == 0 || ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -150,8 +150,8 @@ func inWords(p Presence) string {
 
 func isGone(s Sight) bool { return s.Presence == Gone || s.Presence == Unreachable }
 
-// end freezes ZooKeeper, waits until ours have everything, and kills it. It returns where ZooKeeper's history ends. If anything fails while
-// ZooKeeper could still go on, it does go on.
+// shutDownZooKeeper freezes ZooKeeper, waits until the Troupe servers have all transactions, and kills it. It returns ZooKeeper's last
+// zxid. If a step fails while ZooKeeper can still resume, ZooKeeper is thawed.
 func (m *mover) end(ctx context.Context) (at takeover.Zxid, err error) {
 	limited, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -172,7 +172,8 @@ func (m *mover) end(ctx context.Context) (at takeover.Zxid, err error) {
 	return at, nil
 }
 
-// freeze stops the followers, without whom the leader can commit nothing, and waits until ours have all that was committed before.
+// freeze suspends the followers, without which the leader cannot commit, and waits until the Troupe servers have every committed
+// transaction.
 func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	var followers []keeper
 	for _, k := range m.others() {
@@ -187,7 +188,7 @@ func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	if !m.hands.prompt() {
 		err = m.act(ctx, Freeze, followers, func(s Sight) bool { return s.Presence != Answers })
 	} else {
-		err = m.hands.do(ctx, Freeze, followers) // whether it shows is looked at while the pings come
+		err = m.hands.do(ctx, Freeze, followers) // the effect is verified while waiting for the pings
 	}
 	if err != nil {
 		return 0, err
@@ -204,8 +205,8 @@ func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	return at, err
 }
 
-// quiet finds out whether a quorum of ours has everything that ZooKeeper has committed. first is what each of ours has said first after
-// the freeze.
+// quiet checks whether a quorum of Troupe servers has every transaction that ZooKeeper committed. first holds each server's first state
+// after the freeze.
 func (m *mover) quiet(ctx context.Context, first map[messages.ServerID]takeover.Following) (at takeover.Zxid, err error) {
 	var now *takeover.Report
 	var theirs []Sight
@@ -237,7 +238,7 @@ func (m *mover) quiet(ctx context.Context, first map[messages.ServerID]takeover.
 	return at, nil
 }
 
-// quietAt is where a quorum is that has had the pings, since first, without a transaction.
+// quietAt returns the zxid of a quorum that has received quietPings pings without a transaction since the states in first.
 func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Report) (at takeover.Zxid, ok bool) {
 	followed := now.Followed()
 	if followed == nil {
@@ -250,7 +251,8 @@ func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Repor
 		}
 		f := *m.State.Following
 		old, known := first[m.ID]
-		if !known || old.Leader != f.Leader || old.Epoch != f.Epoch || f.Quiet < old.Quiet && f.Zxid == old.Zxid { // it has lost the leader
+		// it lost the leader in between
+		if !known || old.Leader != f.Leader || old.Epoch != f.Epoch || f.Quiet < old.Quiet && f.Zxid == old.Zxid {
 			first[m.ID] = f
 			continue
 		}
@@ -266,14 +268,15 @@ func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Repor
 	return at, now.Quorum(func(m *takeover.Member) bool { return quiet[m.ID] && m.State.Following.Zxid == at })
 }
 
-// sameEnd compares the last zxid that a leader names with that of ours. One that hasn't committed anything names its epoch, and one that
-// doesn't name any proves nothing.
+// sameEnd compares the last zxid that ZooKeeper's leader reports with Troupe's. A leader that has committed nothing reports the start
+// of its epoch. If the leader reports no zxid, there is nothing to contradict Troupe's.
 func sameEnd(leader string, at takeover.Zxid) bool {
 	var z takeover.Zxid
 	return z.UnmarshalText([]byte(leader)) != nil || z == at || uint32(z) == 0 && z > at
 }
 
-// kill ends ZooKeeper's leader, which clients see, then all others, who would elect another one. limited is for what may be undone.
+// kill first kills ZooKeeper's leader, which clients notice, and then the other members, which would otherwise elect a new leader. The
+// context limited applies to the part that can still be undone.
 func (m *mover) kill(ctx, limited context.Context) error {
 	m.say("kill its leader: %s", names([]keeper{m.leader}))
 	if err := m.act(limited, Kill, []keeper{m.leader}, isGone); err != nil {
@@ -283,7 +286,7 @@ func (m *mover) kill(ctx, limited context.Context) error {
 	return m.killRest(ctx, m.others())
 }
 
-// others are the members that run, but for the leader.
+// others returns the running members except the leader.
 func (m *mover) others() (list []keeper) {
 	for _, k := range m.keepers {
 		if k.Client != m.leader.Client && !m.gone[k.Client] {
@@ -293,7 +296,7 @@ func (m *mover) others() (list []keeper) {
 	return list
 }
 
-// killRest ends members without whose leader ZooKeeper can't go on. It fails only if those that survive could.
+// killRest kills the members that remain after the leader. It fails only if the survivors could still form a majority.
 func (m *mover) killRest(ctx context.Context, rest []keeper) error {
 	if len(rest) == 0 {
 		return nil
@@ -307,7 +310,7 @@ func (m *mover) killRest(ctx context.Context, rest []keeper) error {
 	return err
 }
 
-// left are the voters whose processes live.
+// liveVoters returns the voters whose processes are still alive.
 func (m *mover) left(ctx context.Context) (list []keeper) {
 	for i, s := range m.sights(context.WithoutCancel(ctx), m.keepers, sightPatience) {
 		if m.keepers[i].Votes && !isGone(s) {

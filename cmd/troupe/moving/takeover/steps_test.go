@@ -18,29 +18,29 @@ import (
 
 const (
 	last      = takeover.Zxid(0x500000010)
-	pingEvery = time.Second // of ZooKeeper's leader
+	pingEvery = time.Second // ping interval of ZooKeeper's leader
 	three     = "server.1=t1:2888:3888:participant;2181\nserver.2=t2:2888:3888:participant;2181\nserver.3=t3:2888:3888:participant;2181\n"
 )
 
-// world has both sides: a ZooKeeper of three, zk1 leads, and three servers that follow it. A test scripts what goes wrong. All of it runs
-// in a bubble, where time passes at once.
+// world simulates both sides: a three-member ZooKeeper led by zk1, and three Troupe servers that follow it. Each test scripts the
+// failures. Everything runs in a synctest bubble with virtual time.
 type world struct {
 	mover
 	text    bytes.Buffer
-	now     map[string]Presence // of each member of ZooKeeper
-	did     []string            // by the hook
-	fails   map[string]error    // of the hook, by step and member: "kill zk2:2181"
-	deaf    map[string]bool     // steps that succeed, and change nothing
+	now     map[string]Presence // state of each ZooKeeper member
+	did     []string            // steps performed so far
+	fails   map[string]error    // hook errors by step and member, such as "kill zk2:2181"
+	deaf    map[string]bool     // steps that succeed but have no effect
 	behind  map[messages.ServerID]bool
-	lost    bool // our servers have lost ZooKeeper's leader
-	observe bool // the others don't vote
-	mute    bool // the leader pings no more
+	lost    bool // the Troupe servers have lost ZooKeeper's leader
+	observe bool // the other members are observers
+	mute    bool // the leader has stopped sending pings
 	theirs  takeover.Zxid
 	begun   time.Time
 	ended   takeover.Zxid
 	taken   map[messages.ServerID]bool
-	says    takeover.Zxid // a person, of where ZooKeeper has ended
-	refuses int           // how many orders to take over fail
+	says    takeover.Zxid // ZooKeeper's last zxid as specified by the operator
+	refuses int           // number of takeover requests that fail
 	during  func(step Step, k keeper)
 }
 
@@ -68,7 +68,7 @@ func (w *world) kill(hosts ...string) {
 	}
 }
 
-// look1 is a look at one member of ZooKeeper.
+// probeOne simulates probing one ZooKeeper member.
 func (w *world) look1(ctx context.Context, address string) Sight {
 	s := Sight{Client: address, Presence: w.now[address]}
 	switch {
@@ -107,7 +107,7 @@ func (w *world) do(_ context.Context, step Step, members []keeper) (err error) {
 	return err
 }
 
-// report is what our three servers say.
+// report returns the states of the three Troupe servers.
 func (w *world) report(context.Context) (*takeover.Report, error) {
 	r := &takeover.Report{Membership: three + "version=0"}
 	for id := messages.ServerID(1); id <= 3; id++ {
@@ -149,7 +149,7 @@ func (w *world) step(ctx context.Context, step string, at takeover.Zxid) (*takeo
 	return w.report(ctx)
 }
 
-// serves tells whether ZooKeeper can write.
+// serves reports whether ZooKeeper can commit writes.
 func (w *world) serves() bool {
 	n := 0
 	for _, p := range w.now {
@@ -160,7 +160,7 @@ func (w *world) serves() bool {
 	return n >= 2
 }
 
-// run does all that changes something.
+// run performs the steps that change state.
 func (w *world) run(ctx context.Context) error {
 	at, err := w.end(ctx)
 	if err == nil {
@@ -169,7 +169,7 @@ func (w *world) run(ctx context.Context) error {
 	return err
 }
 
-// TestMissingMember: nobody is asked to freeze or kill what doesn't run.
+// TestMissingMember checks that a member that is not running is neither frozen nor killed.
 func TestMissingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -188,7 +188,7 @@ func TestMissingMember(t *testing.T) {
 func TestTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
-		w.refuses = 2 // ours need a moment to notice that the leader is gone
+		w.refuses = 2 // the Troupe servers need time to detect that the leader is gone
 		if err := w.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -202,12 +202,13 @@ func TestTakeover(t *testing.T) {
 	})
 }
 
-// TestUndone: whatever fails while ZooKeeper has a majority, it goes on, nobody takes over, and the operator hears why.
+// TestUndone checks that after any failure while ZooKeeper has a majority, ZooKeeper resumes, Troupe does not take over, and the error
+// gives the cause.
 func TestUndone(t *testing.T) {
 	for name, c := range map[string]struct {
 		script func(w *world)
 		says   string
-		within time.Duration // that clients wait; 0: as long as usual
+		within time.Duration // limit on how long clients are blocked; 0 for the usual limit
 	}{
 		"a follower can't be frozen": {func(w *world) { w.fails["freeze zk3:2181"] = errors.New("no route") }, "no route", 0},
 		"the hook freezes nobody":    {func(w *world) { w.deaf["freeze zk3:2181"] = true }, "zk3:2181 isn't frozen", time.Second},
@@ -262,7 +263,7 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestMajorityIsGone: from there on there is no way back, so ours take over, whatever happens.
+// TestMajorityIsGone checks that once ZooKeeper has lost its majority, Troupe takes over despite failures and interrupts.
 func TestMajorityIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -279,7 +280,7 @@ func TestMajorityIsGone(t *testing.T) {
 	})
 }
 
-// TestThawIsTriedAgain, since a frozen ZooKeeper is the worst that can be left behind.
+// TestThawIsTriedAgain checks that thawing is retried, because leaving ZooKeeper frozen is the worst outcome.
 func TestThawIsTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -301,7 +302,7 @@ func TestThawIsTriedAgain(t *testing.T) {
 	})
 }
 
-// TestHookThatNeverWorks has frozen nobody, so nobody has to be thawed.
+// TestHookThatNeverWorks checks that no member needs thawing if the hook froze none.
 func TestHookThatNeverWorks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -314,7 +315,7 @@ func TestHookThatNeverWorks(t *testing.T) {
 	})
 }
 
-// TestRestartedZooKeeper: a supervisor that starts it again is told of.
+// TestRestartedZooKeeper checks that a restart of ZooKeeper by a supervisor is reported.
 func TestRestartedZooKeeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()

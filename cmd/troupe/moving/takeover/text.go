@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// headline sums a look up.
+// headline summarizes the result of a check in one line.
 func headline(l *Look) string {
 	switch l.Stage {
 	case Ready:
@@ -24,7 +24,7 @@ func headline(l *Look) string {
 	return "not ready"
 }
 
-// show tells a person what both sides are like.
+// show prints the state of both sides in human-readable form.
 func show(w io.Writer, l *Look) {
 	fmt.Fprintln(w, headline(l))
 	if l.Stage == Lone {
@@ -49,7 +49,7 @@ func show(w io.Writer, l *Look) {
 			}
 			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Client, printable(mode), printable(s.Zxid), printable(s.Version))
 		}
-		_ = t.Flush() // the output's own errors are found at the end, here and below
+		_ = t.Flush() // write errors are detected when the command ends, here and below
 		fmt.Fprintln(w)
 	}
 	fmt.Fprintln(t, "Troupe\tis\tzxid\tbehind")
@@ -72,7 +72,7 @@ func show(w io.Writer, l *Look) {
 	_ = t.Flush()
 }
 
-// printable is a text of the other side, - for none.
+// printable escapes text received from a server, and returns "-" if it is empty.
 func printable(text string) string {
 	if text == "" {
 		return "-"
@@ -80,7 +80,7 @@ func printable(text string) string {
 	return messages.Printable(text)
 }
 
-// question names what will end.
+// question returns the confirmation prompt, which names the affected ZooKeeper members.
 func question(keepers []keeper, l *Look) string {
 	if l.Stage == Ended {
 		return fmt.Sprintf("\nLet our servers take over from the ZooKeeper that was at %s?", names(keepers))
@@ -88,7 +88,7 @@ func question(keepers []keeper, l *Look) string {
 	return fmt.Sprintf("\nEnd the ZooKeeper at %s for good, and let our %d servers take over?", names(keepers), len(l.Troupe.Members))
 }
 
-// farewell says what is left to do. target are the flags that say which ensemble is meant.
+// printNextSteps prints what the operator still has to do. target holds the flags that select the ensemble.
 func farewell(w io.Writer, keepers []keeper, target string) {
 	fmt.Fprintf(w, "\nNow see to it that ZooKeeper doesn't start again (%s), or clients may find old data there:\n"+
 		"  sudo systemctl disable zookeeper    # and move its data folder aside\n"+
