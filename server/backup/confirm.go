@@ -27,7 +27,7 @@ const unconfirmedText = "no quorum has confirmed that the backup would contain e
 type unconfirmedError struct{ text string }
 
 func unconfirmed(reason any) error {
-	return unconfirmedError{fmt.Sprintf("%s (%v); try again or ask another member", unconfirmedText, reason)}
+	return unconfirmedError{fmt.Sprintf("%s (%v); try again or use another member", unconfirmedText, reason)}
 }
 
 // Error implements error.

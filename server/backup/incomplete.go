@@ -22,7 +22,7 @@ func (s *Service) TakeIncomplete() (*Stream, error) {
 		return nil, fmt.Errorf("read this server's data: %w", err)
 	}
 	if t.LastZxid() == 0 {
-		return nil, errors.New("this server has no data to back up: ask a member that has")
+		return nil, errors.New("this server has no data to back up: use another member")
 	}
 	state := tree.NewShared(t)
 	h, err := lineage.Open(lineage.Options{FS: s.o.FS, Store: s.o.Store, Upto: t.LastZxid(), Tree: state})

@@ -102,7 +102,7 @@ func (s *Schedule) Check(ctx context.Context) {
 	}()
 	err := s.check(ctx, now)
 	if failed = err != nil && ctx.Err() == nil; failed {
-		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("the scheduled backup failed; it is tried again in %v", retryAfter)
+		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("scheduled backup failed; retrying in %v", retryAfter)
 	}
 }
 
@@ -188,7 +188,7 @@ func (s *Schedule) save(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and read back")
+	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
 	return nil
 }
 
@@ -217,7 +217,7 @@ func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Tim
 	}
 	logs, err := place.RemoveLog(own[removed].Info.Zxid)
 	if removed+logs > 0 {
-		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("old backups removed (backup.keep)")
+		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("removed old backups (backup.keep)")
 	}
 	return err
 }

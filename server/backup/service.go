@@ -72,7 +72,7 @@ type Stream struct {
 func (s *Stream) Close() error { return s.answer.Close() }
 
 // ErrNoLeader indicates that no server can create a backup at the moment.
-var ErrNoLeader = errors.New("the ensemble has no leader at the moment, or follows a ZooKeeper; try again, or see `troupe status`")
+var ErrNoLeader = errors.New("the ensemble currently has no leader or is following ZooKeeper; try again, or see `troupe status`")
 
 // Take requests from the leader a backup that contains every write acknowledged before the call. It returns once the leader has written
 // its snapshot. The error matches ErrNoLeader if no quorum confirmed the leader.
@@ -124,7 +124,7 @@ func open(answer io.ReadCloser) (*Stream, error) {
 	}
 	var begin preamble
 	if err := json.Unmarshal(line, &begin); err != nil {
-		return nil, fmt.Errorf("the leader's answer: %w", err)
+		return nil, fmt.Errorf("parse the leader's response: %w", err)
 	}
 	var head bytes.Buffer
 	info, _, err := file.ReadHead(io.TeeReader(in, &head), "from the leader")
@@ -146,7 +146,7 @@ type counted struct {
 func (c *counted) Read(b []byte) (int, error) {
 	n, err := c.in.Read(b)
 	if c.left -= int64(n); errors.Is(err, io.EOF) && c.left != 0 {
-		err = fmt.Errorf("the backup ends %d bytes too early: %w", c.left, io.ErrUnexpectedEOF)
+		err = fmt.Errorf("the backup is truncated by %d bytes: %w", c.left, io.ErrUnexpectedEOF)
 	}
 	return n, err
 }

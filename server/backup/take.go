@@ -18,13 +18,13 @@ import (
 // watchInterval is how often a waiting request checks that its pipeline still exists.
 const watchInterval = time.Second
 
-var errAnew = errors.New("it began anew while the snapshot was being written; try again")
+var errAnew = errors.New("the server's request pipeline restarted while the snapshot was being written; try again")
 
 // snapshot takes a snapshot if this server is the leader and a quorum confirms that.
 func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info, error) {
 	view := s.o.View()
 	if !leads(view) {
-		return nil, file.Info{}, unconfirmed("this server no longer leads")
+		return nil, file.Info{}, unconfirmed("this server is no longer the leader")
 	}
 	if err := s.confirm(ctx, view); err != nil {
 		return nil, file.Info{}, err

@@ -72,11 +72,11 @@ func (o Options) complete() (Options, error) {
 	}
 	for _, path := range append([]string{o.Path}, o.Ignore...) {
 		if !messages.ValidPath(path) {
-			return o, fmt.Errorf("%q is not a path: it must start with / and not end with it", path)
+			return o, fmt.Errorf("invalid path %q: it must start with / and must not end with /", path)
 		}
 	}
 	if o.Rate < 0 || o.Limit < 0 {
-		return o, errors.New("rate and limit can't be below 0")
+		return o, errors.New("rate and limit must not be negative")
 	}
 	return o, nil
 }

@@ -22,7 +22,7 @@ const (
 var ErrNothing = errors.New("neither A nor B has this node")
 
 // ErrLimit indicates that a walk stopped because it reached Options.Limit.
-var ErrLimit = errors.New("limit of differences reached")
+var ErrLimit = errors.New("reached the limit on differences")
 
 // Comparison is a walk over two connected services.
 type Comparison struct {

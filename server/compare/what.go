@@ -70,7 +70,7 @@ func ParseWhat(text string) (What, error) {
 	for name := range strings.SplitSeq(text, ",") {
 		i := slices.Index(WhatNames(), strings.ToLower(strings.TrimSpace(name)))
 		if i < 0 {
-			return 0, fmt.Errorf("%q can't be compared; there are %s", name, strings.Join(WhatNames(), ", "))
+			return 0, fmt.Errorf("unknown field %q: valid fields are %s", name, strings.Join(WhatNames(), ", "))
 		}
 		all |= whatNames[i+1].what
 	}
@@ -85,5 +85,5 @@ func (w *What) UnmarshalText(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%q is nothing that is compared", text)
+	return fmt.Errorf("unknown field %q", text)
 }

@@ -152,8 +152,8 @@ func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 	}
 	l.complete = l.complete || len(nodes) > 0 || first
 	if !first && l.Below {
-		l.notes = append(l.notes, fmt.Sprintf("a restore, or a snapshot of the leader's, has replaced this server's data at %v: "+
-			"what that has deleted isn't listed", f.Zxid))
+		l.notes = append(l.notes, fmt.Sprintf("a restore or a snapshot from the leader replaced this server's data at %v: nodes deleted by it "+
+			"are not listed", f.Zxid))
 	}
 	was := l.newest
 	for i := range nodes {
@@ -273,12 +273,12 @@ func tellOne(c Change, body messages.TxnBody, tell func(c Change, data []byte) e
 }
 
 // ErrNoValue indicates that a node did not exist at the requested point in history.
-var ErrNoValue = errors.New("there was no such node")
+var ErrNoValue = errors.New("the node did not exist")
 
 // Value returns the exact data that a node had right after a transaction.
 func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte, error) {
 	if at > s.Upto {
-		return nil, fmt.Errorf("%v is not there yet: this server has applied %v", at, s.Upto)
+		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
 	}
 	r, err := s.open(ctx)
 	if err != nil {
@@ -330,7 +330,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 	case err != nil:
 		return nil, err
 	case !known && at < first:
-		return nil, fmt.Errorf("%w: %s at %v; this server's log begins with %v", ErrNoValue, path, at, first)
+		return nil, fmt.Errorf("%w: %s at %v; this server's log starts at %v", ErrNoValue, path, at, first)
 	case !known && missing != nil && missing.after != 0:
 		return nil, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
 	case !exists:

@@ -26,7 +26,7 @@ type Subtree struct {
 }
 
 // ErrNotDeleted indicates that no deletion of the node was found.
-var ErrNotDeleted = errors.New("no deletion of it is in this server's log")
+var ErrNotDeleted = errors.New("no deletion of the node was found in this server's log")
 
 // MostBytes is the maximum total size of paths and data in a subtree that Find reconstructs.
 const MostBytes = 512 << 20
@@ -52,7 +52,7 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 		}
 		begun, found.At, found.TimeMs, found.Session = run.first, run.last, run.timeMs, run.session
 	} else if at > s.Upto {
-		return nil, fmt.Errorf("%v is not there yet: this server has applied %v", at, s.Upto)
+		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
 	} else if err := r.line.Abandoned(at); err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 		if b.missing.after != 0 {
 			return nil, fmt.Errorf("%s at %v cannot be rebuilt: %v; restore the subtree from a backup instead", path, found.At, b.missing)
 		}
-		return nil, fmt.Errorf("%w: %s at %v, as far as this server's files reach back", ErrNoValue, path, found.At)
+		return nil, fmt.Errorf("%w: %s at %v, according to the files that this server still has", ErrNoValue, path, found.At)
 	}
 	return found, nil
 }
@@ -118,7 +118,7 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 		},
 	})
 	if err == nil && last == nil {
-		err = fmt.Errorf("%s: %w, which begins with %v", path, ErrNotDeleted, first)
+		err = fmt.Errorf("%s: %w, which starts at %v", path, ErrNotDeleted, first)
 	}
 	return last, err
 }
@@ -172,7 +172,7 @@ func (r *reader) build(b *builder, upto messages.Zxid) error {
 			}
 			b.apply(t, t.Body)
 			if b.bytes > MostBytes {
-				return fmt.Errorf("%s had more than %d MiB: take a smaller part, or a backup", b.path, MostBytes>>20)
+				return fmt.Errorf("%s held more than %d MiB: select a smaller subtree, or use a backup", b.path, MostBytes>>20)
 			}
 			return nil
 		},

@@ -73,7 +73,7 @@ func (g gap) String() string {
 }
 
 // errDone stops a visit early.
-var errDone = errors.New("enough was seen")
+var errDone = errors.New("visit finished")
 
 // visit runs v over the history and returns the zxid of the first transaction visited, or 0 if there was none.
 func (r *reader) visit(v visitor) (first messages.Zxid, err error) {

@@ -66,7 +66,7 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 			return total.result(), nil
 		}
 	}
-	return total.result(), fmt.Errorf("clients change %s all the time, so that a part of it may differ from the backup; try again", path)
+	return total.result(), fmt.Errorf("clients keep changing %s, so part of it may differ from the backup; try again", path)
 }
 
 // Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
@@ -142,7 +142,7 @@ type restorer struct {
 
 func (r *restorer) run(path string) error {
 	if !messages.ValidPath(path) || messages.HasPathPrefix(path, messages.SystemPath) {
-		return fmt.Errorf("%s can't be restored by itself", path)
+		return fmt.Errorf("%s cannot be restored as a subtree", path)
 	}
 	if n, ok := r.backup.LookupString(path); !ok || n.Owner().IsEphemeral() {
 		return fmt.Errorf("%s: %w; nothing was changed", path, ErrNotInBackup)

@@ -30,7 +30,7 @@ type Undeleted struct {
 const mostExamples = 10
 
 // ErrParentMissing indicates that the parent of the node to restore does not exist.
-var ErrParentMissing = errors.New("the node above it is missing")
+var ErrParentMissing = errors.New("the parent node does not exist")
 
 // Undelete restores the missing nodes of a subtree at the path as. Counters continue above the nodes' former values. A node that
 // already exists keeps its data, but its sequence numbers continue after those of the deleted node. progress may be nil.
@@ -38,7 +38,7 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 	u := &undeletion{Target: t, Subtree: s, as: as, left: make([]int, 0, len(s.Nodes)), progress: progress}
 	u.result = Undeleted{Nodes: len(s.Nodes), Examples: []string{}}
 	if !messages.ValidPath(as) || messages.HasPathPrefix(as, messages.SystemPath) || as == messages.RootPath {
-		return u.result, fmt.Errorf("%q can't be put back: it is no path of a node that was deleted", as)
+		return u.result, fmt.Errorf("cannot restore to %q: the path is invalid or reserved", as)
 	}
 	if !dryRun {
 		var err error
@@ -47,21 +47,22 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 		}
 	}
 	if up, err := t.look(messages.ParentPath(as)); err != nil || !up.exists {
-		return u.result, errors.Join(err, fmt.Errorf("%s: %w: put %s back first, or give another place",
+		return u.result, errors.Join(err, fmt.Errorf("%s: %w: restore %s first, or specify another destination",
 			as, ErrParentMissing, messages.ParentPath(as)))
 	}
 	if err := u.compare(); err != nil || dryRun {
 		return u.result, err
 	}
 	if u.result.Behind > 0 && !u.guards {
-		return u.result, fmt.Errorf("nothing was put back, because sequence numbers at %s must be raised: %w", as, client.ErrNoPut)
+		return u.result, fmt.Errorf("nothing was restored, because the sequence numbers at %s must be advanced: %w", as, client.ErrNoPut)
 	}
 	for range passes {
 		if err := u.pass(ctx); err != nil || len(u.left) == 0 {
 			return u.result, err
 		}
 	}
-	return u.result, fmt.Errorf("%d nodes below %s couldn't be put back, because clients change what is there; try again", len(u.left), as)
+	return u.result, fmt.Errorf("%d nodes under %s could not be restored because clients keep changing the subtree; try "+
+		"again", len(u.left), as)
 }
 
 type undeletion struct {

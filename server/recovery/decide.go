@@ -83,7 +83,8 @@ func ensembleOf(states []State) (messages.EnsembleID, error) {
 			case first == nil:
 				first = s
 			case s.Ensemble != first.Ensemble:
-				return 0, fmt.Errorf("server %d has data of ensemble %v and server %d of ensemble %v: name only servers of the ensemble to recover",
+				return 0, fmt.Errorf("server %d has data from ensemble %v and server %d from ensemble %v: specify only servers of the ensemble to "+
+					"recover",
 					first.ID, first.Ensemble, s.ID, s.Ensemble)
 			}
 		}
@@ -123,7 +124,7 @@ func (d *decision) readMembers() error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("the members that server %d knows can't be read: %w", s.ID, err)
+			return fmt.Errorf("failed to parse the membership reported by server %d: %w", s.ID, err)
 		}
 		if m.Version > d.members.Version || len(d.members.Members) == 0 {
 			d.members = m
@@ -140,7 +141,7 @@ func (d *decision) readMembers() error {
 		d.rules = append(d.rules, rule)
 	}
 	if d.report.Members = d.members.String(); len(d.rules) == 0 {
-		return errors.New("nobody says who the members of the ensemble are")
+		return errors.New("no server reports the ensemble's membership")
 	}
 	return nil
 }
@@ -237,13 +238,13 @@ func (d *decision) leaderObstacle() string {
 		}
 		where := ""
 		if at := s.answeredAt(); at != "" {
-			where = " (the answer of " + at + ")"
+			where = " (reported by " + at + ")"
 		}
 		switch {
 		case d.otherEnsemble(s):
 			return fmt.Sprintf("Server %d serves another ensemble, %v, at the address of a member%s: stop it first", s.ID, s.Ensemble, where)
 		case s.Leader != 0:
-			return fmt.Sprintf("There is nothing to recover: server %d leads the ensemble%s", s.Leader, where)
+			return fmt.Sprintf("There is nothing to recover: server %d is the ensemble's leader%s", s.Leader, where)
 		}
 		return fmt.Sprintf("There is nothing to recover: the server at %s serves clients (%s)", s.answeredAt(), s.State)
 	}
@@ -255,15 +256,15 @@ func (d *decision) unsettled() string {
 	for i := range d.states {
 		switch s := &d.states[i]; {
 		case s.Syncing:
-			return fmt.Sprintf("Server %d has just elected server %d: look again in a moment", s.ID, s.Leader)
+			return fmt.Sprintf("Server %d has just elected server %d: try again in a moment", s.ID, s.Leader)
 		case s.State == Leaving && s.Excluded == "" && !d.otherEnsemble(s):
-			return fmt.Sprintf("Server %d has just lost its leader: look again in a moment", s.ID)
+			return fmt.Sprintf("Server %d has just lost its leader: try again in a moment", s.ID)
 		}
 	}
 	return ""
 }
 
-const majorityPresent = "There is nothing to recover: a majority of the ensemble is there, and can elect a leader by itself. "
+const majorityPresent = "There is nothing to recover: a majority of the ensemble is available and can elect a leader by itself. "
 
 func (d *decision) majorityObstacle() string {
 	if !d.quorum(d.mayVote) {
@@ -276,17 +277,18 @@ func (d *decision) majorityObstacle() string {
 func (d *decision) dataObstacle() string {
 	for i := range d.states {
 		if s := &d.states[i]; s.earlier && !s.at.Former {
-			return fmt.Sprintf("Server %d runs an earlier release, which can't say what it knows: stop it, and start this release with its data",
+			return fmt.Sprintf("Server %d runs an earlier release, which cannot report the state of its data: stop it, and start this release "+
+				"with its data",
 				s.ID)
 		}
 	}
 	if d.best == nil {
-		return "None of the servers that are left has the ensemble's data. What is left is a backup"
+		return "None of the surviving servers has the ensemble's data. Restore from a backup instead"
 	}
 	for i := range d.states {
 		if s := &d.states[i]; !d.otherEnsemble(s) && !d.empty(s) && !d.best.Mark.Continues(s.Mark) {
-			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide whose data "+
-				"counts, then stop the other one and do not name it", d.best.ID, s.ID)
+			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide which one's "+
+				"data to keep, then stop the other one and leave it out of the command", d.best.ID, s.ID)
 		}
 	}
 	return ""
@@ -311,16 +313,16 @@ func (d *decision) inTheWay() string {
 		return "Start these servers"
 	}
 	if len(apart) > 0 {
-		return "In the way: no connection between the election ports of servers " + strings.Join(apart, ", ") +
-			"; look at firewalls, names and certificates, and at the servers' logs"
+		return "There is no connection between the election ports of servers " + strings.Join(apart, ", ") +
+			"; check firewalls, host names, certificates and the servers' logs"
 	}
-	return "They have just found each other, or their logs say what is wrong: look again in a moment"
+	return "They may have only just connected: try again in a moment, or check their logs"
 }
 
 // unreachableRemedy returns the advice for a running member that the survivors cannot reach.
 func unreachableRemedy(s *State) string {
-	return fmt.Sprintf("Server %d answers at %s, but the others do not reach its election port: repair the connection or, if it has "+
-		"lost its data, stop it", s.ID, s.answeredAt())
+	return fmt.Sprintf("Server %d responds at %s, but the others cannot reach its election port: repair the connection or, if it has lost "+
+		"its data, stop it", s.ID, s.answeredAt())
 }
 
 // missing describes the writes that may have been lost with the lost servers, or returns "" if there can be none.
@@ -337,9 +339,9 @@ func (d *decision) missing() string {
 		}
 		after := d.best.Last.String()
 		if t := timeOf(d.best.LastMs); t != nil {
-			after += " of " + t.Format(time.RFC3339)
+			after += " at " + t.Format(time.RFC3339)
 		}
-		return fmt.Sprintf("writes after %s, if servers %s acknowledged any that reached none of the others", after, strings.Join(gone, ", "))
+		return fmt.Sprintf("writes after %s, if servers %s acknowledged any that reached none of the survivors", after, strings.Join(gone, ", "))
 	}
 	return ""
 }

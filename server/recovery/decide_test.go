@@ -48,7 +48,7 @@ func TestDecide(t *testing.T) {
 		{name: "there is a leader", states: of(5, 7, 9), change: func(s []State) { s[0].State, s[0].Leader = "follower", 4 },
 			obstacle: "server 4 leads"},
 		{name: "an earlier release", states: of(5, 7), change: func(s []State) { s[3].earlier = true }, obstacle: "Server 4 runs an earlier"},
-		{name: "just lost its leader", states: of(5, 7, 9), change: func(s []State) { s[0].State = Leaving }, obstacle: "look again"},
+		{name: "just lost its leader", states: of(5, 7, 9), change: func(s []State) { s[0].State = Leaving }, obstacle: "try again"},
 		{name: "no data", states: of(5, 7), change: func(s []State) { s[0].Abstains = true }, obstacle: "None of the servers"},
 		{name: "nobody", states: of(5), obstacle: "Nobody says"},
 		{name: "a proposed change needs both quorums", states: of(3, 7, 9), change: func(s []State) {

@@ -10,7 +10,7 @@ import (
 // orderTimeout is how long the server with the newest data may take to execute the order.
 const orderPatience = 30 * time.Second
 
-const runsAlone = "this server runs alone: there is no majority to lose"
+const runsAlone = "this server is standalone: there is no majority to lose"
 
 // Look returns the handler that reports what remains of the ensemble. write sends a JSON response. A nil Service represents a
 // standalone server.

@@ -38,7 +38,7 @@ const maxGivenUp = messages.MaxServerID
 func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle string) {
 	epoch, ok := firstEpoch(d.highestEpoch(), d.best.ID, nowMs)
 	if !ok {
-		return nil, "The ensemble has used up its epochs: copy its nodes into a new ensemble"
+		return nil, "The ensemble has exhausted its epochs: copy its nodes into a new ensemble"
 	}
 	own, ok := d.bestLine()
 	if !ok {

@@ -38,7 +38,7 @@ func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 		case newer > 0:
 			return fmt.Sprintf("Server %d has newer data (%v of epoch %d): run troupe recover again", s.ID, s.Last, s.Current)
 		case newer == 0 && s.Ordered > order.Mark.Epoch:
-			return fmt.Sprintf("Server %d has the same data and an order of its own", s.ID)
+			return fmt.Sprintf("Server %d has the same data and its own recovery order", s.ID)
 		}
 	}
 	return ""
@@ -123,12 +123,12 @@ func (r *Report) Pending(announced *Report) string {
 		now := r.Servers[i]
 		serving := now.Serving || previousRelease && slices.Contains([]string{leader, follower, observer}, now.State)
 		if !serving || now.Recovery != 0 && now.Recovery != announced.Epoch {
-			return fmt.Sprintf("server %d does not serve the recovered data (%s)", was.ID, now.State)
+			return fmt.Sprintf("server %d is not serving the recovered data (%s)", was.ID, now.State)
 		}
 		leads = leads || now.State == leader
 	}
 	if !leads || !previousRelease && r.membership().Version.Epoch() < announced.Epoch {
-		return "none of the remaining servers leads the recovered ensemble"
+		return "none of the remaining servers is the leader of the recovered ensemble"
 	}
 	return ""
 }

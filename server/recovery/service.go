@@ -197,7 +197,7 @@ func (s *Service) Report(ctx context.Context) Report {
 }
 
 // ErrChanged indicates that the ensemble no longer matches the report that the operator confirmed.
-var ErrChanged = errors.New("the servers that are left, or what they know, have changed meanwhile: look again")
+var ErrChanged = errors.New("the surviving servers or their data have changed since the report: check again")
 
 // ErrImpossible indicates that the ensemble cannot be recovered or does not need to be.
 var ErrImpossible = errors.New("nothing was changed")

@@ -70,7 +70,7 @@ func ask(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address)
 	var byClient, byAdmin *State
 	others.Go(func() { byClient = askClientPort(ctx, a) })
 	others.Go(func() { byAdmin = admin.ask(ctx, a) })
-	s, err := State{}, errors.New("no answer at "+a.Client)
+	s, err := State{}, errors.New("no response from "+a.Client)
 	if a.Election != "" {
 		s, err = members.AskAt[State](ctx, calls, a.Election, stateCall, nil)
 	}

@@ -66,7 +66,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	case temporary:
 		if s.watch.passed = 0; obstacle != s.watch.delayed {
 			s.watch.delayed = obstacle
-			s.o.Log.Warn().Str("reason", obstacle).Msg("the stored order of troupe recover waits")
+			s.o.Log.Warn().Str("reason", obstacle).Msg("delaying the recovery order stored by troupe recover")
 		}
 		return false
 	case obstacle == "":
@@ -77,9 +77,9 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 			return false // the next round finds the order gone, or retries
 		}
 	}
-	s.o.Log.Error().Str("reason", obstacle).Msg("the stored order of troupe recover is withdrawn; this server's data is unchanged")
+	s.o.Log.Error().Str("reason", obstacle).Msg("withdrawing the recovery order stored by troupe recover; this server's data is unchanged")
 	if err := s.o.Store.WithdrawRecovery(order); err != nil {
-		s.o.Log.Error().Err(err).Msg("failed to remove the order: stop this server and run troupe recover --withdraw")
+		s.o.Log.Error().Err(err).Msg("failed to remove the recovery order: stop this server and run troupe recover --withdraw")
 	}
 	s.ordered.Store(0)
 	return true
@@ -94,7 +94,7 @@ func (s *Service) runStoredOrder(ctx context.Context, order *persistence.Recover
 		return err.Error()
 	}
 	if err != nil {
-		s.o.Log.Warn().Err(err).Msg("the stored order of troupe recover has not completed; checking it again")
+		s.o.Log.Warn().Err(err).Msg("the recovery order stored by troupe recover has not completed; checking it again")
 	}
 	return ""
 }
@@ -126,12 +126,12 @@ func (s *Service) raiseAlarm(found []SecondLeader) {
 		}
 		if known < 0 || repeat {
 			s.watch.alarmedMs = now
-			s.o.Log.Error().Uint8("server", uint8(x.Server)).Str("address", x.Address).Msg("split brain: a server that troupe recover " +
-				"gave up serves clients under a second leader; stop it, and keep its data if its writes are needed")
+			s.o.Log.Error().Uint8("server", uint8(x.Server)).Str("address", x.Address).Msg("split brain: a server that troupe recover removed is " +
+				"serving clients under a second leader; stop it, and keep its data if you need its writes")
 		}
 	}
 	if len(found) == 0 && len(before) > 0 {
-		s.o.Log.Info().Msg("no second leader answers any more")
+		s.o.Log.Info().Msg("the second leader is no longer responding")
 	}
 	s.secondLeaders.Store(&found)
 }

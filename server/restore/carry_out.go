@@ -52,7 +52,7 @@ func (s *Service) carryOut(ctx context.Context, q *Request, r *members.Request, 
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
 	if !s.busy.CompareAndSwap(false, true) {
-		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is under way; wait for its end"))
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is in progress; wait for it to finish"))
 	}
 	defer s.busy.Store(false)
 	begun := s.o.Clock.MonoUs()
@@ -100,7 +100,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 		err = ctx.Err()
 	}
 	if err != nil {
-		return nil, unchanged(fmt.Errorf("the present data could not be saved first: %w", err))
+		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
 	}
 	say(&Report{Phase: PhasePrepare, Saved: saved})
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
@@ -113,7 +113,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 	s.last = done{from.sum, s.o.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
 	s.mu.Unlock()
 	if err := s.awaitSessions(ctx, say); err != nil {
-		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data were restored at %s, and the former data are in %s, but %w",
+		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data was restored at %s and the previous data is saved in %s, but %w",
 			outcome.Zxid, outcome.Saved.File, err))
 	}
 	return outcome, nil
@@ -123,8 +123,8 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 func (s *Service) room(bytes int64) error {
 	free, err := s.o.FS.Free(s.o.Dir)
 	if need := bytes + spareBytes; err == nil && free < need {
-		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %d MB free, and the restore needs %d: make room on the leader, "+
-			"server %d", s.o.Dir, free>>20, need>>20, s.o.Members.Self()))
+		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %d MB free, but the restore needs %d MB: free up disk space on the "+
+			"leader, server %d", s.o.Dir, free>>20, need>>20, s.o.Members.Self()))
 	}
 	return err
 }

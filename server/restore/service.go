@@ -102,8 +102,8 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told f
 		case errors.Is(err, io.EOF) && last != nil:
 			return last, nil
 		case errors.Is(err, members.ErrEarlierRelease):
-			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader, %w; update it, or "+
-				"let a member of this release lead", err))
+			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader, %w; upgrade it, or transfer "+
+				"leadership to a member that runs this release", err))
 		case err != nil:
 			return last, err
 		case report.Error != "":

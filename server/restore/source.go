@@ -60,7 +60,7 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, sa
 
 // AboutSent rewrites an error so that it refers to the uploaded backup instead of the temporary file that held it.
 func AboutSent(err error, file string) error {
-	return errors.New(strings.ReplaceAll(err.Error(), file, "the backup that was sent"))
+	return errors.New(strings.ReplaceAll(err.Error(), file, "the uploaded backup"))
 }
 
 func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) {

@@ -33,11 +33,11 @@ type Applied struct {
 }
 
 // ErrSinceChanged reports a node that another client created, changed or deleted after it was read.
-var ErrSinceChanged = errors.New("it was changed meanwhile")
+var ErrSinceChanged = errors.New("it was changed concurrently")
 
 // ErrMasked reports ACLs without password hashes, which would make the copied nodes inaccessible.
-var ErrMasked = errors.New("the source shows ACLs without the hashes of their passwords, as its user may not administer the nodes: " +
-	"with these ACLs nobody could use them; log in there as somebody who may")
+var ErrMasked = errors.New("the source's ACLs have no password hashes because they were read without the admin permission, so the copied " +
+	"nodes would be inaccessible; log in to the source as a user with that permission")
 
 // applier executes a Plan.
 type applier struct {

@@ -72,8 +72,8 @@ const mostExamples = 10
 
 // Errors for invalid destinations.
 var (
-	ErrSystem        = errors.New("below /zookeeper an ensemble keeps what is its own")
-	ErrParentMissing = errors.New("the node above it is missing")
+	ErrSystem        = errors.New("nodes under /zookeeper are reserved for the ensemble")
+	ErrParentMissing = errors.New("the parent node does not exist")
 )
 
 // Compare determines what Apply would do at the destination. each is called for every node that is missing or different there, or that

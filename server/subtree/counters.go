@@ -34,7 +34,7 @@ func ignoreCode(err error) error {
 }
 
 // ErrCounter indicates that a node's next sequential child will get a lower number than it would at the source.
-var ErrCounter = errors.New("the next sequential node begins with a lower number than at the source")
+var ErrCounter = errors.New("the next sequential node will get a lower number than at the source")
 
 const (
 	// maxRaise is the maximum amount by which a sequence counter is advanced by creating and deleting children.
@@ -48,7 +48,7 @@ const (
 // counted but never visible.
 func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) error {
 	if by > mostRaised {
-		return fmt.Errorf("%w: by %d", ErrCounter, by)
+		return fmt.Errorf("%w, by %d", ErrCounter, by)
 	}
 	child := messages.JoinPath(path, "troupe-counter")
 	for ; by > 0; by -= raisedAtOnce {

@@ -46,9 +46,9 @@ func (e *FileError) Unwrap() error { return e.Err }
 
 // Errors for an incomplete file.
 var (
-	ErrCutShort = errors.New("the file is cut short: the last line of an export says how many nodes it has")
-	ErrCount    = errors.New("the last line says another number of nodes than there are")
-	ErrPart     = errors.New("not all nodes could be read when it was saved")
+	ErrCutShort = errors.New("the file is truncated: an export must end with a line that gives the number of nodes")
+	ErrCount    = errors.New("the node count in the last line does not match the file")
+	ErrPart     = errors.New("some nodes could not be read during the export")
 )
 
 // maxLineBytes exceeds the length of any line whose data a server would accept.
@@ -71,7 +71,7 @@ func (f *File) check(ctx context.Context) error {
 		switch {
 		case l.Format != "":
 			if l.Format != format {
-				return fmt.Errorf("format: %q is not %q, the one that this release reads", l.Format, format)
+				return fmt.Errorf("format: unsupported format %q; this release reads %q", l.Format, format)
 			}
 			headed, f.Source = true, l.Source
 			return nil
@@ -79,7 +79,7 @@ func (f *File) check(ctx context.Context) error {
 			ended, f.Says, f.Denied = true, *l.endLine.Nodes, l.Denied
 			return nil
 		case l.Path == nil:
-			return errors.New("path: the line has none")
+			return errors.New("path: the field is missing")
 		}
 		n, err := l.node()
 		if err != nil {
@@ -93,7 +93,7 @@ func (f *File) check(ctx context.Context) error {
 		}
 		key := maphash.String(seed, n.Path)
 		if first, ok := lines[key]; ok {
-			return fmt.Errorf("path: line %d has the same node: %s", first, *l.Path)
+			return fmt.Errorf("path: duplicate of the node in line %d: %s", first, *l.Path)
 		}
 		lines[key] = number
 		f.Count++
@@ -110,13 +110,13 @@ func (f *File) check(ctx context.Context) error {
 	}
 	switch {
 	case !headed:
-		return f.fail(0, fmt.Errorf(`no export: the first line of one says {"format":%q}`, format))
+		return f.fail(0, fmt.Errorf(`not an export: the first line must be {"format":%q}`, format))
 	case !ended:
-		return f.fail(0, fmt.Errorf(`%w. If these %d are all, add the line {"nodes":%d}`, ErrCutShort, f.Count, f.Count))
+		return f.fail(0, fmt.Errorf(`%w. If these %d nodes are all, add the line {"nodes":%d}`, ErrCutShort, f.Count, f.Count))
 	case first != 0 && missing == "", f.Count == 0:
 		return f.fail(first, fmt.Errorf(`path: the exported node itself is missing: add a line {"path":%q}`, topPath))
 	case first != 0:
-		return f.fail(first, fmt.Errorf(`path: the node above it is missing: add a line {"path":%q}`, missing))
+		return f.fail(first, fmt.Errorf(`path: the parent node is missing: add a line {"path":%q}`, missing))
 	case len(early) > 0:
 		return f.sort(ctx)
 	}
@@ -139,12 +139,13 @@ func (f *File) sort(ctx context.Context) error {
 // lines were added or removed by hand, which matters only if nodes that are not in the file will be deleted.
 func (f *File) Whole() error {
 	if f.Denied > 0 {
-		return f.fail(0, fmt.Errorf("%w: %d of them are missing, with what is below them", ErrPart, f.Denied))
+		return f.fail(0, fmt.Errorf("%w: %d nodes and their descendants are missing", ErrPart, f.Denied))
 	}
 	if f.Says == f.Count {
 		return nil
 	}
-	return f.fail(0, fmt.Errorf(`%w: %d, not %d. If these are all, make it {"nodes":%d}`, ErrCount, f.Says, f.Count, f.Count))
+	return f.fail(0, fmt.Errorf(`%w: it specifies %d, but there are %d. If these are all, change it to {"nodes":%d}`,
+		ErrCount, f.Says, f.Count, f.Count))
 }
 
 func (f *File) fail(line int, err error) error { return &FileError{f.name, line, err} }
@@ -208,7 +209,7 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 		}
 	}
 	if errors.Is(s.Err(), bufio.ErrTooLong) {
-		return f.fail(number+1, fmt.Errorf("the line has more than %d bytes, which no server takes", lineMax))
+		return f.fail(number+1, fmt.Errorf("the line is longer than %d bytes, which no server accepts", lineMax))
 	}
 	if s.Err() != nil {
 		return f.fail(number+1, s.Err())

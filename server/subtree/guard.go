@@ -81,7 +81,7 @@ func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Gua
 		sent = true
 		_, err = c.Multi(ctx, ops...)
 		if pinned && errors.Is(err, messages.ErrNoAuth) { // the ACL lets the user create children but not delete them
-			return fmt.Errorf("%w (%s stays until this session ends)", err, pin)
+			return fmt.Errorf("%w (%s remains until this session ends)", err, pin)
 		}
 		return err
 	})

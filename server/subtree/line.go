@@ -115,7 +115,7 @@ func newNodeLine(n *Node) nodeLine {
 // parseLine parses one line. The error identifies the field or column.
 func parseLine(text []byte) (*anyLine, error) {
 	if !utf8.Valid(text) {
-		return nil, errors.New("the line is no UTF-8: save the file as UTF-8; values that are no text stand in dataBase64")
+		return nil, errors.New("the line is not valid UTF-8: save the file as UTF-8, and put binary values in dataBase64")
 	}
 	var l anyLine
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -124,7 +124,7 @@ func parseLine(text []byte) (*anyLine, error) {
 		return nil, explainJSON(err, len(text))
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return nil, fmt.Errorf("column %d: something stands behind the closing brace; each line is one object, without a comma behind it",
+		return nil, fmt.Errorf("column %d: unexpected text after the closing brace; each line must be one object, without a trailing comma",
 			d.InputOffset()+1)
 	}
 	return &l, nil
@@ -136,15 +136,15 @@ func explainJSON(err error, length int) error {
 	switch {
 	case errors.As(err, &kind) && kind.Field != "":
 		field := kind.Field[strings.LastIndexByte(kind.Field, '.')+1:]
-		return fmt.Errorf("%s: a JSON %s can't be a value of this field", field, kind.Value)
+		return fmt.Errorf("%s: a JSON %s is not a valid value for this field", field, kind.Value)
 	case errors.As(err, &kind):
-		return fmt.Errorf("a JSON %s where an object is expected, in braces", kind.Value)
+		return fmt.Errorf("expected an object in braces, but found a JSON %s", kind.Value)
 	case errors.As(err, &syntax) && strings.Contains(syntax.Error(), "looking for beginning of object key"):
-		return fmt.Errorf("column %d: a comma with no field behind it, or a name without quotes", syntax.Offset)
+		return fmt.Errorf("column %d: a comma without a following field, or an unquoted field name", syntax.Offset)
 	case errors.As(err, &syntax):
-		return fmt.Errorf("column %d: no JSON: %w", syntax.Offset, err)
+		return fmt.Errorf("column %d: invalid JSON: %w", syntax.Offset, err)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return fmt.Errorf("column %d: the line ends within its object", length+1)
+		return fmt.Errorf("column %d: the line ends before its object is closed", length+1)
 	}
 	return errors.New(strings.TrimPrefix(err.Error(), "json: ")) // the message names the unknown field
 }
@@ -158,12 +158,12 @@ func (l *nodeLine) node() (*Node, error) {
 	if *l.Path != topPath {
 		n.Path = *l.Path
 		if !messages.ValidPath("/"+n.Path) || n.Path == "" {
-			return nil, fmt.Errorf(`path: %q is no path below the exported node: expected names with / between them, as "a/b", `+
-				`none of them . or ..; "." alone is the exported node`, n.Path)
+			return nil, fmt.Errorf(`path: %q is not a valid relative path: expected names separated by /, such as "a/b", `+
+				`without . or ..; "." alone is the exported node`, n.Path)
 		}
 	}
 	if n.Creates < 0 || n.Ctime < 0 || n.Mtime < 0 {
-		return nil, errors.New("creates, ctime and mtime can't be below 0")
+		return nil, errors.New("creates, ctime and mtime must not be negative")
 	}
 	var err error
 	if n.Data, err = l.data(); err != nil {
@@ -181,13 +181,13 @@ func (l *nodeLine) node() (*Node, error) {
 func (l *nodeLine) data() ([]byte, error) {
 	switch {
 	case l.Data != nil && l.Base64 != nil:
-		return nil, errors.New("data and dataBase64 are both there: keep one of them")
+		return nil, errors.New("data and dataBase64 are both set: keep only one of them")
 	case l.Data != nil:
 		return []byte(*l.Data), nil
 	case l.Base64 != nil:
 		data, err := base64.StdEncoding.DecodeString(*l.Base64)
 		if err != nil {
-			return nil, fmt.Errorf("dataBase64: %w; text stands in data", err)
+			return nil, fmt.Errorf("dataBase64: %w; plain text belongs in data", err)
 		}
 		return data, nil
 	}
@@ -196,7 +196,7 @@ func (l *nodeLine) data() ([]byte, error) {
 
 func (l *nodeLine) owner() (messages.Owner, error) {
 	if l.TTL != 0 && l.Kind != kindTTL {
-		return 0, fmt.Errorf("ttl: the node needs kind %q", kindTTL)
+		return 0, fmt.Errorf("ttl: this field requires kind %q", kindTTL)
 	}
 	switch l.Kind {
 	case "", "persistent":
@@ -215,7 +215,7 @@ func (l *nodeLine) owner() (messages.Owner, error) {
 		}
 		return messages.SessionOwner(messages.SessionID(id)), nil
 	}
-	return 0, fmt.Errorf("kind: %q is none: expected %s, %s or %s, or no kind for a persistent node",
+	return 0, fmt.Errorf("kind: %q is invalid: expected %s, %s or %s, or no kind for a persistent node",
 		l.Kind, kindContainer, kindTTL, kindEphemeral)
 }
 
@@ -228,12 +228,12 @@ func parseACL(entries []string) ([]messages.ACL, error) {
 		}
 		list[i].ID = messages.Identity{Scheme: text[:first], ID: text[first+1 : last]}
 		if list[i].ID.Scheme == messages.SchemeAuth {
-			return nil, fmt.Errorf("acl: %q means whoever creates the node: name that identity, as getAcl prints it", text)
+			return nil, fmt.Errorf("acl: %q refers to the node's creator: specify that identity explicitly, as getAcl prints it", text)
 		}
 		for _, l := range text[last+1:] {
 			at := strings.IndexRune("rwcda", l) // in the order of the permission bits
 			if at < 0 {
-				return nil, fmt.Errorf("acl: %q: %q is no permission: the letters are c, d, r, w and a", text, l)
+				return nil, fmt.Errorf("acl: %q: %q is not a permission: valid letters are c, d, r, w and a", text, l)
 			}
 			list[i].Perms |= 1 << at
 		}
@@ -267,14 +267,15 @@ func (m *moment) UnmarshalJSON(text []byte) error {
 		return nil
 	}
 	var t time.Time
-	err := errors.New("no text")
+	err := errors.New("not a string")
 	for _, form := range momentForms {
 		if t, err = time.Parse(`"`+form+`"`, string(text)); err == nil {
 			break
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("ctime, mtime or time: %s is none: expected one as %s, or milliseconds since 1970", text, momentForm)
+		return fmt.Errorf("ctime, mtime or time: %s is not a valid time: expected a time such as %s, or milliseconds since "+
+			"1970", text, momentForm)
 	}
 	*m = moment(t.UnixMilli())
 	return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrWithin reports an attempt to copy a subtree into itself.
-var ErrWithin = errors.New("a subtree can't be copied into itself")
+var ErrWithin = errors.New("cannot copy a subtree into itself")
 
 // CheckApart verifies that the destination is not inside the source, where the copy would recurse forever. It also detects two clients
 // that are connected to the same ensemble.
@@ -33,7 +33,7 @@ func CheckApart(ctx context.Context, from, to Place) error {
 			return ignoreCode(err)
 		}
 	}
-	return fmt.Errorf("%w: %s lies in %s", ErrWithin, to.Path, from.Path)
+	return fmt.Errorf("%w: %s is inside %s", ErrWithin, to.Path, from.Path)
 }
 
 // statOf reads the Stat of a node by its server-side path, ignoring the client's chroot.
@@ -52,7 +52,7 @@ func isGone(ctx context.Context, c *client.Client, path string) bool {
 }
 
 // ErrDiffers reports a copy that does not match the current source.
-var ErrDiffers = errors.New("the copy doesn't have all of it as it is now")
+var ErrDiffers = errors.New("the copy does not match the current source")
 
 // Deletion is the progress of DeleteCopied.
 type Deletion struct {
@@ -158,7 +158,9 @@ func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 		return nil, err
 	}
 	from := r.from
-	from.Denied = func(path string) { err = fmt.Errorf("%w: %s can't be read, and so wasn't copied", ErrDiffers, path) }
+	from.Denied = func(path string) {
+		err = fmt.Errorf("%w: %s cannot be read and therefore was not copied", ErrDiffers, path)
+	}
 	var nodes []original
 	unseen := maps.Clone(r.copied)
 	walked := from.Nodes(ctx, func(n *Node) error {

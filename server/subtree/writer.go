@@ -122,7 +122,7 @@ func (w *writer) again(ctx context.Context, r *write) error {
 		switch {
 		case errors.Is(err, client.ErrConnectionLoss):
 			if r.bytes >= jute.DefaultFrameLimit*99/100 {
-				return fmt.Errorf("%w: the data has %d bytes; servers take requests of at most jute.maxbuffer bytes, by default %d",
+				return fmt.Errorf("%w: the data is %d bytes; servers accept requests of at most jute.maxbuffer bytes, by default %d",
 					err, r.bytes, jute.DefaultFrameLimit)
 			}
 		case errors.Is(err, messages.ErrThrottledOp):

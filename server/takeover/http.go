@@ -22,7 +22,7 @@ const (
 	StepFinish = "finish" // take over
 )
 
-const runsAlone = "this server runs alone: only members of an ensemble can follow a ZooKeeper"
+const runsAlone = "this server is standalone: only ensemble members can follow ZooKeeper"
 
 // Look returns the handler that reports the members' progress. write sends a JSON response. A nil Service represents a standalone
 // server.
@@ -48,7 +48,7 @@ func (s *Service) Act(
 		query, step := r.URL.Query(), r.URL.Query().Get(ParameterStep)
 		var at Zxid
 		if err := at.UnmarshalText([]byte(query.Get(ParameterZxid))); step != StepUndo && (err != nil || at == 0) {
-			http.Error(w, "zxid is where ZooKeeper's history ends, for example 0x100000005", http.StatusBadRequest)
+			http.Error(w, "zxid must be ZooKeeper's last zxid, for example 0x100000005", http.StatusBadRequest)
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actPatience)
@@ -64,7 +64,7 @@ func (s *Service) Act(
 			report, err = s.TakeOver(ctx, at)
 			done(r, err != nil)
 		default:
-			http.Error(w, "step is ended, undo or finish", http.StatusBadRequest)
+			http.Error(w, "step must be ended, undo or finish", http.StatusBadRequest)
 			return
 		}
 		if err != nil {

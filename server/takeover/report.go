@@ -25,7 +25,7 @@ func (z *Zxid) UnmarshalText(text []byte) error {
 	digits, ok := strings.CutPrefix(string(text), "0x")
 	n, err := strconv.ParseUint(digits, 16, 64)
 	if !ok || err != nil {
-		return fmt.Errorf("%.40q is not a zxid, which is 0x and hexadecimal digits", text)
+		return fmt.Errorf("%.40q is not a zxid: expected 0x followed by hexadecimal digits", text)
 	}
 	*z = Zxid(n)
 	return nil

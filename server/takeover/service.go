@@ -193,7 +193,7 @@ func (s *Service) state() State {
 func (s *Service) noteEnd(at messages.Zxid) error {
 	f := s.o.Status().Following
 	if at != 0 && (f == nil || f.Phase == zookeeper.PhaseStopped || f.Zxid != at) {
-		return fmt.Errorf("this server doesn't have ZooKeeper's data as of %v", at)
+		return fmt.Errorf("this server does not have ZooKeeper's data as of %v", at)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,11 +223,11 @@ func (s *Service) carryOut(ctx context.Context, order order) error {
 	f := s.o.Status().Following
 	switch {
 	case s.o.TakeOver == nil:
-		return errors.New("it isn't configured to follow a ZooKeeper")
+		return errors.New("it is not configured to follow ZooKeeper")
 	case f != nil && f.Phase == zookeeper.PhaseTakenOver:
 		return nil
 	case f != nil && f.Phase == zookeeper.PhaseFollowing && order.To != 0:
-		return fmt.Errorf("%w, at %s", ErrFollows, f.Leader)
+		return fmt.Errorf("%w at %s", ErrFollows, f.Leader)
 	}
 	answer := make(chan error, 1)
 	s.o.TakeOver(zookeeper.TakeOver{To: order.To, Zxid: messages.Zxid(order.Zxid), Done: func(err error) { answer <- err }})
@@ -249,7 +249,7 @@ func (s *Service) joinOthers(ctx context.Context) {
 	if r.Leader() == 0 {
 		return
 	}
-	s.o.Log.Warn().Str("component", "takeover").Msg("the other members have taken over from ZooKeeper without this one: it joins them")
+	s.o.Log.Warn().Str("component", "takeover").Msg("the other members have taken over from ZooKeeper without this server; joining them")
 	ctx, cancel := context.WithTimeout(ctx, orderPatience)
 	defer cancel()
 	at, _ := r.Ended()
@@ -276,7 +276,7 @@ func (s *Service) inherit(ctx context.Context) {
 	at, _ := r.Ended()
 	s.o.Inherit(zookeeper.TakeOver{Zxid: messages.Zxid(at), Inherited: true, Done: func(err error) {
 		if err != nil {
-			s.o.Log.Warn().Str("component", "takeover").Err(err).Msg("recording that the ensemble has taken over failed; it will be retried")
+			s.o.Log.Warn().Str("component", "takeover").Err(err).Msg("failed to record that the ensemble has taken over; retrying")
 		}
 	}})
 }

@@ -158,7 +158,7 @@ func TestNobodyTakesOverTooEarly(t *testing.T) {
 	if _, err := all[1].TakeOver(t.Context(), Zxid(end)); err == nil || !strings.Contains(err.Error(), "no quorum") {
 		t.Errorf("with one member that has everything: %v", err)
 	}
-	if _, err := all[1].NoteEnd(t.Context(), Zxid(end)); err == nil || !strings.Contains(err.Error(), "server 1: this server doesn't have") {
+	if _, err := all[1].NoteEnd(t.Context(), Zxid(end)); err == nil || !strings.Contains(err.Error(), "server 1: this server does not have") {
 		t.Errorf("with one member that has everything, the end is noted: %v", err)
 	}
 	all[0].follows(zookeeper.PhaseLooking, end+1)

@@ -77,7 +77,7 @@ func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 		}
 	}
 	if err := s.o.Write(ctx); err != nil {
-		return s.Report(ctx), fmt.Errorf("the members have taken over, but serve no writes yet: %w", err)
+		return s.Report(ctx), fmt.Errorf("the members have taken over but do not serve writes yet: %w", err)
 	}
 	again := time.NewTicker(leaderPause)
 	defer again.Stop()
@@ -96,14 +96,14 @@ func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 // order sends the takeover order to all members.
 func (s *Service) order(ctx context.Context, r *Report, at Zxid) error {
 	if f := r.Followed(); f != nil {
-		return fmt.Errorf("%w, at %s: it must have ended before another ensemble takes its clients", ErrFollows, f.Leader)
+		return fmt.Errorf("%w at %s: it must be shut down before another ensemble takes over its clients", ErrFollows, f.Leader)
 	}
 	if !r.Quorum(func(m *Member) bool { return m.At(at) }) {
-		return fmt.Errorf("no quorum of the members has ZooKeeper's history up to %v, and no more than that", at)
+		return fmt.Errorf("no quorum of the members has ZooKeeper's history up to exactly %v", at)
 	}
 	if m := r.Beyond(at); m != nil {
-		return fmt.Errorf("server %d has ZooKeeper's history up to %v, and what is behind %v would be lost: start ZooKeeper again until all "+
-			"have that", m.ID, m.State.Following.Zxid, at)
+		return fmt.Errorf("server %d has ZooKeeper's history up to %v, so the transactions after %v would be lost: start ZooKeeper again until "+
+			"all members have them", m.ID, m.State.Following.Zxid, at)
 	}
 	ctx, cancel := context.WithTimeout(ctx, orderPatience)
 	defer cancel()

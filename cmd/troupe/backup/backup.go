@@ -19,7 +19,7 @@ import (
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Save an ensemble's data to a file, look into it, and restore it",
+		Short: "Save, inspect and restore backups of an ensemble's data",
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(newSave(), newInspect(), newRestore())
@@ -106,12 +106,12 @@ func (d *document) write(w io.Writer) {
 		row("warning", "%s", incompleteText)
 	}
 	if d.Ensemble == "" {
-		row("ensemble", "unknown: it was saved before the ensemble had an id")
+		row("ensemble", "unknown (saved before the ensemble had an id)")
 	} else {
 		row("ensemble", "%s", d.Ensemble)
 		row("timeline", "%v", d.Timeline)
 	}
-	row("nodes", "%d, of which %d ephemeral; %s of paths and data", d.Nodes, d.Ephemerals, dump.Size(int64(d.DataBytes)))
+	row("nodes", "%d (%d ephemeral); %s of paths and data", d.Nodes, d.Ephemerals, dump.Size(int64(d.DataBytes)))
 	row("sessions", "%d", d.Sessions)
 	row("file", "%s, written by Troupe %s", dump.Size(d.FileBytes), d.Release)
 	for i, m := range d.Members {

@@ -59,7 +59,7 @@ func TestSave(t *testing.T) {
 		announced int
 		problem   string // expected error text; "" for success
 	}{
-		{"half", good[:len(good)/2], len(good), "broke off"},
+		{"half", good[:len(good)/2], len(good), "was interrupted"},
 		{"damaged", damaged, len(damaged), "damaged at byte"},
 		{"whole", good, len(good), ""},
 	} {

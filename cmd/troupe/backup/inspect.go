@@ -14,9 +14,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-const inspectLong = `Reads all of a backup, verifies it by building its tree in memory, and tells what is in it. No server is asked.
+const inspectLong = `Reads a whole backup, verifies it by building its tree in memory, and prints a summary. No server is contacted.
 
-Exit code: 0 it is whole; 1 it is damaged or can't be read; 2 used wrongly.`
+Exit codes: 0 the backup is intact; 1 it is damaged or cannot be read; 2 usage error.`
 
 // inspection is the output of inspect: either a document plus the largest subtrees, or a description of the damage.
 type inspection struct {
@@ -35,13 +35,13 @@ func newInspect() *cobra.Command {
 	flags := &operate.Flags{}
 	c := &cobra.Command{
 		Use:     "inspect FILE",
-		Short:   "Verify a backup, and tell what is in it",
+		Short:   "Verify a backup and print a summary of its contents",
 		Long:    inspectLong,
 		Example: "  troupe backup inspect /backups/before-upgrade.backup",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return inspect(cmd, flags, args[0]) },
 	}
-	c.Flags().BoolVar(&flags.JSON, "json", false, "print the answer as JSON")
+	c.Flags().BoolVar(&flags.JSON, "json", false, "print the result as JSON")
 	return c
 }
 
@@ -66,7 +66,7 @@ func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
 		if d.Incomplete {
 			fmt.Fprintf(w, "%s is undamaged, but possibly incomplete\n", shown(file))
 		} else {
-			fmt.Fprintf(w, "%s is whole\n", shown(file))
+			fmt.Fprintf(w, "%s is intact\n", shown(file))
 		}
 		d.write(w)
 		if len(answer.Subtrees) > 0 {

@@ -45,11 +45,11 @@ func (r *restoring) warnAboutOrigin(ctx context.Context) error {
 func originWarnings(info backup.Info, target string) (warnings []string) {
 	switch id := info.Ensemble.String(); {
 	case info.Ensemble == 0 && target != "":
-		warnings = append(warnings, "has no ensemble id, so it may be of another ensemble; troupe backup inspect shows its members")
+		warnings = append(warnings, "has no ensemble id, so it may come from another ensemble; troupe backup inspect shows its members")
 	case info.Ensemble != 0 && target == "":
-		warnings = append(warnings, fmt.Sprintf("is of ensemble %s, and may be of another ensemble: this one reports no id", id))
+		warnings = append(warnings, fmt.Sprintf("comes from ensemble %s, which may be another ensemble: the target ensemble reports no id", id))
 	case info.Ensemble != 0 && id != target:
-		warnings = append(warnings, fmt.Sprintf("is a backup of another ensemble: it is of %s, and this ensemble is %s", id, target))
+		warnings = append(warnings, fmt.Sprintf("is a backup of another ensemble: it comes from %s, and the target ensemble is %s", id, target))
 	}
 	if info.Incomplete {
 		warnings = append(warnings, "is "+incompleteText)

@@ -21,20 +21,19 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-const restoreLong = `Replaces all data of a running ensemble by those of a backup, or by those of an earlier moment. Any member can be
-asked. It needs the role admin.
+const restoreLong = `Replaces all data of a running ensemble with a backup or with the state at an earlier point in time. The command
+can be sent to any member and requires the admin role.
 
-First it says which nodes that adds, changes and deletes, and asks whether to go on; --dry-run ends there. Then the leader saves
-the present data, and replaces them. Data, ACLs and times are those of the backup; versions, zxids and sequence numbers
-continue above all that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until the
-old ones have timed out. The ensemble's members stay what they are.
+It first lists the nodes that the restore would add, change and delete, and prompts for confirmation; --dry-run stops after the list. The
+leader then saves the current data and replaces it. Data, ACLs and timestamps come from the backup; versions, zxids and sequence numbers
+continue above any value that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until
+the old sessions have timed out. The ensemble's membership does not change.
 
---at takes the state of a moment instead of a file: from the leader's own logs and snapshots, and from backup.dir.
+--at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
+--path restores only one subtree, node by node. Sessions and their ephemeral nodes are kept. If it is interrupted, run the command again to
+resume.
 
---path restores one subtree alone, node by node: sessions and their ephemeral nodes stay, and interrupted it goes on when it is started
-again.
-
-Exit code: 0 restored, or shown with --dry-run; 1 not restored; 2 used wrongly.`
+Exit codes: 0 restored, or previewed with --dry-run; 1 not restored; 2 usage error.`
 
 type restoreFlags struct {
 	*operate.Flags
@@ -47,7 +46,7 @@ func newRestore() *cobra.Command {
 	f := restoreFlags{}
 	c := &cobra.Command{
 		Use:   "restore [FILE]",
-		Short: "Replace the data of a running ensemble by a backup",
+		Short: "Replace the data of a running ensemble with a backup",
 		Long:  restoreLong,
 		Example: `  troupe backup restore before-upgrade.backup --dry-run --server zk1:2181
   troupe backup restore before-upgrade.backup --server zk1:2181,zk2:2181
@@ -71,9 +70,10 @@ func newRestore() *cobra.Command {
 		},
 	}
 	f.Flags = operate.Add(c, true)
-	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only say what would change")
-	c.Flags().StringVar(&f.at, "at", "", "restore the state of a moment: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid as 0x100000005")
-	c.Flags().StringVar(&f.path, "path", "", "restore only what is at and below this path")
+	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would change")
+	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
+		"0x100000005")
+	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
 	return c
 }
 
@@ -91,7 +91,7 @@ type restoring struct {
 func (r *restoring) from(args []string) error {
 	switch {
 	case r.flags.at != "" && len(args) > 0:
-		return operate.UsageError{Err: errors.New("a backup has one state: name the file or --at, not both")}
+		return operate.UsageError{Err: errors.New("specify either a backup file or --at, not both: a backup contains only one state")}
 	case r.flags.at != "":
 		at, zxid, err := operate.Moment("--at", r.flags.at, time.Now())
 		if zxid != 0 {
@@ -101,7 +101,7 @@ func (r *restoring) from(args []string) error {
 		}
 		return err
 	case len(args) == 0:
-		return operate.UsageError{Err: errors.New("name the backup to restore, or a moment with --at")}
+		return operate.UsageError{Err: errors.New("specify a backup file to restore, or a point in time with --at")}
 	}
 	r.file = args[0]
 	in, err := backup.Open(disk.OSFS{}, r.file)
@@ -125,7 +125,7 @@ func (r *restoring) run(ctx context.Context) (err error) {
 			return r.flags.Print(r.cmd, plan, func(w io.Writer) { writePlan(w, plan) })
 		}
 		writePlan(r.cmd.ErrOrStderr(), plan)
-		if err := r.flags.Confirm(r.cmd, "Restore it, and end all sessions?"); err != nil {
+		if err := r.flags.Confirm(r.cmd, "Restore this state and expire all sessions?"); err != nil {
 			return err
 		}
 	}
@@ -177,7 +177,7 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 		case errors.Is(err, io.EOF) && (dryRun || sum.Outcome != nil):
 			return sum, nil
 		case err != nil && dryRun:
-			return nil, fmt.Errorf("%s broke off: %w", r.port, err)
+			return nil, fmt.Errorf("the response from %s was interrupted: %w", r.port, err)
 		case err != nil:
 			return r.lookAgain(sum, err)
 		case next.Error != "":
@@ -188,7 +188,8 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 			p.line.Show("%s", sum.Phase)
 			continue
 		}
-		text := fmt.Sprintf("restored; not all members are in sync, so new sessions wait for old ones to time out: %d s", next.WaitSeconds)
+		text := fmt.Sprintf("restored; not all members are in sync, so new sessions must wait for the old ones to time out: %d "+
+			"s", next.WaitSeconds)
 		p.line.Show("%s", text)
 		if p.log != nil && time.Since(logged) >= logEvery {
 			logged = time.Now()
@@ -240,8 +241,8 @@ func (r *restoring) lookAgain(sum *restore.Report, cause error) (*restore.Report
 			}
 			return sum, nil
 		case err == nil:
-			return nil, errors.New("nothing was restored: the server that carried it out has failed, and the ensemble goes on with the data " +
-				"that it had; try again")
+			return nil, errors.New("nothing was restored: the server performing the restore failed, and the ensemble continues with its previous " +
+				"data; try again")
 		}
 		select {
 		case <-pause.C:
@@ -258,7 +259,7 @@ func (r *restoring) unknown(cause error) error {
 	if r.file != "" {
 		what = shown(r.file)
 	}
-	return fmt.Errorf("the connection broke off (%w). The ensemble has either its data as they were or the restored ones, never a mixture. "+
-		"To see which: troupe backup restore %s --dry-run --server %s; nothing to change means that it was restored",
+	return fmt.Errorf("the connection was lost (%w). The ensemble has either its previous data or the restored data, never a mixture. To "+
+		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
 		cause, what, r.flags.Servers)
 }

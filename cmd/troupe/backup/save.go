@@ -21,17 +21,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-const saveLong = `Saves all data of an ensemble to one file: the state at one exact zxid, with all that was written before. Any member
-can be asked; its leader makes the backup, and nobody waits for that. It needs the role admin.
+const saveLong = `Saves all data of an ensemble to one file: the state at one exact zxid, including every earlier write. The command
+can be sent to any member and requires the admin role. The leader creates the backup without blocking clients.
 
-FILE gets its name when all of it is on the disk and has been read back; until then, and if anything fails, what was
-there before stays. A folder means a new file in it, whose name has the time; without FILE that is the current one. With -
-the backup goes to standard output, and is not read back.
+The backup is renamed to FILE only after it is completely on disk and has been read back. Until then, and after any failure, an existing
+FILE is left unchanged. If FILE is a directory, a new file with a timestamp in its name is created there; the default is the current
+directory. With -, the backup is written to standard output and is not read back.
 
-A quorum confirms that the backup contains every write acknowledged before the command; otherwise nothing is saved. If the
-majority is lost, --allow-incomplete saves the data of the member that is asked instead, marked as possibly incomplete.
+A quorum confirms that the backup contains every write acknowledged before the command; otherwise nothing is saved. If the quorum is
+lost, --allow-incomplete saves the contacted member's own data instead, marked as possibly incomplete.
 
-Exit code: 0 saved; 1 not saved; 2 used wrongly.`
+Exit codes: 0 saved; 1 not saved; 2 usage error.`
 
 func newSave() *cobra.Command {
 	var flags *operate.Flags
@@ -60,7 +60,8 @@ func newSave() *cobra.Command {
 
 func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file string, allowIncomplete bool) error {
 	if file == "-" && isatty.IsTerminal(os.Stdout.Fd()) {
-		return operate.UsageError{Err: errors.New("a backup is no text for a terminal: name a file, or send it on with | or >")}
+		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
+			"with | or >")}
 	}
 	if err := plain(file); err != nil {
 		return err
@@ -92,7 +93,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 		_, err := io.Copy(cmd.OutOrStdout(), in)
 		p.done()
 		if err == nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "sent %s; `troupe backup inspect FILE` verifies what has arrived\n", dump.Size(in.read))
+			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", dump.Size(in.read))
 		}
 		return err
 	}
@@ -106,7 +107,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	d := documentOf(file, info)
 	return flags.Print(cmd, d, func(w io.Writer) {
-		fmt.Fprintf(w, "saved %s, and read back\n", shown(file))
+		fmt.Fprintf(w, "saved and verified %s\n", shown(file))
 		d.write(w)
 	})
 }
@@ -119,7 +120,7 @@ func place(file string, answer *http.Response) (string, error) {
 	_, disposition, err := mime.ParseMediaType(answer.Header.Get("Content-Disposition"))
 	name := filepath.Base(disposition["filename"])
 	if err != nil || name == "." || name == string(filepath.Separator) {
-		return "", fmt.Errorf("%s is a folder, and the server gives the backup no name: name a file", file)
+		return "", fmt.Errorf("%s is a directory, and the server did not suggest a name for the backup: specify a file", file)
 	}
 	// Two ensembles may save the same zxid to one directory in the same second.
 	if id := answer.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
@@ -134,7 +135,7 @@ func plain(file string) error {
 	if file == "-" || !isSpecial(file) {
 		return nil
 	}
-	return operate.UsageError{Err: fmt.Errorf("%s is neither a file nor a folder; to write there: troupe backup save - > %s",
+	return operate.UsageError{Err: fmt.Errorf("%s is not a regular file or a directory; to write to it, run: troupe backup save - > %s",
 		shown(file), shown(file))}
 }
 
@@ -171,7 +172,8 @@ func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.body.Read(b)
 	s.read += int64(n)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = fmt.Errorf("the server broke off after %s of %s (%w); its log may say why, and another try may ask another member",
+		err = fmt.Errorf("the download was interrupted after %s of %s (%w); check the server's log for the cause, or retry, which may use "+
+			"another member",
 			dump.Size(s.read), dump.Size(s.total), err)
 	}
 	return n, err

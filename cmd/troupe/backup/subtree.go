@@ -19,7 +19,7 @@ import (
 // subtree restores only the subtree at path. Sessions and all other nodes are unaffected.
 func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
-		return operate.UsageError{Err: fmt.Errorf("--path %q: a path starts with / and doesn't end with it", path)}
+		return operate.UsageError{Err: fmt.Errorf("invalid --path %q: a path must start with / and must not end with /", path)}
 	}
 	if err := r.connect(ctx); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 			return r.flags.Print(r.cmd, plan, func(w io.Writer) { writeSubtree(w, plan) })
 		}
 		writeSubtree(r.cmd.ErrOrStderr(), plan)
-		if err := r.flags.Confirm(r.cmd, "Restore "+messages.Printable(path)+" while clients are at work?"); err != nil {
+		if err := r.flags.Confirm(r.cmd, "Restore "+messages.Printable(path)+" while clients are active?"); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,8 @@ func (r *restoring) askSubtree(ctx context.Context, path string, dryRun bool) (*
 		next := &admin.SubtreeRestore{}
 		switch err := in.Decode(next); {
 		case err != nil:
-			return nil, fmt.Errorf("%s broke off, so only a part may be restored; the same command goes on: %w", r.port, err)
+			return nil, fmt.Errorf("the response from %s was interrupted, so the subtree may be only partly restored; run the same command to "+
+				"resume: %w", r.port, err)
 		case next.Error != "":
 			return nil, errors.New(next.Error)
 		case next.Finished:
@@ -85,9 +86,10 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 	if s.DryRun {
 		verb = "would be"
 	}
-	fmt.Fprintf(w, "At %s %d nodes %s added, %d changed and %d deleted.\n", messages.Printable(s.Path), s.Added, verb, s.Changed, s.Deleted)
+	fmt.Fprintf(w, "Under %s, %d nodes %s added, %d changed and %d "+
+		"deleted.\n", messages.Printable(s.Path), s.Added, verb, s.Changed, s.Deleted)
 	if s.Kept > 0 {
-		fmt.Fprintf(w, "%d that the backup lacks stay: ephemeral nodes of clients, and what they are in.\n", s.Kept)
+		fmt.Fprintf(w, "%d nodes that are not in the backup are kept: ephemeral nodes of clients and their ancestors.\n", s.Kept)
 	}
 	for _, part := range s.Subtrees {
 		if part.Added+part.Changed+part.Deleted > 0 {

@@ -22,13 +22,14 @@ import (
 	"github.com/troupekeeper/troupe/server/history"
 )
 
-const historyLong = `Lists what has happened to a node, the newest first: its values with zxid, time, user and address. It works for
-nodes that were deleted, too. With --all it lists what has changed below the path as well.
+const historyLong = `Lists the changes to a node, newest first, with the value, zxid, time, user and client address of each. It also
+works for deleted nodes. --all includes changes to the node's descendants.
 
-A member reads this from its snapshots and its transaction log, so it reaches back as far as purging leaves them: the last line says how
-far. Users and addresses come from the audit log (audit.enable=true and stage.audit.file); without one there is the session's id.
+A member reads the history from its snapshots and transaction log, so it reaches back only to the oldest files that have not been purged;
+the last line of the output shows how far. Users and addresses come from the audit log (audit.enable=true and stage.audit.file). Without an
+audit log, the session id is shown instead.
 
-It shows data whatever their ACLs are, and so needs the role admin; see "troupe help securing".`
+The command shows data regardless of ACLs and therefore requires the admin role; see "troupe help security".`
 
 const historyExample = `  troupe history /app/config
   troupe history /app --all --since 2h
@@ -44,18 +45,18 @@ func New() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:     "history PATH [--diff ZXID ZXID]",
-		Short:   "List the values that a node had, and who has changed it",
+		Short:   "List a node's past values and who changed them",
 		Long:    historyLong,
 		Example: historyExample,
 		Args:    cobra.RangeArgs(1, 3),
 	}
 	f := operate.Add(cmd, false)
 	set := cmd.Flags()
-	set.BoolVar(&query.all, "all", false, "also list what has changed below the path")
-	set.IntVar(&query.limit, "limit", 20, fmt.Sprintf("how many changes at most, up to %d", history.MostChanges))
-	set.StringVar(&query.since, "since", "", "only changes since then: 2h, 03:12, 2026-01-31 03:12, or a zxid as 0x100000005")
+	set.BoolVar(&query.all, "all", false, "also list changes to descendants of the path")
+	set.IntVar(&query.limit, "limit", 20, fmt.Sprintf("maximum number of changes to list, up to %d", history.MostChanges))
+	set.StringVar(&query.since, "since", "", "list only changes since this time: 2h, 03:12, 2026-01-31 03:12, or a zxid such as 0x100000005")
 	set.BoolVar(&query.diff, "diff", false, "show the difference between the values at two zxids")
-	set.StringVar(&query.value, "value", "", "write the value at a zxid to standard output, as it was")
+	set.StringVar(&query.value, "value", "", "write the raw value at this zxid to standard output")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := checkPath(args[0]); err != nil {
 			return err
@@ -64,7 +65,7 @@ func New() *cobra.Command {
 			return operate.UsageError{Err: errors.New("history: --diff takes two zxids: troupe history PATH --diff 0x100000005 0x100000009")}
 		}
 		if query.limit < 1 || query.limit > history.MostChanges {
-			return operate.UsageError{Err: fmt.Errorf("--limit %d: allowed are 1 to %d", query.limit, history.MostChanges)}
+			return operate.UsageError{Err: fmt.Errorf("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)}
 		}
 		values := url.Values{"path": {args[0]}, "limit": {strconv.Itoa(query.limit)}, "all": {strconv.FormatBool(query.all)}}
 		if err := since(values, query.since, time.Now()); err != nil {
@@ -97,7 +98,7 @@ func New() *cobra.Command {
 
 func checkPath(path string) error {
 	if !messages.ValidPath(path) {
-		return operate.UsageError{Err: fmt.Errorf("%q is not a path: it must start with / and not end with it", path)}
+		return operate.UsageError{Err: fmt.Errorf("invalid path %q: it must start with / and must not end with /", path)}
 	}
 	return nil
 }
@@ -143,7 +144,7 @@ func difference(ctx context.Context, w io.Writer, port *adminport.Port, path, fr
 	case values[0] == values[1]:
 		fmt.Fprintln(w, "the values are the same")
 	case !utf8.ValidString(values[0]) || !utf8.ValidString(values[1]):
-		fmt.Fprintf(w, "the values differ and aren't text: %d and %d bytes; --value ZXID writes one of them\n", len(values[0]), len(values[1]))
+		fmt.Fprintf(w, "the values differ and are binary: %d and %d bytes; use --value ZXID to fetch each one\n", len(values[0]), len(values[1]))
 	default:
 		text := udiff.Unified(messages.Printable(path+" "+from), messages.Printable(path+" "+to), values[0], values[1])
 		fmt.Fprint(w, messages.PrintableLines(text))
@@ -161,7 +162,7 @@ func moment(ms int64) string {
 // list prints a history.
 func list(w io.Writer, h *history.Changes, paths bool) {
 	if len(h.Changes) == 0 {
-		fmt.Fprintf(w, "Nothing has changed at %s", messages.Printable(h.Path))
+		fmt.Fprintf(w, "No changes to %s", messages.Printable(h.Path))
 	} else {
 		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		head := "zxid\ttime\tchange\tversion\tbytes\tby\tvalue\n"
@@ -174,12 +175,12 @@ func list(w io.Writer, h *history.Changes, paths bool) {
 		}
 		_ = t.Flush()
 		if h.More {
-			fmt.Fprint(w, "There are older changes: --limit and --since show more")
+			fmt.Fprint(w, "Older changes exist: use --limit and --since to see more")
 		} else {
-			fmt.Fprint(w, "These are all")
+			fmt.Fprint(w, "No older changes")
 		}
 	}
-	fmt.Fprintf(w, "; the logs of this member begin with %s", h.Reach)
+	fmt.Fprintf(w, "; this member's logs start at %s", h.Reach)
 	if h.ReachMs != 0 {
 		fmt.Fprintf(w, " (%s)", moment(h.ReachMs))
 	}
@@ -193,7 +194,7 @@ func line(w io.Writer, c *history.Change, paths bool) {
 	change, version, size := c.Change, strconv.Itoa(int(c.Version)), strconv.Itoa(c.Bytes)
 	switch {
 	case c.PutBack:
-		change += " (put back)"
+		change += " (restored)"
 	case c.SessionEnded:
 		change += " (session ended)"
 	case c.FromSnapshot:
@@ -231,7 +232,7 @@ const mostShown = 60
 func shown(c *history.Change) string {
 	if c.Text == "" {
 		if c.Bytes > 0 {
-			return "(no text)"
+			return "(binary)"
 		}
 		return ""
 	}

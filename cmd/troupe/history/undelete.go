@@ -17,12 +17,12 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-const undeleteLong = `Puts a deleted node back, with all that was deleted with it: data, ACLs and times. Versions and sequence numbers
-continue above their last values. Ephemeral nodes belong to their clients and don't come back. What exists by now keeps its
-data, so an interrupted undelete goes on when it is started again.
+const undeleteLong = `Restores a deleted node and the descendants that were deleted with it, including data, ACLs and timestamps.
+Versions and sequence numbers continue above their last values. Ephemeral nodes belong to client sessions and are not restored. Nodes
+that already exist keep their data, so you can resume an interrupted undelete by running it again.
 
-"troupe history PATH --all" lists what has been deleted. --at takes the state right after an earlier transaction instead of the last one
-before the deletion; that also brings back what is missing below a node that exists.`
+"troupe history PATH --all" lists deleted nodes. By default the state just before the deletion is restored. --at selects the state right
+after an earlier transaction instead, and can also restore missing descendants of a node that still exists.`
 
 const undeleteExample = `  troupe undelete /app --dry-run
   troupe undelete /app
@@ -34,14 +34,14 @@ func NewUndelete() *cobra.Command {
 	var as, at string
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "undelete PATH", Short: "Put a deleted node back, with all below it", Long: undeleteLong, Example: undeleteExample,
+		Use: "undelete PATH", Short: "Restore a deleted node and its descendants", Long: undeleteLong, Example: undeleteExample,
 		Args: cobra.ExactArgs(1),
 	}
 	f := operate.Add(cmd, true)
 	set := cmd.Flags()
-	set.BoolVar(&dryRun, "dry-run", false, "only say what would be put back")
-	set.StringVar(&as, "as", "", "put it at another path")
-	set.StringVar(&at, "at", "", "as it was right after the transaction of this zxid, for example 0x100000005")
+	set.BoolVar(&dryRun, "dry-run", false, "only show what would be restored")
+	set.StringVar(&as, "as", "", "restore to this path instead of the original one")
+	set.StringVar(&at, "at", "", "restore the state right after the transaction with this zxid, for example 0x100000005")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := checkPath(args[0]); err != nil {
 			return err
@@ -73,9 +73,9 @@ func NewUndelete() *cobra.Command {
 				return f.Print(cmd, &plan, func(w io.Writer) { tellPlan(w, &plan) })
 			}
 			tellPlan(cmd.ErrOrStderr(), &plan)
-			question := fmt.Sprintf("Put %s back at %s?", operate.Count(plan.Missing, "node"), messages.Printable(plan.As))
+			question := fmt.Sprintf("Restore %s at %s?", operate.Count(plan.Missing, "node"), messages.Printable(plan.As))
 			if plan.Missing == 0 {
-				question = "Raise the sequence numbers?"
+				question = "Advance the sequence numbers?"
 			}
 			if err := f.Confirm(cmd, question); err != nil {
 				return err
@@ -90,7 +90,7 @@ func NewUndelete() *cobra.Command {
 				tellPlan(w, &done)
 				return
 			}
-			fmt.Fprintf(w, "Put back at %s: %s with %s of data.\n", messages.Printable(done.As), operate.Count(done.Put, "node"),
+			fmt.Fprintf(w, "Restored at %s: %s with %s of data.\n", messages.Printable(done.As), operate.Count(done.Put, "node"),
 				operate.Count(done.PutBytes, "byte"))
 		})
 	}
@@ -104,7 +104,7 @@ func follow(in io.Reader, port *adminport.Port, progress func(*admin.Undeletion)
 		last = admin.Undeletion{}
 		switch err := lines.Decode(&last); {
 		case err != nil:
-			return last, fmt.Errorf("%s: the answer has ended too early, so only a part may have been put back; the same command goes on: %w",
+			return last, fmt.Errorf("%s: the response ended early, so only some nodes may have been restored; run the same command to resume: %w",
 				port, err)
 		case last.Error != "":
 			return last, errors.New(last.Error)
@@ -123,17 +123,17 @@ func tellPlan(w io.Writer, u *admin.Undeletion) {
 		} else if u.Session != "" {
 			by = "session " + u.Session
 		}
-		fmt.Fprintf(w, "%s was deleted at %s by %s: %s in all.\n", messages.Printable(u.Path), moment(u.DeletedMs), by,
+		fmt.Fprintf(w, "%s was deleted at %s by %s: %s in total.\n", messages.Printable(u.Path), moment(u.DeletedMs), by,
 			operate.Count(u.Nodes, "node"))
 	} else {
-		fmt.Fprintf(w, "%s had %s in all at %s.\n", messages.Printable(u.Path), operate.Count(u.Nodes, "node"), u.AtZxid)
+		fmt.Fprintf(w, "%s had %s in total at %s.\n", messages.Printable(u.Path), operate.Count(u.Nodes, "node"), u.AtZxid)
 	}
 	if u.Existing > 0 {
-		fmt.Fprintf(w, "There already at %s, and left as it is: %s.\n", messages.Printable(u.As),
+		fmt.Fprintf(w, "Already present at %s and left unchanged: %s.\n", messages.Printable(u.As),
 			operate.Count(u.Existing, "node"))
 	}
 	if u.Behind > 0 {
-		fmt.Fprintf(w, "Sequence numbers to continue after those of the deleted nodes: below %s.\n", operate.Count(u.Behind, "node"))
+		fmt.Fprintf(w, "Sequence numbers to advance past those of the deleted nodes: under %s.\n", operate.Count(u.Behind, "node"))
 	}
 	if u.Missing == 0 {
 		fmt.Fprintln(w, "Nothing is missing.")

@@ -39,7 +39,7 @@ func TestLeave(t *testing.T) {
 			t.Errorf("%s: %s", query, r.Status)
 		}
 	}
-	if out, err := tell(e.Address(3), "--yes"); err != nil || !strings.Contains(out, "server 3 is no member any more\nvoters     1, 2\n") {
+	if out, err := tell(e.Address(3), "--yes"); err != nil || !strings.Contains(out, "server 3 is no longer a member\nvoters     1, 2\n") {
 		t.Errorf("%v: %s", err, out)
 	}
 	if _, err := tell("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is no member") {

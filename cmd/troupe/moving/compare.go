@@ -18,24 +18,24 @@ import (
 	"github.com/troupekeeper/troupe/server/compare"
 )
 
-const compareLong = `Reads the trees of two services, of Troupe or of ZooKeeper from 3.4 on, and tells where they differ. A and B are
-connection strings, host:port[,host:port…][/chroot], or names of contexts ("troupe help clients").
+const compareLong = `Compares the trees of two services, each Troupe or ZooKeeper 3.4 or later, and lists the differences. A and B are
+connection strings, host:port[,host:port…][/chroot], or context names (see "troupe help clients").
 
-A line tells what differs of a node: "path: what: value in A ≠ value in B". Of a node that only one side has, those below it aren't
-listed. Services may be in use meanwhile: a node that differs is looked at again after a second, and one that is changed between all
-looks counts as "still changing". One that you may not read counts as "unreadable".
+Each difference is printed as "path: field: value in A ≠ value in B". If a node exists on only one side, its descendants are not listed.
+The services may be in use during the comparison: a node that differs is read again after one second, and a node that changes between all
+reads is reported as "still changing". A node that you have no permission to read is reported as "unreadable".
 
-Each service's own nodes may differ: /zookeeper/config, and what quotas have counted. A copy that a client has made node by node has
-versions, zxids and times of its own: --only data,acl compares the rest. Clients can't see containers and times to live.
+Each service's internal nodes are allowed to differ: /zookeeper/config and the quota usage counters. A copy that a client made node by node
+has its own versions, zxids and timestamps; use --only data,acl to compare the rest. Clients cannot see container types or TTLs.
 
-Only reads are sent, over one connection a side, for at most --rate nodes a second; 16 KiB of data count as one more node. The default
-keeps a ZooKeeper's server busy with a fifth of one core, and takes 17 minutes for a million nodes. Ctrl-C ends it at any time; with
---resume FILE the same command goes on from there.
+The command sends only reads, over one connection per side, for at most --rate nodes per second; every 16 KiB of data counts as one more
+node. The default rate uses about a fifth of a core on a ZooKeeper server and takes 17 minutes per million nodes. Ctrl-C stops the
+comparison at any time; with --resume FILE, running the same command again resumes it.
 
-Flags for TLS, logins and credentials hold for both sides, and with a- or b- in front for one: --a-auth-file, --b-tls-trust-store. So do
-variables: $TROUPE_AUTH, $TROUPE_A_AUTH.
+Flags for TLS, logins and credentials apply to both sides, or to one side with the prefix a- or b-: --a-auth-file, --b-tls-trust-store.
+Environment variables work the same way: $TROUPE_AUTH, $TROUPE_A_AUTH.
 
-Exit code: 0 the same; 1 they differ; 2 used wrongly; 3 not finished, or no difference but nodes that couldn't be compared; 130 Ctrl-C.`
+Exit codes: 0 identical; 1 different; 2 usage error; 3 unfinished, or no differences but some nodes could not be compared; 130 Ctrl-C.`
 
 const compareExample = `  troupe compare zk1:2181,zk2:2181 troupe1:2181
   troupe compare old new --only data,acl --ignore /app/locks --ignore '/services/*/heartbeat'
@@ -70,7 +70,7 @@ func NewCompare() *cobra.Command {
 	c := &comparing{}
 	c.cmd = &cobra.Command{
 		Use:     "compare A B",
-		Short:   "Tell where the data of two services differ, of Troupe or ZooKeeper",
+		Short:   "Compare the data of two Troupe or ZooKeeper services",
 		Long:    compareLong,
 		Example: compareExample,
 		Args:    cobra.ExactArgs(2),
@@ -80,15 +80,15 @@ func NewCompare() *cobra.Command {
 		},
 	}
 	set := c.cmd.Flags()
-	set.StringVar(&c.path, "path", "/", "compare only the node at this `PATH`, and all below it")
-	set.StringSliceVar(&c.only, "only", nil, "compare only these `THINGS`, and whether a node is there: "+
+	set.StringVar(&c.path, "path", "/", "compare only the subtree at this `PATH`")
+	set.StringSliceVar(&c.only, "only", nil, "compare only node existence and these `FIELDS`: "+
 		strings.Join(compare.WhatNames(), ", "))
-	set.StringArrayVar(&c.ignore, "ignore", nil, "what may differ: a `PATH` with all below it, in which a name * stands for any; "+
-		"or things as for --only; may be given several times")
-	set.IntVar(&c.rate, "rate", compare.DefaultRate, "`NODES` a second at most; 0: as fast as both answer")
-	set.Int64Var(&c.limit, "limit", 1000, "end after this `NUMBER` of differences; 0: find all")
-	set.StringVar(&c.resume, "resume", "", "`FILE` that keeps how far this is; if it is there, go on from that point")
-	set.BoolVar(&c.json, "json", false, "print JSON, a document a line; the last one is the summary")
+	set.StringArrayVar(&c.ignore, "ignore", nil, "ignore the subtree at this `PATH`, in which * matches any one name, or fields as for "+
+		"--only; can be repeated")
+	set.IntVar(&c.rate, "rate", compare.DefaultRate, "maximum number of `NODES` per second; 0 means as fast as both sides reply")
+	set.Int64Var(&c.limit, "limit", 1000, "stop after this `NUMBER` of differences; 0 means no limit")
+	set.StringVar(&c.resume, "resume", "", "save progress in this `FILE`, and resume from it if it exists")
+	set.BoolVar(&c.json, "json", false, "print one JSON document per line; the last one is the summary")
 	c.access = addBothSides(c.cmd)
 	return c.cmd
 }
@@ -127,7 +127,7 @@ func (c *comparing) run() error {
 
 func (c *comparing) options() (o compare.Options, err error) {
 	o = compare.Options{Path: c.path, What: compare.Everything, Rate: c.rate, Limit: c.limit, Found: c.found, Progress: c.progress}
-	o.Lost = func(side string, err error) { c.say("%s: %v; trying again", side, err) }
+	o.Lost = func(side string, err error) { c.say("%s: %v; retrying", side, err) }
 	if len(c.only) > 0 {
 		if o.What, err = compare.ParseWhat(strings.Join(c.only, ",")); err != nil {
 			return o, fmt.Errorf("--only: %w", err)
@@ -140,7 +140,7 @@ func (c *comparing) options() (o compare.Options, err error) {
 		}
 		what, err := compare.ParseWhat(text)
 		if err != nil {
-			return o, fmt.Errorf("--ignore: %w; a path begins with /", err)
+			return o, fmt.Errorf("--ignore: %w; a path must start with /", err)
 		}
 		o.What &^= what
 	}
@@ -172,18 +172,18 @@ func (c *comparing) walk(ctx context.Context) error {
 	kept := c.keep()
 	if errors.Is(err, compare.ErrLimit) {
 		c.summary(&p, false)
-		c.say("ended after %s, as --limit says; --limit 0 finds all%s", operate.Count(p.Differences, "difference"), c.goOn(kept))
+		c.say("stopped at the --limit of %s; use --limit 0 to find all%s", operate.Count(p.Differences, "difference"), c.goOn(kept))
 		return outcome(&p)
 	}
 	if c.broken != nil { // the pipe was closed, or the disk is full
-		return c.unfinished(fmt.Errorf("the output can't be written: %w", c.broken))
+		return c.unfinished(fmt.Errorf("failed to write the output: %w", c.broken))
 	}
 	c.summary(&p, false)
 	if ctx.Err() != nil {
-		c.say("interrupted after %s, about %.0f %%%s", operate.Count(p.Nodes, "node"), 100*p.Done, c.goOn(kept))
+		c.say("interrupted after %s, about %.0f%%%s", operate.Count(p.Nodes, "node"), 100*p.Done, c.goOn(kept))
 		return operate.Interrupted
 	}
-	return c.unfinished(fmt.Errorf("%w; this was after %s%s", err, operate.Count(p.Nodes, "node"), c.goOn(kept)))
+	return c.unfinished(fmt.Errorf("%w; stopped after %s%s", err, operate.Count(p.Nodes, "node"), c.goOn(kept)))
 }
 
 func outcome(p *compare.Progress) error {

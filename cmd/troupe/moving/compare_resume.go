@@ -56,12 +56,12 @@ func (c *comparing) earlier() (*compare.Position, error) {
 	}
 	var file resumeFile
 	if err := json.Unmarshal(text, &file); err != nil || file.Comparison != 1 || file.Position == nil {
-		return nil, fmt.Errorf("--resume: %s isn't a file that troupe compare has written: name another one", c.resume)
+		return nil, fmt.Errorf("--resume: %s was not written by troupe compare: specify another file", c.resume)
 	}
 	if !reflect.DeepEqual(file.comparisonOf, c.of()) {
 		of := file.comparisonOf
-		return nil, fmt.Errorf("--resume: %s belongs to another comparison: %s with %s, path %s, only %q, ignore %q. Repeat that one, or name "+
-			"another file", c.resume, of.A, of.B, of.Path, of.Only, of.Ignore)
+		return nil, fmt.Errorf("--resume: %s belongs to another comparison: %s with %s, path %s, only %q, ignore %q. Repeat that comparison, "+
+			"or specify another file", c.resume, of.A, of.B, of.Path, of.Only, of.Ignore)
 	}
 	return file.Position, nil
 }
@@ -94,9 +94,9 @@ func (c *comparing) forget() error {
 func (c *comparing) goOn(kept error) string {
 	switch {
 	case kept != nil:
-		return fmt.Sprintf("; how far it was can't be kept: %v", kept)
+		return fmt.Sprintf("; failed to save progress: %v", kept)
 	case c.resume != "":
-		return "; the same command goes on from there"
+		return "; run the same command to resume"
 	}
-	return "; with --resume FILE it could be gone on with"
+	return "; use --resume FILE to make a comparison resumable"
 }

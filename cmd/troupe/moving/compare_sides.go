@@ -59,7 +59,7 @@ func (s *bothSides) maybeProfile(err error) error {
 	if len(s.hosts) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w; there is no context %s either", err, strings.Join(s.hosts, " or "))
+	return fmt.Errorf("%w; there is also no context named %s", err, strings.Join(s.hosts, " or "))
 }
 
 const (
@@ -118,7 +118,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s: %s\n", letter, note)
 	}
 	if *servers == "" {
-		return wrong(fmt.Errorf("the context %s names no server", name))
+		return wrong(fmt.Errorf("context %s does not specify a server", name))
 	}
 	o.Auth, o.TLS, o.SASL = to.Auth, to.TLS, to.SASL
 	if o.Servers, o.Chroot, err = client.ParseServers(*servers); err != nil {

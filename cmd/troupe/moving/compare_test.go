@@ -117,7 +117,7 @@ func TestCompareUsedWrongly(t *testing.T) {
 		"127.0.0.1:1 127.0.0.1:1 --path app/":             "is not a path",
 		"127.0.0.1:1 127.0.0.1:1 --rate -1":               "below 0",
 		"127.0.0.1:1 127.0.0.1:1/app/":                    "B: chroot",
-		"127.0.0.1:1 127.0.0.1:1 --resume " + other:       "name another one",
+		"127.0.0.1:1 127.0.0.1:1 --resume " + other:       "specify another file",
 		"127.0.0.1:1 127.0.0.1:1 --a-auth-file /nothing":  "A: open /nothing",
 		"127.0.0.1:1 127.0.0.1:1 --b-auth digest":         "B: --auth: expected scheme",
 		"127.0.0.1:1 127.0.0.1:1 --tls-trust-store /none": "/none",

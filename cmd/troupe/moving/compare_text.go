@@ -38,12 +38,12 @@ func (c *comparing) found(f compare.Finding) {
 	case c.json:
 		c.document(findingJSON{f.Path, f.Verdict, "", reason(f.A), reason(f.B)})
 	case f.Verdict == compare.Changing:
-		c.print("%s: still changing: it differed at each look, and had been changed since the last one\n", path)
+		c.print("%s: still changing: it differed on every read and was modified between reads\n", path)
 	default:
 		var why []string
 		for i, err := range []error{f.A, f.B} {
 			if err != nil {
-				why = append(why, fmt.Sprintf("%s says %q", strings.ToUpper(prefixes[i][:1]), err))
+				why = append(why, fmt.Sprintf("%s returned %q", strings.ToUpper(prefixes[i][:1]), err))
 			}
 		}
 		c.print("%s: unreadable: %s\n", path, strings.Join(why, ", "))
@@ -99,7 +99,7 @@ func (c *comparing) progress(p compare.Progress) {
 		rest := time.Duration(float64(p.Took) * (1 - p.Done) / now)
 		left = fmt.Sprintf(", about %v left", rest.Round(time.Second))
 	}
-	c.terminal.Show("%s compared, about %.0f %%%s; %s", operate.Count(p.Nodes, "node"), 100*p.Done, left,
+	c.terminal.Show("%s compared, about %.0f%%%s; %s", operate.Count(p.Nodes, "node"), 100*p.Done, left,
 		operate.Count(p.Differences, "difference"))
 }
 
@@ -133,23 +133,23 @@ func writeSummary(w io.Writer, p *compare.Progress, complete bool) {
 	case p.Different > 0:
 		fmt.Fprintf(w, "Different: %d of %s%s, in %v: %s\n", p.Different, operate.Count(p.Nodes, "node"), so, took, byWhat(p))
 	case p.Changing+p.Unreadable > 0:
-		fmt.Fprintf(w, "The same as far as could be compared%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
+		fmt.Fprintf(w, "Identical where comparable%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
 	default:
-		fmt.Fprintf(w, "The same%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
+		fmt.Fprintf(w, "Identical%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
 	}
 	if p.Changing > 0 {
 		fmt.Fprintf(w, "Still changing: %s; compare again when there is less traffic\n", operate.Count(p.Changing, "node"))
 	}
 	if p.Unreadable > 0 {
-		fmt.Fprintf(w, "Unreadable: %s; data and the nodes below weren't compared there. --auth-file says who you are\n",
+		fmt.Fprintf(w, "Unreadable: %s; their data and descendants were not compared. Use --auth-file to authenticate\n",
 			operate.Count(p.Unreadable, "node"))
 	}
 	if p.HiddenACLs > 0 {
-		fmt.Fprintf(w, "Passwords in ACLs hidden from you: %s; there only users and rights were compared\n",
+		fmt.Fprintf(w, "ACL password hashes hidden from you: %s; only users and permissions were compared in those ACLs\n",
 			operate.Count(p.HiddenACLs, "node"))
 	}
 	if clientsCopy(p) {
-		fmt.Fprintln(w, "If a client has made this copy: --only data,acl leaves out what such a copy can't have")
+		fmt.Fprintln(w, "If a client made this copy, use --only data,acl to skip the fields that a client cannot copy")
 	}
 }
 

@@ -27,20 +27,22 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-const exportLong = `Writes a folder on which ZooKeeper 3.4 to 3.9 starts with the same nodes, sessions and ephemeral nodes. Data, ACLs,
-versions, counters, times and zxids stay. DIR is a dataDir for ZooKeeper: a new folder, or one that this command has written before.
+const exportLong = `Writes a data directory from which ZooKeeper 3.4 to 3.9 starts with the same nodes, sessions and ephemeral nodes.
+Data, ACLs, versions, counters, timestamps and zxids are preserved. DIR is a dataDir for ZooKeeper: a new directory, or one that this
+command wrote earlier.
 
-Without --data any member of a running ensemble is asked, and nobody waits for that; it needs the role admin. What is written later isn't in
-the folder, and ZooKeeper keeps out clients that have seen more than it has. So to leave, stop all servers, and export the last state from
-their data folders with --data: of several, the one with the newest history is taken; they must be of one ensemble.
+Without --data, the export is fetched from any member of a running ensemble, without blocking clients; this requires the admin role. Later
+writes are not included, and ZooKeeper rejects clients that have seen a higher zxid than its own. To migrate back, therefore, stop all
+servers and export the final state from their data directories with --data. If you specify several, they must belong to the same ensemble,
+and the one with the newest history is used.
 
-Sessions live on whose password ZooKeeper knows: those that were opened there, and here with session.passwords=zookeeper, which is
-usual where the data come from a ZooKeeper.
+A session survives only if ZooKeeper accepts its password. That applies to sessions opened on ZooKeeper, and to sessions opened on Troupe
+with session.passwords=zookeeper, which is the usual setting when the data came from ZooKeeper.
 
---every keeps the folder up to date until Ctrl-C: it shows that the way back is open, and is there if all servers are lost. Errors are
-told, and the export is tried again. The snapshot before stays until the new one is on the disk.
+--every keeps the directory up to date until you press Ctrl-C. This shows that a rollback is possible, and leaves a copy in case all servers
+are lost. Errors are reported and the export is retried. The previous snapshot is kept until the new one is on disk.
 
-Exit code: 0 exported; 1 not exported; 2 used wrongly.`
+Exit codes: 0 exported; 1 not exported; 2 usage error.`
 
 const exportExample = `  troupe export --zookeeper /var/lib/zookeeper --release 3.8 --data /var/lib/troupe
   troupe export --zookeeper /backups/zookeeper --every 10m --server zk1:2181,zk2:2181`
@@ -75,7 +77,7 @@ func newExporting() *exporting {
 	e := &exporting{}
 	e.cmd = &cobra.Command{
 		Use:     "export --zookeeper DIR",
-		Short:   "Write the data as a folder on which ZooKeeper starts",
+		Short:   "Export the data as a ZooKeeper data directory",
 		Long:    exportLong,
 		Example: exportExample,
 		Args:    cobra.NoArgs,
@@ -90,11 +92,11 @@ func newExporting() *exporting {
 	}
 	e.Flags = operate.Add(e.cmd, false)
 	set := e.cmd.Flags()
-	set.StringVar(&e.dir, "zookeeper", "", "folder to write: a dataDir for ZooKeeper")
-	set.StringVar(&e.text, "release", "", "ZooKeeper's release, as 3.6; without it any from 3.5 on can start")
-	set.StringSliceVar(&e.data, "data", nil, "data folder of a stopped server, or its zoo.cfg; may be given several times")
-	set.Uint8Var(&e.myID, "myid", 0, "also write the file myid, for the member of an ensemble with this id")
-	set.DurationVar(&e.every, "every", 0, "export again and again, with this time between, as 10m")
+	set.StringVar(&e.dir, "zookeeper", "", "directory to write, for use as ZooKeeper's dataDir")
+	set.StringVar(&e.text, "release", "", "target ZooKeeper release, such as 3.6; the default suits 3.5 and later")
+	set.StringSliceVar(&e.data, "data", nil, "data directory or zoo.cfg of a stopped server; can be repeated")
+	set.Uint8Var(&e.myID, "myid", 0, "also write a myid file for the ensemble member with this id")
+	set.DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 10m")
 	_ = e.cmd.MarkFlagDirname("zookeeper")
 	return e
 }
@@ -103,15 +105,15 @@ func (e *exporting) check() (err error) {
 	set := e.cmd.Flags()
 	switch {
 	case e.dir == "":
-		return errors.New("name the folder to write with --zookeeper DIR")
+		return errors.New("specify the output directory with --zookeeper DIR")
 	case set.Changed("every") && e.every < leastEvery:
-		return fmt.Errorf("--every %v: the least is %v", e.every, leastEvery)
+		return fmt.Errorf("invalid --every %v: the minimum is %v", e.every, leastEvery)
 	case e.every > 0 && len(e.data) > 0:
-		return errors.New("--every is for a running ensemble: the data of a stopped server don't change")
+		return errors.New("--every requires a running ensemble: the data of a stopped server does not change")
 	case len(e.data) > 0 && (set.Changed("server") || set.Changed("admin")):
-		return errors.New("--data names a stopped server, and --server or --admin one that runs: leave one out")
+		return errors.New("--data (a stopped server) cannot be combined with --server or --admin (a running server)")
 	case set.Changed("myid") && e.myID == 0:
-		return errors.New("--myid 0: the ids of ZooKeeper's members are 1 to 255")
+		return errors.New("invalid --myid 0: ZooKeeper member ids range from 1 to 255")
 	}
 	if e.text != "" {
 		e.release, err = zookeeper.ParseRelease(e.text)
@@ -163,7 +165,7 @@ func (e *exporting) repeat(ctx context.Context) error {
 		case errors.Is(err, zookeeper.ErrOccupied), errors.As(err, new(operate.UsageError)):
 			return err // retrying cannot help
 		case err != nil:
-			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s not exported; it is tried again in %v: %s\n", now(), e.every,
+			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s export failed; retrying in %v: %s\n", now(), e.every,
 				messages.PrintableLines(err.Error()+operate.Hint(err)))
 			continue
 		}
@@ -249,7 +251,7 @@ func (e *exporting) load(ctx context.Context) (state, error) {
 	}
 	t, info, err := in.Tree(name, func(done, total int64) {
 		e.pace.rest(ctx)
-		e.line.Show("reading: %d %%", done*100/max(total, 1))
+		e.line.Show("reading: %d%%", done*100/max(total, 1))
 	})
 	return state{tree: t, at: info.Time, from: port.String(), ensemble: info.Ensemble}, err
 }
@@ -283,13 +285,13 @@ func (e *exporting) loadFolder(name string) (state, error) {
 	}
 	t, stopped, err := persistence.LoadStopped(disk.OSFS{}, filepath.ToSlash(data), filepath.ToSlash(log), e.warn,
 		func(p persistence.Progress) {
-			e.line.Show("reading the %s of %s: %d %%", p.Phase, data, p.Done*100/max(p.Total, 1))
+			e.line.Show("reading the %s of %s: %d%%", p.Phase, data, p.Done*100/max(p.Total, 1))
 		})
 	if err != nil {
 		return state{}, err
 	}
 	if stopped.DataLost {
-		e.warn(data + " is that of a member that has lost data: another member's has more")
+		e.warn(data + " belongs to a member that has lost data: another member's directory is more complete")
 	}
 	s := state{tree: t, from: data, epoch: stopped.Current}
 	if s.ensemble, err = persistence.ReadEnsembleID(disk.OSFS{}, filepath.ToSlash(data)); err != nil {

@@ -12,7 +12,7 @@ import (
 func continues(before, next backup.Info) error {
 	switch {
 	case differentEnsembles(before.Ensemble, next.Ensemble):
-		return fmt.Errorf("the server belongs to ensemble %v, but the last export is of ensemble %v: check --server, or export to another "+
+		return fmt.Errorf("the server belongs to ensemble %v, but the last export came from ensemble %v: check --server, or export to another "+
 			"directory", next.Ensemble, before.Ensemble)
 	case next.Zxid < before.Zxid:
 		return fmt.Errorf("the server's history ends at %v, before the last export at %v: it is on another branch, see troupe status",

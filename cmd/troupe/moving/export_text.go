@@ -47,8 +47,8 @@ func (d *exported) fill(e *exporting, s state) {
 	d.owners(e.release)
 	d.sizes(e.release)
 	if r.Strangers > 0 {
-		d.warn("%d of %s will end, and their ephemeral nodes go: ZooKeeper doesn't know the passwords of their clients. With "+
-			"session.passwords=zookeeper those live on that are opened from then on", r.Strangers, operate.Count(r.Sessions, "session"))
+		d.warn("%d of %s will expire and lose their ephemeral nodes because ZooKeeper will not accept their passwords. Sessions opened after "+
+			"you set session.passwords=zookeeper survive an export", r.Strangers, operate.Count(r.Sessions, "session"))
 	}
 }
 
@@ -61,15 +61,15 @@ func (d *exported) owners(release zookeeper.Release) {
 	ttl, containers := &d.report.TTL, &d.report.Containers
 	switch {
 	case release == zookeeper.Release34 && ttl.Count+containers.Count > 0:
-		d.warn("3.4 knows neither containers nor times to live, so these nodes stay until somebody deletes them: %s",
+		d.warn("ZooKeeper 3.4 supports neither containers nor TTLs, so these nodes remain until a client deletes them: %s",
 			named(containers, ttl))
 	case release == zookeeper.Release34:
 	case ttl.Count > 0:
 		d.Settings = append(d.Settings, "extendedTypesEnabled=true")
-		d.warn("without extendedTypesEnabled=true in each zoo.cfg ZooKeeper deletes the nodes with a time to live when it starts: %s", named(ttl))
+		d.warn("set extendedTypesEnabled=true in every zoo.cfg, or ZooKeeper deletes these TTL nodes when it starts: %s", named(ttl))
 	}
 	if release == 0 && ttl.Count+containers.Count > 0 {
-		d.warn("this isn't for ZooKeeper 3.4, which would delete containers and nodes with a time to live: it needs --release 3.4")
+		d.warn("do not use this export with ZooKeeper 3.4, which would delete container and TTL nodes: export with --release 3.4 instead")
 	}
 }
 
@@ -78,7 +78,7 @@ func (d *exported) sizes(release zookeeper.Release) {
 	if size := release.MaxBuffer(d.report.Largest); size > 0 {
 		setting := fmt.Sprintf("-Djute.maxbuffer=%d", size)
 		d.Settings = append(d.Settings, setting)
-		d.warn("ZooKeeper only starts with %s among the flags of its Java machine (SERVER_JVMFLAGS), because of large nodes: %s",
+		d.warn("ZooKeeper starts only with %s in its JVM flags (SERVER_JVMFLAGS), because of these large nodes: %s",
 			setting, named(&d.report.Large))
 	}
 }
@@ -102,13 +102,13 @@ func (d *exported) write(w io.Writer) {
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "  %-9s %s\n", name, messages.Printable(fmt.Sprintf(format, args...)))
 	}
-	fmt.Fprintf(w, "exported to %s: ZooKeeper %s can start on it\n", messages.Printable(d.Folder), d.Release)
+	fmt.Fprintf(w, "exported to %s for ZooKeeper %s\n", messages.Printable(d.Folder), d.Release)
 	state := "after transaction " + d.Zxid
 	if at, err := time.Parse(time.RFC3339Nano, d.Time); err == nil {
 		state += ", " + at.Local().Format("2006-01-02 15:04:05 MST")
 	}
 	row("state", "%s", state)
-	row("nodes", "%d, of which %d ephemeral", d.Nodes, d.Ephemerals)
+	row("nodes", "%d (%d ephemeral)", d.Nodes, d.Ephemerals)
 	row("sessions", "%d", d.Sessions)
 	row("file", "%s, %s", d.Snapshot, dump.Size(d.Bytes))
 	for _, text := range d.Warnings {
@@ -120,11 +120,11 @@ func (d *exported) write(w io.Writer) {
 func (d *exported) next(w io.Writer) {
 	files := messages.Printable(filepath.Join(d.Folder, "version-2"))
 	if d.Time != "" {
-		fmt.Fprintf(w, "\nWhat is written from now on isn't in it. To leave, stop all servers and export their last state:\n"+
-			"  troupe export --zookeeper %s --data DATADIR\n", messages.Printable(d.Folder))
+		fmt.Fprintf(w, "\nLater writes are not included. To migrate back to ZooKeeper, stop all servers and export their final state:\n  "+
+			"troupe export --zookeeper %s --data DATADIR\n", messages.Printable(d.Folder))
 	}
-	fmt.Fprintf(w, "\nA ZooKeeper that runs alone: dataDir=%s\n"+
-		"An ensemble: copy %s into the empty dataDir of every member, beside its own myid, before the first one starts.\n",
+	fmt.Fprintf(w, "\nFor a standalone ZooKeeper: dataDir=%s\nFor an ensemble: copy %s into the empty dataDir of every member, next to its "+
+		"own myid, before you start any member.\n",
 		messages.Printable(d.Folder), files)
 }
 

@@ -18,19 +18,19 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-const importLong = `Makes the data that a ZooKeeper 3.4 to 3.9 has left those of a server of Troupe. The first
-"troupe serve" does the same by itself; this command does it beforehand, and with --dry-run only tells what there is.
+const importLong = `Imports the data of ZooKeeper 3.4 to 3.9 into a Troupe server. The first "troupe serve" does this automatically;
+this command does it in advance, and with --dry-run only reports what it finds.
 
-Name the server's zoo.cfg: it says where the data are, and whether the server is a member of an ensemble. Of a folder, one with a file
-myid is a member's.
+Specify the server's zoo.cfg, which gives the location of the data and shows whether the server is an ensemble member. If you specify a
+directory instead, it is treated as a member's directory if it contains a myid file.
 
-ZooKeeper's files are only read. What is written lies beside them in the folder troupe of dataDir and dataLogDir; without it everything is
-as it was. Stop ZooKeeper first; for a --dry-run it may run. Ctrl-C leaves everything as it was.
+ZooKeeper's files are only read. Troupe writes to a subdirectory named troupe in dataDir and dataLogDir; deleting these subdirectories
+undoes the import. Stop ZooKeeper first, except for a --dry-run. Ctrl-C leaves everything unchanged.
 
-If the files show that transactions may be missing, most often because dataLogDir is not set or not mounted, this command and "troupe serve"
-refuse them. --allow-partial imports what is there; "troupe serve" then starts.
+If the files indicate that transactions may be missing, most often because dataLogDir is not set or not mounted, this command and
+"troupe serve" refuse them. --allow-partial imports the available data, after which "troupe serve" starts.
 
-Exit code: 0 imported, or it can be; 1 it can't be; 2 used wrongly; 130 Ctrl-C.`
+Exit codes: 0 imported, or can be imported; 1 cannot be imported; 2 usage error; 130 Ctrl-C.`
 
 // importRun holds the state of one invocation of `troupe import`.
 type importing struct {
@@ -50,15 +50,15 @@ func NewImport() *cobra.Command {
 	i := &importing{}
 	i.cmd = &cobra.Command{
 		Use:     "import ZOO.CFG|DIR",
-		Short:   "Take over the data that a ZooKeeper has left, or tell what there is",
+		Short:   "Import ZooKeeper's data, or preview the import",
 		Long:    importLong,
 		Example: "  troupe import /etc/zookeeper/zoo.cfg --dry-run\n  troupe import /var/lib/zookeeper --dry-run --json | jq .nodes",
 		Args:    cobra.ExactArgs(1),
 		RunE:    func(_ *cobra.Command, args []string) error { return i.run(args[0]) },
 	}
-	i.cmd.Flags().BoolVar(&i.dryRun, "dry-run", false, "only tell what would be imported")
-	i.cmd.Flags().BoolVar(&i.partial, "allow-partial", false, "import although transactions may be missing")
-	i.cmd.Flags().BoolVar(&i.flags.JSON, "json", false, "print the answer as JSON")
+	i.cmd.Flags().BoolVar(&i.dryRun, "dry-run", false, "only show what would be imported")
+	i.cmd.Flags().BoolVar(&i.partial, "allow-partial", false, "import even if transactions may be missing")
+	i.cmd.Flags().BoolVar(&i.flags.JSON, "json", false, "print the result as JSON")
 	return i.cmd
 }
 
@@ -121,7 +121,7 @@ func (i *importing) read(o persistence.StoreOptions) (*persistence.Import, error
 	for {
 		select {
 		case p := <-steps:
-			line.Show("%s: %d %%, %d records", p.Phase, 100*p.Done/max(p.Total, 1), p.Records)
+			line.Show("%s: %d%%, %d records", p.Phase, 100*p.Done/max(p.Total, 1), p.Records)
 		case end := <-done:
 			line.Done()
 			if end.err != nil && !i.dryRun {
@@ -183,7 +183,7 @@ func missing(folders []string) (gone []string) {
 func undo(made []string) error {
 	for _, dir := range made {
 		if err := os.RemoveAll(dir); err != nil {
-			return fmt.Errorf("nothing was imported, but a folder is left that can be removed: %w", err)
+			return fmt.Errorf("nothing was imported, but a leftover directory could not be removed; it is safe to delete: %w", err)
 		}
 	}
 	return nil

@@ -65,7 +65,7 @@ func reportOf(p *persistence.Import, c *config.Config, configured bool, warnings
 	}
 	if p.Changed != "" { // notices about the tail of a file that is still being written are irrelevant
 		r.Notices = slices.DeleteFunc(r.Notices, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
-		r.Notices = append(r.Notices, "ZooKeeper runs, and has written more meanwhile: "+p.Changed)
+		r.Notices = append(r.Notices, "ZooKeeper is running and has written more data since the read started: "+p.Changed)
 	}
 	r.advise(p, c, r.count(p.Tree))
 	if configured {
@@ -114,7 +114,7 @@ func (r *importReport) add(format string, args ...any) {
 // compareLimits adds advice about data that conflicts with the configuration.
 func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 	if r.TTLNodes > 0 && !c.Nodes.ExtendedTypes {
-		r.add("%s with a time to live, but extendedTypesEnabled=false: the present ones end when their time is over, and no new ones can be made",
+		r.add("%s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
 			operate.Count(r.TTLNodes, "node"))
 	}
 	outside := 0
@@ -124,7 +124,8 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 		}
 	}
 	if outside > 0 {
-		r.add("%s with a timeout outside of %v to %v: clients that come back get one within; see minSessionTimeout, maxSessionTimeout",
+		r.add("%s with a timeout outside the range %v to %v: reconnecting clients get a timeout in that range; see minSessionTimeout and "+
+			"maxSessionTimeout",
 			operate.Count(outside, "session"), c.Session.MinTimeout, c.Session.MaxTimeout)
 	}
 }
@@ -133,11 +134,11 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 // session.
 func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int) {
 	if int64(r.Largest.Bytes) > c.Limits.FrameMax {
-		r.add("%s has %s, and requests may have %s: to write nodes as large as that, set jute.maxbuffer as ZooKeeper had it",
+		r.add("%s holds %s, but requests are limited to %s: to write nodes this large, set jute.maxbuffer to the value that ZooKeeper used",
 			r.Largest.Path, dump.Size(int64(r.Largest.Bytes)), dump.Size(c.Limits.FrameMax))
 	}
 	if lost > 0 {
-		r.add("%s without a session: deleted at the start, as ZooKeeper does", operate.Count(lost, "ephemeral node"))
+		r.add("%s without a session: deleted at startup, as ZooKeeper would do", operate.Count(lost, "ephemeral node"))
 	}
 	var foreign []string
 	for _, list := range p.Tree.ACLs {
@@ -148,7 +149,7 @@ func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int)
 		}
 	}
 	for _, s := range foreign {
-		r.add("ACLs name the authentication scheme %q, which this server doesn't have: nobody gets rights by it", s)
+		r.add("ACLs use the authentication scheme %q, which this server does not support: those entries grant no permissions", s)
 	}
 }
 
@@ -170,10 +171,10 @@ func (r *importReport) write(w io.Writer, i *importing) {
 		by = "ZooKeeper"
 	}
 	if r.Member {
-		by += fmt.Sprintf(", a member of an ensemble; accepted epoch %d, current epoch %d", r.AcceptedEpoch, r.CurrentEpoch)
+		by += fmt.Sprintf(", ensemble member; accepted epoch %d, current epoch %d", r.AcceptedEpoch, r.CurrentEpoch)
 	}
 	row("from", "%s", by)
-	row("nodes", "%d: %d ephemeral, %s, %d with a time to live; %s of paths and data", r.Nodes, r.Ephemerals,
+	row("nodes", "%d: %d ephemeral, %s, %d with a TTL; %s of paths and data", r.Nodes, r.Ephemerals,
 		operate.Count(r.Containers, "container"), r.TTLNodes, dump.Size(r.DataBytes))
 	if r.Largest.Bytes > 0 {
 		row("largest", "%s, %s", r.Largest.Path, dump.Size(int64(r.Largest.Bytes)))
@@ -182,14 +183,14 @@ func (r *importReport) write(w io.Writer, i *importing) {
 	if r.Snapshot != "" {
 		row("snapshot", "%s", r.Snapshot)
 	}
-	row("log", "%s, %s; %s fitted", operate.Count(r.Logs, "file"), operate.Count(r.Replayed, "transaction"),
+	row("log", "%s, %s; %s verified", operate.Count(r.Logs, "file"), operate.Count(r.Replayed, "transaction"),
 		operate.Count(r.Checked, "digest"))
-	row("digest", "%s, the same on members with the same data", r.Digest)
+	row("digest", "%s (equal on members with the same data)", r.Digest)
 	row("time", "%.1f s", r.Seconds)
 	for _, part := range []struct {
 		title string
 		lines []string
-	}{{"possibly missing", r.Missing}, {"found", r.Notices}, {"to know", r.Advice}} {
+	}{{"possibly missing", r.Missing}, {"notices", r.Notices}, {"advice", r.Advice}} {
 		if len(part.lines) > 0 {
 			fmt.Fprintf(w, "\n%s:\n", part.title)
 		}
@@ -198,12 +199,12 @@ func (r *importReport) write(w io.Writer, i *importing) {
 		}
 	}
 	if r.Imported {
-		fmt.Fprintf(w, "\nZooKeeper's files are as they were. Go on with: %s\n", messages.Printable(i.serve()))
+		fmt.Fprintf(w, "\nZooKeeper's files are unchanged. Next, run: %s\n", messages.Printable(i.serve()))
 		return
 	}
 	if len(r.Missing) > 0 {
 		fmt.Fprintln(w, "\nNothing was changed.")
 		return
 	}
-	fmt.Fprintf(w, "\nNothing was changed. When ZooKeeper is stopped: %s\n", messages.Printable(i.serve()))
+	fmt.Fprintf(w, "\nNothing was changed. After you stop ZooKeeper, run: %s\n", messages.Printable(i.serve()))
 }

@@ -93,7 +93,8 @@ func (i *importing) checkPort() error {
 	address := net.JoinHostPort(i.conf.Client.Address, strconv.Itoa(i.conf.Client.Port))
 	l, err := net.Listen("tcp", address)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return fmt.Errorf("a server runs at %s, the client port in %s: stop it first, or look with --dry-run", address, i.file)
+		return fmt.Errorf("a server is running at %s, the client port in %s: stop it first, or preview the import with "+
+			"--dry-run", address, i.file)
 	}
 	if err == nil {
 		err = l.Close()

@@ -61,13 +61,13 @@ type Flags struct {
 func Add(cmd *cobra.Command, changes bool) *Flags {
 	f := &Flags{changes: changes}
 	set := cmd.Flags()
-	set.StringVarP(&f.Servers, "server", "s", DefaultServer, "members of the ensemble: host:port[,host:port…]; also $TROUPE_SERVER")
-	set.StringVar(&f.Admin, "admin", "", "HTTP port of one of them: [https://]host:port; also $TROUPE_ADMIN; without it port "+
+	set.StringVarP(&f.Servers, "server", "s", DefaultServer, "ensemble members: host:port[,host:port…]; also $TROUPE_SERVER")
+	set.StringVar(&f.Admin, "admin", "", "admin address of one member: [https://]host:port; also $TROUPE_ADMIN; defaults to port "+
 		adminport.DefaultPort+" of --server")
-	set.BoolVar(&f.JSON, "json", false, "print the answer as JSON")
+	set.BoolVar(&f.JSON, "json", false, "print the result as JSON")
 	if changes {
-		set.BoolVarP(&f.Yes, "yes", "y", false, "don't ask before something is changed")
-		set.StringArrayVar(&f.sure, "confirm", nil, "`NAME` of a protected context: the change is meant there, which --yes isn't enough for")
+		set.BoolVarP(&f.Yes, "yes", "y", false, "do not prompt for confirmation")
+		set.StringArrayVar(&f.sure, "confirm", nil, "confirm a change in the protected context with this `NAME`, where --yes is not sufficient")
 	}
 	f.access = connect.Add(set, nil)
 	f.access.Complete(cmd)
@@ -104,10 +104,10 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	}
 	f.context = to.Context
 	if f.changes && to.Context.Current { // users easily forget which context is current
-		fmt.Fprintf(cmd.ErrOrStderr(), "in %s, the current context\n", messages.Printable(to.Context.Name))
+		fmt.Fprintf(cmd.ErrOrStderr(), "using the current context, %s\n", messages.Printable(to.Context.Name))
 	}
 	ask := connect.NewHTTP(to.TLS, func() []client.Auth { return to.Auth })
-	ask = to.Context.Guard(ask, func() error { return f.consent(cmd, "Go on?") })
+	ask = to.Context.Guard(ask, func() error { return f.consent(cmd, "Continue?") })
 	o := adminport.Options{Servers: f.Servers, Admin: admin, HTTP: ask}
 	if err := o.Check(); err != nil {
 		return o, UsageError{err}
@@ -119,7 +119,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 func Hint(err error) string {
 	var e *adminport.Error
 	if errors.As(err, &e) && e.Status == http.StatusUnauthorized {
-		return "; --auth digest:USER asks for the password, and $TROUPE_AUTH keeps both for scripts"
+		return "; use --auth digest:USER to be prompted for the password, or set user and password in $TROUPE_AUTH for scripts"
 	}
 	return ""
 }
@@ -164,7 +164,7 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 		return nil
 	}
 	if !isatty.IsTerminal(os.Stdin.Fd()) {
-		return UsageError{errors.New("nobody is there to be asked: " + question + " Say so with --yes")}
+		return UsageError{errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
 	var answer string

@@ -20,19 +20,20 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-const long = `Lets an ensemble go on that has lost the majority of its servers for good. It compares those that are left, says which
-one knows most and what may be missing, and, when you agree, makes them the ensemble, with the data of that one. Clients keep
-their sessions. It first asks every member and former member at every known address, from this machine and from the
-survivor. If one of them has a leader, or a majority answers, it changes nothing and says what is in the way.
+const long = `Recovers an ensemble that has permanently lost a majority of its servers. The command compares the surviving servers and
+reports which one has the newest data and which writes may be missing. After you confirm, the survivors become the ensemble, with that
+server's data. Clients keep their sessions. The command first contacts every current and former member at every known address, from
+this machine and from the survivor. If one of them has a leader, or a majority responds, it changes nothing and reports why.
 
-The lost servers can't join with their old data. One that comes back with an empty data folder copies the data and votes again.
-First make sure that they are off: a majority of them that finds itself, and none of the others, would go on by itself.
+The lost servers cannot rejoin with their old data. A server that returns with an empty data directory copies the data and votes again.
+First make sure that the lost servers are off: a majority of them that can reach each other, but none of the survivors, would continue as a
+separate ensemble.
 
-Servers that run are asked by --server. For servers that are stopped name the data folder or the zoo.cfg of each; if the
-folders are on several machines, run the command on each of them, and where the most is known once more with --with.
-That stores an order, which the server checks again and runs at its next start. --withdraw removes it.
+Specify running servers with --server. For stopped servers, specify the data directory or zoo.cfg of each. If the directories are on
+several machines, run the command on each machine, then run it once more with --with on the one that has the newest data. This stores a
+recovery order, which the server checks again and executes at its next start. --withdraw removes the order.
 
-Exit code: 0 done, or it can be done; 1 it can't; 2 used wrongly.`
+Exit codes: 0 recovered, or recovery is possible; 1 recovery is not possible; 2 usage error.`
 
 type command struct {
 	*operate.Flags
@@ -48,7 +49,7 @@ func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
 		Use:   "recover [zoo.cfg…]",
-		Short: "Go on after the loss of the majority",
+		Short: "Recover an ensemble that has lost its majority",
 		Long:  long,
 		Example: `  troupe recover --server zk1:2181,zk2:2181 --dry-run
   troupe recover --server zk1:2181,zk2:2181
@@ -57,10 +58,10 @@ func New() *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error { return c.run(args) },
 	}
 	c.Flags = operate.Add(c.cmd, true)
-	c.cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only look")
-	c.cmd.Flags().StringArrayVar(&c.folders, "data-dir", nil, "the `dataDir` of a stopped server; may be repeated")
-	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of other servers that still have their data, which are stopped and elsewhere")
-	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the order that was stored in the data directory of a stopped server")
+	c.cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only check whether recovery is possible; change nothing")
+	c.cmd.Flags().StringArrayVar(&c.folders, "data-dir", nil, "the `dataDir` of a stopped server; can be repeated")
+	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of stopped servers on other machines that still have their data")
+	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the recovery order stored in the data directory of a stopped server")
 	return c.cmd
 }
 
@@ -74,7 +75,7 @@ func (c *command) run(args []string) error {
 	case stopped:
 		return c.stopped(ctx, args)
 	case len(c.with) > 0:
-		return operate.UsageError{Err: errors.New("recover: --with goes with the data folder of a stopped server")}
+		return operate.UsageError{Err: errors.New("recover: --with requires the data directory of a stopped server")}
 	}
 	return c.running(ctx)
 }
@@ -87,7 +88,7 @@ func (c *command) running(ctx context.Context) error {
 	}
 	port, err := adminport.Find(ctx, access)
 	if err != nil {
-		return fmt.Errorf("recover: %w; if all servers are stopped, name their data folders: troupe recover --data-dir DIR", err)
+		return fmt.Errorf("recover: %w; if all servers are stopped, specify their data directories: troupe recover --data-dir DIR", err)
 	}
 	var r recovery.Report
 	if err := port.Get(ctx, "/recovery", nil, &r); err != nil {
@@ -143,7 +144,7 @@ func (c *command) agree(ctx context.Context, r *recovery.Report, word func() str
 		return acts, nil
 	}
 	shown := r.Fingerprint()
-	fmt.Fprintf(c.cmd.ErrOrStderr(), "\nTo recover the ensemble type %s: ", word())
+	fmt.Fprintf(c.cmd.ErrOrStderr(), "\nTo recover the ensemble, type %s: ", word())
 	if readLine(ctx) != word() {
 		return false, recovery.ErrImpossible
 	}
@@ -184,7 +185,7 @@ func (c *command) await(ctx context.Context, port *adminport.Port, announced *re
 	defer cancel()
 	look := time.NewTicker(leaderPause)
 	defer look.Stop()
-	for pending := "the survivor does not answer"; ; {
+	for pending := "the survivor is not responding"; ; {
 		var r recovery.Report
 		if err := port.Get(ctx, "/recovery", nil, &r); err == nil {
 			if len(r.SecondLeaders) > 0 {
@@ -193,14 +194,15 @@ func (c *command) await(ctx context.Context, port *adminport.Port, announced *re
 			}
 			if pending = r.Pending(announced); pending == "" {
 				return c.Print(c.cmd, r, func(w io.Writer) {
-					fmt.Fprintf(w, "\nServer %d leads, and the ensemble serves again. See how it is: troupe status\n", r.Leader)
+					fmt.Fprintf(w, "\nServer %d is the leader, and the ensemble is serving again. To check its health, run: troupe status\n", r.Leader)
 				})
 			}
 		}
 		select {
 		case <-look.C:
 		case <-ctx.Done():
-			return fmt.Errorf("the recovery was carried out, but is not verified within %v: %s; the servers' logs say why", leaderPatience, pending)
+			return fmt.Errorf("the recovery was performed but could not be verified within %v: %s; check the servers' logs for the "+
+				"cause", leaderPatience, pending)
 		}
 	}
 }

@@ -34,7 +34,7 @@ type folder struct {
 func (c *command) stopped(ctx context.Context, configs []string) error {
 	for _, id := range c.with {
 		if id == 0 || id > messages.MaxServerID {
-			return operate.UsageError{Err: fmt.Errorf("recover: --with %d: the ids of servers are 1 to %d", id, messages.MaxServerID)}
+			return operate.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
 		}
 	}
 	var folders []*folder
@@ -53,7 +53,8 @@ func (c *command) stopped(ctx context.Context, configs []string) error {
 		}
 		folders = append(folders, f)
 		if i := slices.IndexFunc(folders, func(o *folder) bool { return o.id == f.id }); folders[i] != f {
-			return operate.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: name one", folders[i].data, f.data, f.id)}
+			return operate.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: specify only "+
+				"one", folders[i].data, f.data, f.id)}
 		}
 	}
 	if c.withdraw {
@@ -77,7 +78,8 @@ func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
 			best = folders[i]
 		} else if r.Possible {
 			r.Possible = false
-			r.Obstacle = fmt.Sprintf("Server %d runs and has the newest data: start the stopped servers, then use troupe recover --server", r.DataOf)
+			r.Obstacle = fmt.Sprintf("Server %d is running and has the newest data: start the stopped servers, then use troupe recover "+
+				"--server", r.DataOf)
 		}
 		return err
 	}
@@ -90,9 +92,10 @@ func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
 		return err
 	}
 	return c.Print(c.cmd, r, func(w io.Writer) {
-		fmt.Fprintf(w, "\nIt is noted in %s. Leave all zoo.cfg as they are, start server %d with this release, then the others that stay.\n",
+		fmt.Fprintf(w, "\nThe recovery order is stored in %s. Leave every zoo.cfg unchanged, start server %d with this release, then start the "+
+			"other survivors.\n",
 			best.data, best.id)
-		fmt.Fprintln(w, "The server asks the lost members again before it runs the order. Until it starts, --withdraw removes the order.")
+		fmt.Fprintln(w, "The server tries the lost members again before it executes the order. Until it starts, --withdraw removes the order.")
 	})
 }
 
@@ -149,10 +152,11 @@ func (c *command) withdrawOrders(folders []*folder) error {
 		}
 	}
 	if len(done.Directories) == 0 {
-		return errors.New("recover: no stored order was found: it is in another server's directory, has already run, or was withdrawn")
+		return errors.New("recover: no stored recovery order was found: it is in another server's directory, has already been executed, or was " +
+			"withdrawn")
 	}
 	return c.Print(c.cmd, done, func(w io.Writer) {
-		fmt.Fprintf(w, "The order in %s is withdrawn. The data is unchanged.\n", strings.Join(done.Directories, ", "))
+		fmt.Fprintf(w, "The recovery order in %s is withdrawn. The data is unchanged.\n", strings.Join(done.Directories, ", "))
 	})
 }
 
@@ -173,7 +177,7 @@ func (c *command) places(configs []string) (find []func() (*folder, error)) {
 		find = append(find, func() (*folder, error) {
 			text, err := os.ReadFile(filepath.Join(dir, "myid"))
 			if errors.Is(err, os.ErrNotExist) {
-				return nil, fmt.Errorf("%s has no file myid: name the server's zoo.cfg instead", dir)
+				return nil, fmt.Errorf("%s has no myid file: specify the server's zoo.cfg instead", dir)
 			}
 			if err != nil {
 				return nil, err

@@ -26,7 +26,7 @@ import (
 func survey(ctx context.Context, conf *config.Config, access adminport.Options, addresses []recovery.Address) ([]recovery.State, error) {
 	network, err := memberNetwork(conf, addresses)
 	if err != nil {
-		return nil, fmt.Errorf("recover: load the credentials for connections to members: %w", err)
+		return nil, fmt.Errorf("recover: failed to load the credentials for connections to members: %w", err)
 	}
 	loops, stopLoops := engine.NewLoops(0)
 	defer stopLoops()
@@ -38,7 +38,7 @@ func survey(ctx context.Context, conf *config.Config, access adminport.Options, 
 	defer calls.Close()
 	pid, err := rt.System.Root.SpawnNamed(call.NewActor(rt, call.Options{Self: link.Identity{Incarnation: 1}, Network: network}), "calls")
 	if err != nil {
-		return nil, fmt.Errorf("recover: start asking the members: %w", err)
+		return nil, fmt.Errorf("recover: failed to start querying the members: %w", err)
 	}
 	calls.Connect(rt.System.Root, pid)
 	states := recovery.Survey(ctx, calls, adminPorts(conf, access), addresses)

@@ -28,12 +28,13 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		if len(stay) == 1 {
 			are = "is"
 		}
-		fmt.Fprintf(w, "The majority is lost: %d of %d servers %s left. Server %d knows most.\n", len(stay), len(r.Servers), are, r.DataOf)
+		fmt.Fprintf(w, "The majority is lost: %d of %d servers %s left. Server %d has the newest "+
+			"data.\n", len(stay), len(r.Servers), are, r.DataOf)
 	} else {
 		fmt.Fprintf(w, "%s.\n", messages.PrintableLines(r.Obstacle))
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(t, "\nserver\trole\tstate\tepoch\tlast zxid\tof")
+	fmt.Fprintln(t, "\nserver\trole\tstate\tepoch\tlast zxid\twritten at")
 	for i := range r.Servers {
 		fmt.Fprintln(t, strings.Join(row(&r.Servers[i]), "\t"))
 	}
@@ -42,20 +43,21 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		fmt.Fprintf(w, "\nServer %d at %s serves clients under a second leader: stop it.\n", second.Server, messages.Printable(second.Address))
 	}
 	if r.Leader != 0 {
-		fmt.Fprintln(w, "\nHow the ensemble is: troupe status")
+		fmt.Fprintln(w, "\nTo check the ensemble's health, run: troupe status")
 	}
 	if !r.Possible {
 		return
 	}
-	missing := "nothing that was acknowledged: each write is on one of the servers that are left"
+	missing := "no acknowledged writes; each one is on at least one surviving server"
 	if r.Missing != "" {
 		missing = r.Missing
 	}
-	fmt.Fprintf(w, "\nMay be missing: %s.\n", messages.Printable(missing))
-	fmt.Fprintf(w, "Afterwards %s will be the ensemble, with the data of server %d. With its old data none of the others can join: %s.\n",
+	fmt.Fprintf(w, "\nPossibly lost: %s.\n", messages.Printable(missing))
+	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d. The other servers cannot rejoin with their "+
+		"old data: %s.\n",
 		servers(stay), r.DataOf, strings.Join(lost, ", "))
 	if next {
-		fmt.Fprintln(w, "Nothing was changed. To recover run the command at a terminal without --dry-run, or with --yes.")
+		fmt.Fprintln(w, "Nothing was changed. To recover, run the command without --dry-run on a terminal, or with --yes.")
 	}
 }
 
@@ -71,15 +73,15 @@ func row(s *recovery.Server) []string {
 	state, epoch, zxid, of := s.State, "-", "-", "-"
 	switch {
 	case s.State == recovery.Lost && s.LastHeard != nil:
-		state = "lost, last heard of " + local(s.LastHeard)
+		state = "lost, last seen " + local(s.LastHeard)
 	case s.State == recovery.Foreign:
-		state = "has data of another ensemble or history"
+		state = "has data from another ensemble or history"
 	case s.State == recovery.Running:
-		state = "runs, but its data cannot be compared"
+		state = "running, but its data cannot be compared"
 	case s.DataLost:
 		state += ", has lost data"
 	case s.Excluded != "":
-		state += ", has no vote (" + string(s.Excluded) + ")"
+		state += ", excluded from voting (" + string(s.Excluded) + ")"
 	case s.State == recovery.Stopped && s.LastZxid == "":
 		state += ", not compared"
 	}

@@ -15,6 +15,17 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
+const long = `Restarts the members one at a time: unready members first and the leader last. The leader transfers leadership before it
+restarts. Before the next member restarts, the previous one must be back in sync and the next one must be safe to stop. If a member
+does not come back, or another member is missing, the rolling restart stops. The exit code is 0 only if every member has restarted and
+is in sync at the end.
+
+Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. To restart members in
+another way, specify a command with --hook. It runs in a shell with the environment variables MEMBER_ID, MEMBER_HOST and
+MEMBER_CLIENT (the client address, as host:port).
+
+The address of any one member is enough. Ctrl-C stops the rolling restart once the current member is back.`
+
 // New returns the roll command.
 func New() *cobra.Command {
 	var hook string
@@ -22,27 +33,20 @@ func New() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "roll",
-		Short: "Restart an ensemble one by one, for example as a new version",
-		Long: "Restart the members one by one: first those that aren't ready, last the leader, which lets another member lead before.\n" +
-			"Each has to be in step again, and the next has to be safe to stop, before the next one restarts. If a member doesn't\n" +
-			"return, or another one is missing, nothing more is restarted. The exit code is 0 only if every member runs as a new\n" +
-			"process and is in sync at the end.\n\n" +
-			"A member stops in good order, and its process goes on as the program file that lies in its place now, with the same\n" +
-			"arguments. To restart members in another way, name a command with --hook: it runs in a shell, with the variables\n" +
-			"MEMBER_ID, MEMBER_HOST and MEMBER_CLIENT (host:port for clients).\n\n" +
-			"One address is enough, any member's. Ctrl-C stops when the present member is back.",
+		Short: "Perform a rolling restart, for example to upgrade an ensemble",
+		Long:  long,
 		Example: "  troupe roll --dry-run\n  troupe roll --server zk1,zk2,zk3\n" +
 			"  troupe roll --hook 'ssh \"$MEMBER_HOST\" sudo systemctl restart troupe'",
 		Args: cobra.NoArgs,
 	}
 	flags := operate.Add(cmd, true)
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the order and whether each member is safe to stop; change nothing")
-	cmd.Flags().BoolVar(&force, "force", false, "restart members also where writes stop meanwhile, as in an ensemble of two")
-	cmd.Flags().StringVar(&hook, "hook", "", "command that restarts a member")
-	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long a member may take to be in step again")
+	cmd.Flags().BoolVar(&force, "force", false, "restart members even if that interrupts writes, as in a two-member ensemble")
+	cmd.Flags().StringVar(&hook, "hook", "", "shell command that restarts a member")
+	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if wait <= 0 {
-			return operate.UsageError{Err: fmt.Errorf("--wait %v: it must be longer than nothing", wait)}
+			return operate.UsageError{Err: fmt.Errorf("invalid --wait %v: must be greater than 0", wait)}
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()
@@ -95,15 +99,15 @@ func question(plan *probes.Plan) string {
 		order[i] = fmt.Sprint(m.ID)
 	}
 	if len(order) == 1 {
-		return "Restart the only server? Its clients wait meanwhile."
+		return "Restart the only server? Its clients will be blocked until it is back."
 	}
-	return fmt.Sprintf("Restart the servers %s, one by one in this order?", strings.Join(order, ", "))
+	return fmt.Sprintf("Restart servers %s, one at a time in this order?", strings.Join(order, ", "))
 }
 
 // printPlan prints the restart order, one member per line.
 func printPlan(w io.Writer, plan *probes.Plan) {
 	if plan.Error != "" {
-		fmt.Fprintf(w, "Nobody can tell who is in step: %s\n\n", plan.Error)
+		fmt.Fprintf(w, "Cannot determine which members are in sync: %s\n\n", plan.Error)
 	}
 	for i, m := range plan.Members {
 		fmt.Fprintf(w, "%d. server %-3d %-12s %s\n", i+1, m.ID, state(plan, m), strings.TrimSpace(m.Client+"  "+version(m)))
@@ -129,7 +133,7 @@ func state(plan *probes.Plan, m probes.Planned) string {
 	case m.ID == plan.Leader && m.ID != 0:
 		return "leader"
 	case !m.InStep:
-		return "behind"
+		return "lagging"
 	}
 	return m.Role
 }
@@ -142,7 +146,7 @@ func obstacle(m probes.Planned) string {
 	case !m.Ready:
 		return m.NotReady
 	case m.EarlierRelease:
-		return "it can't restart itself: troupe roll needs --hook"
+		return "it cannot restart itself: use troupe roll --hook"
 	}
 	return ""
 }

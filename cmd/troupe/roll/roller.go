@@ -64,7 +64,7 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 			break
 		}
 		if m == nil {
-			fmt.Fprintln(r.out, "all servers were restarted and are in step")
+			fmt.Fprintln(r.out, "all servers were restarted and are in sync")
 			return done, nil
 		}
 		var one restarted
@@ -78,7 +78,7 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 		fmt.Fprintln(r.out, "interrupted: "+summary)
 		return done, operate.Interrupted
 	}
-	return done, fmt.Errorf("%w\n%s. When that is mended, begin again with troupe roll", err, summary)
+	return done, fmt.Errorf("%w\n%s. Fix the problem, then run troupe roll again", err, summary)
 }
 
 // absenceChecks is the number of consecutive plans from which a member must be missing to abort the rolling restart. A busy member may
@@ -110,12 +110,12 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
 		if !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
-			return final(fmt.Errorf("%w. Nobody is missing, so that won't change; --force restarts it all the same", err))
+			return final(fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err))
 		}
 		return err
 	})
 	if err == nil && m != nil && leads {
-		fmt.Fprintf(r.out, "server %d leads: another one takes over\n", m.ID)
+		fmt.Fprintf(r.out, "server %d is the leader: transferring leadership\n", m.ID)
 		if err = r.ensemble.moveLeader(ctx); err != nil && r.force {
 			err = nil
 		}
@@ -136,7 +136,8 @@ func (r *roller) absent(plan *probes.Plan, all progress) error {
 		case all[m.ID] && unreachable(m):
 			return fmt.Errorf("server %d was restarted, but is now unreachable: %s", m.ID, m.NotReady)
 		case !all[m.ID] && m.StartedMs == 0 && r.hook == "":
-			return fmt.Errorf("server %d can't be asked to restart (%s): start it by hand, or name a command with --hook", m.ID, m.NotReady)
+			return fmt.Errorf("cannot send a restart request to server %d (%s): start it manually, or specify a command with --hook",
+				m.ID, m.NotReady)
 		}
 	}
 	return nil
@@ -147,7 +148,7 @@ func firstLeft(plan *probes.Plan, all progress) (first *probes.Planned, err erro
 	for i, m := range plan.Members {
 		switch {
 		case all[m.ID] && !inSync(plan, m):
-			return nil, fmt.Errorf("server %d was restarted, but is no longer in sync: %s", m.ID, cmp.Or(m.NotReady, plan.Error, "it lags"))
+			return nil, fmt.Errorf("server %d was restarted, but is no longer in sync: %s", m.ID, cmp.Or(m.NotReady, plan.Error, "it is lagging"))
 		case !all[m.ID]:
 			all[m.ID], first = false, cmp.Or(first, &plan.Members[i])
 		}
@@ -171,18 +172,19 @@ func inSync(plan *probes.Plan, m probes.Planned) bool {
 
 func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, error) {
 	begun := r.now()
-	fmt.Fprintf(r.out, "server %d restarts\n", m.ID)
+	fmt.Fprintf(r.out, "restarting server %d\n", m.ID)
 	err := r.begin(ctx, m)
 	if err != nil {
 		return restarted{}, err
 	}
 	now, err := r.returned(ctx, m, begun)
 	if err != nil {
-		return restarted{}, fmt.Errorf("server %d has not come back within %v: %w\nIts log says why. No other server was touched since",
+		return restarted{}, fmt.Errorf("server %d did not come back within %v: %w\n"+
+			"Check its log for the cause. No further servers were restarted",
 			m.ID, r.wait, err)
 	}
 	took := r.now().Sub(begun)
-	fmt.Fprintf(r.out, "server %d is in step again after %.1f s, version %s\n", m.ID, took.Seconds(), version(now))
+	fmt.Fprintf(r.out, "server %d is back in sync after %.1f s, version %s\n", m.ID, took.Seconds(), version(now))
 	return restarted{m.ID, now.Release, now.Commit, took.Milliseconds()}, nil
 }
 
@@ -199,7 +201,7 @@ func (r *roller) begin(ctx context.Context, m probes.Planned) error {
 	cmd.Env = append(os.Environ(), fmt.Sprintf("MEMBER_ID=%d", m.ID), "MEMBER_HOST="+host, "MEMBER_CLIENT="+m.Client)
 	cmd.Stdout, cmd.Stderr = r.out, r.out
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("--hook for server %d: %w", m.ID, err)
+		return fmt.Errorf("--hook failed for server %d: %w", m.ID, err)
 	}
 	return nil
 }
@@ -221,11 +223,11 @@ func (r *roller) returned(ctx context.Context, before probes.Planned, begun time
 			return errors.New("it still runs an earlier release, which does not report whether it has restarted")
 		case now.StartedMs == before.StartedMs,
 			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // it was only unreachable
-			return errors.New("it has not stopped")
+			return errors.New("it has not restarted")
 		case !now.Ready:
 			return errors.New(now.NotReady)
 		case !inSync(plan, now):
-			return errors.New("it is behind the others")
+			return errors.New("it is lagging behind the other members")
 		}
 		return nil
 	})

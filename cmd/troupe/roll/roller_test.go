@@ -108,7 +108,7 @@ func TestRollInterrupted(t *testing.T) {
 	f := newFake(3)
 	f.during = cancel
 	out, err := f.roll(ctx, nil)
-	if !errors.Is(err, operate.Interrupted) || len(f.did) != 1 || !strings.Contains(out, "server 3 is in step again") ||
+	if !errors.Is(err, operate.Interrupted) || len(f.did) != 1 || !strings.Contains(out, "server 3 is back in sync") ||
 		!strings.HasSuffix(out, "interrupted: 1 of 3 servers were restarted\n") {
 		t.Errorf("%v, %q, %v", f.did, out, err)
 	}
@@ -119,7 +119,7 @@ func TestRollMissing(t *testing.T) {
 	f := newFake(3)
 	lost := &f.now.Members[0]
 	lost.Ready, lost.InStep, lost.StartedMs, lost.NotReady = false, false, 0, "connection refused"
-	const says = "(connection refused): start it by hand"
+	const says = "(connection refused): start it manually"
 	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), says) || len(f.did) > 0 {
 		t.Errorf("%v, %q, %v", f.did, out, err)
 	}
@@ -133,7 +133,7 @@ func TestRollMissing(t *testing.T) {
 		r.hook = fmt.Sprintf(`echo "$MEMBER_ID $MEMBER_HOST" >>%s; test "$MEMBER_ID" = 3`, file)
 	})
 	ran, _ := os.ReadFile(file)
-	if err == nil || !strings.Contains(err.Error(), "--hook for server 2: exit status 1") || string(ran) != "3 zk3\n2 zk2\n" {
+	if err == nil || !strings.Contains(err.Error(), "--hook failed for server 2: exit status 1") || string(ran) != "3 zk3\n2 zk2\n" {
 		t.Errorf("%q, %q, %v", ran, out, err)
 	}
 }
@@ -145,7 +145,7 @@ func TestRollVerifies(t *testing.T) {
 		after      int // number of restarts before the change
 		change     func(f *fakeMembers)
 	}{
-		"a hook that does nothing": {hook: "true", says: "it has not stopped", change: func(*fakeMembers) {}},
+		"a hook that does nothing": {hook: "true", says: "it has not restarted", change: func(*fakeMembers) {}},
 		"removed while it restarts": {says: "no longer lists it", after: 1, change: func(f *fakeMembers) {
 			f.now.Members = slices.DeleteFunc(f.now.Members, func(m probes.Planned) bool { return m.ID == 3 })
 		}},

@@ -21,13 +21,14 @@ import (
 // writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) pack(ctx context.Context) error {
 	if c.bundle == "-" && isTerminal(c.cmd.OutOrStdout()) {
-		return operate.UsageError{Err: errors.New("a bundle isn't text for a terminal: name a file, or send it on: --bundle - | …")}
+		return operate.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
+			"| …")}
 	}
 	port, err := adminport.Find(ctx, c.port)
 	if err != nil {
 		return c.nobody(ctx, err)
 	}
-	fmt.Fprintf(c.cmd.ErrOrStderr(), "%s asks all members; this takes a few seconds\n", port)
+	fmt.Fprintf(c.cmd.ErrOrStderr(), "%s is collecting data from all members; this takes a few seconds\n", port)
 	answer, err := port.Do(ctx, http.MethodGet, "/status/bundle", nil, nil)
 	if err != nil {
 		return fmt.Errorf("status --bundle: %w", err)
@@ -40,7 +41,8 @@ func (c *command) pack(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("status --bundle %s: %w", c.bundle, err)
 	}
-	fmt.Fprintf(c.cmd.ErrOrStderr(), "saved %s, %s; passwords are out, the log's names of clients and paths are in: tar tzf %s\n",
+	fmt.Fprintf(c.cmd.ErrOrStderr(), "saved %s, %s; passwords are removed, but the logs contain client names and paths. To list the "+
+		"contents: tar tzf %s\n",
 		c.bundle, status.Size(size), c.bundle)
 	return nil
 }
@@ -97,7 +99,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 			}
 			fmt.Fprintf(c.cmd.ErrOrStderr(), "  %s: %s\n", messages.Printable(member), messages.Printable(strings.TrimSpace(string(why))))
 		case below && member != last:
-			fmt.Fprintf(c.cmd.ErrOrStderr(), "  %s has answered\n", messages.Printable(member))
+			fmt.Fprintf(c.cmd.ErrOrStderr(), "  %s responded\n", messages.Printable(member))
 		}
 		last = member
 	}
@@ -108,7 +110,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 		return err
 	}
 	if !whole {
-		return errors.New("the answer has ended too soon; try again")
+		return errors.New("the response is incomplete; try again")
 	}
 	return nil
 }

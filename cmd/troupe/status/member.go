@@ -32,7 +32,7 @@ func find(r *status.Report, name string) (*status.Member, error) {
 			}
 		}
 	}
-	return nil, operate.UsageError{Err: fmt.Errorf("status: there is no member %q, only %s", name, strings.Join(all, ", "))}
+	return nil, operate.UsageError{Err: fmt.Errorf("status: unknown member %q: the members are %s", name, strings.Join(all, ", "))}
 }
 
 // showMember prints the details of the member given on the command line.
@@ -73,8 +73,8 @@ func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
 		host, _, _ = net.SplitHostPort(m.Addresses[0][:strings.LastIndexByte(m.Addresses[0], ':')])
 	}
 	fmt.Fprintf(w, "  on %s:\n", printable(host))
-	fmt.Fprintln(w, "    systemctl status troupe        # does it run? Or: docker ps, kubectl get pods")
-	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines say why it has ended")
+	fmt.Fprintln(w, "    systemctl status troupe        # is it running? Or: docker ps, kubectl get pods")
+	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines show why it exited")
 	fmt.Fprintln(w, "    systemctl restart troupe       # or: troupe serve zoo.cfg")
 	without := ""
 	if r.Writable { // a reconfiguration requires a quorum
@@ -96,8 +96,8 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		rows = append(rows, [2]string{name, fmt.Sprintf(format, args...)})
 	}
 	add("role", "%s", orDash(m.Role))
-	add("clients at", "%s", orDash(m.ClientAddress))
-	add("members at", "%s", orDash(strings.Join(m.Addresses, ", ")))
+	add("client address", "%s", orDash(m.ClientAddress))
+	add("quorum address", "%s", orDash(strings.Join(m.Addresses, ", ")))
 	add("behind", "%s", behind(r, *m))
 	f := m.Facts
 	if f == nil {
@@ -106,11 +106,11 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	seconds := func(s int64) string { return status.Span(time.Duration(s) * time.Second) }
 	if z := f.Following; z != nil {
 		add("follows", "ZooKeeper at %s, epoch %d: %s for %s", orDash(z.Leader), z.Epoch, z.Phase, seconds(z.PhaseSeconds))
-		add("writes", "%d wait for ZooKeeper", z.Waiting)
+		add("writes", "%d waiting for ZooKeeper", z.Waiting)
 	}
 	add("ensemble id", "%s", orDash(f.EnsembleID))
 	add("host", "%s", f.Host)
-	add("HTTP at", "%s", orDash(f.AdminAddress))
+	add("admin address", "%s", orDash(f.AdminAddress))
 	add("release", "%s", f.Version)
 	add("up", "%s, %s for %s", seconds(f.UptimeSeconds), f.State, seconds(f.StateSeconds))
 	add("zxid", "%s", f.Zxid)
@@ -119,16 +119,16 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	if f.Watches != nil {
 		watches = fmt.Sprint(*f.Watches)
 	}
-	add("clients", "%d connections, %s watches, %d requests wait", f.Connections, watches, f.OutstandingRequests)
+	add("clients", "%d connections, %s watches, %d outstanding requests", f.Connections, watches, f.OutstandingRequests)
 	writes, reads := f.Load.Writes, f.Load.Reads
 	add("load", "%s · %s", rate("writes", writes.PerSecond, writes.P99Millis), rate("reads", reads.PerSecond, reads.P99Millis))
 	for _, d := range f.Disks {
 		add("disk, "+d.Holds, "%s: %s used, %s free; %s", d.Path, status.Size(d.UsedBytes), status.Size(d.FreeBytes), growth(d))
 	}
 	add("memory", "%s", status.Size(f.MemoryBytes))
-	add("files", "%d open of %d", f.FilesOpen, f.FilesAllowed)
+	add("files", "%d open, limit %d", f.FilesOpen, f.FilesAllowed)
 	for _, cert := range f.Certificates {
-		add("certificate", "%s for %s ends %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
+		add("certificate", "%s for %s expires %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
 	}
 	return rows
 }
@@ -136,10 +136,10 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 func growth(d status.Disk) string {
 	switch {
 	case d.GrowthBytesPerHour == nil:
-		return "watched for " + status.Span(time.Duration(d.HistorySeconds)*time.Second) + ", too short for a trend"
+		return "sampled for " + status.Span(time.Duration(d.HistorySeconds)*time.Second) + ", too short for an estimate"
 	case d.FullInHours == nil:
-		return "not getting fuller"
+		return "usage is not growing"
 	}
-	return fmt.Sprintf("%s less an hour, full in %s", status.Size(*d.GrowthBytesPerHour),
+	return fmt.Sprintf("growing by %s per hour, full in %s", status.Size(*d.GrowthBytesPerHour),
 		status.Span(time.Duration(min(*d.FullInHours, 24*365*100)*float64(time.Hour))))
 }

@@ -30,7 +30,7 @@ func (c *command) nobody(ctx context.Context, err error) error {
 		fmt.Fprintf(out, "unknown: %s\n  next: troupe status%s --auth digest:USER\n", messages.Printable(err.Error()), c.target)
 		return exitDown
 	}
-	fmt.Fprintf(out, "unknown: no member's HTTP port answers\n")
+	fmt.Fprintf(out, "unknown: no member's admin port is responding\n")
 	var none *adminport.NotFoundError
 	if errors.As(err, &none) {
 		err = none.Tried
@@ -46,12 +46,13 @@ func (c *command) nobody(ctx context.Context, err error) error {
 		}
 	}
 	if there {
-		fmt.Fprint(out, "Servers are there: ask on one of their machines, where the HTTP port is open to loopback, or name the port\n"+
-			"  next: troupe status --admin HOST:PORT     # admin.serverAddress and admin.serverPort of zoo.cfg\n")
+		fmt.Fprint(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or specify "+
+			"the admin address\n"+
+			"  next: troupe status --admin HOST:PORT     # admin.serverAddress and admin.serverPort in zoo.cfg\n")
 		return exitDown
 	}
-	fmt.Fprint(out, "Look on the machines of the servers whether they run\n"+
-		"  next: systemctl status troupe             # start it: systemctl start troupe, or troupe serve zoo.cfg\n")
+	fmt.Fprint(out, "Check on the servers' machines whether they are running\n"+
+		"  next: systemctl status troupe             # to start it: systemctl start troupe, or troupe serve zoo.cfg\n")
 	return exitDown
 }
 
@@ -82,12 +83,12 @@ func word(ctx context.Context, server string) answered {
 	defer cancel()
 	text, err := client.FourLetterWord(ctx, server, "srvr")
 	if err != nil {
-		return answered{text: fmt.Sprintf("%s, for clients: %v", server, err)}
+		return answered{text: fmt.Sprintf("%s (client port): %v", server, err)}
 	}
 	for line := range strings.Lines(text) {
 		if mode, ok := strings.CutPrefix(strings.TrimSpace(line), "Mode: "); ok {
-			return answered{true, fmt.Sprintf("%s, for clients: serves as %s", server, mode), mode}
+			return answered{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
 		}
 	}
-	return answered{there: true, text: server + ", for clients: it runs, and doesn't serve: there may be no quorum"}
+	return answered{there: true, text: server + " (client port): running but not serving; there may be no quorum"}
 }

@@ -37,15 +37,19 @@ type command struct {
 	target string // the flags that select the ensemble
 }
 
+const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the reason, and the command to run next.
+Given the id or host of a member, it shows that member in detail.
+
+Exit codes: 0 ok; 1 degraded: clients are served, but fault tolerance is reduced or a resource is running out; 2 down, or no
+member responds.`
+
 // New returns the status command.
 func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
 		Use:   "status [member]",
-		Short: "Tell whether an ensemble is well, and what to do if it isn't",
-		Long: "Ask any member for a verdict on the whole ensemble: ok, degraded or down, why, and what to type next. With the id or\n" +
-			"host of a member tell more about that one.\n\n" +
-			"Exit code: 0 ok; 1 degraded: clients are served, with less to spare than usual; 2 down, or nobody answers.",
+		Short: "Show an ensemble's health and how to fix problems",
+		Long:  long,
 		Example: "  troupe status\n  troupe status --server zk1:2181,zk2:2181,zk3:2181 --watch\n" +
 			"  troupe status 3\n  troupe status --bundle ticket.tar.gz",
 		Args: cobra.MaximumNArgs(1),
@@ -58,19 +62,20 @@ func New() *cobra.Command {
 	}
 	c.Flags = operate.Add(c.cmd, false)
 	set := c.cmd.Flags()
-	set.BoolVarP(&c.watch, "watch", "w", false, "go on: redraw on a terminal, else print what changes; with --json a line each time")
-	set.DurationVar(&c.every, "every", 2*time.Second, "time between two looks of --watch")
-	set.StringVar(&c.bundle, "bundle", "", "pack status, configuration, log, metrics and profiles of all members for a ticket, "+
-		"without secrets: a file, or - for standard output")
+	set.BoolVarP(&c.watch, "watch", "w", false, "keep polling: redraw on a terminal, otherwise print changes; with --json, print one line "+
+		"per poll")
+	set.DurationVar(&c.every, "every", 2*time.Second, "polling interval for --watch")
+	set.StringVar(&c.bundle, "bundle", "", "write a support bundle (status, configuration, logs, metrics and profiles of all members, "+
+		"without secrets) to this file, or - for standard output")
 	return c.cmd
 }
 
 func (c *command) run() error {
 	switch {
 	case c.bundle != "" && (c.watch || c.JSON || c.member != ""):
-		return operate.UsageError{Err: errors.New("--bundle has all members and everything about them: it goes with no other way to show them")}
+		return operate.UsageError{Err: errors.New("--bundle covers all members and cannot be combined with --watch, --json or a member argument")}
 	case c.every <= 0:
-		return operate.UsageError{Err: errors.New("--every must be longer than 0, for example 2s")}
+		return operate.UsageError{Err: errors.New("--every must be greater than 0, for example 2s")}
 	}
 	c.target = operate.Target(c.cmd)
 	ctx, cancel := operate.Context(c.cmd)

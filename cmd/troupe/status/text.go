@@ -58,7 +58,7 @@ func (c *command) findings(w io.Writer, list []status.Finding) {
 // table prints one line per member.
 func table(w io.Writer, r *status.Report) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // fits in 80 columns with typical host names
-	fmt.Fprintln(t, "member\tstate\tclients at\tbehind\tclients\tdisk free\tup")
+	fmt.Fprintln(t, "member\tstate\taddress\tbehind\tclients\tdisk free\tup")
 	for _, m := range r.Members {
 		clients, free, up := "-", "-", "-"
 		if f := m.Facts; f != nil {
@@ -88,7 +88,7 @@ func behind(r *status.Report, m status.Member) string {
 	case m.State == status.Away:
 		return fmt.Sprintf("%d writes", *m.LagZxids)
 	case *m.LagSeconds == 0:
-		return "in step"
+		return "in sync"
 	}
 	return fmt.Sprintf("%s, %d writes", status.Span(time.Duration(*m.LagSeconds)*time.Second), *m.LagZxids)
 }
@@ -117,7 +117,7 @@ func figures(r *status.Report) []string {
 	case r.Backup.Configured:
 		lines = append(lines, "last good backup: none yet")
 	default:
-		lines = append(lines, "last good backup: none is scheduled (backup.dir)")
+		lines = append(lines, "last good backup: none scheduled (see backup.dir)")
 	}
 	return lines
 }
@@ -154,9 +154,9 @@ func disk(r *status.Report) string {
 		}
 	}
 	if watched {
-		return "not getting fuller"
+		return "usage is not growing"
 	}
-	return "when it is full can be told after ten minutes"
+	return "no estimate yet (needs 10 minutes of samples)"
 }
 
 func printable(text string) string { return messages.Printable(text) }

@@ -51,7 +51,7 @@ func (c *command) follow(ctx context.Context) error {
 // line writes a report as one line of JSON. If no member responded, it writes a placeholder report with the status down.
 func line(out io.Writer, r *status.Report, failed error) error {
 	if failed != nil {
-		r = &status.Report{Verdict: status.Down, Summary: "no member's HTTP port answers: " + failed.Error(), Time: time.Now().UTC(),
+		r = &status.Report{Verdict: status.Down, Summary: "no member's admin port is responding: " + failed.Error(), Time: time.Now().UTC(),
 			Findings: []status.Finding{}, Members: []status.Member{}}
 	}
 	return json.NewEncoder(out).Encode(r)
@@ -62,11 +62,11 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 	const home, restOfLine, restOfScreen = "\x1b[H", "\x1b[K", "\x1b[J"
 	var text bytes.Buffer
 	if failed != nil {
-		fmt.Fprintf(&text, "unknown: no member's HTTP port answers\n%s\n", printable(failed.Error()))
+		fmt.Fprintf(&text, "unknown: no member's admin port is responding\n%s\n", printable(failed.Error()))
 	} else {
 		c.write(&text, r)
 	}
-	fmt.Fprintf(&text, "\n%s, every %v; Ctrl-C ends it\n", time.Now().Format(time.TimeOnly), c.every)
+	fmt.Fprintf(&text, "\n%s, every %v; press Ctrl-C to stop\n", time.Now().Format(time.TimeOnly), c.every)
 	_, err := io.WriteString(out, home+strings.ReplaceAll(text.String(), "\n", restOfLine+"\n")+restOfScreen)
 	return err
 }
@@ -75,17 +75,17 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 // would change on every poll.
 func changes(r *status.Report, failed error) string {
 	if failed != nil {
-		return "unknown: no member's HTTP port answers\n"
+		return "unknown: no member's admin port is responding\n"
 	}
 	text := fmt.Sprintf("%s: ", r.Verdict)
 	if r.Leader != 0 {
-		text += fmt.Sprintf("server %d leads, ", r.Leader)
+		text += fmt.Sprintf("leader is server %d, ", r.Leader)
 	}
-	text += fmt.Sprintf("%d of %d voters in step", r.VotersInStep, r.Voters)
+	text += fmt.Sprintf("%d of %d voters in sync", r.VotersInStep, r.Voters)
 	for _, f := range r.Findings {
 		text += "; " + f.Code
 		if f.Member != 0 {
-			text += fmt.Sprintf(" of server %d", f.Member)
+			text += fmt.Sprintf(" on server %d", f.Member)
 		}
 	}
 	return text + "\n"

@@ -169,7 +169,7 @@ func TestGapIsNotCrossed(t *testing.T) {
 		m.create(1, uint32(i+1), 10*i+10, path, nil)
 	}
 	disktest.Must(t, m.fs.Remove(m.store.Dir().LogDir+"/log.0000000100000002"))
-	m.expect(35, "!in no log")
+	m.expect(35, "!in no remaining log")
 	if found, err := history.Find(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
 		t.Errorf("a subtree without its child: %+v", found)
 	}

@@ -103,7 +103,7 @@ func compare(fsys disk.FS, name string, want uint32) error {
 	defer f.Close()
 	got, err := transfer(io.Discard, f)
 	if err == nil && got != want {
-		err = errors.New("what was read back is not what was written")
+		err = errors.New("the data read back differs from the data written")
 	}
 	return err
 }

@@ -64,12 +64,12 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
 		if zxid, newest, err = w.find(when.Time); err != nil {
-			return nil, fmt.Errorf("the state of %s: %w", when.Time.Local().Format(shownTime), err)
+			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(shownTime), err)
 		}
 	}
 	s, err := w.build(ctx, zxid, progress)
 	if err != nil {
-		return nil, fmt.Errorf("the state at %v: %w", zxid, err)
+		return nil, fmt.Errorf("reconstruct the state at %v: %w", zxid, err)
 	}
 	s.Newest = s.Newest || newest
 	return s, nil
@@ -80,7 +80,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 	if err := w.line.Abandoned(zxid); err != nil {
 		return nil, fmt.Errorf("%w; a backup of that branch can be restored by name", err)
 	}
-	err := w.tooOld("from before")
+	err := w.tooOld("from before that transaction")
 	for i := len(w.line.Bases) - 1; i >= 0; i-- {
 		b := &w.line.Bases[i]
 		if b.Zxid > zxid {
@@ -113,7 +113,7 @@ func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, pr
 		s, err := w.next()
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil, fmt.Errorf("nothing beyond %v is known", t.LastZxid())
+			return nil, fmt.Errorf("no transactions after %v are known", t.LastZxid())
 		case err != nil:
 			return nil, err
 		case s.zxid() > zxid:
@@ -121,7 +121,7 @@ func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, pr
 		case s.restore == nil:
 			err = t.Apply(&s.header, s.body, &result)
 		case w.line.BaseAt(s.zxid()) == nil:
-			err = fmt.Errorf("it follows the restore at %v, and no snapshot or backup between the two is left", s.zxid())
+			err = fmt.Errorf("it is after the restore at %v, and no snapshot or backup between the two remains", s.zxid())
 		default:
 			t, err = w.place.load(w.line.BaseAt(s.zxid()), progress)
 		}

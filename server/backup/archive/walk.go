@@ -48,7 +48,7 @@ type gapError struct {
 
 // Error implements error.
 func (e *gapError) Error() string {
-	text := fmt.Sprintf("the transactions between %v and %v are in no log that is left", e.after, e.next)
+	text := fmt.Sprintf("the transactions between %v and %v are in no remaining log", e.after, e.next)
 	if e.reason != nil {
 		text += ": " + e.reason.Error()
 	}
@@ -104,7 +104,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 		}
 	}
 	if from < 0 {
-		return 0, false, w.tooOld("of that time")
+		return 0, false, w.tooOld("from that time")
 	}
 	w.log.MoveTo(w.line.Bases[from].Zxid)
 	for {
@@ -150,6 +150,6 @@ func (w *walker) tooOld(what string) error {
 		return errors.New("there is no backup and no snapshot" + others)
 	}
 	first := w.line.Bases[0]
-	return fmt.Errorf("nothing is left %s: the oldest state is that at %v, of %s (%s)%s",
+	return fmt.Errorf("no data remains %s: the oldest available state is at %v, from %s (%s)%s",
 		what, first.Zxid, first.Time.Local().Format(shownTime), first.Path, others)
 }

@@ -15,28 +15,30 @@ import (
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-const long = `End a ZooKeeper ensemble and let the servers that follow it (followZookeeper) take over, with all sessions, ephemeral
-nodes and watches. Clients of Troupe see a pause of some seconds, those of ZooKeeper one reconnect.
+const long = `Shuts down a ZooKeeper ensemble and lets the Troupe servers that follow it (followZookeeper) take over, keeping all
+sessions, ephemeral nodes and watches. Troupe's clients see a pause of a few seconds, and ZooKeeper's clients reconnect once.
 
- 1. look: our servers have everything, and both sides' settings fit. --dry-run ends here.
- 2. freeze ZooKeeper's followers: from now on writes wait.
- 3. wait until two pings of its leader bring nothing new.
- 4. kill the leader, then the others.
- 5. take over.
+ 1. Check that the Troupe servers are in sync and that the settings of both sides match. --dry-run stops here.
+ 2. Freeze ZooKeeper's followers. Writes are blocked from this point on.
+ 3. Wait for two pings from ZooKeeper's leader without a new transaction.
+ 4. Kill ZooKeeper's leader, then the other members.
+ 5. Take over.
 
-If something fails before 4 has ended a majority, or you press Ctrl-C, the followers are thawed and ZooKeeper goes on. Later, and
-after this program was killed, run the command again: it goes on where things stand. No supervisor may start again what was killed.
+If a step fails or you press Ctrl-C before step 4 has killed a majority, the followers are thawed and ZooKeeper resumes. After that point,
+or if this command was killed, run it again to resume the takeover. Make sure that no supervisor restarts the killed processes.
 
-Without --hook it says what to type on ZooKeeper's machines, and goes on as soon as that shows. With --hook a command does it: it
-runs in a shell, once for each step and member, several at once, and returns when the step is done. Its variables:
+Without --hook, the command prints what to run on ZooKeeper's machines and continues as soon as it detects the effect. With --hook, it runs
+your command in a shell, once per step and member, several concurrently. The hook must return when the step is done. It receives these
+environment variables:
 
   STEP           freeze, thaw or kill
-  SIGNAL         the signal that does it: STOP, CONT or KILL
-  MEMBER_HOST    machine of the member of ZooKeeper
-  MEMBER_CLIENT  its port for clients, as host:port
-  MEMBER_ID      its id, if that is known
+  SIGNAL         the signal for that step: STOP, CONT or KILL
+  MEMBER_HOST    host of the ZooKeeper member
+  MEMBER_CLIENT  its client address, as host:port
+  MEMBER_ID      its id, if known
 
-Exit code: 0 taken over, the ensemble accepts writes and ZooKeeper is not running, or with --dry-run: ready; 1 not; 2 used wrongly.`
+Exit codes: 0 the takeover is complete, the ensemble accepts writes and ZooKeeper is not running (with --dry-run: ready); 1 otherwise;
+2 usage error.`
 
 // command holds the state of one invocation of `troupe takeover`.
 type command struct {
@@ -53,7 +55,7 @@ func New() *cobra.Command {
 	c := &command{}
 	c.cmd = &cobra.Command{
 		Use:   "takeover",
-		Short: "End a ZooKeeper and let the servers that follow it take over",
+		Short: "Shut down ZooKeeper and let the servers that follow it take over",
 		Long:  long,
 		Example: "  troupe takeover --dry-run\n  troupe takeover --zookeeper zk1:2181,zk2:2181,zk3:2181\n" +
 			`  troupe takeover --hook 'ssh "$MEMBER_HOST" sudo fuser -k -$SIGNAL 2181/tcp'`,
@@ -62,10 +64,11 @@ func New() *cobra.Command {
 	}
 	c.Flags = operate.Add(c.cmd, true)
 	set := c.cmd.Flags()
-	set.StringVar(&c.zookeeper, "zookeeper", "", "client ports of all members of ZooKeeper: host:port,…; from 3.5 on it may tell them itself")
-	set.StringVar(&c.hook, "hook", "", "command that freezes, thaws and kills a member of ZooKeeper")
-	set.BoolVar(&c.dryRun, "dry-run", false, "only look")
-	set.StringVar(&c.zxid, "zxid", "", "where ZooKeeper's history ends, if it was stopped without this command: 0x…")
+	set.StringVar(&c.zookeeper, "zookeeper", "", "client addresses of all ZooKeeper members: host:port,…; 3.5 and later may report them "+
+		"automatically")
+	set.StringVar(&c.hook, "hook", "", "shell command that freezes, thaws or kills a ZooKeeper member")
+	set.BoolVar(&c.dryRun, "dry-run", false, "only check readiness; change nothing")
+	set.StringVar(&c.zxid, "zxid", "", "ZooKeeper's last zxid (0x…), if it was stopped without this command")
 	return c.cmd
 }
 
@@ -129,7 +132,7 @@ func (c *command) act(ctx context.Context, m *mover, l *Look) error {
 		err = operate.Interrupted
 	case err == nil:
 		l.Stage, l.Zxid = TakenOver, at.String()
-		m.say("server %d leads, and the ensemble serves writes", l.Troupe.Leader())
+		m.say("server %d is the leader, and the ensemble accepts writes", l.Troupe.Leader())
 		farewell(m.out, m.keepers, operate.Target(c.cmd))
 		err = m.staysGone(ctx)
 	}

@@ -13,29 +13,29 @@ import (
 
 // undo lets ZooKeeper resume, provided that a majority of its voters is still alive.
 func (m *mover) undo(ctx context.Context, why error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, undoPatience, errors.New("it took too long"))
+	ctx, cancel := context.WithTimeoutCause(ctx, undoPatience, errors.New("timed out"))
 	defer cancel()
 	left := m.left(ctx)
 	if len(left)*2 <= m.votes() {
-		return fmt.Errorf("%w\nZooKeeper has lost its majority and can't go on. Kill what is left of it (%s), then run troupe takeover again: "+
-			"it goes on from here", why, names(left))
+		return fmt.Errorf("%w\nZooKeeper has lost its majority and cannot resume. Kill its remaining members (%s), then run troupe takeover "+
+			"again to continue from this point", why, names(left))
 	}
 	left = slices.DeleteFunc(left, func(k keeper) bool { return k.Client == m.leader.Client })
-	m.say("stop: %v", why)
-	m.say("thaw ZooKeeper's followers: %s", names(left))
+	m.say("aborting: %v", why)
+	m.say("thawing ZooKeeper's followers: %s", names(left))
 	if err := m.thaw(ctx, left); err != nil {
 		text := ""
 		for _, k := range left {
 			text += fmt.Sprintf("\n  on %s: %s", k.host(), signal(Thaw, k))
 		}
-		return fmt.Errorf("%w\nZooKeeper may still be frozen (%w). Thaw it now by hand:%s", why, err, text)
+		return fmt.Errorf("%w\nZooKeeper may still be frozen (%w). Thaw it manually now:%s", why, err, text)
 	}
 	m.hands.leave()
 	if _, err := m.ours.step(ctx, takeover.StepUndo, 0); err != nil {
-		m.say("our members couldn't be told (%v), and will notice by themselves", err)
+		m.say("failed to notify the Troupe servers (%v); they will detect the change on their own", err)
 	}
-	m.say("ZooKeeper goes on")
-	return fmt.Errorf("%w\nNothing has changed: ZooKeeper goes on, and troupe takeover can be tried again", why)
+	m.say("ZooKeeper has resumed")
+	return fmt.Errorf("%w\nNothing has changed: ZooKeeper has resumed, and you can retry troupe takeover", why)
 }
 
 // thaw retries until all of the members respond. It trusts the probes rather than the hook's exit status, because a hook that fails may
@@ -56,13 +56,13 @@ func (m *mover) thaw(ctx context.Context, members []keeper) error {
 
 // finish lets the Troupe servers take over once they have detected that ZooKeeper's leader is gone.
 func (m *mover) finish(ctx context.Context, at takeover.Zxid) (r *takeover.Report, err error) {
-	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), finishPatience, fmt.Errorf("it took longer than %v", finishPatience))
+	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), finishPatience, fmt.Errorf("timed out after %v", finishPatience))
 	defer cancel()
-	m.say("ZooKeeper has ended at %v: our servers take over", at)
+	m.say("ZooKeeper stopped at %v: the Troupe servers are taking over", at)
 	err = until(ctx, func() error {
 		r, err = m.ours.report(ctx)
 		if err == nil && r.Leader() == 0 && r.Followed() != nil {
-			err = fmt.Errorf("our servers are still connected to ZooKeeper's leader at %s", r.Followed().Leader)
+			err = fmt.Errorf("the Troupe servers are still connected to ZooKeeper's leader at %s", r.Followed().Leader)
 		}
 		return err
 	})
@@ -73,7 +73,7 @@ func (m *mover) finish(ctx context.Context, at takeover.Zxid) (r *takeover.Repor
 		})
 	}
 	if err != nil {
-		return r, fmt.Errorf("%w\nRun troupe takeover again: it goes on from here", err)
+		return r, fmt.Errorf("%w\nRun troupe takeover again to continue from this point", err)
 	}
 	m.hands.leave()
 	return r, nil
@@ -85,7 +85,8 @@ func (m *mover) staysGone(ctx context.Context) error {
 	for begun := time.Now(); time.Since(begun) < restartPatience; {
 		for _, s := range m.sights(ctx, m.keepers, sightPatience) {
 			if s.Presence == Answers || gone[s.Client] && !isGone(s) {
-				return fmt.Errorf("%s runs again: something starts ZooKeeper anew, and clients may find old data there. End that, and disable it",
+				return fmt.Errorf("%s is running again: something is restarting ZooKeeper, and clients may read stale data from it. Stop and disable "+
+					"it",
 					s.Client)
 			}
 			gone[s.Client] = isGone(s)
@@ -93,7 +94,7 @@ func (m *mover) staysGone(ctx context.Context) error {
 		select {
 		case <-time.After(restartPause):
 		case <-ctx.Done():
-			fmt.Fprintln(m.out, "interrupted before it was verified that ZooKeeper stays down: run troupe takeover again")
+			fmt.Fprintln(m.out, "interrupted before verifying that ZooKeeper stays down: run troupe takeover again")
 			return operate.Interrupted
 		}
 	}
@@ -110,7 +111,7 @@ func (m *mover) verify(ctx context.Context, l *Look, dryRun bool) error {
 		return nil
 	}
 	if _, err := m.ours.step(ctx, takeover.StepFinish, at); err != nil {
-		return fmt.Errorf("verify that the ensemble accepts writes: %w", err)
+		return fmt.Errorf("failed to verify that the ensemble accepts writes: %w", err)
 	}
 	return nil
 }

@@ -110,10 +110,10 @@ func (h *hook) one(ctx context.Context, step Step, k keeper) error {
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
-		err = fmt.Errorf("it didn't end within %v", h.patience)
+		err = fmt.Errorf("timed out after %v", h.patience)
 	}
 	if err != nil {
-		return fmt.Errorf("--hook, %s %s: %w", step, k.Client, err)
+		return fmt.Errorf("--hook failed to %s %s: %w", step, k.Client, err)
 	}
 	if step != Freeze {
 		h.dismiss(k)
@@ -140,7 +140,7 @@ func (h *hook) guard(k keeper) error {
 		err = cmd.Start()
 	}
 	if err != nil {
-		return fmt.Errorf("nobody would thaw %s if this program died: %w", k.Client, err)
+		return fmt.Errorf("failed to start the guard process that thaws %s if this command dies: %w", k.Client, err)
 	}
 	h.dismiss(k)
 	h.mu.Lock()

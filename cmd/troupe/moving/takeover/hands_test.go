@@ -34,7 +34,7 @@ func TestHook(t *testing.T) {
 	}
 	h = newHook("sleep 60 & wait", io.Discard)
 	h.patience = 50 * time.Millisecond
-	if err := h.do(t.Context(), Kill, []keeper{zk2}); err == nil || !strings.Contains(err.Error(), "didn't end within 50ms") {
+	if err := h.do(t.Context(), Kill, []keeper{zk2}); err == nil || !strings.Contains(err.Error(), "timed out after 50ms") {
 		t.Errorf("a hook that hangs: %v", err)
 	}
 }

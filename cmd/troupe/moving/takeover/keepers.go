@@ -132,7 +132,7 @@ func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
 	told := toldKeepers(r)
 	if flag == "" {
 		if len(told) == 0 || slices.ContainsFunc(told, func(k keeper) bool { return k.Client == "" }) {
-			return nil, operate.UsageError{Err: errors.New("ZooKeeper doesn't tell where all of its members serve clients: name them with " +
+			return nil, operate.UsageError{Err: errors.New("ZooKeeper does not report the client addresses of all its members: specify them with " +
 				"--zookeeper HOST:PORT,HOST:PORT,…")}
 		}
 		return told, nil
@@ -144,7 +144,7 @@ func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
 	var list []keeper
 	for _, address := range addresses {
 		if slices.ContainsFunc(told, func(t keeper) bool { return t.Peer == address }) {
-			return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %s: that port is for members of ZooKeeper: name the one for clients "+
+			return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
 				"(clientPort)", address)}
 		}
 		k := keeper{Client: address, Votes: true}
@@ -154,8 +154,8 @@ func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
 		list = append(list, k)
 	}
 	if len(list) < len(told) {
-		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper has %s, and ZooKeeper says that there are %d: name all, as one that "+
-			"is left out goes on", operate.Count(len(list), "member"), len(told))}
+		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
+			"member would keep running", operate.Count(len(list), "member"), len(told))}
 	}
 	return list, nil
 }

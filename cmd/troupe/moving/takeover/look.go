@@ -106,7 +106,7 @@ func (m *mover) look(ctx context.Context, flag string, zxid takeover.Zxid) (*Loo
 	case slices.ContainsFunc(l.ZooKeeper, func(s Sight) bool { return s.Mode == "standalone" }):
 		l.Stage = Lone
 	case followed == nil && !lives && !known && zxid != 0 && !l.reached(zxid):
-		l.obstacle("none of our servers has ZooKeeper's last transaction, %v: start ZooKeeper again, and let this command end it", zxid)
+		l.obstacle("no Troupe server has ZooKeeper's last transaction, %v: start ZooKeeper again and let this command shut it down", zxid)
 	case followed == nil && !lives && (known || zxid != 0):
 		l.Stage = Ended
 		if !known {
@@ -153,7 +153,7 @@ func (m *mover) lives(sights []Sight) bool {
 func (m *mover) resurrected(l *Look) {
 	for _, s := range l.ZooKeeper {
 		if !isGone(s) {
-			l.note("%s %s: end that ZooKeeper and disable its unit, or clients may find old data there", s.Client, inWords(s.Presence))
+			l.note("%s %s: stop that ZooKeeper server and disable its unit, or clients may read stale data from it", s.Client, inWords(s.Presence))
 		}
 	}
 }
@@ -171,12 +171,12 @@ func (l *Look) nobodyFollows(lives bool) {
 	}
 	switch {
 	case !any:
-		l.obstacle("none of our servers follows a ZooKeeper: start them with followZookeeper, see `troupe help moving`")
+		l.obstacle("no Troupe server is following ZooKeeper: start them with followZookeeper; see `troupe help migration`")
 	case lives:
-		l.obstacle("our servers don't reach ZooKeeper's leader, or there is none")
+		l.obstacle("the Troupe servers cannot reach ZooKeeper's leader, or it has no leader")
 	default:
-		l.obstacle("ZooKeeper has ended, and nobody has seen whether our servers have everything. Find the highest last zxid in the folders " +
-			"of its members with `troupe import DIR --dry-run`, and name it with --zxid; or start ZooKeeper again")
+		l.obstacle("ZooKeeper has stopped, and it is unknown whether the Troupe servers have all its transactions. Find the highest last zxid " +
+			"in its members' data directories with `troupe import DIR --dry-run` and pass it with --zxid, or start ZooKeeper again")
 	}
 }
 
@@ -190,26 +190,28 @@ func (m *mover) theirs(l *Look, followed *takeover.Following) {
 			m.leader = k
 			leaders++
 		case s.Presence == Silent:
-			l.obstacle("%s says nothing: it may be frozen, which `%s` ends", s.Client, signal(Thaw, k))
+			l.obstacle("%s is not responding: if it is frozen, thaw it with `%s`", s.Client, signal(Thaw, k))
 		case s.Presence == Unreachable:
-			l.obstacle("%s can't be reached: is the address right?", s.Client)
+			l.obstacle("%s is unreachable: check the address", s.Client)
 		case s.Presence == Gone:
-			l.note("%s doesn't run: see to it that it stays so", s.Client)
+			l.note("%s is not running: make sure that it stays down", s.Client)
 		}
 		if s.Mode == "leader" && !sameTerm(s.Zxid, followed) {
-			l.obstacle("%s leads at %s, and our servers follow %s at %v: that is another ZooKeeper, or an election is under way",
+			l.obstacle("%s is the leader at %s, but the Troupe servers follow %s at %v: this is a different ZooKeeper ensemble, or an election is "+
+				"in progress",
 				s.Client, s.Zxid, followed.Leader, followed.Zxid)
 		}
 		if s.Version != "" && s.Version != l.ZooKeeper[0].Version {
-			l.note("%s runs ZooKeeper %s, and %s %s", s.Client, s.Version, l.ZooKeeper[0].Client, l.ZooKeeper[0].Version)
+			l.note("%s runs ZooKeeper %s, but %s runs %s", s.Client, s.Version, l.ZooKeeper[0].Client, l.ZooKeeper[0].Version)
 		}
 	}
 	if m.votes() == 1 {
-		l.obstacle("ZooKeeper has one voter, which can write while all others are frozen: stop it, then start Troupe on its " +
-			"configuration and data")
+		l.obstacle("ZooKeeper has only one voter, which can commit writes while all other members are frozen: stop it, then start Troupe with " +
+			"its configuration and data")
 	}
 	if leaders != 1 {
-		l.obstacle("%d of these members of ZooKeeper lead: name all members with --zookeeper, or wait for an election's end", leaders)
+		l.obstacle("found %d leaders among these ZooKeeper members: list all members with --zookeeper, or wait for the election to "+
+			"finish", leaders)
 	}
 }
 
@@ -234,7 +236,7 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 	}
 	m.limit = m.limit * 4 / 5 // leave the remaining time for thawing
 	if len(theirs) == 0 {
-		l.note("ZooKeeper doesn't tell its settings: compare tickTime, session timeouts and jute.maxbuffer by hand")
+		l.note("ZooKeeper does not report its settings: compare tickTime, session timeouts and jute.maxbuffer manually")
 		return
 	}
 	for _, key := range []struct {
@@ -242,7 +244,8 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 		ours int64
 	}{{"minSessionTimeout", ours.MinSessionMs}, {"maxSessionTimeout", ours.MaxSessionMs}} {
 		if value, ok := theirs[key.name]; ok && value != key.ours {
-			l.note("%s is %d ms there and %d ms here: sessions that ask for more or less get another timeout", key.name, value, key.ours)
+			l.note("%s is %d ms in ZooKeeper and %d ms in Troupe: sessions that request a timeout beyond this limit will get a different "+
+				"one", key.name, value, key.ours)
 		}
 	}
 }
@@ -250,7 +253,7 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 // checkTroupe checks the servers that will take over.
 func (l *Look) ours(times map[messages.ServerID]int, followed *takeover.Following) {
 	if !l.Troupe.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= wholeLooks }) {
-		l.obstacle("fewer than a majority of our servers have everything")
+		l.obstacle("fewer than a majority of the Troupe servers are in sync with ZooKeeper")
 	}
 	for _, one := range l.Troupe.Members {
 		if times[one.ID] == 0 {
@@ -262,14 +265,14 @@ func (l *Look) ours(times map[messages.ServerID]int, followed *takeover.Followin
 // whyNotInSync explains why a Troupe server is not in sync with ZooKeeper.
 func lack(m *takeover.Member, followed *takeover.Following) string {
 	if m.State == nil {
-		return "doesn't answer: " + strings.TrimPrefix(m.Problem, fmt.Sprintf("server %d: ", m.ID))
+		return "is not responding: " + strings.TrimPrefix(m.Problem, fmt.Sprintf("server %d: ", m.ID))
 	}
 	f := m.State.Following
 	switch {
 	case f == nil:
-		return "doesn't follow ZooKeeper: its configuration has no followZookeeper"
+		return "is not following ZooKeeper: followZookeeper is not set in its configuration"
 	case m.State.TakenOver():
-		return "has taken over before, and waits for the others"
+		return "has already taken over and is waiting for the others"
 	case f.Phase == zookeeper.PhaseStopped:
 		return "has stopped: " + f.Reason
 	case f.Phase != zookeeper.PhaseFollowing:

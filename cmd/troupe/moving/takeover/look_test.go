@@ -23,17 +23,17 @@ func TestLook(t *testing.T) {
 		"all is well":   {func(*world) {}, Ready, "compare tickTime"},
 		"one is behind": {func(w *world) { w.behind[2] = true }, Ready, "server 2 is 5 transactions behind"},
 		"most are behind": {
-			func(w *world) { w.behind[1], w.behind[2] = true, true }, NotReady, "fewer than a majority of our servers have everything",
+			func(w *world) { w.behind[1], w.behind[2] = true, true }, NotReady, "fewer than a majority of the Troupe servers are in sync",
 		},
 		"a follower is frozen":   {func(w *world) { w.now["zk2:2181"] = Silent }, NotReady, "sudo fuser -k -CONT 2181/tcp"},
 		"a follower is away":     {func(w *world) { w.now["zk2:2181"] = Gone }, Ready, "zk2:2181 doesn't run"},
 		"a wrong address":        {func(w *world) { w.now["zk2:2181"] = Unreachable }, NotReady, "zk2:2181 can't be reached"},
-		"another ZooKeeper":      {func(w *world) { w.theirs = 0x700000001 }, NotReady, "that is another ZooKeeper"},
-		"our servers reach none": {func(w *world) { w.lost = true }, NotReady, "our servers don't reach ZooKeeper's leader"},
-		"one voter":              {func(w *world) { w.observe = true }, NotReady, "ZooKeeper has one voter"},
+		"another ZooKeeper":      {func(w *world) { w.theirs = 0x700000001 }, NotReady, "this is a different ZooKeeper"},
+		"our servers reach none": {func(w *world) { w.lost = true }, NotReady, "the Troupe servers cannot reach ZooKeeper's leader"},
+		"one voter":              {func(w *world) { w.observe = true }, NotReady, "ZooKeeper has only one voter"},
 		"other timeouts": {func(w *world) {
 			w.conf = func(context.Context, string) map[string]int64 { return map[string]int64{"maxSessionTimeout": 90000} }
-		}, Ready, "maxSessionTimeout is 90000 ms there and 0 ms here"},
+		}, Ready, "maxSessionTimeout is 90000 ms in ZooKeeper and 0 ms in Troupe"},
 		"it has ended, nobody has seen how": {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
 		"it has ended, and a person has looked": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
@@ -50,12 +50,12 @@ func TestLook(t *testing.T) {
 		"thawed after its leader was killed": {func(w *world) {
 			w.kill("zk1")
 			w.ended = last
-		}, NotReady, "our servers don't reach ZooKeeper's leader"},
+		}, NotReady, "the Troupe servers cannot reach ZooKeeper's leader"},
 		"killed between two orders": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
 			w.taken[1] = true
 		}, Ended, last.String()},
-		"one has taken over before": {func(w *world) { w.taken[1] = true }, Ready, "server 1 has taken over before"},
+		"one has taken over before": {func(w *world) { w.taken[1] = true }, Ready, "server 1 has already taken over"},
 		"all is done": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
 			w.taken[1], w.taken[2], w.taken[3] = true, true, true
@@ -93,9 +93,9 @@ func TestKeepers(t *testing.T) {
 		{"", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk1:2889:3889:participant", "--zookeeper HOST:PORT"}, // both on one host
 		{"", "", "--zookeeper HOST:PORT"},
 		{"zk1,zk2:2182", "", "zk1:2181 true, zk2:2182 true"},
-		{"zk1", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant", "name all"},
+		{"zk1", "server.1=zk1:2888:3888:participant;2181\nserver.2=zk2:2888:3888:participant", "list all of them"},
 		{"zk1:2181/app", "", "expected host:port"},
-		{"zk1:2888", "server.1=zk1:2888:3888:participant", "that port is for members"},
+		{"zk1:2888", "server.1=zk1:2888:3888:participant", "that is ZooKeeper's quorum port"},
 	} {
 		list, err := findKeepers(c.flag, told(c.members))
 		var got []string

@@ -86,9 +86,9 @@ func (m *mover) waited() time.Duration {
 	return time.Since(m.waiting)
 }
 
-var errTooLong = errors.New("ZooKeeper's followers have been frozen for as long as its leader bears")
+var errTooLong = errors.New("timed out: ZooKeeper's leader will drop its followers if they stay frozen longer")
 
-var errInterrupted = errors.New("it was interrupted")
+var errInterrupted = errors.New("interrupted")
 
 // finalError makes until return immediately instead of retrying.
 type finalError struct{ error }
@@ -117,7 +117,7 @@ func (m *mover) act(ctx context.Context, step Step, members []keeper, shows func
 		return err
 	}
 	if m.hands.prompt() {
-		limited, cancel := context.WithTimeoutCause(ctx, showPatience, fmt.Errorf("after --hook, %s", step))
+		limited, cancel := context.WithTimeoutCause(ctx, showPatience, fmt.Errorf("the %s step of --hook had no effect", step))
 		defer cancel()
 		ctx = limited
 	}
@@ -141,9 +141,9 @@ func (m *mover) act(ctx context.Context, step Step, members []keeper, shows func
 func inWords(p Presence) string {
 	switch p {
 	case Answers:
-		return "still answers"
+		return "is still responding"
 	case Silent:
-		return "is still there, and says nothing"
+		return "is still running but not responding"
 	}
 	return "is " + string(p)
 }
@@ -181,7 +181,7 @@ func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 			followers = append(followers, k)
 		}
 	}
-	m.say("freeze ZooKeeper's followers, all within a second: %s", names(followers))
+	m.say("freeze ZooKeeper's followers, all within one second: %s", names(followers))
 	if m.hands.prompt() {
 		m.waits()
 	}
@@ -193,14 +193,14 @@ func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	if err != nil {
 		return 0, err
 	}
-	m.say("frozen; two pings of ZooKeeper's leader must bring nothing new")
+	m.say("frozen; waiting for two pings from ZooKeeper's leader without a new transaction")
 	first := map[messages.ServerID]takeover.Following{}
 	err = until(ctx, func() error {
 		at, err = m.quiet(ctx, first)
 		return err
 	})
 	if err == nil {
-		m.say("everything is here, up to %v", at)
+		m.say("Troupe has all transactions, up to %v", at)
 	}
 	return at, err
 }
@@ -223,17 +223,17 @@ func (m *mover) quiet(ctx context.Context, first map[messages.ServerID]takeover.
 		if s.Client == m.leader.Client {
 			leader = s.Zxid
 		} else if m.keepers[i].Votes && s.Presence == Answers {
-			return 0, finalError{fmt.Errorf("%s isn't frozen: it answers", s.Client)}
+			return 0, finalError{fmt.Errorf("%s is not frozen: it still responds", s.Client)}
 		}
 	}
 	at, ok := quietAt(first, now)
 	switch {
 	case now.Followed() == nil:
-		return 0, finalError{errors.New("our servers have lost ZooKeeper's leader before its two pings came")}
+		return 0, finalError{errors.New("the Troupe servers lost ZooKeeper's leader before they received two pings from it")}
 	case !ok:
-		return 0, errors.New("too few of ours have had two pings of ZooKeeper's leader without a transaction")
+		return 0, errors.New("too few Troupe servers have received two pings from ZooKeeper's leader without a transaction")
 	case !sameEnd(leader, at):
-		return 0, fmt.Errorf("ZooKeeper's leader is at %s, and ours are at %v", leader, at)
+		return 0, fmt.Errorf("ZooKeeper's leader is at %s, but the Troupe servers are at %v", leader, at)
 	}
 	return at, nil
 }
@@ -278,11 +278,11 @@ func sameEnd(leader string, at takeover.Zxid) bool {
 // kill first kills ZooKeeper's leader, which clients notice, and then the other members, which would otherwise elect a new leader. The
 // context limited applies to the part that can still be undone.
 func (m *mover) kill(ctx, limited context.Context) error {
-	m.say("kill its leader: %s", names([]keeper{m.leader}))
+	m.say("kill ZooKeeper's leader: %s", names([]keeper{m.leader}))
 	if err := m.act(limited, Kill, []keeper{m.leader}, isGone); err != nil {
 		return err
 	}
-	m.say("it is gone")
+	m.say("the leader is down")
 	return m.killRest(ctx, m.others())
 }
 
@@ -301,10 +301,10 @@ func (m *mover) killRest(ctx context.Context, rest []keeper) error {
 	if len(rest) == 0 {
 		return nil
 	}
-	m.say("kill the others: %s", names(rest))
+	m.say("kill the other members: %s", names(rest))
 	err := m.act(ctx, Kill, rest, isGone)
 	if err != nil && len(m.left(ctx))*2 <= m.votes() {
-		m.say("%v; what is left can't go on without the others, so kill it later", err)
+		m.say("%v; the remaining members cannot form a majority, so you can kill them later", err)
 		return nil
 	}
 	return err

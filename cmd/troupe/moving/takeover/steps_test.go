@@ -211,7 +211,7 @@ func TestUndone(t *testing.T) {
 		within time.Duration // limit on how long clients are blocked; 0 for the usual limit
 	}{
 		"a follower can't be frozen": {func(w *world) { w.fails["freeze zk3:2181"] = errors.New("no route") }, "no route", 0},
-		"the hook freezes nobody":    {func(w *world) { w.deaf["freeze zk3:2181"] = true }, "zk3:2181 isn't frozen", time.Second},
+		"the hook freezes nobody":    {func(w *world) { w.deaf["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", time.Second},
 		"the leader is lost before the pings": {
 			func(w *world) { w.during = func(Step, keeper) { w.lost = true } }, "lost ZooKeeper's leader", time.Second,
 		},
@@ -221,7 +221,7 @@ func TestUndone(t *testing.T) {
 		"the leader can't be killed": {
 			func(w *world) { w.fails["kill zk1:2181"] = errors.New("not permitted") }, "not permitted", 0,
 		},
-		"the leader survives": {func(w *world) { w.deaf["kill zk1:2181"] = true }, "zk1:2181 still answers", 9 * time.Second},
+		"the leader survives": {func(w *world) { w.deaf["kill zk1:2181"] = true }, "zk1:2181 is still responding", 9 * time.Second},
 		"the followers survive their leader": {func(w *world) {
 			w.fails["kill zk2:2181"], w.fails["kill zk3:2181"] = errors.New("not permitted"), errors.New("not permitted")
 		}, "not permitted", 0},
@@ -274,7 +274,7 @@ func TestMajorityIsGone(t *testing.T) {
 				cancel()
 			}
 		}
-		if err := w.run(ctx); err != nil || len(w.taken) != 3 || !strings.Contains(w.text.String(), "kill it later") {
+		if err := w.run(ctx); err != nil || len(w.taken) != 3 || !strings.Contains(w.text.String(), "kill them later") {
 			t.Errorf("%v:\n%s", err, &w.text)
 		}
 	})
@@ -326,7 +326,7 @@ func TestRestartedZooKeeper(t *testing.T) {
 			t.Errorf("it stays gone: %v", err)
 		}
 		time.AfterFunc(time.Second, func() { w.now["zk2:2181"] = Answers })
-		if err := w.staysGone(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 runs again") {
+		if err := w.staysGone(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is running again") {
 			t.Errorf("it runs again: %v", err)
 		}
 	})

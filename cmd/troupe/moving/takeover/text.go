@@ -13,13 +13,13 @@ import (
 func headline(l *Look) string {
 	switch l.Stage {
 	case Ready:
-		return "ready: our servers have everything that ZooKeeper has"
+		return "ready: the Troupe servers are in sync with ZooKeeper"
 	case Ended:
-		return "ZooKeeper has ended at " + l.Zxid + ", and nobody has taken over: clients wait"
+		return "ZooKeeper stopped at " + l.Zxid + ", and Troupe has not taken over: clients are blocked"
 	case TakenOver:
-		return fmt.Sprintf("taken over: server %d leads, since ZooKeeper has ended at %s", l.Troupe.Leader(), l.Zxid)
+		return fmt.Sprintf("taken over: server %d is the leader; ZooKeeper stopped at %s", l.Troupe.Leader(), l.Zxid)
 	case Lone:
-		return "not this way: this ZooKeeper is a single server, which nobody can follow"
+		return "takeover not possible: this ZooKeeper is standalone and cannot be followed"
 	}
 	return "not ready"
 }
@@ -28,12 +28,12 @@ func headline(l *Look) string {
 func show(w io.Writer, l *Look) {
 	fmt.Fprintln(w, headline(l))
 	if l.Stage == Lone {
-		fmt.Fprintf(w, "  next: stop it, then start Troupe on its configuration and data: troupe serve zoo.cfg\n"+
-			"  Clients keep their sessions, and see one reconnect. Its files stay as they are: to go back start it again.\n")
+		fmt.Fprintf(w, "  next: stop it, then start Troupe with its configuration and data: troupe serve zoo.cfg\n"+
+			"  Clients keep their sessions and reconnect once. ZooKeeper's files are not modified; to roll back, start ZooKeeper again.\n")
 		return
 	}
 	for _, text := range l.Obstacles {
-		fmt.Fprintf(w, "  in the way: %s\n", messages.Printable(text))
+		fmt.Fprintf(w, "  blocked: %s\n", messages.Printable(text))
 	}
 	for _, text := range l.Notes {
 		fmt.Fprintf(w, "  note: %s\n", messages.Printable(text))
@@ -41,7 +41,7 @@ func show(w io.Writer, l *Look) {
 	fmt.Fprintln(w)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	if len(l.ZooKeeper) > 0 {
-		fmt.Fprintln(t, "ZooKeeper\tis\tzxid\trelease")
+		fmt.Fprintln(t, "ZooKeeper\tstate\tzxid\trelease")
 		for _, s := range l.ZooKeeper {
 			mode := s.Mode
 			if mode == "" {
@@ -52,7 +52,7 @@ func show(w io.Writer, l *Look) {
 		_ = t.Flush() // write errors are detected when the command ends, here and below
 		fmt.Fprintln(w)
 	}
-	fmt.Fprintln(t, "Troupe\tis\tzxid\tbehind")
+	fmt.Fprintln(t, "Troupe\tstate\tzxid\tbehind")
 	for _, m := range l.Troupe.Members {
 		name := printable(m.Client)
 		if m.ID != 0 {
@@ -83,14 +83,15 @@ func printable(text string) string {
 // question returns the confirmation prompt, which names the affected ZooKeeper members.
 func question(keepers []keeper, l *Look) string {
 	if l.Stage == Ended {
-		return fmt.Sprintf("\nLet our servers take over from the ZooKeeper that was at %s?", names(keepers))
+		return fmt.Sprintf("\nLet the Troupe servers take over from the ZooKeeper ensemble that ran at %s?", names(keepers))
 	}
-	return fmt.Sprintf("\nEnd the ZooKeeper at %s for good, and let our %d servers take over?", names(keepers), len(l.Troupe.Members))
+	return fmt.Sprintf("\nPermanently shut down ZooKeeper at %s and let the %d Troupe servers take "+
+		"over?", names(keepers), len(l.Troupe.Members))
 }
 
 // printNextSteps prints what the operator still has to do. target holds the flags that select the ensemble.
 func farewell(w io.Writer, keepers []keeper, target string) {
-	fmt.Fprintf(w, "\nNow see to it that ZooKeeper doesn't start again (%s), or clients may find old data there:\n"+
-		"  sudo systemctl disable zookeeper    # and move its data folder aside\n"+
+	fmt.Fprintf(w, "\nNow make sure that ZooKeeper does not start again (%s), or clients may read stale data from it:\n  sudo systemctl "+
+		"disable zookeeper    # and move its data directory aside\n"+
 		"  next: troupe status%s\n", names(keepers), target)
 }
