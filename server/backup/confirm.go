@@ -45,14 +45,14 @@ func typed(err error) error {
 }
 
 // withConfirmTimeout runs a quorum round with a timeout on the server's clock.
-func (s *Service) limited(ctx context.Context, round func(ctx context.Context) error) error {
+func (s *Service) withConfirmTimeout(ctx context.Context, round func(ctx context.Context) error) error {
 	bounded, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer s.o.Clock.After(confirmTimeout, func() { cancel(fmt.Errorf("timed out after %v", confirmTimeout)) }).Stop()
 	switch err := round(bounded); {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case errors.Is(err, errAnew):
+	case errors.Is(err, errPipelineRestarted):
 		return unconfirmed("the leader has changed or stepped down")
 	default:
 		return unconfirmed(err)
@@ -64,7 +64,7 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 	if view.Role == stage.RoleStandalone {
 		return nil // a standalone server applies a write before acknowledging it
 	}
-	return s.limited(ctx, func(ctx context.Context) error {
+	return s.withConfirmTimeout(ctx, func(ctx context.Context) error {
 		result := make(chan error, 1)
 		var applied func(committed messages.Zxid, err error)
 		applied = func(committed messages.Zxid, err error) {
@@ -89,10 +89,10 @@ func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) 
 	if s.o.Sync == nil {
 		return unconfirmed("the leader runs an earlier release")
 	}
-	return s.limited(ctx, func(ctx context.Context) error {
+	return s.withConfirmTimeout(ctx, func(ctx context.Context) error {
 		err := s.o.Sync(ctx)
 		if err == nil && !s.stillServes(view) {
-			return errAnew
+			return errPipelineRestarted
 		}
 		return err
 	})

@@ -40,5 +40,5 @@ func (s *Service) TakeIncomplete() (*Stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Stream{Reader: f, Info: info, Bytes: info.FileBytes, answer: f}, nil
+	return &Stream{Reader: f, Info: info, Bytes: info.FileBytes, body: f}, nil
 }

@@ -9,8 +9,8 @@ import (
 // A backup is sent and read back while clients are writing. At full speed that reduces write throughput by a third on two CPUs, so the
 // server sleeps for chunkDelay after every chunkBytes, which limits reading to about 40 MB/s.
 const (
-	partBytes = 256 << 10
-	partRest  = 5 * time.Millisecond
+	chunkBytes = 256 << 10
+	chunkDelay = 5 * time.Millisecond
 )
 
 // paced is a file system that throttles reads.
@@ -30,6 +30,6 @@ type pacedFile struct{ disk.File }
 // Read implements io.Reader.
 func (f pacedFile) Read(b []byte) (int, error) {
 	n, err := f.File.Read(b)
-	time.Sleep(partRest * time.Duration(n) / partBytes)
+	time.Sleep(chunkDelay * time.Duration(n) / chunkBytes)
 	return n, err
 }

@@ -52,8 +52,8 @@ func New(o Options) *Service {
 		o.Clock = engine.RealClock()
 	}
 	s := &Service{o: o}
-	o.Members.Handle(callName, s.answer)
-	o.Members.Handle(callTimelines, s.answerTimelines)
+	o.Members.Handle(callName, s.serveBackup)
+	o.Members.Handle(callTimelines, s.serveTimelines)
 	return s
 }
 
@@ -61,34 +61,34 @@ func New(o Options) *Service {
 // arrived.
 type Stream struct {
 	io.Reader
-	Info   file.Info
-	Bytes  int64 // size of the whole file
-	answer io.Closer
+	Info  file.Info
+	Bytes int64 // size of the whole file
+	body  io.Closer
 
 	confirmed bool // the leader ran a quorum round
 }
 
 // Close discards the unread data.
-func (s *Stream) Close() error { return s.answer.Close() }
+func (s *Stream) Close() error { return s.body.Close() }
 
 // ErrNoLeader indicates that no server can create a backup at the moment.
 var ErrNoLeader = errors.New("the ensemble currently has no leader or is following ZooKeeper; try again, or see `troupe status`")
 
 // Take requests from the leader a backup that contains every write acknowledged before the call. It returns once the leader has written
 // its snapshot. The error matches ErrNoLeader if no quorum confirmed the leader.
-func (s *Service) Take(ctx context.Context) (*Stream, error) { return s.take(ctx, order{}) }
+func (s *Service) Take(ctx context.Context) (*Stream, error) { return s.take(ctx, takeRequest{}) }
 
 // TakeAtOnce is like Take but does not throttle the transfer. Use it when clients are about to be interrupted anyway.
 func (s *Service) TakeAtOnce(ctx context.Context) (*Stream, error) {
-	return s.take(ctx, order{AtOnce: true})
+	return s.take(ctx, takeRequest{AtOnce: true})
 }
 
 // takeRequest is the request sent to the leader.
-type order struct {
+type takeRequest struct {
 	AtOnce bool `json:"at_once"`
 }
 
-func (s *Service) take(ctx context.Context, o order) (*Stream, error) {
+func (s *Service) take(ctx context.Context, o takeRequest) (*Stream, error) {
 	leader, ok := s.o.Leader()
 	if !ok {
 		return nil, ErrNoLeader
@@ -132,7 +132,7 @@ func open(answer io.ReadCloser) (*Stream, error) {
 		return nil, err
 	}
 	return &Stream{
-		Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, answer: answer, confirmed: begin.Confirmed,
+		Reader: &counted{io.MultiReader(&head, in), begin.Bytes}, Info: info, Bytes: begin.Bytes, body: answer, confirmed: begin.Confirmed,
 	}, nil
 }
 
@@ -166,8 +166,8 @@ func (s *Service) Save(ctx context.Context, fsys disk.FS, name string, progress 
 }
 
 // serveBackup handles a member's backup request on the leader.
-func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writer) error {
-	var o order
+func (s *Service) serveBackup(ctx context.Context, r *members.Request, answer io.Writer) error {
+	var o takeRequest
 	if err := r.Read(&o); err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 // watchInterval is how often a waiting request checks that its pipeline still exists.
 const watchInterval = time.Second
 
-var errAnew = errors.New("the server's request pipeline restarted while the snapshot was being written; try again")
+var errPipelineRestarted = errors.New("the server's request pipeline restarted while the snapshot was being written; try again")
 
 // snapshot takes a snapshot if this server is the leader and a quorum confirms that.
 func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info, error) {
@@ -34,7 +34,7 @@ func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info
 		return nil, file.Info{}, err
 	}
 	r := &request{done: make(chan outcome, 1)}
-	defer r.leave()
+	defer r.abandon()
 	s.o.Root.Send(view.Snapshotter, final.TakeSnapshot{Done: r.finish})
 	o, err := await(ctx, s, view, r.done)
 	if err != nil {
@@ -81,7 +81,7 @@ func await[T any](ctx context.Context, s *Service, view *actors.View, result <-c
 			err = context.Cause(ctx)
 		case <-check:
 			if !s.stillServes(view) {
-				err = errAnew
+				err = errPipelineRestarted
 			}
 		}
 	}
@@ -96,8 +96,8 @@ func (s *Service) stillServes(view *actors.View) bool {
 
 // request waits for a snapshot. If the caller gives up before the snapshot arrives, the snapshot's file is closed.
 type request struct {
-	done chan outcome
-	left atomic.Bool
+	done      chan outcome
+	abandoned atomic.Bool
 }
 
 type outcome struct {
@@ -108,13 +108,13 @@ type outcome struct {
 // finish is called by the snapshotter.
 func (r *request) finish(taken *final.TakenSnapshot, err error) {
 	r.done <- outcome{taken, err}
-	if r.left.Load() {
+	if r.abandoned.Load() {
 		r.discard()
 	}
 }
 
-func (r *request) leave() {
-	r.left.Store(true)
+func (r *request) abandon() {
+	r.abandoned.Store(true)
 	r.discard()
 }
 

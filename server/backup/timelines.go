@@ -66,7 +66,7 @@ func (s *Service) leaderTimelines(ctx context.Context, view *actors.View) ([]fil
 	return timelines, err
 }
 
-func (s *Service) answerTimelines(_ context.Context, _ *members.Request, answer io.Writer) error {
+func (s *Service) serveTimelines(_ context.Context, _ *members.Request, answer io.Writer) error {
 	view := s.o.View()
 	if !leads(view) {
 		return ErrNoLeader
@@ -87,7 +87,7 @@ func (s *Service) recordTimelines(view *actors.View, fromLeader []file.Timeline)
 	s.timelines.Lock()
 	defer s.timelines.Unlock()
 	if !s.stillServes(view) { // the timelines of a later role must not be overwritten
-		return nil, errAnew
+		return nil, errPipelineRestarted
 	}
 	h, err := lineage.Open(lineage.Options{FS: s.o.FS, Store: s.o.Store, Upto: view.LastZxid(), Tree: view.Tree, FromLeader: fromLeader})
 	if err != nil {

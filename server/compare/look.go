@@ -38,7 +38,7 @@ type Counts struct {
 
 // Looked processes the results of reading a node on both sides.
 func (w *Walk) Looked(t *Task, a, b *Node, now time.Time) {
-	delete(w.flying, t)
+	delete(w.inFlight, t)
 	if !t.denied() && (a.NoData != nil && a.Stat == nil || b.NoData != nil && b.Stat == nil) {
 		t.Denied = [2]error{a.NoData, b.NoData}
 		w.urgent = append(w.urgent, t)
@@ -50,23 +50,23 @@ func (w *Walk) Looked(t *Task, a, b *Node, now time.Time) {
 		what = Existence
 	}
 	found := differences(a, b, what)
-	sights := [2]sight{a.sight(), b.sight()}
-	stable := t.looks > 0 && sights == t.last
-	switch t.looks++; {
+	fingerprints := [2]fingerprint{a.fingerprint(), b.fingerprint()}
+	stable := t.attempts > 0 && fingerprints == t.last
+	switch t.attempts++; {
 	case len(found) == 0 && a.Missing && t.Path == w.o.Path && !t.counted:
-		w.nothing = true
+		w.startMissing = true
 	case len(found) == 0:
 		w.settle(t, a, b)
 	case stable:
 		w.settle(t, a, b)
 		w.different(t.Path, found, a.Missing)
-	case t.looks == mostLooks:
+	case t.attempts == maxAttempts:
 		w.settle(t, a, b)
 		w.sum.Changing++
 		w.o.Found(Finding{Path: t.Path, Verdict: Changing})
 	default:
-		t.last, t.due, t.Fresh = sights, now.Add(w.o.moment), true
-		w.again = append(w.again, t)
+		t.last, t.due, t.Fresh = fingerprints, now.Add(w.o.recheckDelay), true
+		w.retries = append(w.retries, t)
 	}
 }
 
@@ -120,7 +120,7 @@ func (w *Walk) unreadable(path string, a, b error) {
 }
 
 // namesAfter sorts names in place and returns those that sort after the given name.
-func behind(names []string, after string) []string {
+func namesAfter(names []string, after string) []string {
 	sort.Strings(names)
 	if after == "" {
 		return names

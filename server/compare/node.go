@@ -19,14 +19,14 @@ type Node struct {
 }
 
 // fingerprint distinguishes two states of a node. Every modification changes at least one of its fields.
-type sight struct {
+type fingerprint struct {
 	missing                     bool
 	czxid, mzxid, pzxid         messages.Zxid
 	version, cversion, aversion int32
 }
 
-func (n *Node) sight() sight {
-	s := sight{missing: n.Missing}
+func (n *Node) fingerprint() fingerprint {
+	s := fingerprint{missing: n.Missing}
 	if n.Stat != nil {
 		s.czxid, s.mzxid, s.pzxid = n.Stat.Czxid, n.Stat.Mzxid, n.Stat.Pzxid
 		s.version, s.cversion, s.aversion = n.Stat.Version, n.Stat.Cversion, n.Stat.Aversion
@@ -71,7 +71,7 @@ func differences(a, b *Node, what What) (found []Difference) {
 		return nil
 	}
 	if a.NoData == nil && b.NoData == nil && a.Data != b.Data {
-		add(Data, true, a.Data.beside(b.Data), b.Data.beside(a.Data))
+		add(Data, true, a.Data.trimCommonPrefix(b.Data), b.Data.trimCommonPrefix(a.Data))
 	}
 	add(ACL, a.NoACL == nil && b.NoACL == nil && !sameACL(a.ACL, b.ACL), aclText(a.ACL), aclText(b.ACL))
 	x, y := a.Stat, b.Stat
@@ -84,8 +84,8 @@ func differences(a, b *Node, what What) (found []Difference) {
 	add(Czxid, x.Czxid != y.Czxid, x.Czxid.String(), y.Czxid.String())
 	add(Mzxid, x.Mzxid != y.Mzxid, x.Mzxid.String(), y.Mzxid.String())
 	add(Pzxid, x.Pzxid != y.Pzxid, x.Pzxid.String(), y.Pzxid.String())
-	add(Ctime, x.Ctime != y.Ctime, moment(x.Ctime), moment(y.Ctime))
-	add(Mtime, x.Mtime != y.Mtime, moment(x.Mtime), moment(y.Mtime))
+	add(Ctime, x.Ctime != y.Ctime, unixMillis(x.Ctime), unixMillis(y.Ctime))
+	add(Mtime, x.Mtime != y.Mtime, unixMillis(x.Mtime), unixMillis(y.Mtime))
 	add(Owner, x.EphemeralOwner != y.EphemeralOwner, owner(x.EphemeralOwner), owner(y.EphemeralOwner))
 	return found
 }
@@ -98,10 +98,10 @@ func presence(n *Node) string {
 }
 
 // unixMillis is a time in Unix milliseconds.
-type moment int64
+type unixMillis int64
 
 // String formats the time in UTC.
-func (m moment) String() string {
+func (m unixMillis) String() string {
 	return time.UnixMilli(int64(m)).UTC().Format("2006-01-02 15:04:05.000")
 }
 

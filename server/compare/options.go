@@ -11,9 +11,9 @@ import (
 
 // Default values for Options.
 const (
-	DefaultRate     = 1000
-	DefaultPatience = 2 * time.Minute
-	defaultMoment   = time.Second
+	DefaultRate         = 1000
+	DefaultPatience     = 2 * time.Minute
+	defaultRecheckDelay = time.Second
 )
 
 // Options specify what is compared and how.
@@ -32,7 +32,7 @@ type Options struct {
 	Progress func(Progress)      // called several times per second; may be nil
 	Lost     func(string, error) // called with "A" or "B" when that side's connection is lost; may be nil
 
-	moment time.Duration // delay before re-reading a node that differs
+	recheckDelay time.Duration // delay before re-reading a node that differs
 }
 
 // Progress describes how far a walk has come.
@@ -55,8 +55,8 @@ func (o Options) complete() (Options, error) {
 	if o.What == 0 {
 		o.What = Everything
 	}
-	if o.moment == 0 {
-		o.moment = defaultMoment
+	if o.recheckDelay == 0 {
+		o.recheckDelay = defaultRecheckDelay
 	}
 	if o.Patience == 0 {
 		o.Patience = DefaultPatience

@@ -25,11 +25,11 @@ func (p *pace) wait(now time.Time) time.Duration {
 	if p.rate == 0 {
 		return 0
 	}
-	most := max(1, p.rate*burst.Seconds())
+	limit := max(1, p.rate*burst.Seconds())
 	if !p.at.IsZero() {
 		p.credit += now.Sub(p.at).Seconds() * p.rate
 	}
-	p.credit = min(p.credit, most)
+	p.credit = min(p.credit, limit)
 	p.at = now
 	if p.credit >= 0 {
 		return 0

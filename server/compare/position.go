@@ -43,11 +43,11 @@ func (w *Walk) Position() *Position {
 			branch(dir{l.path, l.after, int32(left), float32(l.share * float64(left))})
 		}
 	}
-	for _, t := range slices.Concat(w.urgent, w.again) {
+	for _, t := range slices.Concat(w.urgent, w.retries) {
 		look(t)
 	}
 	var looks []*Task
-	for t := range w.flying {
+	for t := range w.inFlight {
 		if t.List {
 			branch(t.dir)
 		} else {

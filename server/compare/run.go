@@ -14,8 +14,8 @@ import (
 const window = 64
 
 const (
-	progressEvery = 200 * time.Millisecond
-	retryPause    = 100 * time.Millisecond // delay after a lost connection; the client waits longer if necessary
+	progressInterval = 200 * time.Millisecond
+	retryBackoff     = 100 * time.Millisecond // delay after a lost connection; the client waits longer if necessary
 )
 
 // ErrNothing indicates that neither service has the starting node.
@@ -26,16 +26,16 @@ var ErrLimit = errors.New("reached the limit on differences")
 
 // Comparison is a walk over two connected services.
 type Comparison struct {
-	o      Options
-	walk   *Walk
-	sides  [2]*side
-	flying []*flight // in the order in which they were sent
-	pace   pace
-	before int64 // differences found by earlier runs
-	total  int64 // node count of the larger side; 0 if unknown
-	began  time.Time
-	shown  time.Time // when Options.Progress was last called
-	lost   time.Time // time of the first failure since the last reply; zero if there is none
+	o        Options
+	walk     *Walk
+	sides    [2]*side
+	inFlight []*flight // in the order in which they were sent
+	pace     pace
+	before   int64 // differences found by earlier runs
+	total    int64 // node count of the larger side; 0 if unknown
+	began    time.Time
+	shown    time.Time // when Options.Progress was last called
+	lost     time.Time // time of the first failure since the last reply; zero if there is none
 }
 
 // flight is a task in flight.
@@ -107,16 +107,16 @@ func (c *Comparison) Run(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for !c.walk.Finished() {
-		if err := c.land(ctx); err != nil {
+		if err := c.collect(ctx); err != nil {
 			return err
 		}
 		now := time.Now()
-		if now.Sub(c.shown) > progressEvery {
+		if now.Sub(c.shown) > progressInterval {
 			c.shown = now
 			c.o.Progress(c.Progress())
 		}
 		wait := c.pace.wait(now)
-		if wait == 0 && len(c.flying) < window {
+		if wait == 0 && len(c.inFlight) < window {
 			var t *Task
 			if t, wait = c.walk.Next(now); t != nil {
 				c.send(t)
@@ -124,14 +124,14 @@ func (c *Comparison) Run(ctx context.Context) error {
 			}
 		}
 		if wait == 0 {
-			wait = progressEvery
+			wait = progressInterval
 		}
 		timer.Reset(wait)
 		var answer <-chan struct{}
-		if len(c.flying) > 0 {
-			answer = c.flying[0].pending()
+		if len(c.inFlight) > 0 {
+			answer = c.inFlight[0].pending()
 		}
-		if answer == nil && len(c.flying) > 0 {
+		if answer == nil && len(c.inFlight) > 0 {
 			continue
 		}
 		select {
@@ -141,7 +141,7 @@ func (c *Comparison) Run(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	if c.walk.nothing {
+	if c.walk.startMissing {
 		return fmt.Errorf("%w: %s", ErrNothing, c.o.Path)
 	}
 	return nil
@@ -150,18 +150,18 @@ func (c *Comparison) Run(ctx context.Context) error {
 func (c *Comparison) send(t *Task) {
 	f := &flight{task: t}
 	for i, s := range c.sides {
-		f.calls[i] = s.ask(t, c.walk.what(t.Path))
+		f.calls[i] = s.send(t, c.walk.what(t.Path))
 	}
-	c.flying = append(c.flying, f)
+	c.inFlight = append(c.inFlight, f)
 	c.pace.spend(1)
 }
 
 // collect processes the replies that have arrived, oldest first.
-func (c *Comparison) land(ctx context.Context) error {
-	for len(c.flying) > 0 && c.flying[0].pending() == nil {
-		f := c.flying[0]
-		c.flying[0] = nil
-		c.flying = c.flying[1:]
+func (c *Comparison) collect(ctx context.Context) error {
+	for len(c.inFlight) > 0 && c.inFlight[0].pending() == nil {
+		f := c.inFlight[0]
+		c.inFlight[0] = nil
+		c.inFlight = c.inFlight[1:]
 		if s, err := c.take(f); err != nil {
 			c.walk.GiveBack(f.task)
 			if err := c.recover(ctx, s, err); err != nil {
@@ -222,7 +222,7 @@ func (c *Comparison) recover(ctx context.Context, s *side, cause error) error {
 	if time.Since(c.lost) > c.o.Patience {
 		return fmt.Errorf("%s: %w", s.name, cause)
 	}
-	c.pace.pause(time.Now(), retryPause)
+	c.pace.pause(time.Now(), retryBackoff)
 	if s.c.Err() == nil {
 		return nil
 	}

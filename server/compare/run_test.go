@@ -48,12 +48,12 @@ func service(t *testing.T) (client.Options, *client.Client) {
 }
 
 // breakingConn is a connection that breaks after a number of bytes.
-type cutting struct {
+type breakingConn struct {
 	net.Conn
 	left int
 }
 
-func (c *cutting) Read(p []byte) (int, error) {
+func (c *breakingConn) Read(p []byte) (int, error) {
 	if c.left <= 0 {
 		c.Close()
 	}
@@ -80,12 +80,12 @@ func TestServices(t *testing.T) {
 			return nil, err
 		}
 		connections.Add(1)
-		return &cutting{conn, 60_000}, nil
+		return &breakingConn{conn, 60_000}, nil
 	}
 	var found []string
 	var lost int
 	o := Options{
-		A: a, B: b, What: Everything &^ (Ctime | Mtime), moment: time.Millisecond,
+		A: a, B: b, What: Everything &^ (Ctime | Mtime), recheckDelay: time.Millisecond,
 		Found: func(f Finding) {
 			found = append(found, fmt.Sprint(f.Path, " ", f.Verdict, " ", f.A, " ", len(f.Differences)))
 		},

@@ -17,14 +17,14 @@ import (
 const sessionTimeout = 30 * time.Second
 
 // maxReplyBytes is the largest reply accepted. It holds the names of about ten million children.
-const replyMax = 1 << 30
+const maxReplyBytes = 1 << 30
 
 // syncInterval is the minimum time between syncs on one side. Re-reads come in groups, which can share a sync.
-const syncEvery = defaultMoment / 4
+const syncInterval = defaultRecheckDelay / 4
 
 // nodeCountTimeout is how long a server may take to report its node count. Without the count, progress is estimated from the nodes seen
 // so far.
-const totalPatience = 2 * time.Second
+const nodeCountTimeout = 2 * time.Second
 
 // side is one of the two services, accessed over a single connection.
 type side struct {
@@ -40,7 +40,7 @@ func newSide(name string, o client.Options) *side {
 	if s.chroot == messages.RootPath {
 		s.chroot = ""
 	}
-	s.o.Chroot, s.o.Timeout, s.o.MaxReply = "", sessionTimeout, replyMax
+	s.o.Chroot, s.o.Timeout, s.o.MaxReply = "", sessionTimeout, maxReplyBytes
 	return s
 }
 
@@ -72,7 +72,7 @@ func (s *side) total(ctx context.Context) (n int64) {
 	if s.chroot != "" || s.o.TLS != nil {
 		return 0
 	}
-	ctx, stop := context.WithTimeout(ctx, totalPatience)
+	ctx, stop := context.WithTimeout(ctx, nodeCountTimeout)
 	defer stop()
 	text, err := client.FourLetterWord(ctx, s.c.Server(), "srvr")
 	if err != nil {
@@ -87,13 +87,13 @@ func (s *side) total(ctx context.Context) (n int64) {
 }
 
 // send sends the requests for a task. It uses only operations that every ZooKeeper release supports.
-func (s *side) ask(t *Task, what What) []*client.Call {
+func (s *side) send(t *Task, what What) []*client.Call {
 	path := s.path(t.Path)
 	read := &jute.PathWatch{Path: []byte(path)}
 	if t.List {
 		return []*client.Call{s.c.Send(messages.OpGetChildren, read)}
 	}
-	if t.Fresh && time.Since(s.synced) > syncEvery {
+	if t.Fresh && time.Since(s.synced) > syncInterval {
 		s.synced = time.Now()
 		s.c.Send(messages.OpSync, jute.Path(path)) // later requests wait for the sync; if it fails, the reads report why
 	}
@@ -110,7 +110,7 @@ func (s *side) ask(t *Task, what What) []*client.Call {
 
 // failure classifies the error of a call. nodeErr is a server's error for this node. retryErr is an error that warrants a retry, such
 // as a lost connection.
-func (s *side) failure(c *client.Call) (about, again error) {
+func (s *side) failure(c *client.Call) (nodeErr, retryErr error) {
 	var code messages.ErrCode
 	switch {
 	case c.Err == nil:
@@ -124,10 +124,10 @@ func (s *side) failure(c *client.Call) (about, again error) {
 }
 
 // names decodes the reply to a getChildren request.
-func (s *side) names(calls []*client.Call) (n Names, again error) {
-	n.Err, again = s.failure(calls[0])
+func (s *side) names(calls []*client.Call) (n Names, retryErr error) {
+	n.Err, retryErr = s.failure(calls[0])
 	switch {
-	case again != nil:
+	case retryErr != nil:
 	case n.Err == messages.ErrNoNode:
 		return Names{Missing: true}, nil
 	case n.Err == nil:
@@ -135,28 +135,28 @@ func (s *side) names(calls []*client.Call) (n Names, again error) {
 		n.Names = jute.DecodeChildrenReply(&d, messages.OpGetChildren).Children
 		n.Err = d.Err()
 	}
-	return n, again
+	return n, retryErr
 }
 
 // node decodes the replies for a node.
 func (s *side) node(calls []*client.Call, denied error) (*Node, error) {
 	n := &Node{NoData: denied}
 	for _, c := range calls {
-		about, again := s.failure(c)
-		if again != nil {
-			return nil, again
+		nodeErr, retryErr := s.failure(c)
+		if retryErr != nil {
+			return nil, retryErr
 		}
-		if about == messages.ErrNoNode {
+		if nodeErr == messages.ErrNoNode {
 			return &Node{Missing: true}, nil
 		}
 		d := c.Decoder()
 		var stat messages.Stat
 		switch {
-		case c.Op == messages.OpGetACL && about != nil:
-			n.NoACL = about
+		case c.Op == messages.OpGetACL && nodeErr != nil:
+			n.NoACL = nodeErr
 			continue
-		case about != nil:
-			n.NoData = about
+		case nodeErr != nil:
+			n.NoData = nodeErr
 			continue
 		case c.Op == messages.OpGetACL:
 			r := jute.DecodeACLReply(&d)

@@ -37,7 +37,7 @@ func NewValue(data []byte) Value {
 }
 
 // trimCommonPrefix returns the value for display next to other. A long common prefix is omitted.
-func (v Value) beside(other Value) Value {
+func (v Value) trimCommonPrefix(other Value) Value {
 	same := 0
 	for same < min(len(v.head), len(other.head)) && v.head[same] == other.head[same] {
 		same++

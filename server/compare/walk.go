@@ -9,11 +9,11 @@ import (
 
 const (
 	// maxAttempts is how often a node that keeps changing is read before it is reported as Changing.
-	mostLooks = 5
+	maxAttempts = 5
 	// maxRetries is the maximum number of nodes waiting to be re-read. At the limit, no new nodes are read.
-	mostAgain = 10_000
+	maxRetries = 10_000
 	// maxHeldNames limits the child names held for nodes that are listed concurrently. A node with more children is listed on its own.
-	listedAhead = 2_000
+	maxHeldNames = 2_000
 )
 
 // Task is a request to send to both sides: read a node, or list its children.
@@ -25,13 +25,13 @@ type Task struct {
 	// Fresh indicates that the replies must reflect every previously committed write.
 	Fresh bool
 
-	share   float64 // fraction of the whole walk
-	entered bool    // the children are already scheduled
-	counted bool    // the node has been counted before
-	looks   int     // number of reads so far
-	last    [2]sight
-	due     time.Time
-	dir     dir
+	share    float64 // fraction of the whole walk
+	entered  bool    // the children are already scheduled
+	counted  bool    // the node has been counted before
+	attempts int     // number of reads so far
+	last     [2]fingerprint
+	due      time.Time
+	dir      dir
 }
 
 // dir is a node whose children remain to be compared.
@@ -84,22 +84,22 @@ type Walk struct {
 	o      Options
 	exempt []exempt
 
-	dirs   []dir      // a stack; the last element is processed next
-	turned int        // length of the prefix of dirs that is in stack order; the rest were appended since, in processing order
-	open   []*listing // also a stack
-	held   int        // number of names in open and in-flight listings
-	urgent []*Task
-	again  []*Task // nodes to re-read, ordered by due time
-	flying map[*Task]struct{}
+	dirs     []dir      // a stack; the last element is processed next
+	ordered  int        // length of the prefix of dirs that is in stack order; the rest were appended since, in processing order
+	open     []*listing // also a stack
+	held     int        // number of names in open and in-flight listings
+	urgent   []*Task
+	retries  []*Task // nodes to re-read, ordered by due time
+	inFlight map[*Task]struct{}
 
-	sum     Counts
-	done    float64 // fraction of the walk completed
-	nothing bool    // neither side has the starting node
+	sum          Counts
+	done         float64 // fraction of the walk completed
+	startMissing bool    // neither side has the starting node
 }
 
 // newWalk returns a walk that starts at o.Path, or resumes from o.From.
 func newWalk(o Options) *Walk {
-	w := &Walk{o: o, exempt: o.exempt(), flying: map[*Task]struct{}{}, sum: Counts{Differ: map[What]int64{}}}
+	w := &Walk{o: o, exempt: o.exempt(), inFlight: map[*Task]struct{}{}, sum: Counts{Differ: map[What]int64{}}}
 	if o.From != nil {
 		w.restore(o.From)
 		return w
@@ -110,14 +110,14 @@ func newWalk(o Options) *Walk {
 
 // Finished reports whether every node has been compared.
 func (w *Walk) Finished() bool {
-	return len(w.dirs)+len(w.open)+len(w.urgent)+len(w.again)+len(w.flying) == 0
+	return len(w.dirs)+len(w.open)+len(w.urgent)+len(w.retries)+len(w.inFlight) == 0
 }
 
 // Next returns the next task. If there is none, wait is the time until one is due, or 0 if a result must arrive first.
 func (w *Walk) Next(now time.Time) (t *Task, wait time.Duration) {
 	t, wait = w.next(now)
 	if t != nil {
-		w.flying[t] = struct{}{}
+		w.inFlight[t] = struct{}{}
 	}
 	return t, wait
 }
@@ -129,14 +129,14 @@ func (w *Walk) next(now time.Time) (*Task, time.Duration) {
 		return t, 0
 	}
 	wait := time.Duration(0)
-	if len(w.again) > 0 {
-		t := w.again[0]
+	if len(w.retries) > 0 {
+		t := w.retries[0]
 		if wait = t.due.Sub(now); wait <= 0 {
-			w.again[0] = nil
-			w.again = w.again[1:]
+			w.retries[0] = nil
+			w.retries = w.retries[1:]
 			return t, 0
 		}
-		if len(w.again) >= mostAgain {
+		if len(w.retries) >= maxRetries {
 			return nil, wait
 		}
 	}
@@ -158,12 +158,12 @@ func (w *Walk) next(now time.Time) (*Task, time.Duration) {
 		w.open = w.open[:len(w.open)-1]
 	}
 	if n := len(w.dirs); n > 0 {
-		slices.Reverse(w.dirs[w.turned:])
-		w.turned = n
+		slices.Reverse(w.dirs[w.ordered:])
+		w.ordered = n
 		d := w.dirs[n-1]
-		if w.held == 0 || w.held+int(d.children) <= listedAhead {
+		if w.held == 0 || w.held+int(d.children) <= maxHeldNames {
 			w.dirs = w.dirs[:n-1]
-			w.turned--
+			w.ordered--
 			w.held += int(d.children)
 			return &Task{Path: d.path, List: true, dir: d}, 0
 		}
@@ -186,7 +186,7 @@ func (w *Walk) what(path string) What {
 
 // GiveBack requeues a task that could not be completed.
 func (w *Walk) GiveBack(t *Task) {
-	delete(w.flying, t)
+	delete(w.inFlight, t)
 	if t.List {
 		w.held -= int(t.dir.children)
 		w.dirs = append(w.dirs, t.dir)
@@ -197,7 +197,7 @@ func (w *Walk) GiveBack(t *Task) {
 
 // Listed processes the results of listing a node's children on both sides.
 func (w *Walk) Listed(t *Task, a, b Names) {
-	delete(w.flying, t)
+	delete(w.inFlight, t)
 	w.held -= int(t.dir.children)
 	share := float64(t.dir.share)
 	if a.Missing || b.Missing { // it was deleted since it was read
@@ -209,7 +209,7 @@ func (w *Walk) Listed(t *Task, a, b Names) {
 		w.unreadable(t.Path, a.Err, b.Err)
 		return
 	}
-	l := &listing{path: t.Path, after: t.dir.after, names: [2][]string{behind(a.Names, t.dir.after), behind(b.Names, t.dir.after)}}
+	l := &listing{path: t.Path, after: t.dir.after, names: [2][]string{namesAfter(a.Names, t.dir.after), namesAfter(b.Names, t.dir.after)}}
 	l.size = max(len(l.names[0]), len(l.names[1]))
 	if l.size == 0 {
 		w.done += share

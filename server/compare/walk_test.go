@@ -80,14 +80,14 @@ func (w *world) node(side int, t *Task) *Node {
 }
 
 // run advances a walk by at most limit results, which it delivers in random order.
-func (w *world) run(t *testing.T, walk *Walk, most int, r *rand.Rand) {
+func (w *world) run(t *testing.T, walk *Walk, limit int, r *rand.Rand) {
 	t.Helper()
-	var flying []*Task
-	for ; !walk.Finished() && most > 0; most-- {
-		for len(flying) < 8 {
+	var inFlight []*Task
+	for ; !walk.Finished() && limit > 0; limit-- {
+		for len(inFlight) < 8 {
 			task, wait := walk.Next(w.now)
 			if task == nil {
-				if len(flying) == 0 {
+				if len(inFlight) == 0 {
 					if wait <= 0 {
 						t.Fatal("the walk waits for an answer, and none is under way")
 					}
@@ -96,11 +96,11 @@ func (w *world) run(t *testing.T, walk *Walk, most int, r *rand.Rand) {
 				}
 				break
 			}
-			flying = append(flying, task)
+			inFlight = append(inFlight, task)
 		}
-		i := r.IntN(len(flying))
-		task := flying[i]
-		flying = slices.Delete(flying, i, i+1)
+		i := r.IntN(len(inFlight))
+		task := inFlight[i]
+		inFlight = slices.Delete(inFlight, i, i+1)
 		if r.IntN(20) == 0 {
 			walk.GiveBack(task)
 			continue

@@ -204,17 +204,17 @@ func (l *lister) trim(limit int) {
 }
 
 // maxTextBytes is the maximum number of bytes of a value included in a list of changes.
-const mostText = 240
+const maxTextBytes = 240
 
 // preview returns a prefix of data if it is text, and reports whether it was truncated.
 func preview(data []byte) (text string, cut bool) {
 	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
 		return "", false
 	}
-	if len(data) <= mostText {
+	if len(data) <= maxTextBytes {
 		return string(data), false
 	}
-	end := mostText
+	end := maxTextBytes
 	for !utf8.RuneStart(data[end]) {
 		end--
 	}
@@ -222,7 +222,7 @@ func preview(data []byte) (text string, cut bool) {
 }
 
 // eachChange calls emit for each node change in a transaction, with the node's resulting data.
-func eachChange(t *txn, tell func(c Change, data []byte) error) error {
+func eachChange(t *txn, emit func(c Change, data []byte) error) error {
 	c := Change{Zxid: t.Zxid, TimeMs: t.Seen, Session: t.Session, PutBack: t.Op == messages.OpPut}
 	switch b := t.Body.(type) {
 	case *messages.MultiTxn:
@@ -231,7 +231,7 @@ func eachChange(t *txn, tell func(c Change, data []byte) error) error {
 			ops = putOps(b)
 		}
 		for i := range ops {
-			if err := tellOne(c, ops[i].Body, tell); err != nil {
+			if err := emitOne(c, ops[i].Body, emit); err != nil {
 				return err
 			}
 		}
@@ -239,13 +239,13 @@ func eachChange(t *txn, tell func(c Change, data []byte) error) error {
 	case *messages.CloseSessionTxn:
 		for _, path := range b.Paths {
 			c.Path, c.Change, c.Ephemeral, c.SessionEnded = path, Deleted, true, true
-			if err := tell(c, nil); err != nil {
+			if err := emit(c, nil); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return tellOne(c, t.Body, tell)
+	return emitOne(c, t.Body, emit)
 }
 
 // putOps returns the operations of a put that carry the node's data. Its deletes and ACL changes are only steps of the put.
@@ -255,7 +255,7 @@ func putOps(m *messages.MultiTxn) []messages.MultiOp {
 	})
 }
 
-func tellOne(c Change, body messages.TxnBody, tell func(c Change, data []byte) error) error {
+func emitOne(c Change, body messages.TxnBody, emit func(c Change, data []byte) error) error {
 	var data []byte
 	switch b := body.(type) {
 	case *messages.CreateTxn:
@@ -269,7 +269,7 @@ func tellOne(c Change, body messages.TxnBody, tell func(c Change, data []byte) e
 	default:
 		return nil
 	}
-	return tell(c, data)
+	return emit(c, data)
 }
 
 // ErrNoValue indicates that a node did not exist at the requested point in history.

@@ -33,7 +33,7 @@ const MostBytes = 512 << 20
 
 // maxDeleteGapMs is the longest pause, in milliseconds, between two deletes that belong to the deletion of one subtree. A client
 // deletes a subtree node by node, children first, while other clients may keep working.
-const pauseMs = 60_000
+const maxDeleteGapMs = 60_000
 
 // Find reconstructs the subtree at path as it was right after the transaction at or, if at is 0, before its most recent deletion. The
 // deletion of a subtree includes the descendants that the same session deleted immediately before the node itself.
@@ -103,7 +103,7 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 					return nil
 				}
 				now := runs[t.Session]
-				if now == nil || t.Seen-now.timeMs > pauseMs {
+				if now == nil || t.Seen-now.timeMs > maxDeleteGapMs {
 					now = &run{session: t.Session, first: t.Zxid}
 					runs[t.Session] = now
 				}

@@ -66,7 +66,7 @@ func TestDeletedSubtreeIsPutTogether(t *testing.T) {
 }
 
 // TestEarlierDeletesStayDeleted separates a client's deletes with pauses and other writes.
-func TestWhatWasDeletedBeforeStaysDeleted(t *testing.T) {
+func TestEarlierDeletesStayDeleted(t *testing.T) {
 	k := newKit(t)
 	for _, path := range []string{"/app", "/app/a", "/app/b", "/app/c"} {
 		k.create(ann, path, "")

@@ -12,7 +12,7 @@ import (
 
 // Recent calls emit for every change in this server's log from the first transaction following after, up to s.Upto. It starts reading
 // at the segment that contains that transaction, so it is meant for recent transactions. The log may briefly lag behind s.Upto.
-func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change)) error {
+func Recent(ctx context.Context, s Source, after messages.Zxid, emit func(Change)) error {
 	defer s.Store.Hold()()
 	own := s.Store.Dir()
 	log, err := txnlog.OpenReader(txnlog.ReaderOptions{
@@ -40,7 +40,7 @@ func Recent(ctx context.Context, s Source, after messages.Zxid, tell func(Change
 		t.Seen = t.Made()
 		_ = eachChange(&t, func(c Change, data []byte) error { // the callback never fails
 			c.complete(data)
-			tell(c)
+			emit(c)
 			return nil
 		})
 	}

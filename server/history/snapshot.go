@@ -161,17 +161,17 @@ func (s *selection) has(slot uint32) bool {
 	for s.member[at] == 0 && at != 0 {
 		at = s.parents[at]
 	}
-	answer := s.member[at]
-	if answer == 0 {
-		answer = outside
+	result := s.member[at]
+	if result == 0 {
+		result = outside
 	}
 	for at = slot; s.member[at] == 0; at = s.parents[at] {
-		s.member[at] = answer
+		s.member[at] = result
 		if at == 0 {
 			break
 		}
 	}
-	return answer == inside
+	return result == inside
 }
 
 // path returns the path of a slot in the selected subtree, whose root has the path top.

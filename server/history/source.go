@@ -148,7 +148,7 @@ type pace struct {
 // paceBytes is the number of bytes read between pauses.
 const (
 	paceBytes = 8 << 20
-	mostRest  = 200 * time.Millisecond
+	maxPause  = 200 * time.Millisecond
 )
 
 // rest accounts for bytes read and pauses when a pause is due. It returns an error if ctx is canceled during the pause.
@@ -160,7 +160,7 @@ func (p *pace) rest(ctx context.Context, bytes int) error {
 		return nil
 	}
 	select {
-	case <-time.After(min(time.Since(p.began), mostRest)):
+	case <-time.After(min(time.Since(p.began), maxPause)):
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -44,7 +44,7 @@ var ErrNotInBackup = errors.New("the backup has no such node")
 // recreated since the backup gets its old creation time if it has no children.
 func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tree, progress func(Difference)) (Difference, error) {
 	total := newCounter(path)
-	for range passes {
+	for range maxPasses {
 		guards, err := t.await(ctx)
 		if err != nil {
 			return total.result(), err
@@ -62,7 +62,7 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 			return total.result(), err
 		}
 		total.sum.Kept = r.counter.sum.Kept
-		if !r.w.again {
+		if !r.w.needsRetry {
 			return total.result(), nil
 		}
 	}
@@ -148,11 +148,11 @@ func (r *restorer) run(path string) error {
 		return fmt.Errorf("%s: %w; nothing was changed", path, ErrNotInBackup)
 	}
 	if path != messages.RootPath {
-		if up, err := r.look(messages.ParentPath(path)); err != nil || !up.exists {
+		if up, err := r.lookup(messages.ParentPath(path)); err != nil || !up.exists {
 			return errors.Join(err, fmt.Errorf("%s: %w: restore %s instead", path, ErrParentMissing, messages.ParentPath(path)))
 		}
 	}
-	if err := r.surplus(path); err != nil {
+	if err := r.deleteSurplus(path); err != nil {
 		return err
 	}
 	if r.w != nil { // finish the deletes first, because only a childless node can be replaced
@@ -186,7 +186,7 @@ func (r *restorer) children(path string) (names []string, ephemeral []bool, err 
 }
 
 // deleteSurplus deletes the descendants of path that are not in the backup.
-func (r *restorer) surplus(path string) error {
+func (r *restorer) deleteSurplus(path string) error {
 	names, ephemeral, err := r.children(path)
 	if err != nil {
 		return err
@@ -199,7 +199,7 @@ func (r *restorer) surplus(path string) error {
 		case ephemeral[i]:
 			r.counter.add(child, kept, 0)
 		case had && !then.Owner().IsEphemeral():
-			err = r.surplus(child)
+			err = r.deleteSurplus(child)
 		default:
 			_, err = r.remove(child)
 		}
@@ -249,7 +249,7 @@ func (r *restorer) restore(path string) error {
 	if then.Owner.IsEphemeral() || path == messages.SystemPath {
 		return nil
 	}
-	now, err := r.look(path)
+	now, err := r.lookup(path)
 	if err != nil {
 		return err
 	}
@@ -279,7 +279,7 @@ func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
 		return err
 	}
 	if now.exists && !r.guards { // the leader does not notice writes between the lookup and the put
-		now.buried = now.buried.Max(countersOf(&now.Node).Plus(tree.UnknownWrites))
+		now.deletedCounters = now.deletedCounters.Max(countersOf(&now.Node).Plus(tree.UnknownWrites))
 	}
 	k := changed
 	if !now.exists {

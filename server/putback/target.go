@@ -26,18 +26,18 @@ type Target struct {
 // live is the current state of a node in the ensemble.
 type live struct {
 	history.Node
-	exists   bool
-	children int
-	buried   tree.Counters // upper bound on the counters of deleted nodes at this path
+	exists          bool
+	children        int
+	deletedCounters tree.Counters // upper bound on the counters of deleted nodes at this path
 }
 
-func (t *Target) look(path string) (l live, err error) {
+func (t *Target) lookup(path string) (l live, err error) {
 	err = t.Read(func(now *tree.Tree) {
 		if n, ok := now.LookupString(path); ok {
 			l = live{Node: nodeOf(n, path), exists: true, children: n.NumChildren()}
 			l.Data = bytes.Clone(l.Data)
 		}
-		l.buried = now.Deleted(path)
+		l.deletedCounters = now.Deleted(path)
 	})
 	return l, err
 }
@@ -53,18 +53,18 @@ func nodeOf(n tree.Node, path string) history.Node {
 
 // Several requests are in flight at once, so that a server far from its leader does not cost one round trip per node.
 const (
-	mostSent  = 256
-	sentBytes = 4 << 20
+	maxInFlight      = 256
+	maxInFlightBytes = 4 << 20
 )
 
 // writer sends requests and processes their replies in order.
 type writer struct {
-	ctx   context.Context //nolint:containedctx // it is the life of one restore
-	c     *client.Client
-	sent  []sent
-	bytes int
-	done  func(path string, bytes int) // called for each successful request
-	again bool                         // a request conflicted or its reply was lost, so another pass is needed
+	ctx        context.Context //nolint:containedctx // it is the life of one restore
+	c          *client.Client
+	sent       []sent
+	bytes      int
+	done       func(path string, bytes int) // called for each successful request
+	needsRetry bool                         // a request conflicted or its reply was lost, so another pass is needed
 }
 
 type sent struct {
@@ -82,7 +82,7 @@ func (w *writer) delete(path string) error {
 }
 
 func (w *writer) send(op messages.OpCode, path string, bytes int, r client.Record) error {
-	for len(w.sent) >= mostSent || w.bytes > sentBytes {
+	for len(w.sent) >= maxInFlight || w.bytes > maxInFlightBytes {
 		if err := w.take(); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (w *writer) take() error {
 		return nil
 	case errors.Is(err, messages.ErrNodeExists), errors.Is(err, messages.ErrNoNode), errors.Is(err, messages.ErrNotEmpty),
 		errors.Is(err, client.ErrConnectionLoss):
-		w.again = true // other clients may be changing the subtree
+		w.needsRetry = true // other clients may be changing the subtree
 		return nil
 	case errors.Is(err, messages.ErrUnimplemented):
 		return client.ErrNoPut
@@ -127,14 +127,14 @@ func (w *writer) take() error {
 
 // syncTimeout is how long a server may take to serve again, for example after a leader change.
 const (
-	patience = 30 * time.Second
-	askAgain = 100 * time.Millisecond
+	syncTimeout       = 30 * time.Second
+	syncRetryInterval = 100 * time.Millisecond
 )
 
 // await waits until the server has every previously acknowledged write, and reports whether the leader prevents counters from
 // decreasing. Without this wait, a lagging or partitioned server could find nothing to do.
 func (t *Target) await(ctx context.Context) (guards bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	for {
 		if err = t.Client.Sync(ctx, messages.RootPath); err == nil {
@@ -147,7 +147,7 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 			return false, fmt.Errorf("this server is not in sync with a leader; try again, or use another member: %w", err)
 		}
 		select {
-		case <-time.After(askAgain):
+		case <-time.After(syncRetryInterval):
 		case <-ctx.Done():
 		}
 	}
@@ -155,7 +155,7 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 
 // maxPasses is the maximum number of passes over a subtree that other clients keep changing. Differences that remain after that are
 // left as they are.
-const passes = 5
+const maxPasses = 5
 
 func countersOf(n *history.Node) tree.Counters {
 	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
@@ -171,7 +171,7 @@ func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (r
 // current values, and its values at deletion. The leader raises them further if it knows of higher values; a leader of an earlier
 // release uses them unchanged.
 func request(then *history.Node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
-	seen := countersOf(then).Plus(reserve).Max(now.buried).Max(countersOf(&now.Node))
+	seen := countersOf(then).Plus(reserve).Max(now.deletedCounters).Max(countersOf(&now.Node))
 	next := seen.Above(now.children)
 	if mode == jute.PutChange && seen.Creates == now.Creates && now.Czxid == then.Czxid {
 		next.Creates = now.Creates // the counter has never been reset

@@ -27,7 +27,7 @@ type Undeleted struct {
 }
 
 // maxExamples is the maximum length of Undeleted.Examples.
-const mostExamples = 10
+const maxExamples = 10
 
 // ErrParentMissing indicates that the parent of the node to restore does not exist.
 var ErrParentMissing = errors.New("the parent node does not exist")
@@ -46,7 +46,7 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 			return u.result, err
 		}
 	}
-	if up, err := t.look(messages.ParentPath(as)); err != nil || !up.exists {
+	if up, err := t.lookup(messages.ParentPath(as)); err != nil || !up.exists {
 		return u.result, errors.Join(err, fmt.Errorf("%s: %w: restore %s first, or specify another destination",
 			as, ErrParentMissing, messages.ParentPath(as)))
 	}
@@ -56,7 +56,7 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 	if u.result.Behind > 0 && !u.guards {
 		return u.result, fmt.Errorf("nothing was restored, because the sequence numbers at %s must be advanced: %w", as, client.ErrNoPut)
 	}
-	for range passes {
+	for range maxPasses {
 		if err := u.pass(ctx); err != nil || len(u.left) == 0 {
 			return u.result, err
 		}
@@ -76,17 +76,17 @@ type undeletion struct {
 }
 
 // destination returns the path that a node is restored to.
-func (u *undeletion) place(n *history.Node) string { return u.as + n.Path[len(u.Path):] }
+func (u *undeletion) destination(n *history.Node) string { return u.as + n.Path[len(u.Path):] }
 
 // compare determines which nodes are missing.
 func (u *undeletion) compare() error {
 	for i := range u.Nodes {
 		n := &u.Nodes[i]
-		now, err := u.look(u.place(n))
+		now, err := u.lookup(u.destination(n))
 		if err != nil {
 			return err
 		}
-		if now.exists && !begun(&now, n) {
+		if now.exists && !halfWritten(&now, n) {
 			u.result.Existing++
 			if behind(&now, n) {
 				u.left = append(u.left, i)
@@ -97,15 +97,15 @@ func (u *undeletion) compare() error {
 		u.left = append(u.left, i)
 		u.result.Missing++
 		u.result.Bytes += int64(len(n.Data))
-		if len(u.result.Examples) < mostExamples {
-			u.result.Examples = append(u.result.Examples, u.place(n))
+		if len(u.result.Examples) < maxExamples {
+			u.result.Examples = append(u.result.Examples, u.destination(n))
 		}
 	}
 	return nil
 }
 
 // halfWritten reports whether a node is the result of the first half of a put whose second half was lost in a leader change.
-func begun(now *live, n *history.Node) bool {
+func halfWritten(now *live, n *history.Node) bool {
 	return now.Ctime == n.Ctime && now.Mtime == n.Ctime && now.Czxid == now.Mzxid && now.Czxid != n.Czxid &&
 		(n.Mtime != n.Ctime || now.Version == 0 && n.Version != 0)
 }
@@ -119,7 +119,7 @@ func behind(now *live, n *history.Node) bool {
 
 // request returns the put that a node still needs, or nil.
 func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
-	now, err := u.look(u.place(n))
+	now, err := u.lookup(u.destination(n))
 	if err != nil {
 		return nil, err
 	}
@@ -131,12 +131,12 @@ func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
 	}
 	switch {
 	case !now.exists:
-		return request(n, &now, u.place(n), jute.PutNew, reserve), nil
-	case begun(&now, n):
-		return request(n, &now, u.place(n), jute.PutChange, reserve), nil
+		return request(n, &now, u.destination(n), jute.PutNew, reserve), nil
+	case halfWritten(&now, n):
+		return request(n, &now, u.destination(n), jute.PutChange, reserve), nil
 	case behind(&now, n):
-		creates := request(n, &now, u.place(n), jute.PutCreates, reserve).Creates
-		return &jute.PutRequest{Path: u.place(n), Mode: jute.PutCreates, Creates: creates}, nil
+		creates := request(n, &now, u.destination(n), jute.PutCreates, reserve).Creates
+		return &jute.PutRequest{Path: u.destination(n), Mode: jute.PutCreates, Creates: creates}, nil
 	}
 	return nil, nil // a reply was lost, or a client created the node
 }
@@ -172,7 +172,7 @@ func (u *undeletion) pass(ctx context.Context) error {
 	if err := w.flush(); err != nil {
 		return err
 	}
-	if !w.again {
+	if !w.needsRetry {
 		u.left = nil
 		return nil
 	}

@@ -152,7 +152,7 @@ func (d *decision) state(id messages.ServerID) (found *State) {
 		switch {
 		case s.earlier, s.partial, d.otherEnsemble(s):
 			return 1
-		case s.answerErr != nil:
+		case s.queryErr != nil:
 			return 0
 		case s.unseen:
 			return 2
@@ -174,7 +174,7 @@ func (d *decision) empty(s *State) bool {
 
 // survives reports whether a server has data with which the ensemble can continue.
 func (d *decision) survives(s *State) bool {
-	return s != nil && s.answerErr == nil && !s.partial && !d.empty(s) && !d.foreign(s)
+	return s != nil && s.queryErr == nil && !s.partial && !d.empty(s) && !d.foreign(s)
 }
 
 // mayVote reports whether a server could help to elect a leader. If its data is unknown, it is assumed to be intact.
@@ -270,7 +270,7 @@ func (d *decision) majorityObstacle() string {
 	if !d.quorum(d.mayVote) {
 		return ""
 	}
-	return majorityPresent + d.inTheWay()
+	return majorityPresent + d.electionAdvice()
 }
 
 // dataObstacle explains why no server's data can be chosen, or returns "" if d.best can be used.
@@ -295,7 +295,7 @@ func (d *decision) dataObstacle() string {
 }
 
 // electionAdvice explains what prevents a majority from electing a leader.
-func (d *decision) inTheWay() string {
+func (d *decision) electionAdvice() string {
 	var apart []string
 	for i := range d.states {
 		s := &d.states[i]

@@ -22,7 +22,7 @@ func of(servers int, last ...uint32) (states []State) {
 		if i < len(last) {
 			s.State, s.Accepted, s.Current, s.Last, s.Members = Looking, 6, 5, messages.MakeZxid(5, last[i]), members.String()
 		} else {
-			s.answerErr = errors.New("connection refused")
+			s.queryErr = errors.New("connection refused")
 		}
 		states = append(states, s)
 	}
@@ -50,7 +50,7 @@ func TestDecide(t *testing.T) {
 		{name: "an earlier release", states: of(5, 7), change: func(s []State) { s[3].earlier = true }, obstacle: "Server 4 runs an earlier"},
 		{name: "just lost its leader", states: of(5, 7, 9), change: func(s []State) { s[0].State = Leaving }, obstacle: "try again"},
 		{name: "no data", states: of(5, 7), change: func(s []State) { s[0].Abstains = true }, obstacle: "None of the servers"},
-		{name: "nobody", states: of(5), obstacle: "Nobody says"},
+		{name: "nobody", states: of(5), obstacle: "No server reports"},
 		{name: "a proposed change needs both quorums", states: of(3, 7, 9), change: func(s []State) {
 			s[1].Proposed = "server.2=h2:1:2\nserver.4=h4:1:2\nserver.5=h5:1:2\nversion=500000009"
 		}, dataOf: 2, missing: true},

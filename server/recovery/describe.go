@@ -31,8 +31,8 @@ func (d *decision) row(id messages.ServerID) Server {
 	case s == nil:
 	case s.earlier:
 		r.State = Earlier
-	case s.answerErr != nil:
-		r.Error = s.answerErr.Error()
+	case s.queryErr != nil:
+		r.Error = s.queryErr.Error()
 	case s.unseen, s.partial:
 		r.State = s.State
 	default:
@@ -46,7 +46,7 @@ func (d *decision) row(id messages.ServerID) Server {
 		}
 	}
 	if r.State == Lost {
-		r.LastHeard = d.lastHeard(id)
+		r.LastHeard = d.lastSeen(id)
 	}
 	return r
 }
@@ -60,7 +60,7 @@ func timeOf(ms int64) *time.Time {
 }
 
 // lastSeen returns when any other server last had a connection to a lost server.
-func (d *decision) lastHeard(id messages.ServerID) *time.Time {
+func (d *decision) lastSeen(id messages.ServerID) *time.Time {
 	var last int64
 	for i := range d.states {
 		if c, ok := d.states[i].Contacts[id]; ok && !c.Up {

@@ -27,7 +27,7 @@ import (
 )
 
 // testTimeout is the timeout for a whole test, including all server starts and elections on a real disk.
-const patience = 2 * time.Minute
+const testTimeout = 2 * time.Minute
 
 // ensemble is an embedded ensemble on a real disk, so that a server can lose its data directory.
 type ensemble struct {
@@ -58,7 +58,7 @@ func (l *lines) count(text string) int {
 
 func newEnsemble(t *testing.T, servers int, keys map[string]string) *ensemble {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
 	e := &ensemble{t: t, ctx: ctx, dir: t.TempDir(), log: &lines{}}
 	var err error
@@ -138,7 +138,7 @@ func (e *ensemble) connect(servers ...int) *client.Client {
 }
 
 // startAsync starts servers without waiting for them to serve. The returned function stops them.
-func (e *ensemble) begin(servers ...int) (stop func()) {
+func (e *ensemble) startAsync(servers ...int) (stop func()) {
 	ctx, cancel := context.WithCancel(e.ctx)
 	var all sync.WaitGroup
 	for _, n := range servers {
@@ -196,7 +196,7 @@ func TestMajorityLost(t *testing.T) {
 		t.Errorf("the last zxid is %v, the recovery began epoch %d", z, r.Epoch)
 	}
 
-	stop := e.begin(lost...)
+	stop := e.startAsync(lost...)
 	e.eventually("the lost servers are kept out", func() bool {
 		return e.log.count("without this server, whose data are of before") >= 3
 	})

@@ -8,16 +8,16 @@ import (
 )
 
 // orderTimeout is how long the server with the newest data may take to execute the order.
-const orderPatience = 30 * time.Second
+const orderTimeout = 30 * time.Second
 
-const runsAlone = "this server is standalone: there is no majority to lose"
+const standaloneText = "this server is standalone: there is no majority to lose"
 
 // Look returns the handler that reports what remains of the ensemble. write sends a JSON response. A nil Service represents a
 // standalone server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
-			http.Error(w, runsAlone, http.StatusConflict)
+			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
 		write(w, http.StatusOK, s.Report(r.Context()))
@@ -31,10 +31,10 @@ func (s *Service) Act(
 ) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
-			http.Error(w, runsAlone, http.StatusConflict)
+			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), orderPatience)
+		ctx, cancel := context.WithTimeout(r.Context(), orderTimeout)
 		defer cancel()
 		report, err := s.Recover(ctx, r.URL.Query().Get("agreed"))
 		done(r, err != nil)

@@ -59,7 +59,7 @@ func (r *Report) Confirm(seen []State) {
 	var cutOff *State
 	for i, s := range seen {
 		row := slices.IndexFunc(r.Servers, func(x Server) bool { return x.ID == s.ID && x.State == Lost })
-		if row >= 0 && s.answerErr == nil {
+		if row >= 0 && s.queryErr == nil {
 			r.Servers[row].State, r.Servers[row].LastHeard = Running, nil
 			if !s.Abstains {
 				cutOff = &seen[i]

@@ -82,11 +82,11 @@ type State struct {
 	// Asked marks a server that the operator specified. Its ensemble is the one to recover.
 	Asked bool `json:"-"`
 
-	at        Address // where it responded; zero if it was not queried over the network
-	partial   bool    // only the client or admin port responded, so only State is known, and Last if it is serving
-	answerErr error   // why it did not report its state
-	earlier   bool    // it cannot report its state because it runs an earlier release
-	unseen    bool    // the operator vouches for its data
+	at       Address // where it responded; zero if it was not queried over the network
+	partial  bool    // only the client or admin port responded, so only State is known, and Last if it is serving
+	queryErr error   // why it did not report its state
+	earlier  bool    // it cannot report its state because it runs an earlier release
+	unseen   bool    // the operator vouches for its data
 }
 
 // StateOf returns the state recorded in a stopped server's data directory.
@@ -141,7 +141,7 @@ func (s *State) hasLeader() bool {
 }
 
 // reportsData reports whether the state includes the server's epochs and last zxid.
-func (s *State) reportsData() bool { return s.answerErr == nil && !s.partial && !s.unseen }
+func (s *State) reportsData() bool { return s.queryErr == nil && !s.partial && !s.unseen }
 
 // Unseen returns the state of a server whose data the operator vouches for but which cannot be read from here.
 func Unseen(id messages.ServerID) State { return State{ID: id, State: Stopped, unseen: true} }

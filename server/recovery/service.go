@@ -65,7 +65,7 @@ func New(o Options) *Service {
 		if obstacle, _ := Recheck(&order, s.survey(ctx, s.addresses(&order))); obstacle != "" {
 			return fmt.Errorf("%w: %s", ErrImpossible, obstacle)
 		}
-		if err := s.carryOut(ctx, &order); err != nil {
+		if err := s.execute(ctx, &order); err != nil {
 			return err
 		}
 		return json.NewEncoder(answer).Encode(true)
@@ -74,12 +74,12 @@ func New(o Options) *Service {
 }
 
 // orderRetryInterval is the time between attempts to deliver an order to a server that is between two elections.
-const orderPause = 50 * time.Millisecond
+const orderRetryInterval = 50 * time.Millisecond
 
 // execute passes the order to the quorum peer, so that the ensemble continues with this server's data.
-func (s *Service) carryOut(ctx context.Context, order *persistence.RecoveryOrder) error {
-	again := time.NewTicker(orderPause)
-	defer again.Stop()
+func (s *Service) execute(ctx context.Context, order *persistence.RecoveryOrder) error {
+	retry := time.NewTicker(orderRetryInterval)
+	defer retry.Stop()
 	for {
 		answer := make(chan error, 1)
 		s.o.Peer(cluster.Recover{Order: order, Answer: func(err error) { answer <- err }})
@@ -93,7 +93,7 @@ func (s *Service) carryOut(ctx context.Context, order *persistence.RecoveryOrder
 			return err
 		}
 		select {
-		case <-again.C:
+		case <-retry.C:
 		case <-ctx.Done():
 			return err
 		}
@@ -214,7 +214,7 @@ func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	}
 	best := slices.IndexFunc(states, func(x State) bool { return x.ID == r.DataOf && x.reportsData() && x.Last == order.Mark.LastZxid })
 	if best == 0 {
-		return r, s.carryOut(ctx, order)
+		return r, s.execute(ctx, order)
 	}
 	_, err := members.AskAt[bool](ctx, s.o.Members, states[best].at.Election, orderCall, order)
 	return r, err

@@ -20,7 +20,7 @@ import (
 )
 
 // queryTimeout is how long a server may take to respond before it counts as lost.
-const askTimeout = 3 * time.Second
+const queryTimeout = 3 * time.Second
 
 // The states of a server that has a leader. They match the modes that srvr reports.
 const (
@@ -39,7 +39,7 @@ type AdminPorts struct {
 
 // Survey queries all addresses concurrently and returns a state for each. If the responses list further members, it queries those too.
 func Survey(ctx context.Context, calls *members.Calls, admin AdminPorts, addresses []Address) []State {
-	states := askAll(ctx, calls, admin, addresses)
+	states := queryAll(ctx, calls, admin, addresses)
 	b := AddressBook{Addresses: slices.Clone(addresses)}
 	for i := range states {
 		if m, err := messages.ParseMembership(states[i].Members); err == nil && !states[i].hasLeader() {
@@ -47,14 +47,14 @@ func Survey(ctx context.Context, calls *members.Calls, admin AdminPorts, address
 		}
 	}
 	further := slices.DeleteFunc(b.Addresses[len(addresses):], func(a Address) bool { return a.ID == calls.Self() })
-	return append(states, askAll(ctx, calls, admin, further)...)
+	return append(states, queryAll(ctx, calls, admin, further)...)
 }
 
-func askAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addresses []Address) []State {
+func queryAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addresses []Address) []State {
 	states := make([]State, len(addresses))
 	var all sync.WaitGroup
 	for i, a := range addresses {
-		all.Go(func() { states[i] = ask(ctx, calls, admin, a) })
+		all.Go(func() { states[i] = query(ctx, calls, admin, a) })
 	}
 	all.Wait()
 	return states
@@ -62,14 +62,14 @@ func askAll(ctx context.Context, calls *members.Calls, admin AdminPorts, address
 
 // query tries all ports of one address concurrently. The election port provides the complete state. The other ports help when it is
 // filtered or requires credentials, but show only whether the server is running and serving.
-func ask(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
+func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
 	var others sync.WaitGroup
 	defer others.Wait()
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	var byClient, byAdmin *State
-	others.Go(func() { byClient = askClientPort(ctx, a) })
-	others.Go(func() { byAdmin = admin.ask(ctx, a) })
+	others.Go(func() { byClient = queryClientPort(ctx, a) })
+	others.Go(func() { byAdmin = admin.query(ctx, a) })
 	s, err := State{}, errors.New("no response from "+a.Client)
 	if a.Election != "" {
 		s, err = members.AskAt[State](ctx, calls, a.Election, stateCall, nil)
@@ -86,7 +86,7 @@ func ask(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address)
 	if found := cmp.Or(byClient, byAdmin); found != nil && (found.hasLeader() || !earlier) {
 		return *found
 	}
-	return State{ID: a.ID, answerErr: err, earlier: earlier, at: a}
+	return State{ID: a.ID, queryErr: err, earlier: earlier, at: a}
 }
 
 // answeredAt returns the address at which a server responded, or "" if it was not queried over the network.
@@ -98,7 +98,7 @@ func (s *State) answeredAt() string {
 }
 
 // queryClientPort sends srvr, which every release accepts regardless of the whitelist. It returns nil if the reply is inconclusive.
-func askClientPort(ctx context.Context, a Address) *State {
+func queryClientPort(ctx context.Context, a Address) *State {
 	if a.Client == "" {
 		return nil
 	}
@@ -133,21 +133,21 @@ func parseSrvr(a Address, text string) *State {
 
 // query returns nil unless the admin port on a current member's host identifies itself as that member. Former addresses are not
 // queried, because the HTTP client may send credentials and the address may have a new owner.
-func (p AdminPorts) ask(ctx context.Context, a Address) *State {
+func (p AdminPorts) query(ctx context.Context, a Address) *State {
 	if p.HTTP == nil || a.Former || a.ID == 0 {
 		return nil
 	}
 	at := net.JoinHostPort(a.host(), p.Port)
 	port, err := adminport.Find(ctx, adminport.Options{Admin: fmt.Sprintf("%s://%s", p.Scheme, at), HTTP: p.HTTP})
-	var who struct {
+	var identity struct {
 		Self    messages.ServerID
 		Clients []string
 	}
-	if err != nil || port.Get(ctx, "/members", nil, &who) != nil || who.Self != a.ID {
+	if err != nil || port.Get(ctx, "/members", nil, &identity) != nil || identity.Self != a.ID {
 		return nil
 	}
 	if _, number, err := net.SplitHostPort(a.Client); err == nil && !a.Guessed &&
-		!slices.ContainsFunc(who.Clients, func(c string) bool { return strings.HasSuffix(c, ":"+number) }) {
+		!slices.ContainsFunc(identity.Clients, func(c string) bool { return strings.HasSuffix(c, ":"+number) }) {
 		return nil // a server with the same id in another ensemble
 	}
 	a.Client = at

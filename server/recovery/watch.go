@@ -87,9 +87,9 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 
 // runStoredOrder passes the order to the quorum peer. It returns a reason if the order has not started and never will.
 func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder) (obstacle string) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	err := s.carryOut(ctx, order)
+	err := s.execute(ctx, order)
 	if s.watch.passed = 0; errors.Is(err, cluster.ErrOrderOutdated) {
 		return err.Error()
 	}
@@ -110,7 +110,7 @@ func (s *Service) probeGivenUp(ctx context.Context) {
 	b.addMembers(now.Members, false)
 	b.addLines(givenUpBy(now.Recovery), true)
 	addresses := slices.DeleteFunc(b.Addresses, func(a Address) bool { return !a.Former })
-	states := askAll(ctx, s.o.Members, AdminPorts{}, addresses)
+	states := queryAll(ctx, s.o.Members, AdminPorts{}, addresses)
 	if ctx.Err() == nil {
 		s.raiseAlarm(secondLeaders(s.o.Board.Status(), states, s.o.Now()))
 	}

@@ -27,7 +27,7 @@ func (s *Service) sessionDelay() (delay time.Duration) {
 }
 
 // awaitSessions waits until the restored ensemble serves a new session. That session also ends the delay for later leaders.
-func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
+func (s *Service) awaitSessions(ctx context.Context, emit func(*Report)) error {
 	began, delay := s.o.Clock.MonoUs(), s.sessionDelay()
 	for timeout := reportInterval; ; {
 		err := s.trySession(ctx, timeout)
@@ -40,7 +40,7 @@ func (s *Service) awaitSessions(ctx context.Context, say func(*Report)) error {
 		case waited >= delay:
 			timeout = min(2*timeout, electionAllowance/4) // the delay is over, so the servers may just be slow
 		}
-		say(&Report{Phase: PhaseWait, WaitSeconds: int(max(delay-waited, 0)/time.Second) + 1})
+		emit(&Report{Phase: PhaseWait, WaitSeconds: int(max(delay-waited, 0)/time.Second) + 1})
 	}
 }
 

@@ -22,14 +22,14 @@ import (
 
 // done records the last restore that this server performed.
 type done struct {
-	sum     uint64 // hash of the file
-	at      int64  // monotonic microseconds
-	outcome Outcome
-	asked   map[messages.ServerID]bool // the servers that have received a request for it
+	sum       uint64 // hash of the file
+	at        int64  // monotonic microseconds
+	outcome   Outcome
+	requested map[messages.ServerID]bool // the servers that have received a request for it
 }
 
 // dedupWindow is how long identical restore requests that a script sends to each server count as one restore.
-const onceFor = 10 * time.Minute
+const dedupWindow = 10 * time.Minute
 
 // unknownEpochs is the assumed maximum number of elections in a backup's source ensemble since the backup. It applies if this ensemble
 // was bootstrapped from that backup.
@@ -47,7 +47,7 @@ func (s *Service) leads() bool {
 }
 
 // execute performs a restore on the leader. It returns a nil Outcome for a dry run.
-func (s *Service) carryOut(ctx context.Context, q *Request, r *members.Request, say func(*Report)) (*Outcome, error) {
+func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*Outcome, error) {
 	if !s.leads() {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
@@ -56,19 +56,19 @@ func (s *Service) carryOut(ctx context.Context, q *Request, r *members.Request, 
 	}
 	defer s.busy.Store(false)
 	begun := s.o.Clock.MonoUs()
-	outcome, err := s.steps(ctx, q, r, say)
+	outcome, err := s.steps(ctx, q, r, emit)
 	if outcome != nil && !outcome.Already {
 		outcome.Seconds = float64((s.o.Clock.MonoUs()-begun)/1000) / 1000
 	}
 	return outcome, err
 }
 
-func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say func(*Report)) (*Outcome, error) {
+func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*Outcome, error) {
 	unchanged := func(err error) error { return fmt.Errorf("nothing was restored: %w", err) }
 	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
 		return nil, unchanged(err)
 	}
-	from, err := s.source(ctx, q, r, say)
+	from, err := s.source(ctx, q, r, emit)
 	if err != nil {
 		return nil, unchanged(err)
 	}
@@ -76,35 +76,35 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 		return from.done, nil
 	}
 	restored, info := from.tree, from.info
-	if err := s.room(int64(info.DataSize+nodeBytes*info.Nodes) + s.presentBytes()); err != nil {
+	if err := s.checkFreeSpace(int64(info.DataSize+nodeBytes*info.Nodes) + s.presentBytes()); err != nil {
 		return nil, unchanged(err)
 	}
 	view := s.o.View()
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
-	say(&Report{Phase: PhaseCompare, Backup: &Backup{
+	emit(&Report{Phase: PhaseCompare, Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
 	}})
 	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
 	go func() { compared <- compare(view.Tree, restored) }()
 	if q.DryRun {
 		changes := <-compared
-		say(&Report{Changes: &changes})
+		emit(&Report{Changes: &changes})
 		return nil, nil
 	}
-	saved, before, err := s.save(ctx, say)
+	saved, before, err := s.save(ctx, emit)
 	changes := <-compared
-	say(&Report{Changes: &changes})
+	emit(&Report{Changes: &changes})
 	if err == nil {
 		err = ctx.Err()
 	}
 	if err != nil {
 		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
 	}
-	say(&Report{Phase: PhasePrepare, Saved: saved})
+	emit(&Report{Phase: PhasePrepare, Saved: saved})
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
-	was, err := s.replace(view, restored, info.Zxid, outcome, say)
+	was, err := s.replace(view, restored, info.Zxid, outcome, emit)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 	s.mu.Lock()
 	s.last = done{from.sum, s.o.Clock.MonoUs(), *outcome, map[messages.ServerID]bool{r.From: true}}
 	s.mu.Unlock()
-	if err := s.awaitSessions(ctx, say); err != nil {
+	if err := s.awaitSessions(ctx, emit); err != nil {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("the data was restored at %s and the previous data is saved in %s, but %w",
 			outcome.Zxid, outcome.Saved.File, err))
 	}
@@ -120,7 +120,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, say
 }
 
 // checkFreeSpace returns an error if the disk has too little free space for the restore.
-func (s *Service) room(bytes int64) error {
+func (s *Service) checkFreeSpace(bytes int64) error {
 	free, err := s.o.FS.Free(s.o.Dir)
 	if need := bytes + spareBytes; err == nil && free < need {
 		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %d MB free, but the restore needs %d MB: free up disk space on the "+
@@ -136,8 +136,8 @@ func (s *Service) presentBytes() int64 {
 }
 
 // save backs up the current data.
-func (s *Service) save(ctx context.Context, say func(*Report)) (*Saved, file.Info, error) {
-	say(&Report{Phase: PhaseSave})
+func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.Info, error) {
+	emit(&Report{Phase: PhaseSave})
 	stream, err := s.o.Backups.TakeAtOnce(ctx)
 	if err != nil {
 		return nil, file.Info{}, err
@@ -155,7 +155,7 @@ func nameBefore(info file.Info) string { return "before-restore-" + backup.FileN
 
 // replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
 func (s *Service) replace(
-	view *actors.View, restored *tree.Tree, newest messages.Zxid, outcome *Outcome, say func(*Report),
+	view *actors.View, restored *tree.Tree, newest messages.Zxid, outcome *Outcome, emit func(*Report),
 ) (*tree.Tree, error) {
 	view.Tree.Read(func(t *tree.Tree) {
 		if t.ForkedAfter(newest) {
@@ -172,7 +172,7 @@ func (s *Service) replace(
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
 	defer p.Abort()
-	say(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
+	emit(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
 	type answer struct {
 		was *tree.Tree
 		err error

@@ -39,13 +39,13 @@ type Changes struct {
 }
 
 // maxSubtrees limits the list of subtrees to a readable length.
-const mostSubtrees = 20
+const maxSubtrees = 20
 
 // maxCountedPaths limits the number of paths for which changes are counted separately.
-const mostCounted = 1000
+const maxCountedPaths = 1000
 
 // visitsPerLock is the number of nodes visited while the live tree's writer is blocked.
-const visitsAtOnce = 256
+const visitsPerLock = 256
 
 // compare returns the differences between the live tree and a backup. Writes continue during the comparison.
 func compare(live *tree.Shared, backup *tree.Tree) Changes {
@@ -54,7 +54,7 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 	live.Read(func(t *tree.Tree) { sessions = t.SessionCount() })
 	for len(c.todo) > 0 {
 		live.Read(func(t *tree.Tree) {
-			for n := 0; n < visitsAtOnce && len(c.todo) > 0; n++ {
+			for n := 0; n < visitsPerLock && len(c.todo) > 0; n++ {
 				path := c.todo[len(c.todo)-1]
 				c.todo = c.todo[:len(c.todo)-1]
 				c.visit(t, path)
@@ -79,8 +79,8 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	if path == messages.ConfigPath {
 		return
 	}
-	now, isNow := lasting(live, path)
-	then, wasThen := lasting(c.backup, path)
+	now, isNow := persistentNode(live, path)
+	then, wasThen := persistentNode(c.backup, path)
 	switch {
 	case isNow && wasThen:
 		if !same(now, then) {
@@ -89,7 +89,7 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow:
 		c.at(path).Deleted++
 	case wasThen && strings.Count(path, "/") >= c.parts:
-		c.at(path).Added += lastingBelow(then) // the whole subtree counts toward one key
+		c.at(path).Added += countPersistent(then) // the whole subtree counts toward one key
 		return
 	case wasThen:
 		c.at(path).Added++
@@ -112,19 +112,19 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 }
 
 // persistentNode looks up a node that is not ephemeral.
-func lasting(t *tree.Tree, path string) (tree.Node, bool) {
+func persistentNode(t *tree.Tree, path string) (tree.Node, bool) {
 	n, ok := t.LookupString(path)
 	return n, ok && !n.Owner().IsEphemeral()
 }
 
 // countPersistent counts a node and its descendants, excluding ephemeral nodes.
-func lastingBelow(n tree.Node) (count int) {
+func countPersistent(n tree.Node) (count int) {
 	if n.Owner().IsEphemeral() {
 		return 0
 	}
 	count = 1
 	for child := range n.Children {
-		count += lastingBelow(child)
+		count += countPersistent(child)
 	}
 	return count
 }
@@ -137,12 +137,12 @@ func same(a, b tree.Node) bool {
 }
 
 func (c *comparison) at(path string) *Counts {
-	if len(c.by) > mostCounted && c.parts > 1 {
+	if len(c.by) > maxCountedPaths && c.parts > 1 {
 		c.parts--
 		c.by = shortened(c.by, c.parts)
 	}
 	top := cut(path, c.parts)
-	if c.by[top] == nil && len(c.by) > mostCounted {
+	if c.by[top] == nil && len(c.by) > maxCountedPaths {
 		top = messages.RootPath
 	}
 	if c.by[top] == nil {
@@ -178,7 +178,7 @@ func shortened(by map[string]*Counts, parts int) map[string]*Counts {
 
 // grouped turns the counts by path into a short, sorted list.
 func grouped(by map[string]*Counts) []Subtree {
-	if len(by) > mostSubtrees {
+	if len(by) > maxSubtrees {
 		by = shortened(by, 1)
 	}
 	list := make([]Subtree, 0, len(by))
@@ -186,12 +186,12 @@ func grouped(by map[string]*Counts) []Subtree {
 		list = append(list, Subtree{path, *by[path]})
 	}
 	slices.SortStableFunc(list, func(a, b Subtree) int { return cmp.Compare(b.sum(), a.sum()) })
-	if len(list) > mostSubtrees {
+	if len(list) > maxSubtrees {
 		rest := Subtree{Path: messages.RootPath}
-		for _, s := range list[mostSubtrees-1:] {
+		for _, s := range list[maxSubtrees-1:] {
 			rest.add(s.Counts)
 		}
-		list = append(list[:mostSubtrees-1], rest)
+		list = append(list[:maxSubtrees-1], rest)
 	}
 	return list
 }

@@ -50,7 +50,7 @@ func TestManyChanges(t *testing.T) {
 			paths = append(paths, fmt.Sprintf(form, i))
 		}
 		got := compare(tree.NewShared(tree.New()), treeOf(t, paths...))
-		if got.Added != 3002 || len(got.Subtrees) > mostSubtrees {
+		if got.Added != 3002 || len(got.Subtrees) > maxSubtrees {
 			t.Errorf("%s: %d added, %d subtrees", name, got.Added, len(got.Subtrees))
 		}
 	}

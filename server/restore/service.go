@@ -62,9 +62,9 @@ type Service struct {
 // New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
 	s := &Service{o: o}
-	o.Members.Handle(callRestore, s.answer)
-	o.Members.Handle(callSupersede, s.answer)
-	o.Members.Handle(callRestored, s.answerRestored)
+	o.Members.Handle(callRestore, s.serveRestore)
+	o.Members.Handle(callSupersede, s.serveRestore)
+	o.Members.Handle(callRestored, s.serveRestored)
 	return s
 }
 
@@ -81,7 +81,7 @@ type Request struct {
 
 // Restore forwards a backup to the leader and calls onReport with each of the leader's reports, in order. It returns the last report.
 // An *Error means that the outcome is known; after any other error it is unknown.
-func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told func(*Report)) (*Report, error) {
+func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onReport func(*Report)) (*Report, error) {
 	leader, ok := s.o.Leader()
 	if !ok {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
@@ -110,7 +110,7 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, told f
 			return last, &Error{report.Status, errors.New(report.Error)}
 		}
 		last = report
-		told(report)
+		onReport(report)
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error
 }
 
 // serveRestored handles callRestored. Only a serving leader responds, because its history is committed.
-func (s *Service) answerRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
+func (s *Service) serveRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var zxid messages.Zxid
 	if err := r.Read(&zxid); err != nil {
 		return err
@@ -143,19 +143,19 @@ func (s *Service) answerRestored(ctx context.Context, r *members.Request, answer
 }
 
 // serveRestore handles a member's restore request on the leader.
-func (s *Service) answer(ctx context.Context, r *members.Request, answer io.Writer) error {
+func (s *Service) serveRestore(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var q Request
 	if err := r.Read(&q); err != nil {
 		return err
 	}
 	out := json.NewEncoder(answer)
-	say := func(report *Report) { _ = out.Encode(report) } // a caller that has disconnected must not affect the restore
-	outcome, err := s.carryOut(ctx, &q, r, say)
+	emit := func(report *Report) { _ = out.Encode(report) } // a caller that has disconnected must not affect the restore
+	outcome, err := s.execute(ctx, &q, r, emit)
 	switch {
 	case err != nil:
-		say(&Report{Error: err.Error(), Status: statusOf(err)})
+		emit(&Report{Error: err.Error(), Status: statusOf(err)})
 	case outcome != nil:
-		say(&Report{Outcome: outcome})
+		emit(&Report{Outcome: outcome})
 	}
 	return nil
 }

@@ -31,12 +31,12 @@ type source struct {
 // source receives the uploaded backup, or reconstructs the requested state from the leader's archive.
 //
 // It sends no report until the whole file has arrived, because an HTTP server must read the request body before it responds.
-func (s *Service) source(ctx context.Context, q *Request, r *members.Request, say func(*Report)) (*source, error) {
+func (s *Service) source(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*source, error) {
 	if q.AtMs != 0 || q.AtZxid != 0 {
-		say(&Report{Phase: PhaseArchive})
+		emit(&Report{Phase: PhaseArchive})
 		return s.fromArchive(ctx, q)
 	}
-	if err := s.room(q.Bytes); err != nil {
+	if err := s.checkFreeSpace(q.Bytes); err != nil {
 		return nil, err
 	}
 	received := path.Join(s.o.Dir, "received"+disk.TempSuffix)
@@ -50,7 +50,7 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, sa
 			return &source{done: o}, nil
 		}
 	}
-	say(&Report{Phase: PhaseVerify})
+	emit(&Report{Phase: PhaseVerify})
 	restored, info, err := file.LoadTree(s.o.FS, received, nil)
 	if err != nil {
 		return nil, problem(http.StatusBadRequest, AboutSent(err, received))
@@ -96,10 +96,10 @@ func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
 func (s *Service) justDone(sum uint64, asked messages.ServerID) *Outcome {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.last.asked == nil || s.last.sum != sum || s.last.asked[asked] || s.o.Clock.MonoUs()-s.last.at > onceFor.Microseconds() {
+	if s.last.requested == nil || s.last.sum != sum || s.last.requested[asked] || s.o.Clock.MonoUs()-s.last.at > dedupWindow.Microseconds() {
 		return nil
 	}
-	s.last.asked[asked] = true
+	s.last.requested[asked] = true
 	o := s.last.outcome
 	o.Already = true
 	return &o

@@ -102,7 +102,7 @@ func (a *applier) node(ctx context.Context, n *Node) error {
 
 // countChild accounts for the creation of a node in its parent's count of children.
 func (a *applier) countChild(path string) {
-	up := above(path)
+	up := parentOf(path)
 	switch {
 	case path == "":
 	case a.missing[up] > 1:
@@ -144,7 +144,7 @@ func (a *applier) isCounted(n *Node) bool {
 	if n.Path == "" {
 		return false
 	}
-	up := a.now[above(n.Path)]
+	up := a.now[parentOf(n.Path)]
 	return up == nil || up.whole
 }
 

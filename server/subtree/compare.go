@@ -68,7 +68,7 @@ type Change struct {
 }
 
 // maxExamples is the maximum length of Plan.Examples.
-const mostExamples = 10
+const maxExamples = 10
 
 // Errors for invalid destinations.
 var (
@@ -83,7 +83,7 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 	if each == nil {
 		each = func(Change) error { return nil }
 	}
-	if err := p.look(ctx); err != nil {
+	if err := p.readDestination(ctx); err != nil {
 		return nil, err
 	}
 	err := source.Nodes(ctx, func(n *Node) error { return p.compare(n, each) })
@@ -105,7 +105,7 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 }
 
 // readDestination reads the nodes that exist at the destination.
-func (p *Plan) look(ctx context.Context) error {
+func (p *Plan) readDestination(ctx context.Context) error {
 	c, path := p.to.Client, p.to.Path
 	if messages.HasPathPrefix(c.ServerPath(path), messages.SystemPath) {
 		return fmt.Errorf("%s: %w", path, ErrSystem)
@@ -162,7 +162,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 		return nil
 	default:
 		p.Changed++
-		if len(p.Examples) < mostExamples {
+		if len(p.Examples) < maxExamples {
 			p.Examples = append(p.Examples, change.Path)
 		}
 	}
@@ -192,7 +192,7 @@ func (p *Plan) keep(path string) {
 		if path == "" {
 			return
 		}
-		path = above(path)
+		path = parentOf(path)
 	}
 }
 

@@ -38,22 +38,22 @@ var ErrCounter = errors.New("the next sequential node will get a lower number th
 
 const (
 	// maxRaise is the maximum amount by which a sequence counter is advanced by creating and deleting children.
-	mostRaised = 100_000
+	maxRaise = 100_000
 	// raiseBatch is the number of children that one request creates and deletes.
-	raisedAtOnce = 250
+	raiseBatch = 250
 )
 
 // raiseCreates advances a node's count of created children, so that the next sequential child gets a name that was never used. This
 // works on every server for any user who may create and delete children. A child that is created and deleted within one transaction is
 // counted but never visible.
 func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) error {
-	if by > mostRaised {
+	if by > maxRaise {
 		return fmt.Errorf("%w, by %d", ErrCounter, by)
 	}
 	child := messages.JoinPath(path, "troupe-counter")
-	for ; by > 0; by -= raisedAtOnce {
+	for ; by > 0; by -= raiseBatch {
 		var ops []jute.MultiOp
-		for range min(by, raisedAtOnce) {
+		for range min(by, raiseBatch) {
 			ops = append(ops, client.CreateOp(child, nil, client.CreateOptions{}), client.DeleteOp(child, -1))
 		}
 		if _, err := c.Multi(ctx, ops...); err != nil {

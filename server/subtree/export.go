@@ -34,7 +34,7 @@ func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 		return err
 	}
 	head := headLine{
-		Format: format, Source: p.Client.ServerPath(p.Path), Zxid: p.Client.LastZxid().String(), Time: moment(time.Now().UnixMilli()),
+		Format: format, Source: p.Client.ServerPath(p.Path), Zxid: p.Client.LastZxid().String(), Time: timestamp(time.Now().UnixMilli()),
 	}
 	if err := write(head); err != nil {
 		return r, err

@@ -52,7 +52,7 @@ var (
 )
 
 // maxLineBytes exceeds the length of any line whose data a server would accept.
-const lineMax = 128 << 20
+const maxLineBytes = 128 << 20
 
 // OpenFile reads a whole export and validates it. open returns the text from the beginning, and is called again for each later use.
 // name appears in errors.
@@ -86,7 +86,7 @@ func (f *File) check(ctx context.Context) error {
 			return err
 		}
 		if n.Path != "" {
-			parent := above(n.Path)
+			parent := parentOf(n.Path)
 			if _, ok := lines[maphash.String(seed, parent)]; !ok && early[parent] == 0 {
 				early[parent] = number
 			}
@@ -189,7 +189,7 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 	}
 	defer in.Close()
 	s := bufio.NewScanner(messages.NewTextReader(in)) // some editors write UTF-16 or a byte order mark
-	s.Buffer(make([]byte, 0, 1<<16), lineMax)
+	s.Buffer(make([]byte, 0, 1<<16), maxLineBytes)
 	number := 0
 	for s.Scan() {
 		number++
@@ -209,7 +209,7 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 		}
 	}
 	if errors.Is(s.Err(), bufio.ErrTooLong) {
-		return f.fail(number+1, fmt.Errorf("the line is longer than %d bytes, which no server accepts", lineMax))
+		return f.fail(number+1, fmt.Errorf("the line is longer than %d bytes, which no server accepts", maxLineBytes))
 	}
 	if s.Err() != nil {
 		return f.fail(number+1, s.Err())

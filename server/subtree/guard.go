@@ -94,7 +94,7 @@ func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Gua
 // repeat calls f, and retries it if the connection is lost.
 func repeat(ctx context.Context, c *client.Client, f func() error) error {
 	err := f()
-	for i := 0; i < mostAgain && errors.Is(err, client.ErrConnectionLoss); i++ {
+	for i := 0; i < maxResends && errors.Is(err, client.ErrConnectionLoss); i++ {
 		if err = awaitServer(ctx, c); err == nil {
 			err = f()
 		}

@@ -26,10 +26,10 @@ const (
 
 // headLine is the first line.
 type headLine struct {
-	Format string `json:"format,omitempty"`
-	Source string `json:"source,omitempty"` // the path that was exported, without a chroot
-	Zxid   string `json:"zxid,omitempty"`   // every line reflects at least this zxid; some may be newer
-	Time   moment `json:"time,omitempty"`
+	Format string    `json:"format,omitempty"`
+	Source string    `json:"source,omitempty"` // the path that was exported, without a chroot
+	Zxid   string    `json:"zxid,omitempty"`   // every line reflects at least this zxid; some may be newer
+	Time   timestamp `json:"time,omitempty"`
 }
 
 // nodeLine describes a node. Omitted fields get the defaults of a newly created node.
@@ -44,8 +44,8 @@ type nodeLine struct {
 	Creates int32     `json:"creates,omitempty"`
 	Version int32     `json:"dataVersion,omitempty"`
 	Aver    int32     `json:"aclVersion,omitempty"`
-	Ctime   moment    `json:"ctime,omitempty"`
-	Mtime   moment    `json:"mtime,omitempty"`
+	Ctime   timestamp `json:"ctime,omitempty"`
+	Mtime   timestamp `json:"mtime,omitempty"`
 	Czxid   string    `json:"cZxid,omitempty"` // informational; not imported
 }
 
@@ -89,7 +89,7 @@ func newNodeLine(n *Node) nodeLine {
 		acl[i] = a.String()
 	}
 	l := nodeLine{
-		Path: &path, ACL: &acl, Creates: n.Creates, Version: n.Version, Aver: n.Aversion, Ctime: moment(n.Ctime), Mtime: moment(n.Mtime),
+		Path: &path, ACL: &acl, Creates: n.Creates, Version: n.Version, Aver: n.Aversion, Ctime: timestamp(n.Ctime), Mtime: timestamp(n.Mtime),
 		Czxid: n.Czxid.String(),
 	}
 	switch {
@@ -242,41 +242,41 @@ func parseACL(entries []string) ([]messages.ACL, error) {
 }
 
 // timestamp is a time in Unix milliseconds. It is encoded in human-readable form.
-type moment int64
+type timestamp int64
 
-const momentForm = "2006-01-02T15:04:05.000Z"
+const timeLayout = "2006-01-02T15:04:05.000Z"
 
 // acceptedTimeLayouts are the layouts accepted on import, including those that other programs may convert a time to.
-var momentForms = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05Z0700"}
+var acceptedTimeLayouts = []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", "2006-01-02T15:04:05Z0700"}
 
 // maxTimestamp is the end of the year 9999, the last time that timeLayout can represent.
-const mostMoment = 253402300799999
+const maxTimestamp = 253402300799999
 
 // MarshalJSON implements json.Marshaler.
-func (m moment) MarshalJSON() ([]byte, error) {
-	if m < 0 || m > mostMoment {
+func (m timestamp) MarshalJSON() ([]byte, error) {
+	if m < 0 || m > maxTimestamp {
 		return strconv.AppendInt(nil, int64(m), 10), nil
 	}
-	return []byte(`"` + time.UnixMilli(int64(m)).UTC().Format(momentForm) + `"`), nil
+	return []byte(`"` + time.UnixMilli(int64(m)).UTC().Format(timeLayout) + `"`), nil
 }
 
 // UnmarshalJSON implements json.Unmarshaler. It also accepts numbers and other time zones.
-func (m *moment) UnmarshalJSON(text []byte) error {
+func (m *timestamp) UnmarshalJSON(text []byte) error {
 	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
-		*m = moment(n)
+		*m = timestamp(n)
 		return nil
 	}
 	var t time.Time
 	err := errors.New("not a string")
-	for _, form := range momentForms {
+	for _, form := range acceptedTimeLayouts {
 		if t, err = time.Parse(`"`+form+`"`, string(text)); err == nil {
 			break
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("ctime, mtime or time: %s is not a valid time: expected a time such as %s, or milliseconds since "+
-			"1970", text, momentForm)
+			"1970", text, timeLayout)
 	}
-	*m = moment(t.UnixMilli())
+	*m = timestamp(t.UnixMilli())
 	return nil
 }

@@ -7,16 +7,16 @@ import (
 )
 
 // proxy forwards connections to a server. It can drop requests and then close the connection, like a leader that dies.
-type line struct {
+type proxy struct {
 	address string
 	lose    atomic.Int64 // bytes of requests to drop before closing the connection; 0 disables this
 }
 
-func newLine(t *testing.T, server string) *line {
+func newProxy(t *testing.T, server string) *proxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	l := &line{address: listener.Addr().String()}
+	l := &proxy{address: listener.Addr().String()}
 	t.Cleanup(func() { listener.Close() })
 	go func() {
 		for {
@@ -36,7 +36,7 @@ func newLine(t *testing.T, server string) *line {
 	return l
 }
 
-func (l *line) carry(to, from net.Conn, requests bool) {
+func (l *proxy) carry(to, from net.Conn, requests bool) {
 	defer to.Close()
 	defer from.Close()
 	buf := make([]byte, 256)

@@ -114,7 +114,7 @@ func TestMoveWithoutTarget(t *testing.T) {
 // only because they arrive too early, and must be retried.
 func TestLostConnections(t *testing.T) {
 	e := start(t)
-	line := newLine(t, e.Address(1))
+	line := newProxy(t, e.Address(1))
 	c, err := client.Connect(t.Context(), client.Options{Servers: []string{line.address}, Timeout: time.Minute})
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })

@@ -120,7 +120,7 @@ func relative(top, path string) string {
 }
 
 // parentOf returns the relative path of a node's parent. The node must not be the top.
-func above(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
+func parentOf(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
 // creates returns the number of children that a node has ever had. The cversion that servers report is twice that number minus the
 // number of current children.

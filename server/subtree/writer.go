@@ -13,8 +13,8 @@ import (
 
 // Several requests are in flight at once, so that a distant server does not cost one round trip per node.
 const (
-	mostSent  = 256
-	sentBytes = 4 << 20
+	maxInFlight      = 256
+	maxInFlightBytes = 4 << 20
 )
 
 // write is a request that changes a node.
@@ -40,7 +40,7 @@ type writer struct {
 }
 
 func (w *writer) send(ctx context.Context, r *write) error {
-	for len(w.sent) >= mostSent || w.bytes > sentBytes {
+	for len(w.sent) >= maxInFlight || w.bytes > maxInFlightBytes {
 		if err := w.take(ctx); err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (w *writer) flush(ctx context.Context) error {
 }
 
 // drainTimeout is how long to wait for the replies to in-flight requests when the operation stops early.
-const restTime = 3 * time.Second
+const drainTimeout = 3 * time.Second
 
 // end flushes the writer after the last request or after an error, which it returns. Requests that are already in flight are still
 // executed, so they are counted.
@@ -74,7 +74,7 @@ func (w *writer) end(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
 	}
-	rest, cancel := context.WithTimeout(context.WithoutCancel(ctx), restTime)
+	rest, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	for _, r := range w.sent {
 		if r.call.Wait(rest) == nil {
@@ -99,7 +99,7 @@ func (w *writer) take(ctx context.Context) error {
 	// its parent may not exist yet, or its children may still exist
 	early := errors.Is(err, messages.ErrNoNode) || errors.Is(err, messages.ErrNotEmpty)
 	if lost || w.broken && early {
-		err = w.again(ctx, r)
+		err = w.resend(ctx, r)
 	}
 	if err != nil {
 		err = &client.Error{Op: r.op, Path: r.path, Err: err}
@@ -108,12 +108,12 @@ func (w *writer) take(ctx context.Context) error {
 }
 
 // maxResends is how often a request is resent if the connection keeps breaking.
-const mostAgain = 5
+const maxResends = 5
 
 // resend repeats a request that may already have been executed.
-func (w *writer) again(ctx context.Context, r *write) error {
+func (w *writer) resend(ctx context.Context, r *write) error {
 	var err error
-	for range mostAgain {
+	for range maxResends {
 		if err := awaitServer(ctx, w.c); err != nil {
 			return err
 		}
@@ -140,13 +140,13 @@ func (w *writer) again(ctx context.Context, r *write) error {
 
 const (
 	// reconnectTimeout is how long an ensemble may take to serve again, for example after a leader change.
-	patience = 30 * time.Second
-	askAgain = 100 * time.Millisecond
+	reconnectTimeout = 30 * time.Second
+	retryInterval    = 100 * time.Millisecond
 )
 
 // awaitServer waits until a server responds to the client, or until the client fails permanently or times out.
 func awaitServer(ctx context.Context, c *client.Client) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
 	defer cancel()
 	for {
 		_, err := c.Exists(ctx, messages.RootPath)
@@ -161,7 +161,7 @@ func awaitServer(ctx context.Context, c *client.Client) error {
 
 func pause(ctx context.Context) error {
 	select {
-	case <-time.After(askAgain):
+	case <-time.After(retryInterval):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

@@ -7,7 +7,7 @@ import (
 )
 
 // actTimeout is how long the ensemble may take to serve writes. The step continues even if the caller disconnects.
-const actPatience = 30 * time.Second
+const actTimeout = 30 * time.Second
 
 // The parameters of POST /takeover.
 const (
@@ -22,14 +22,14 @@ const (
 	StepFinish = "finish" // take over
 )
 
-const runsAlone = "this server is standalone: only ensemble members can follow ZooKeeper"
+const standaloneText = "this server is standalone: only ensemble members can follow ZooKeeper"
 
 // Look returns the handler that reports the members' progress. write sends a JSON response. A nil Service represents a standalone
 // server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
-			http.Error(w, runsAlone, http.StatusConflict)
+			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
 		write(w, http.StatusOK, s.Report(r.Context()))
@@ -42,7 +42,7 @@ func (s *Service) Act(
 ) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
-			http.Error(w, runsAlone, http.StatusConflict)
+			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
 		query, step := r.URL.Query(), r.URL.Query().Get(ParameterStep)
@@ -51,7 +51,7 @@ func (s *Service) Act(
 			http.Error(w, "zxid must be ZooKeeper's last zxid, for example 0x100000005", http.StatusBadRequest)
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actPatience)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), actTimeout)
 		defer cancel()
 		var report *Report
 		var err error

@@ -33,13 +33,13 @@ const (
 const (
 	// stateTimeout is how long members may take to report their state. It is short because clients are blocked while the takeover command
 	// polls.
-	askPatience = time.Second
+	stateTimeout = time.Second
 	// orderTimeout is how long a member may take to stop following, which includes writing a marker to its disk.
-	orderPatience = 5 * time.Second
+	orderTimeout = 5 * time.Second
 	// watchInterval is how often a member that follows ZooKeeper checks whether the others still do.
-	lookEvery = 3 * time.Second
+	watchInterval = 3 * time.Second
 	// endedTTL is how long a member that is still connected to ZooKeeper's leader keeps the recorded last zxid.
-	endedFor = 30 * time.Second
+	endedTTL = 30 * time.Second
 )
 
 // Options connect a Service to its server.
@@ -131,7 +131,7 @@ func Start(o Options) *Service {
 		if err := r.Read(&order); err != nil {
 			return err
 		}
-		if err := s.carryOut(ctx, order); err != nil {
+		if err := s.execute(ctx, order); err != nil {
 			return err
 		}
 		return json.NewEncoder(answer).Encode(true)
@@ -140,7 +140,7 @@ func Start(o Options) *Service {
 	if o.TakeOver == nil {
 		watch = s.inherit
 	}
-	s.watcher = periodic.Start(s.o.Runtime, periodic.Options{Name: "takeover-watcher", Interval: lookEvery, Run: watch})
+	s.watcher = periodic.Start(s.o.Runtime, periodic.Options{Name: "takeover-watcher", Interval: watchInterval, Run: watch})
 	return s
 }
 
@@ -208,7 +208,7 @@ func (s *Service) now() time.Time { return time.UnixMilli(s.o.Runtime.Clock.Wall
 func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	expired := s.now().Sub(s.endedAt) > endedFor
+	expired := s.now().Sub(s.endedAt) > endedTTL
 	if s.ended != 0 && (f == nil || f.Zxid != s.ended || f.Phase == zookeeper.PhaseFollowing && expired) {
 		s.ended = 0
 	}
@@ -219,7 +219,7 @@ func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 var ErrFollows = errors.New("ZooKeeper still has a leader")
 
 // execute makes this server stop following ZooKeeper.
-func (s *Service) carryOut(ctx context.Context, order order) error {
+func (s *Service) execute(ctx context.Context, order order) error {
 	f := s.o.Status().Following
 	switch {
 	case s.o.TakeOver == nil:
@@ -250,10 +250,10 @@ func (s *Service) joinOthers(ctx context.Context) {
 		return
 	}
 	s.o.Log.Warn().Str("component", "takeover").Msg("the other members have taken over from ZooKeeper without this server; joining them")
-	ctx, cancel := context.WithTimeout(ctx, orderPatience)
+	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	at, _ := r.Ended()
-	_ = s.carryOut(ctx, order{Zxid: at}) // the next round checks whether this succeeded
+	_ = s.execute(ctx, order{Zxid: at}) // the next round checks whether this succeeded
 }
 
 // inherit records, on a member that joined later, that its ensemble has taken over. Without that record, the member would stop serving

@@ -35,11 +35,11 @@ const end = messages.Zxid(0x500000010)
 // fake is a member whose follow status is scripted by the test.
 type fake struct {
 	*Service
-	mu     sync.Mutex
-	status cluster.Status
-	told   []zookeeper.TakeOver
-	refuse error         // its response to an order
-	taken  *atomic.Int32 // number of members that have taken over; from two on, server 3 is their leader
+	mu       sync.Mutex
+	status   cluster.Status
+	received []zookeeper.TakeOver
+	refuse   error         // its response to an order
+	taken    *atomic.Int32 // number of members that have taken over; from two on, server 3 is their leader
 }
 
 func (f *fake) now() cluster.Status {
@@ -62,7 +62,7 @@ func (f *fake) follows(phase zookeeper.Phase, zxid messages.Zxid) {
 // takeOver permanently stops following, as a real member would.
 func (f *fake) takeOver(m zookeeper.TakeOver) {
 	f.mu.Lock()
-	f.told = append(f.told, m)
+	f.received = append(f.received, m)
 	err := f.refuse
 	if err == nil {
 		f.status.Following = &zookeeper.Status{Phase: zookeeper.PhaseTakenOver, Epoch: 5, Zxid: f.status.Following.Zxid}
@@ -75,7 +75,7 @@ func (f *fake) takeOver(m zookeeper.TakeOver) {
 func (f *fake) orders() []zookeeper.TakeOver {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.told)
+	return slices.Clone(f.received)
 }
 
 // newMembers starts three members that can call each other and have ZooKeeper's history up to end.
@@ -139,15 +139,15 @@ func TestAllTakeOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, f := range all {
-		if told := f.orders(); len(told) != 1 || told[0].To != 3 || told[0].Zxid != end {
-			t.Errorf("server %d was told %+v", i+1, told)
+		if received := f.orders(); len(received) != 1 || received[0].To != 3 || received[0].Zxid != end {
+			t.Errorf("server %d was told %+v", i+1, received)
 		}
 	}
 }
 
 // TestNoEarlyTakeover checks that no order is sent while a member still follows a ZooKeeper leader or too few members have the complete
 // history.
-func TestNobodyTakesOverTooEarly(t *testing.T) {
+func TestNoEarlyTakeover(t *testing.T) {
 	all := newMembers(t)
 	all[0].follows(zookeeper.PhaseFollowing, end)
 	if _, err := all[1].TakeOver(t.Context(), Zxid(end)); !errors.Is(err, ErrFollows) {
@@ -167,8 +167,8 @@ func TestNobodyTakesOverTooEarly(t *testing.T) {
 		t.Errorf("with one member that has more: %v", err)
 	}
 	for i, f := range all {
-		if told := f.orders(); len(told) != 0 {
-			t.Errorf("server %d was told %+v", i+1, told)
+		if received := f.orders(); len(received) != 0 {
+			t.Errorf("server %d was told %+v", i+1, received)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestNobodyTakesOverTooEarly(t *testing.T) {
 // orders.
 func TestCoordinatorDies(t *testing.T) {
 	all := newMembers(t)
-	if err := all[0].carryOut(t.Context(), order{To: 3, Zxid: Zxid(end)}); err != nil {
+	if err := all[0].execute(t.Context(), order{To: 3, Zxid: Zxid(end)}); err != nil {
 		t.Fatal(err)
 	}
 	r := all[2].Report(t.Context())
@@ -192,8 +192,8 @@ func TestCoordinatorDies(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, f := range all {
-		if told := f.orders(); len(told) != 1 {
-			t.Errorf("server %d was told %+v", i+1, told)
+		if received := f.orders(); len(received) != 1 {
+			t.Errorf("server %d was told %+v", i+1, received)
 		}
 	}
 }
@@ -239,19 +239,19 @@ func TestLateMemberJoins(t *testing.T) {
 		f.follows(zookeeper.PhaseTakenOver, end)
 	}
 	late.joinOthers(t.Context())
-	if told := late.orders(); len(told) != 0 {
-		t.Errorf("nobody leads, and it was told %+v", told)
+	if received := late.orders(); len(received) != 0 {
+		t.Errorf("nobody leads, and it was told %+v", received)
 	}
 	late.taken.Store(2)
 	late.follows(zookeeper.PhaseStopped, end)
 	late.joinOthers(t.Context())
-	if told := late.orders(); len(told) != 0 {
-		t.Errorf("its data differ, and it was told %+v", told)
+	if received := late.orders(); len(received) != 0 {
+		t.Errorf("its data differ, and it was told %+v", received)
 	}
 	late.follows(zookeeper.PhaseLooking, end-7)
 	late.joinOthers(t.Context())
-	if told := late.orders(); len(told) != 1 || told[0].To != 0 || told[0].Zxid != end {
-		t.Errorf("it was told %+v", told)
+	if received := late.orders(); len(received) != 1 || received[0].To != 0 || received[0].Zxid != end {
+		t.Errorf("it was told %+v", received)
 	}
 }
 

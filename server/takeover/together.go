@@ -12,7 +12,7 @@ import (
 
 // Report queries the state of all members.
 func (s *Service) Report(ctx context.Context) *Report {
-	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 	defer cancel()
 	m := s.o.Membership()
 	r := &Report{Membership: m.String(), Members: []Member{}}
@@ -44,7 +44,7 @@ func clientOf(s *State, line messages.Member) string {
 // NoteEnd makes the members record ZooKeeper's last zxid before ZooKeeper is shut down, so that an interrupted takeover can be resumed.
 // Zero clears the record because ZooKeeper resumes. NoteEnd fails unless a quorum of the members has reached that zxid.
 func (s *Service) NoteEnd(ctx context.Context, at Zxid) (*Report, error) {
-	asked, cancel := context.WithTimeout(ctx, askPatience)
+	asked, cancel := context.WithTimeout(ctx, stateTimeout)
 	answers := members.AskAll[bool](asked, s.o.Members, callEnded, at)
 	cancel()
 	r := s.Report(ctx)
@@ -65,7 +65,7 @@ func reasons(answers []members.Answer[bool]) (text string) {
 }
 
 // leaderPollInterval is the time between checks for the new leader.
-const leaderPause = 20 * time.Millisecond
+const leaderPollInterval = 20 * time.Millisecond
 
 // TakeOver makes all members that have reached ZooKeeper's last zxid, at, stop following, and returns once their ensemble has committed
 // a write. It is safe to repeat, because members that have taken over stay that way.
@@ -79,14 +79,14 @@ func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 	if err := s.o.Write(ctx); err != nil {
 		return s.Report(ctx), fmt.Errorf("the members have taken over but do not serve writes yet: %w", err)
 	}
-	again := time.NewTicker(leaderPause)
-	defer again.Stop()
+	retry := time.NewTicker(leaderPollInterval)
+	defer retry.Stop()
 	for { // the members may need a moment to report their leader
 		if r = s.Report(ctx); r.Leader() != 0 {
 			return r, nil
 		}
 		select {
-		case <-again.C:
+		case <-retry.C:
 		case <-ctx.Done():
 			return r, ctx.Err()
 		}
@@ -105,7 +105,7 @@ func (s *Service) order(ctx context.Context, r *Report, at Zxid) error {
 		return fmt.Errorf("server %d has ZooKeeper's history up to %v, so the transactions after %v would be lost: start ZooKeeper again until "+
 			"all members have them", m.ID, m.State.Following.Zxid, at)
 	}
-	ctx, cancel := context.WithTimeout(ctx, orderPatience)
+	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	answers := members.AskAll[bool](ctx, s.o.Members, callOrder, order{To: r.Successor(at), Zxid: at})
 	rule, err := r.Rule()

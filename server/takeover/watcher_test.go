@@ -16,7 +16,7 @@ func TestWatcherFollowsTheClockAndSurvivesPanics(t *testing.T) {
 	defer calls.Close()
 	s := Start(Options{Members: calls, Runtime: rt, Status: func() cluster.Status { panic("injected") }})
 	defer s.Close()
-	clock.Advance(3*lookEvery, func() { steps.Settle() })
+	clock.Advance(3*watchInterval, func() { steps.Settle() })
 	if rt.Panics() != 3 {
 		t.Errorf("%d panics in three rounds", rt.Panics())
 	}

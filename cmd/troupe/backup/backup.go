@@ -120,7 +120,7 @@ func (d *document) write(w io.Writer) {
 }
 
 // shellQuote quotes a file name, if necessary, for use in a shell command.
-func shown(file string) string {
+func shellQuote(file string) string {
 	if strings.ContainsAny(file, " '\"$`\\") {
 		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 // validBackup returns a valid backup of an empty ensemble.
-func whole(t *testing.T) []byte {
+func validBackup(t *testing.T) []byte {
 	t.Helper()
 	tr := tree.New()
 	file := filepath.Join(t.TempDir(), "b")
@@ -50,7 +50,7 @@ func run(args ...string) (string, error) {
 
 // TestSave has a server send a truncated, a damaged and a valid backup. Only the valid one may replace the existing file.
 func TestSave(t *testing.T) {
-	good := whole(t)
+	good := validBackup(t)
 	damaged := bytes.Clone(good)
 	damaged[len(damaged)-40] ^= 1
 	for _, c := range []struct {
@@ -89,7 +89,7 @@ func TestSave(t *testing.T) {
 }
 
 func TestInspect(t *testing.T) {
-	b := whole(t)
+	b := validBackup(t)
 	file := filepath.Join(t.TempDir(), "b")
 	for _, c := range []struct{ flip, code int }{{-1, 0}, {len(b) - 3, 1}} {
 		if c.flip >= 0 {
@@ -108,7 +108,7 @@ func TestInspect(t *testing.T) {
 }
 
 // TestSaveRejectsSpecialFile saves to a named pipe. Devices take the same path: a backup run as root must not replace /dev/null.
-func TestSaveKeepsWhatIsNoFile(t *testing.T) {
+func TestSaveRejectsSpecialFile(t *testing.T) {
 	asked := false
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
 	defer s.Close()
@@ -120,7 +120,7 @@ func TestSaveKeepsWhatIsNoFile(t *testing.T) {
 	if !errors.As(err, &operate.UsageError{}) || asked {
 		t.Errorf("%v, asked: %v", err, asked)
 	}
-	if about, err := os.Lstat(pipe); err != nil || about.Mode()&os.ModeNamedPipe == 0 {
-		t.Errorf("the pipe has become %v, %v", about, err)
+	if stat, err := os.Lstat(pipe); err != nil || stat.Mode()&os.ModeNamedPipe == 0 {
+		t.Errorf("the pipe has become %v, %v", stat, err)
 	}
 }

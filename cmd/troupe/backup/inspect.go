@@ -51,8 +51,8 @@ func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
 	p.done()
 	var bad *disk.DamageError
 	if errors.As(err, &bad) && flags.JSON {
-		answer := inspection{Damage: &damage{File: bad.File, Offset: bad.Offset, Text: bad.What}}
-		if err := flags.Print(cmd, answer, nil); err != nil {
+		result := inspection{Damage: &damage{File: bad.File, Offset: bad.Offset, Text: bad.What}}
+		if err := flags.Print(cmd, result, nil); err != nil {
 			return err
 		}
 		return operate.ExitCode(1)
@@ -61,18 +61,18 @@ func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
 		return err
 	}
 	d := documentOf(file, info)
-	answer := inspection{document: &d, Subtrees: largest(t)}
-	return flags.Print(cmd, answer, func(w io.Writer) {
+	result := inspection{document: &d, Subtrees: largest(t)}
+	return flags.Print(cmd, result, func(w io.Writer) {
 		if d.Incomplete {
-			fmt.Fprintf(w, "%s is undamaged, but possibly incomplete\n", shown(file))
+			fmt.Fprintf(w, "%s is undamaged, but possibly incomplete\n", shellQuote(file))
 		} else {
-			fmt.Fprintf(w, "%s is intact\n", shown(file))
+			fmt.Fprintf(w, "%s is intact\n", shellQuote(file))
 		}
 		d.write(w)
-		if len(answer.Subtrees) > 0 {
+		if len(result.Subtrees) > 0 {
 			fmt.Fprintf(w, "\n  largest subtrees\n")
 		}
-		for _, s := range answer.Subtrees {
+		for _, s := range result.Subtrees {
 			fmt.Fprintf(w, "  %10s %10d nodes  %s\n", dump.Size(s.Bytes), s.Nodes, messages.Printable(s.Path))
 		}
 	})

@@ -13,7 +13,7 @@ import (
 )
 
 // warnAboutOrigin prints a warning if the backup file is possibly incomplete or is not known to come from the target ensemble.
-func (r *restoring) warnAboutOrigin(ctx context.Context) error {
+func (r *restoreRun) warnAboutOrigin(ctx context.Context) error {
 	if r.file == "" {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (r *restoring) warnAboutOrigin(ctx context.Context) error {
 		return err
 	}
 	for _, text := range originWarnings(info, target.Ensemble) {
-		fmt.Fprintf(r.cmd.ErrOrStderr(), "warning: %s %s\n", shown(r.file), text)
+		fmt.Fprintf(r.cmd.ErrOrStderr(), "warning: %s %s\n", shellQuote(r.file), text)
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func originWarnings(info backup.Info, target string) (warnings []string) {
 }
 
 // connect picks a member on the first call and reuses it, so that the warnings and the restore apply to the same ensemble.
-func (r *restoring) connect(ctx context.Context) (err error) {
+func (r *restoreRun) connect(ctx context.Context) (err error) {
 	if r.port == nil {
 		r.port, err = r.flags.Port(ctx, r.cmd)
 	}

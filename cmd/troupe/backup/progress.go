@@ -22,13 +22,13 @@ type progress struct {
 }
 
 // logInterval is the time between progress lines when standard error is not a terminal.
-const logEvery = 10 * time.Second
+const logInterval = 10 * time.Second
 
 func newProgress(cmd *cobra.Command) *progress {
 	if isatty.IsTerminal(os.Stderr.Fd()) {
 		return &progress{line: terminal.NewProgress(cmd.ErrOrStderr())}
 	}
-	return &progress{line: terminal.NewProgress(nil), log: cmd.ErrOrStderr(), next: time.Now().Add(logEvery)}
+	return &progress{line: terminal.NewProgress(nil), log: cmd.ErrOrStderr(), next: time.Now().Add(logInterval)}
 }
 
 func (p *progress) show(what string, done, total int64) {
@@ -36,7 +36,7 @@ func (p *progress) show(what string, done, total int64) {
 	p.line.Show("%s", text)
 	if p.log != nil && time.Now().After(p.next) {
 		fmt.Fprintln(p.log, text)
-		p.next = time.Now().Add(logEvery)
+		p.next = time.Now().Add(logInterval)
 	}
 }
 

@@ -56,8 +56,8 @@ func newRestore() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
-			r := &restoring{flags: &f, cmd: cmd, query: url.Values{}}
-			if err := r.from(args); err != nil {
+			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}}
+			if err := r.selectSource(args); err != nil {
 				return err
 			}
 			if err := r.warnAboutOrigin(ctx); err != nil {
@@ -78,7 +78,7 @@ func newRestore() *cobra.Command {
 }
 
 // restoreRun holds the state of one invocation of `troupe backup restore`.
-type restoring struct {
+type restoreRun struct {
 	flags *restoreFlags
 	cmd   *cobra.Command
 	port  *adminport.Port
@@ -88,7 +88,7 @@ type restoring struct {
 }
 
 // selectSource determines what to restore. It opens and checks a backup file before any server is contacted.
-func (r *restoring) from(args []string) error {
+func (r *restoreRun) selectSource(args []string) error {
 	switch {
 	case r.flags.at != "" && len(args) > 0:
 		return operate.UsageError{Err: errors.New("specify either a backup file or --at, not both: a backup contains only one state")}
@@ -112,12 +112,12 @@ func (r *restoring) from(args []string) error {
 	return in.Close()
 }
 
-func (r *restoring) run(ctx context.Context) (err error) {
+func (r *restoreRun) run(ctx context.Context) (err error) {
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
 	if r.flags.dryRun || !r.flags.Yes {
-		plan, err := r.ask(ctx, true)
+		plan, err := r.request(ctx, true)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (r *restoring) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	result, err := r.ask(ctx, false)
+	result, err := r.request(ctx, false)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (r *restoring) run(ctx context.Context) (err error) {
 }
 
 // request sends the restore request, shows the leader's progress, and returns the merged reports.
-func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, error) {
+func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report, error) {
 	query := url.Values{"progress": {""}}
 	for key, value := range r.query {
 		query[key] = value
@@ -159,17 +159,17 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 			return nil, err
 		}
 		defer f.Close()
-		body = &sending{in: f, total: r.bytes, p: p}
+		body = &uploadReader{in: f, total: r.bytes, p: p}
 	}
-	answer, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
+	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
 	if err != nil {
 		if errors.As(err, new(*adminport.Error)) || dryRun {
 			return nil, err
 		}
-		return nil, r.unknown(err)
+		return nil, r.unknownOutcome(err)
 	}
-	defer answer.Body.Close()
-	sum, in := &restore.Report{}, json.NewDecoder(answer.Body)
+	defer resp.Body.Close()
+	sum, in := &restore.Report{}, json.NewDecoder(resp.Body)
 	var logged time.Time
 	for {
 		var next restore.Report
@@ -179,7 +179,7 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 		case err != nil && dryRun:
 			return nil, fmt.Errorf("the response from %s was interrupted: %w", r.port, err)
 		case err != nil:
-			return r.lookAgain(sum, err)
+			return r.pollOutcome(sum, err)
 		case next.Error != "":
 			return nil, errors.New(next.Error)
 		}
@@ -191,7 +191,7 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 		text := fmt.Sprintf("restored; not all members are in sync, so new sessions must wait for the old ones to time out: %d "+
 			"s", next.WaitSeconds)
 		p.line.Show("%s", text)
-		if p.log != nil && time.Since(logged) >= logEvery {
+		if p.log != nil && time.Since(logged) >= logInterval {
 			logged = time.Now()
 			fmt.Fprintln(p.log, text)
 		}
@@ -199,14 +199,14 @@ func (r *restoring) ask(ctx context.Context, dryRun bool) (*restore.Report, erro
 }
 
 // uploadReader wraps a file and shows how much of it has been sent.
-type sending struct {
+type uploadReader struct {
 	in          io.Reader
 	sent, total int64
 	p           *progress
 }
 
 // Read implements io.Reader.
-func (s *sending) Read(b []byte) (int, error) {
+func (s *uploadReader) Read(b []byte) (int, error) {
 	n, err := s.in.Read(b)
 	s.sent += int64(n)
 	s.p.show("sending", s.sent, s.total)
@@ -214,24 +214,24 @@ func (s *sending) Read(b []byte) (int, error) {
 }
 
 // outcomeTimeout is how long to wait for the ensemble to have a leader that knows the outcome of a restore and accepts sessions.
-const lookPatience = 2 * time.Minute
+const outcomeTimeout = 2 * time.Minute
 
 // pollOutcome determines the outcome of a restore after the connection was lost. A restore includes a leader election, so the members
 // may be unable to respond at first.
-func (r *restoring) lookAgain(sum *restore.Report, cause error) (*restore.Report, error) {
+func (r *restoreRun) pollOutcome(sum *restore.Report, cause error) (*restore.Report, error) {
 	if sum.Zxid == "" {
-		return nil, r.unknown(cause)
+		return nil, r.unknownOutcome(cause)
 	}
-	ctx, stop := context.WithTimeout(context.Background(), lookPatience)
+	ctx, stop := context.WithTimeout(context.Background(), outcomeTimeout)
 	defer stop()
 	for pause := time.NewTicker(time.Second); ; {
-		var answer struct{ Restored bool }
+		var resp struct{ Restored bool }
 		port, err := r.flags.Port(ctx, r.cmd)
 		if err == nil {
-			err = port.Get(ctx, "/restore", url.Values{"zxid": {sum.Zxid}}, &answer)
+			err = port.Get(ctx, "/restore", url.Values{"zxid": {sum.Zxid}}, &resp)
 		}
 		switch {
-		case err == nil && answer.Restored:
+		case err == nil && resp.Restored:
 			sum.Outcome = &restore.Outcome{Zxid: sum.Zxid}
 			if sum.Saved != nil {
 				sum.Outcome.Saved = *sum.Saved
@@ -247,17 +247,17 @@ func (r *restoring) lookAgain(sum *restore.Report, cause error) (*restore.Report
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
-			return nil, r.unknown(cause)
+			return nil, r.unknownOutcome(cause)
 		}
 	}
 }
 
 // unknownOutcome returns an error that explains how to check the ensemble's state. A restore is atomic, so only two states are
 // possible.
-func (r *restoring) unknown(cause error) error {
+func (r *restoreRun) unknownOutcome(cause error) error {
 	what := "--at '" + r.flags.at + "'"
 	if r.file != "" {
-		what = shown(r.file)
+		what = shellQuote(r.file)
 	}
 	return fmt.Errorf("the connection was lost (%w). The ensemble has either its previous data or the restored data, never a mixture. To "+
 		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",

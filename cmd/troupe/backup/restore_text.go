@@ -45,5 +45,5 @@ func writeOutcome(w io.Writer, o *restore.Outcome) {
 		where = fmt.Sprintf(" on server %d", o.Saved.Server)
 	}
 	fmt.Fprintf(w, "the previous data is saved in %s%s; to undo the restore: troupe backup restore "+
-		"%s\n", o.Saved.File, where, shown(o.Saved.File))
+		"%s\n", o.Saved.File, where, shellQuote(o.Saved.File))
 }

@@ -63,7 +63,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
 			"with | or >")}
 	}
-	if err := plain(file); err != nil {
+	if err := rejectSpecialFile(file); err != nil {
 		return err
 	}
 	port, err := flags.Port(ctx, cmd)
@@ -74,7 +74,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	if allowIncomplete {
 		query.Set("allow_incomplete", "true")
 	}
-	answer, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
+	resp, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
 		// the server rejected the request before the backup handler could suggest the flag
 		if !allowIncomplete && strings.Contains(err.Error(), " serving") {
@@ -82,13 +82,13 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 		}
 		return fmt.Errorf("nothing was saved: %w", err)
 	}
-	defer answer.Body.Close()
-	if answer.Header.Get("Troupe-Possibly-Incomplete") != "" {
+	defer resp.Body.Close()
+	if resp.Header.Get("Troupe-Possibly-Incomplete") != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this backup is", incompleteText)
 	}
 	p := newProgress(cmd)
 	defer p.done()
-	in := &stream{body: answer.Body, total: answer.ContentLength}
+	in := &stream{body: resp.Body, total: resp.ContentLength}
 	if file == "-" {
 		_, err := io.Copy(cmd.OutOrStdout(), in)
 		p.done()
@@ -97,7 +97,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 		}
 		return err
 	}
-	if file, err = place(file, answer); err != nil {
+	if file, err = destination(file, resp); err != nil {
 		return err
 	}
 	info, err := backup.Save(disk.OSFS{}, file, in, func(bytes int64) { p.show("saving", bytes, in.total) })
@@ -107,23 +107,23 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	d := documentOf(file, info)
 	return flags.Print(cmd, d, func(w io.Writer) {
-		fmt.Fprintf(w, "saved and verified %s\n", shown(file))
+		fmt.Fprintf(w, "saved and verified %s\n", shellQuote(file))
 		d.write(w)
 	})
 }
 
 // destination returns the path to save to. If file is a directory, it appends the file name that the server suggests.
-func place(file string, answer *http.Response) (string, error) {
-	if !isFolder(file) {
+func destination(file string, resp *http.Response) (string, error) {
+	if !isDir(file) {
 		return file, nil
 	}
-	_, disposition, err := mime.ParseMediaType(answer.Header.Get("Content-Disposition"))
+	_, disposition, err := mime.ParseMediaType(resp.Header.Get("Content-Disposition"))
 	name := filepath.Base(disposition["filename"])
 	if err != nil || name == "." || name == string(filepath.Separator) {
 		return "", fmt.Errorf("%s is a directory, and the server did not suggest a name for the backup: specify a file", file)
 	}
 	// Two ensembles may save the same zxid to one directory in the same second.
-	if id := answer.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
+	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
 		name = filepath.Base(id) + "-" + name
 	}
 	return filepath.Join(file, name), nil
@@ -131,19 +131,19 @@ func place(file string, answer *http.Response) (string, error) {
 
 // rejectSpecialFile rejects a device, pipe or socket. The finished backup is renamed over the destination, so root could otherwise
 // replace /dev/null.
-func plain(file string) error {
+func rejectSpecialFile(file string) error {
 	if file == "-" || !isSpecial(file) {
 		return nil
 	}
 	return operate.UsageError{Err: fmt.Errorf("%s is not a regular file or a directory; to write to it, run: troupe backup save - > %s",
-		shown(file), shown(file))}
+		shellQuote(file), shellQuote(file))}
 }
 
 // isSpecial reports whether name is neither a regular file nor a directory. It returns false if Stat fails, because the later write
 // then reports the problem.
 func isSpecial(name string) bool {
-	about, err := os.Stat(name)
-	return err == nil && !about.IsDir() && !about.Mode().IsRegular()
+	stat, err := os.Stat(name)
+	return err == nil && !stat.IsDir() && !stat.Mode().IsRegular()
 }
 
 // ofAnotherEnsemble reports whether a file is a backup with a different ensemble id.
@@ -156,9 +156,9 @@ func ofAnotherEnsemble(file, id string) bool {
 	return in.Info().Ensemble.String() != id
 }
 
-func isFolder(name string) bool {
-	about, err := os.Stat(name)
-	return err == nil && about.IsDir()
+func isDir(name string) bool {
+	stat, err := os.Stat(name)
+	return err == nil && stat.IsDir()
 }
 
 // stream wraps a response body and returns a descriptive error if the download is interrupted.

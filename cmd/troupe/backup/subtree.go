@@ -17,7 +17,7 @@ import (
 )
 
 // subtree restores only the subtree at path. Sessions and all other nodes are unaffected.
-func (r *restoring) subtree(ctx context.Context, path string) (err error) {
+func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 	if !messages.ValidPath(path) {
 		return operate.UsageError{Err: fmt.Errorf("invalid --path %q: a path must start with / and must not end with /", path)}
 	}
@@ -25,7 +25,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 		return err
 	}
 	if r.flags.dryRun || !r.flags.Yes {
-		plan, err := r.askSubtree(ctx, path, true)
+		plan, err := r.requestSubtree(ctx, path, true)
 		if err != nil {
 			return err
 		}
@@ -37,7 +37,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 			return err
 		}
 	}
-	done, err := r.askSubtree(ctx, path, false)
+	done, err := r.requestSubtree(ctx, path, false)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (r *restoring) subtree(ctx context.Context, path string) (err error) {
 }
 
 // requestSubtree sends the request and reads progress reports until the final one.
-func (r *restoring) askSubtree(ctx context.Context, path string, dryRun bool) (*admin.SubtreeRestore, error) {
+func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun bool) (*admin.SubtreeRestore, error) {
 	query := url.Values{"path": {path}, "dry_run": {strconv.FormatBool(dryRun)}}
 	for key, value := range r.query {
 		query[key] = value
@@ -59,14 +59,14 @@ func (r *restoring) askSubtree(ctx context.Context, path string, dryRun bool) (*
 			return nil, err
 		}
 		defer f.Close()
-		body = &sending{in: f, total: r.bytes, p: p}
+		body = &uploadReader{in: f, total: r.bytes, p: p}
 	}
-	answer, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, body)
+	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, body)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	for in := json.NewDecoder(answer.Body); ; {
+	defer resp.Body.Close()
+	for in := json.NewDecoder(resp.Body); ; {
 		next := &admin.SubtreeRestore{}
 		switch err := in.Decode(next); {
 		case err != nil:

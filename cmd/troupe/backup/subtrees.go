@@ -18,7 +18,7 @@ type subtree struct {
 const (
 	subtreesShown = 10
 	// If one child's subtree holds more than this share of a subtree's bytes, only the child is listed.
-	mostShare = 0.9
+	dominantChildShare = 0.9
 )
 
 // largest returns the largest subtrees that have children, in descending order of size.
@@ -34,7 +34,7 @@ func largest(t *tree.Tree) []subtree {
 				most = max(most, s.Bytes)
 			}
 		}
-		if n.NumChildren() == 0 || float64(most) > mostShare*float64(sum.Bytes) {
+		if n.NumChildren() == 0 || float64(most) > dominantChildShare*float64(sum.Bytes) {
 			return sum
 		}
 		if len(list) == subtreesShown && sum.Bytes <= list[subtreesShown-1].Bytes {

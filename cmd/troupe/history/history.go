@@ -122,12 +122,12 @@ func since(values url.Values, text string, now time.Time) error {
 
 // value fetches the data that a node had at a zxid.
 func value(ctx context.Context, port *adminport.Port, path, zxid string) ([]byte, error) {
-	answer, err := port.Do(ctx, http.MethodGet, "/history/value", url.Values{"path": {path}, "zxid": {zxid}}, nil)
+	resp, err := port.Do(ctx, http.MethodGet, "/history/value", url.Values{"path": {path}, "zxid": {zxid}}, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close()
-	return io.ReadAll(answer.Body)
+	defer resp.Body.Close()
+	return io.ReadAll(resp.Body)
 }
 
 // difference prints a line-by-line diff of a node's values at two zxids.
@@ -152,7 +152,7 @@ func difference(ctx context.Context, w io.Writer, port *adminport.Port, path, fr
 	return nil
 }
 
-func moment(ms int64) string {
+func formatTime(ms int64) string {
 	if ms == 0 {
 		return "-"
 	}
@@ -182,7 +182,7 @@ func list(w io.Writer, h *history.Changes, paths bool) {
 	}
 	fmt.Fprintf(w, "; this member's logs start at %s", h.Reach)
 	if h.ReachMs != 0 {
-		fmt.Fprintf(w, " (%s)", moment(h.ReachMs))
+		fmt.Fprintf(w, " (%s)", formatTime(h.ReachMs))
 	}
 	fmt.Fprintln(w, ".")
 	for _, note := range h.Notes {
@@ -206,15 +206,15 @@ func line(w io.Writer, c *history.Change, paths bool) {
 	if c.Change == history.Deleted || c.Change == history.ChangedACL {
 		size = "-"
 	}
-	fmt.Fprintf(w, "%s\t%s\t%s\t", c.ZxidText, moment(c.TimeMs), change)
+	fmt.Fprintf(w, "%s\t%s\t%s\t", c.ZxidText, formatTime(c.TimeMs), change)
 	if paths {
 		fmt.Fprintf(w, "%s\t", messages.Printable(c.Path))
 	}
-	fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", version, size, by(c), shown(c))
+	fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", version, size, author(c), preview(c))
 }
 
 // author returns the user or session that made a change.
-func by(c *history.Change) string {
+func author(c *history.Change) string {
 	switch {
 	case c.User != "" && !strings.Contains(c.User, c.Address):
 		return messages.Printable(c.User + " " + c.Address)
@@ -227,9 +227,9 @@ func by(c *history.Change) string {
 }
 
 // maxPreviewChars is the maximum number of characters of a value shown in the listing.
-const mostShown = 60
+const maxPreviewChars = 60
 
-func shown(c *history.Change) string {
+func preview(c *history.Change) string {
 	if c.Text == "" {
 		if c.Bytes > 0 {
 			return "(binary)"
@@ -237,8 +237,8 @@ func shown(c *history.Change) string {
 		return ""
 	}
 	text := []rune(c.Text)
-	if c.Cut || len(text) > mostShown {
-		return messages.Printable(string(text[:min(len(text), mostShown)])) + "…"
+	if c.Cut || len(text) > maxPreviewChars {
+		return messages.Printable(string(text[:min(len(text), maxPreviewChars)])) + "…"
 	}
 	return messages.Printable(c.Text)
 }

@@ -28,7 +28,7 @@ func TestSince(t *testing.T) {
 
 // TestUserInputIsEscaped prints a history and an undelete plan in which every user-controlled string contains a terminal escape
 // sequence.
-func TestWhatUsersWroteIsEscaped(t *testing.T) {
+func TestUserInputIsEscaped(t *testing.T) {
 	const evil = "\x1b[2J"
 	var out strings.Builder
 	h := &history.Changes{Path: "/" + evil, Notes: []string{evil}, Changes: []history.Change{
@@ -37,7 +37,7 @@ func TestWhatUsersWroteIsEscaped(t *testing.T) {
 	list(&out, h, true)
 	h.Changes = nil
 	list(&out, h, false)
-	tellPlan(&out, &admin.Undeletion{Path: "/" + evil, As: evil, User: evil, DeletedMs: 1})
+	printPlan(&out, &admin.Undeletion{Path: "/" + evil, As: evil, User: evil, DeletedMs: 1})
 	if strings.Contains(out.String(), "\x1b") || !strings.Contains(out.String(), "[2J") {
 		t.Errorf("%q", out.String())
 	}

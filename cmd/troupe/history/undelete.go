@@ -53,26 +53,26 @@ func NewUndelete() *cobra.Command {
 			return err
 		}
 		values := url.Values{"path": {args[0]}, "as": {as}, "at": {at}}
-		ask := func(dryRun bool) (last admin.Undeletion, err error) {
+		request := func(dryRun bool) (last admin.Undeletion, err error) {
 			values.Set("dry_run", strconv.FormatBool(dryRun))
-			answer, err := port.Do(ctx, http.MethodPost, "/undelete", values, nil)
+			resp, err := port.Do(ctx, http.MethodPost, "/undelete", values, nil)
 			if err != nil {
 				return last, err
 			}
-			defer answer.Body.Close()
-			return follow(answer.Body, port, func(u *admin.Undeletion) {
+			defer resp.Body.Close()
+			return follow(resp.Body, port, func(u *admin.Undeletion) {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%d of %d nodes\n", u.Put, u.Missing)
 			})
 		}
 		if dryRun || !f.Yes {
-			plan, err := ask(true)
+			plan, err := request(true)
 			if err != nil {
 				return err
 			}
 			if dryRun || plan.Missing+plan.Behind == 0 {
-				return f.Print(cmd, &plan, func(w io.Writer) { tellPlan(w, &plan) })
+				return f.Print(cmd, &plan, func(w io.Writer) { printPlan(w, &plan) })
 			}
-			tellPlan(cmd.ErrOrStderr(), &plan)
+			printPlan(cmd.ErrOrStderr(), &plan)
 			question := fmt.Sprintf("Restore %s at %s?", operate.Count(plan.Missing, "node"), messages.Printable(plan.As))
 			if plan.Missing == 0 {
 				question = "Advance the sequence numbers?"
@@ -81,13 +81,13 @@ func NewUndelete() *cobra.Command {
 				return err
 			}
 		}
-		done, err := ask(false)
+		done, err := request(false)
 		if err != nil {
 			return err
 		}
 		return f.Print(cmd, &done, func(w io.Writer) {
 			if done.Missing == 0 {
-				tellPlan(w, &done)
+				printPlan(w, &done)
 				return
 			}
 			fmt.Fprintf(w, "Restored at %s: %s with %s of data.\n", messages.Printable(done.As), operate.Count(done.Put, "node"),
@@ -115,7 +115,7 @@ func follow(in io.Reader, port *adminport.Port, progress func(*admin.Undeletion)
 	}
 }
 
-func tellPlan(w io.Writer, u *admin.Undeletion) {
+func printPlan(w io.Writer, u *admin.Undeletion) {
 	if u.DeletedMs != 0 {
 		by := "the server itself"
 		if u.User != "" {
@@ -123,7 +123,7 @@ func tellPlan(w io.Writer, u *admin.Undeletion) {
 		} else if u.Session != "" {
 			by = "session " + u.Session
 		}
-		fmt.Fprintf(w, "%s was deleted at %s by %s: %s in total.\n", messages.Printable(u.Path), moment(u.DeletedMs), by,
+		fmt.Fprintf(w, "%s was deleted at %s by %s: %s in total.\n", messages.Printable(u.Path), formatTime(u.DeletedMs), by,
 			operate.Count(u.Nodes, "node"))
 	} else {
 		fmt.Fprintf(w, "%s had %s in total at %s.\n", messages.Printable(u.Path), operate.Count(u.Nodes, "node"), u.AtZxid)

@@ -15,7 +15,7 @@ func TestLeave(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Stop()
-	tell := func(args ...string) (string, error) {
+	runLeave := func(args ...string) (string, error) {
 		var out bytes.Buffer
 		cmd := New()
 		cmd.SetOut(&out)
@@ -24,10 +24,10 @@ func TestLeave(t *testing.T) {
 		err := cmd.ExecuteContext(t.Context())
 		return out.String(), err
 	}
-	if _, err := tell("3"); err == nil || !strings.Contains(err.Error(), "--yes") {
+	if _, err := runLeave("3"); err == nil || !strings.Contains(err.Error(), "--yes") {
 		t.Errorf("nobody was asked: %v", err)
 	}
-	if _, err := tell("127.0.0.1", "--yes"); err == nil || !strings.Contains(err.Error(), "matches 3 members") {
+	if _, err := runLeave("127.0.0.1", "--yes"); err == nil || !strings.Contains(err.Error(), "matches 3 members") {
 		t.Errorf("a host of three members: %v", err)
 	}
 	for _, query := range []string{"?id=3", "?member=", "?member=256"} {
@@ -39,10 +39,11 @@ func TestLeave(t *testing.T) {
 			t.Errorf("%s: %s", query, r.Status)
 		}
 	}
-	if out, err := tell(e.Address(3), "--yes"); err != nil || !strings.Contains(out, "server 3 is no longer a member\nvoters     1, 2\n") {
+	const removed = "server 3 is no longer a member\nvoters     1, 2\n"
+	if out, err := runLeave(e.Address(3), "--yes"); err != nil || !strings.Contains(out, removed) {
 		t.Errorf("%v: %s", err, out)
 	}
-	if _, err := tell("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is no member") {
+	if _, err := runLeave("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is no member") {
 		t.Errorf("a second time: %v", err)
 	}
 }

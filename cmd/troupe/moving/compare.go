@@ -46,28 +46,28 @@ const compareExample = `  troupe compare zk1:2181,zk2:2181 troupe1:2181
 const exitUnfinished = operate.ExitCode(3)
 
 // compareRun holds the state of one invocation of `troupe compare`.
-type comparing struct {
-	cmd        *cobra.Command
-	access     *bothSides
-	comparison *compare.Comparison
-	names      [2]string // the arguments A and B as given
-	path       string
-	only       []string
-	ignore     []string
-	rate       int
-	limit      int64
-	resume     string
-	json       bool
-	terminal   *terminal.Progress
-	keepAt     time.Time // when to write the --resume file next
-	broken     error     // the first error from writing the output
-	stop       context.CancelFunc
-	begun      float64 // fraction completed by earlier invocations
+type compareRun struct {
+	cmd            *cobra.Command
+	access         *bothSides
+	comparison     *compare.Comparison
+	names          [2]string // the arguments A and B as given
+	path           string
+	only           []string
+	ignore         []string
+	rate           int
+	limit          int64
+	resume         string
+	json           bool
+	terminal       *terminal.Progress
+	nextCheckpoint time.Time // when to write the --resume file next
+	outputErr      error     // the first error from writing the output
+	stop           context.CancelFunc
+	doneBefore     float64 // fraction completed by earlier invocations
 }
 
 // NewCompare returns the compare command.
 func NewCompare() *cobra.Command {
-	c := &comparing{}
+	c := &compareRun{}
 	c.cmd = &cobra.Command{
 		Use:     "compare A B",
 		Short:   "Compare the data of two Troupe or ZooKeeper services",
@@ -93,16 +93,16 @@ func NewCompare() *cobra.Command {
 	return c.cmd
 }
 
-func (c *comparing) run() error {
+func (c *compareRun) run() error {
 	o, err := c.options()
 	if err != nil {
 		return operate.UsageError{Err: fmt.Errorf("compare: %w", err)}
 	}
-	if o.From, err = c.earlier(); err != nil {
+	if o.From, err = c.loadCheckpoint(); err != nil {
 		return operate.UsageError{Err: fmt.Errorf("compare: %w", err)}
 	}
 	if o.From != nil {
-		c.begun = o.From.Done
+		c.doneBefore = o.From.Done
 	}
 	for i, side := range []*client.Options{&o.A, &o.B} {
 		if *side, err = c.access.options(c.cmd, i, c.names[i]); err != nil {
@@ -125,9 +125,9 @@ func (c *comparing) run() error {
 	return c.walk(ctx)
 }
 
-func (c *comparing) options() (o compare.Options, err error) {
+func (c *compareRun) options() (o compare.Options, err error) {
 	o = compare.Options{Path: c.path, What: compare.Everything, Rate: c.rate, Limit: c.limit, Found: c.found, Progress: c.progress}
-	o.Lost = func(side string, err error) { c.say("%s: %v; retrying", side, err) }
+	o.Lost = func(side string, err error) { c.notify("%s: %v; retrying", side, err) }
 	if len(c.only) > 0 {
 		if o.What, err = compare.ParseWhat(strings.Join(c.only, ",")); err != nil {
 			return o, fmt.Errorf("--only: %w", err)
@@ -149,8 +149,8 @@ func (c *comparing) options() (o compare.Options, err error) {
 }
 
 // walk runs the comparison and prints the result.
-func (c *comparing) walk(ctx context.Context) error {
-	if err := c.keep(); err != nil { // fail now rather than after an hour of work
+func (c *compareRun) walk(ctx context.Context) error {
+	if err := c.saveCheckpoint(); err != nil { // fail now rather than after an hour of work
 		return operate.UsageError{Err: fmt.Errorf("compare: --resume: %w", err)}
 	}
 	err := c.comparison.Run(ctx)
@@ -167,23 +167,23 @@ func (c *comparing) walk(ctx context.Context) error {
 		}
 		return outcome(&p)
 	case errors.Is(err, compare.ErrNothing):
-		return operate.UsageError{Err: fmt.Errorf("compare: %w", errors.Join(err, c.forget()))}
+		return operate.UsageError{Err: fmt.Errorf("compare: %w", errors.Join(err, c.removeCheckpoint()))}
 	}
-	kept := c.keep()
+	saveErr := c.saveCheckpoint()
 	if errors.Is(err, compare.ErrLimit) {
 		c.summary(&p, false)
-		c.say("stopped at the --limit of %s; use --limit 0 to find all%s", operate.Count(p.Differences, "difference"), c.goOn(kept))
+		c.notify("stopped at the --limit of %s; use --limit 0 to find all%s", operate.Count(p.Differences, "difference"), c.resumeHint(saveErr))
 		return outcome(&p)
 	}
-	if c.broken != nil { // the pipe was closed, or the disk is full
-		return c.unfinished(fmt.Errorf("failed to write the output: %w", c.broken))
+	if c.outputErr != nil { // the pipe was closed, or the disk is full
+		return c.unfinished(fmt.Errorf("failed to write the output: %w", c.outputErr))
 	}
 	c.summary(&p, false)
 	if ctx.Err() != nil {
-		c.say("interrupted after %s, about %.0f%%%s", operate.Count(p.Nodes, "node"), 100*p.Done, c.goOn(kept))
+		c.notify("interrupted after %s, about %.0f%%%s", operate.Count(p.Nodes, "node"), 100*p.Done, c.resumeHint(saveErr))
 		return operate.Interrupted
 	}
-	return c.unfinished(fmt.Errorf("%w; stopped after %s%s", err, operate.Count(p.Nodes, "node"), c.goOn(kept)))
+	return c.unfinished(fmt.Errorf("%w; stopped after %s%s", err, operate.Count(p.Nodes, "node"), c.resumeHint(saveErr)))
 }
 
 func outcome(p *compare.Progress) error {
@@ -197,16 +197,16 @@ func outcome(p *compare.Progress) error {
 }
 
 // unfinished prints err and returns the exit code for an unfinished comparison.
-func (c *comparing) unfinished(err error) error {
+func (c *compareRun) unfinished(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return operate.Interrupted
 	}
-	c.say("%v", err)
+	c.notify("%v", err)
 	return exitUnfinished
 }
 
 // notify prints a human-readable message to standard error.
-func (c *comparing) say(format string, args ...any) {
+func (c *compareRun) notify(format string, args ...any) {
 	c.terminal.Done()
 	fmt.Fprintln(c.cmd.ErrOrStderr(), "troupe:", messages.PrintableLines(fmt.Sprintf(format, args...)))
 }

@@ -17,20 +17,20 @@ import (
 const (
 	// checkpointInterval is the minimum time between writes of the --resume file. Periodic writes preserve progress if the process is
 	// killed.
-	keepEvery = 5 * time.Second
+	checkpointInterval = 5 * time.Second
 	// checkpointFactor lengthens the interval for large files: it is at least this multiple of the duration of the last write.
-	keepShare = 50
+	checkpointFactor = 50
 )
 
 // resumeFile is the content of the --resume file.
 type resumeFile struct {
 	Comparison int `json:"troupeComparison"` // format version; always 1
-	comparisonOf
+	comparisonID
 	Position *compare.Position `json:"position"`
 }
 
 // comparisonID identifies the comparison that a resume file belongs to.
-type comparisonOf struct {
+type comparisonID struct {
 	A      string   `json:"a"`
 	B      string   `json:"b"`
 	Path   string   `json:"path"`
@@ -38,12 +38,12 @@ type comparisonOf struct {
 	Ignore []string `json:"ignore,omitempty"`
 }
 
-func (c *comparing) of() comparisonOf {
-	return comparisonOf{c.names[0], c.names[1], c.path, c.only, c.ignore}
+func (c *compareRun) id() comparisonID {
+	return comparisonID{c.names[0], c.names[1], c.path, c.only, c.ignore}
 }
 
 // loadCheckpoint returns the position saved by an earlier invocation, or nil if there is none.
-func (c *comparing) earlier() (*compare.Position, error) {
+func (c *compareRun) loadCheckpoint() (*compare.Position, error) {
 	if c.resume == "" {
 		return nil, nil
 	}
@@ -58,8 +58,8 @@ func (c *comparing) earlier() (*compare.Position, error) {
 	if err := json.Unmarshal(text, &file); err != nil || file.Comparison != 1 || file.Position == nil {
 		return nil, fmt.Errorf("--resume: %s was not written by troupe compare: specify another file", c.resume)
 	}
-	if !reflect.DeepEqual(file.comparisonOf, c.of()) {
-		of := file.comparisonOf
+	if !reflect.DeepEqual(file.comparisonID, c.id()) {
+		of := file.comparisonID
 		return nil, fmt.Errorf("--resume: %s belongs to another comparison: %s with %s, path %s, only %q, ignore %q. Repeat that comparison, "+
 			"or specify another file", c.resume, of.A, of.B, of.Path, of.Only, of.Ignore)
 	}
@@ -67,23 +67,23 @@ func (c *comparing) earlier() (*compare.Position, error) {
 }
 
 // saveCheckpoint writes the current position to the --resume file, if one was specified.
-func (c *comparing) keep() error {
+func (c *compareRun) saveCheckpoint() error {
 	if c.resume == "" {
 		return nil
 	}
 	begun := time.Now()
-	defer func() { c.keepAt = time.Now().Add(max(keepEvery, keepShare*time.Since(begun))) }()
+	defer func() { c.nextCheckpoint = time.Now().Add(max(checkpointInterval, checkpointFactor*time.Since(begun))) }()
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
-	if err := e.Encode(resumeFile{1, c.of(), c.comparison.Position()}); err != nil {
+	if err := e.Encode(resumeFile{1, c.id(), c.comparison.Position()}); err != nil {
 		return err
 	}
 	return disk.WriteFileAtomic(disk.OSFS{}, c.resume, text.Bytes())
 }
 
 // removeCheckpoint removes the --resume file of a finished comparison.
-func (c *comparing) forget() error {
+func (c *compareRun) removeCheckpoint() error {
 	if c.resume == "" {
 		return nil
 	}
@@ -91,10 +91,10 @@ func (c *comparing) forget() error {
 }
 
 // resumeHint returns a message suffix that explains how to resume an unfinished comparison.
-func (c *comparing) goOn(kept error) string {
+func (c *compareRun) resumeHint(saveErr error) string {
 	switch {
-	case kept != nil:
-		return fmt.Sprintf("; failed to save progress: %v", kept)
+	case saveErr != nil:
+		return fmt.Sprintf("; failed to save progress: %v", saveErr)
 	case c.resume != "":
 		return "; run the same command to resume"
 	}

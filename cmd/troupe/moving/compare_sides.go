@@ -79,7 +79,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	servers := set.String(serverFlag, "", "")
 	access := connect.Add(set, nil)
-	access.Named, access.Getenv = true, variablesOf(letter)
+	access.Named, access.Getenv = true, envFor(letter)
 	if ask := connect.AskAtTerminal(); ask != nil {
 		access.Ask = func(question string) (string, error) { return ask(letter + ": " + question) }
 	}
@@ -129,7 +129,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 
 // envFor returns the environment lookup for one side, in which TROUPE_A_AUTH overrides TROUPE_AUTH. A context selected by an unprefixed
 // variable is ignored, because its credentials would be sent to a service that they are not meant for.
-func variablesOf(letter string) func(name string) string {
+func envFor(letter string) func(name string) string {
 	return func(name string) string {
 		rest, ours := strings.CutPrefix(name, "TROUPE_")
 		if !ours {

@@ -40,7 +40,7 @@ func compareAB(t *testing.T, args ...string) (out, errOut string, code int) {
 }
 
 // startTwoServers starts two servers with a node that only the user ann may read. Two other nodes have different data.
-func two(t *testing.T) (addresses [2]string) {
+func startTwoServers(t *testing.T) (addresses [2]string) {
 	t.Helper()
 	for i, data := range []string{"x", "evil\x1b[31m\n" + strings.Repeat("ä", 5000)} {
 		e, err := server.Embed(t.Context(), server.EmbedOptions{})
@@ -72,7 +72,7 @@ func TestCompare(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("XDG_CONFIG_HOME", home)
 	t.Setenv("TROUPE_A_AUTH", "digest:ann:geheim")
-	s := two(t)
+	s := startTwoServers(t)
 	profiles := "[new]\nserver=" + s[1] + "\nauth=digest:ann:geheim\n"
 	if err := os.Mkdir(filepath.Join(home, "troupe"), 0o700); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ type findingJSON struct {
 }
 
 // found prints a finding.
-func (c *comparing) found(f compare.Finding) {
+func (c *compareRun) found(f compare.Finding) {
 	c.terminal.Done()
 	path := messages.Printable(f.Path)
 	switch {
@@ -61,7 +61,7 @@ func reason(err error) any {
 }
 
 // document prints one line of JSON, escaped so that it is safe for a terminal.
-func (c *comparing) document(v any) {
+func (c *compareRun) document(v any) {
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
@@ -72,30 +72,30 @@ func (c *comparing) document(v any) {
 	c.print("%s", messages.PrintableLines(text.String()))
 }
 
-func (c *comparing) print(format string, args ...any) {
+func (c *compareRun) print(format string, args ...any) {
 	if _, err := fmt.Fprintf(c.cmd.OutOrStdout(), format, args...); err != nil {
 		c.fail(err)
 	}
 }
 
 // fail stops the comparison because its output can no longer be written.
-func (c *comparing) fail(err error) {
-	if c.broken == nil {
-		c.broken = err
+func (c *compareRun) fail(err error) {
+	if c.outputErr == nil {
+		c.outputErr = err
 	}
 	c.stop()
 }
 
 // progress redraws the progress line on a terminal and keeps the --resume file up to date.
-func (c *comparing) progress(p compare.Progress) {
-	if c.resume != "" && time.Now().After(c.keepAt) {
-		if err := c.keep(); err != nil {
-			c.say("--resume: %v", err)
-			c.keepAt = time.Now().Add(time.Minute)
+func (c *compareRun) progress(p compare.Progress) {
+	if c.resume != "" && time.Now().After(c.nextCheckpoint) {
+		if err := c.saveCheckpoint(); err != nil {
+			c.notify("--resume: %v", err)
+			c.nextCheckpoint = time.Now().Add(time.Minute)
 		}
 	}
 	left := ""
-	if now := p.Done - c.begun; now > 0.01 && p.Took > 3*time.Second {
+	if now := p.Done - c.doneBefore; now > 0.01 && p.Took > 3*time.Second {
 		rest := time.Duration(float64(p.Took) * (1 - p.Done) / now)
 		left = fmt.Sprintf(", about %v left", rest.Round(time.Second))
 	}
@@ -112,7 +112,7 @@ type summaryJSON struct {
 }
 
 // summary prints the overall result.
-func (c *comparing) summary(p *compare.Progress, complete bool) {
+func (c *compareRun) summary(p *compare.Progress, complete bool) {
 	if c.json {
 		same := complete && p.Different+p.Changing+p.Unreadable == 0
 		c.document(map[string]any{"summary": summaryJSON{same, complete, p.Counts, p.Took.Seconds()}})
@@ -131,7 +131,7 @@ func writeSummary(w io.Writer, p *compare.Progress, complete bool) {
 	}
 	switch {
 	case p.Different > 0:
-		fmt.Fprintf(w, "Different: %d of %s%s, in %v: %s\n", p.Different, operate.Count(p.Nodes, "node"), so, took, byWhat(p))
+		fmt.Fprintf(w, "Different: %d of %s%s, in %v: %s\n", p.Different, operate.Count(p.Nodes, "node"), so, took, countsByField(p))
 	case p.Changing+p.Unreadable > 0:
 		fmt.Fprintf(w, "Identical where comparable%s: %s, in %v\n", so, operate.Count(p.Nodes, "node"), took)
 	default:
@@ -148,13 +148,13 @@ func writeSummary(w io.Writer, p *compare.Progress, complete bool) {
 		fmt.Fprintf(w, "ACL password hashes hidden from you: %s; only users and permissions were compared in those ACLs\n",
 			operate.Count(p.HiddenACLs, "node"))
 	}
-	if clientsCopy(p) {
+	if isClientCopy(p) {
 		fmt.Fprintln(w, "If a client made this copy, use --only data,acl to skip the fields that a client cannot copy")
 	}
 }
 
 // countsByField lists, for each field, how many nodes differ in it.
-func byWhat(p *compare.Progress) string {
+func countsByField(p *compare.Progress) string {
 	var parts []string
 	for _, side := range []struct {
 		n    int64
@@ -173,6 +173,6 @@ func byWhat(p *compare.Progress) string {
 }
 
 // isClientCopy reports whether nearly all nodes differ, but only in fields that a client cannot copy.
-func clientsCopy(p *compare.Progress) bool {
+func isClientCopy(p *compare.Progress) bool {
 	return p.Nodes > 10 && p.Differ[compare.Czxid] > p.Nodes*9/10 && p.Differ[compare.Data]+p.Differ[compare.ACL] < p.Nodes/10
 }

@@ -48,33 +48,33 @@ const exportExample = `  troupe export --zookeeper /var/lib/zookeeper --release 
   troupe export --zookeeper /backups/zookeeper --every 10m --server zk1:2181,zk2:2181`
 
 // minExportInterval is the minimum time between exports, because each export takes a snapshot on the server.
-const leastEvery = time.Second
+const minExportInterval = time.Second
 
 // exportRun holds the state of one invocation of `troupe export`.
-type exporting struct {
+type exportRun struct {
 	*operate.Flags
-	cmd     *cobra.Command
-	dir     string
-	text    string // value of --release
-	release zookeeper.Release
-	data    []string
-	myID    uint8
-	every   time.Duration
-	ask     adminport.Options // built once, because building them may prompt for a password
-	last    string            // path of the last snapshot written
-	before  backup.Info       // describes the last export
-	pace    pace
-	line    *terminal.Progress
+	cmd          *cobra.Command
+	dir          string
+	releaseFlag  string // value of --release
+	release      zookeeper.Release
+	data         []string
+	myID         uint8
+	every        time.Duration
+	adminOptions adminport.Options // built once, because building them may prompt for a password
+	last         string            // path of the last snapshot written
+	before       backup.Info       // describes the last export
+	pace         pace
+	line         *terminal.Progress
 }
 
 // errUnchanged indicates that the directory already contains the current state.
 var errUnchanged = errors.New("nothing was written since the last export")
 
 // NewExport returns the export command.
-func NewExport() *cobra.Command { return newExporting().cmd }
+func NewExport() *cobra.Command { return newExportRun().cmd }
 
-func newExporting() *exporting {
-	e := &exporting{}
+func newExportRun() *exportRun {
+	e := &exportRun{}
 	e.cmd = &cobra.Command{
 		Use:     "export --zookeeper DIR",
 		Short:   "Export the data as a ZooKeeper data directory",
@@ -93,7 +93,7 @@ func newExporting() *exporting {
 	e.Flags = operate.Add(e.cmd, false)
 	set := e.cmd.Flags()
 	set.StringVar(&e.dir, "zookeeper", "", "directory to write, for use as ZooKeeper's dataDir")
-	set.StringVar(&e.text, "release", "", "target ZooKeeper release, such as 3.6; the default suits 3.5 and later")
+	set.StringVar(&e.releaseFlag, "release", "", "target ZooKeeper release, such as 3.6; the default suits 3.5 and later")
 	set.StringSliceVar(&e.data, "data", nil, "data directory or zoo.cfg of a stopped server; can be repeated")
 	set.Uint8Var(&e.myID, "myid", 0, "also write a myid file for the ensemble member with this id")
 	set.DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 10m")
@@ -101,13 +101,13 @@ func newExporting() *exporting {
 	return e
 }
 
-func (e *exporting) check() (err error) {
+func (e *exportRun) check() (err error) {
 	set := e.cmd.Flags()
 	switch {
 	case e.dir == "":
 		return errors.New("specify the output directory with --zookeeper DIR")
-	case set.Changed("every") && e.every < leastEvery:
-		return fmt.Errorf("invalid --every %v: the minimum is %v", e.every, leastEvery)
+	case set.Changed("every") && e.every < minExportInterval:
+		return fmt.Errorf("invalid --every %v: the minimum is %v", e.every, minExportInterval)
 	case e.every > 0 && len(e.data) > 0:
 		return errors.New("--every requires a running ensemble: the data of a stopped server does not change")
 	case len(e.data) > 0 && (set.Changed("server") || set.Changed("admin")):
@@ -115,13 +115,13 @@ func (e *exporting) check() (err error) {
 	case set.Changed("myid") && e.myID == 0:
 		return errors.New("invalid --myid 0: ZooKeeper member ids range from 1 to 255")
 	}
-	if e.text != "" {
-		e.release, err = zookeeper.ParseRelease(e.text)
+	if e.releaseFlag != "" {
+		e.release, err = zookeeper.ParseRelease(e.releaseFlag)
 	}
 	return err
 }
 
-func (e *exporting) run(ctx context.Context) error {
+func (e *exportRun) run(ctx context.Context) error {
 	e.line = terminal.NewProgress(nil)
 	if isatty.IsTerminal(os.Stderr.Fd()) {
 		e.line = terminal.NewProgress(e.cmd.ErrOrStderr())
@@ -132,7 +132,7 @@ func (e *exporting) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		e.ask = ask
+		e.adminOptions = ask
 	}
 	if e.every == 0 {
 		d, err := e.once(ctx)
@@ -145,7 +145,7 @@ func (e *exporting) run(ctx context.Context) error {
 }
 
 // repeat exports periodically until ctx is canceled, and then returns nil.
-func (e *exporting) repeat(ctx context.Context) error {
+func (e *exportRun) repeat(ctx context.Context) error {
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for first := true; ; {
@@ -193,7 +193,7 @@ type state struct {
 }
 
 // once exports the current data.
-func (e *exporting) once(ctx context.Context) (*exported, error) {
+func (e *exportRun) once(ctx context.Context) (*exported, error) {
 	e.pace.begin(e.every > 0)
 	s, err := e.load(ctx)
 	if err != nil {
@@ -225,28 +225,28 @@ func (e *exporting) once(ctx context.Context) (*exported, error) {
 }
 
 // load builds the tree in this process. The server only sends a snapshot, so the memory cost falls on the command.
-func (e *exporting) load(ctx context.Context) (state, error) {
+func (e *exportRun) load(ctx context.Context) (state, error) {
 	if len(e.data) > 0 {
 		return e.loadStopped()
 	}
-	port, err := adminport.Find(ctx, e.ask)
+	port, err := adminport.Find(ctx, e.adminOptions)
 	if err != nil {
 		return state{}, err
 	}
-	answer, err := port.Do(ctx, http.MethodGet, "/backup", nil, nil)
+	resp, err := port.Do(ctx, http.MethodGet, "/backup", nil, nil)
 	if err != nil {
 		return state{}, err
 	}
-	defer answer.Body.Close()
+	defer resp.Body.Close()
 	name := "from " + port.String()
-	in, err := backup.OpenSource(&arriving{answer.Body, answer.ContentLength}, name)
+	in, err := backup.OpenSource(&download{resp.Body, resp.ContentLength}, name)
 	if err != nil {
 		return state{}, err
 	}
-	if err := continues(e.before, in.Info()); err != nil {
+	if err := checkContinues(e.before, in.Info()); err != nil {
 		return state{}, errors.Join(err, in.Close())
 	}
-	if e.isThere(in.Info().Zxid) {
+	if e.alreadyExported(in.Info().Zxid) {
 		return state{}, errors.Join(errUnchanged, in.Close())
 	}
 	t, info, err := in.Tree(name, func(done, total int64) {
@@ -257,7 +257,7 @@ func (e *exporting) load(ctx context.Context) (state, error) {
 }
 
 // alreadyExported reports whether the state after transaction last was already written and its file still exists.
-func (e *exporting) isThere(last messages.Zxid) bool {
+func (e *exportRun) alreadyExported(last messages.Zxid) bool {
 	if filepath.Base(e.last) != zookeeper.SnapshotName(last) {
 		return false
 	}
@@ -266,17 +266,17 @@ func (e *exporting) isThere(last messages.Zxid) bool {
 }
 
 // download is a backup that is being received from a server.
-type arriving struct {
+type download struct {
 	io.ReadCloser
 	size int64
 }
 
 // Size implements snapshot.Source.
-func (a *arriving) Size() (int64, error) { return a.size, nil }
+func (a *download) Size() (int64, error) { return a.size, nil }
 
-func (e *exporting) loadFolder(name string) (state, error) {
+func (e *exportRun) loadDir(name string) (state, error) {
 	data, log := name, ""
-	if about, err := os.Stat(name); err == nil && !about.IsDir() {
+	if stat, err := os.Stat(name); err == nil && !stat.IsDir() {
 		conf, _, err := config.Load(name, nil, nil)
 		if err != nil {
 			return state{}, operate.UsageError{Err: err}
@@ -303,7 +303,7 @@ func (e *exporting) loadFolder(name string) (state, error) {
 	return s, stopped.Close()
 }
 
-func (e *exporting) warn(text string) {
+func (e *exportRun) warn(text string) {
 	e.line.Done()
 	fmt.Fprintln(e.cmd.ErrOrStderr(), "warning:", messages.PrintableLines(text))
 }

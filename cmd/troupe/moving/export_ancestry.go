@@ -9,7 +9,7 @@ import (
 )
 
 // checkContinues returns an error if next must not replace the previous export. For the first export, before is the zero value.
-func continues(before, next backup.Info) error {
+func checkContinues(before, next backup.Info) error {
 	switch {
 	case differentEnsembles(before.Ensemble, next.Ensemble):
 		return fmt.Errorf("the server belongs to ensemble %v, but the last export came from ensemble %v: check --server, or export to another "+
@@ -25,11 +25,11 @@ func differentEnsembles(a, b messages.EnsembleID) bool { return a != 0 && b != 0
 
 // loadStopped loads the data directory that an election would choose: the newest epoch, then the highest zxid. A deposed leader's log
 // may be longer, but its tail was never committed.
-func (e *exporting) loadStopped() (best state, err error) {
+func (e *exportRun) loadStopped() (best state, err error) {
 	var ends []historyEnd
 	var chosen historyEnd
 	for _, name := range e.data {
-		s, err := e.loadFolder(name)
+		s, err := e.loadDir(name)
 		if err != nil {
 			return state{}, err
 		}

@@ -20,9 +20,9 @@ func TestExportFollowsOneHistory(t *testing.T) {
 		"a lost member":       {historyEnd{recovery: first}.supersedes(historyEnd{}), true},
 		"an earlier recovery": {historyEnd{recovery: second}.supersedes(historyEnd{recovery: first}), true},
 		"a separate recovery": {historyEnd{recovery: sibling}.supersedes(historyEnd{recovery: first}), false},
-		"a later export":      {continues(backup.Info{Zxid: 5}, backup.Info{Ensemble: 1, Zxid: 6}), true},
-		"an older state":      {continues(backup.Info{Zxid: 5}, backup.Info{Zxid: 4}), false},
-		"a replaced ensemble": {continues(backup.Info{Ensemble: 1, Zxid: 5}, backup.Info{Ensemble: 2, Zxid: 6}), false},
+		"a later export":      {checkContinues(backup.Info{Zxid: 5}, backup.Info{Ensemble: 1, Zxid: 6}), true},
+		"an older state":      {checkContinues(backup.Info{Zxid: 5}, backup.Info{Zxid: 4}), false},
+		"a replaced ensemble": {checkContinues(backup.Info{Ensemble: 1, Zxid: 5}, backup.Info{Ensemble: 2, Zxid: 6}), false},
 	} {
 		if (c.err == nil) != c.ok {
 			t.Errorf("%s: %v", name, c.err)

@@ -140,12 +140,12 @@ func TestExportFromAStoppedServer(t *testing.T) {
 }
 
 // TestExportRepeatedly makes the second of three exports fail.
-func TestExportAgainAndAgain(t *testing.T) {
+func TestExportRepeatedly(t *testing.T) {
 	e, admin := serve(t)
 	dir := t.TempDir()
 	ctx, stop := context.WithCancel(t.Context())
 	e.stop = stop
-	again := newExporting()
+	again := newExportRun()
 	again.every = time.Millisecond
 	out, err := execute(ctx, again.cmd, "--zookeeper", dir, "--admin", admin)
 	if err != nil || !strings.Contains(out, "0x1") || strings.Count(out, "0x2") != 1 {

@@ -35,7 +35,7 @@ type exported struct {
 	report zookeeper.Report
 }
 
-func (d *exported) fill(e *exporting, s state) {
+func (d *exported) fill(e *exportRun, s state) {
 	r := &d.report
 	d.Zxid, d.Release = r.Zxid.String(), e.release.String()
 	if !s.at.IsZero() {
@@ -62,11 +62,11 @@ func (d *exported) owners(release zookeeper.Release) {
 	switch {
 	case release == zookeeper.Release34 && ttl.Count+containers.Count > 0:
 		d.warn("ZooKeeper 3.4 supports neither containers nor TTLs, so these nodes remain until a client deletes them: %s",
-			named(containers, ttl))
+			listPaths(containers, ttl))
 	case release == zookeeper.Release34:
 	case ttl.Count > 0:
 		d.Settings = append(d.Settings, "extendedTypesEnabled=true")
-		d.warn("set extendedTypesEnabled=true in every zoo.cfg, or ZooKeeper deletes these TTL nodes when it starts: %s", named(ttl))
+		d.warn("set extendedTypesEnabled=true in every zoo.cfg, or ZooKeeper deletes these TTL nodes when it starts: %s", listPaths(ttl))
 	}
 	if release == 0 && ttl.Count+containers.Count > 0 {
 		d.warn("do not use this export with ZooKeeper 3.4, which would delete container and TTL nodes: export with --release 3.4 instead")
@@ -79,12 +79,12 @@ func (d *exported) sizes(release zookeeper.Release) {
 		setting := fmt.Sprintf("-Djute.maxbuffer=%d", size)
 		d.Settings = append(d.Settings, setting)
 		d.warn("ZooKeeper starts only with %s in its JVM flags (SERVER_JVMFLAGS), because of these large nodes: %s",
-			setting, named(&d.report.Large))
+			setting, listPaths(&d.report.Large))
 	}
 }
 
 // listPaths lists the first few paths, followed by the number of remaining ones.
-func named(kinds ...*zookeeper.Paths) string {
+func listPaths(kinds ...*zookeeper.Paths) string {
 	count, first := 0, []string{}
 	for _, p := range kinds {
 		count += p.Count

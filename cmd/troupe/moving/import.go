@@ -33,7 +33,7 @@ If the files indicate that transactions may be missing, most often because dataL
 Exit codes: 0 imported, or can be imported; 1 cannot be imported; 2 usage error; 130 Ctrl-C.`
 
 // importRun holds the state of one invocation of `troupe import`.
-type importing struct {
+type importRun struct {
 	cmd     *cobra.Command
 	flags   operate.Flags
 	dryRun  bool
@@ -47,7 +47,7 @@ type importing struct {
 
 // NewImport returns the import command.
 func NewImport() *cobra.Command {
-	i := &importing{}
+	i := &importRun{}
 	i.cmd = &cobra.Command{
 		Use:     "import ZOO.CFG|DIR",
 		Short:   "Import ZooKeeper's data, or preview the import",
@@ -62,7 +62,7 @@ func NewImport() *cobra.Command {
 	return i.cmd
 }
 
-func (i *importing) run(source string) error {
+func (i *importRun) run(source string) error {
 	i.source = source
 	warnings, err := i.configure()
 	if err != nil {
@@ -88,21 +88,21 @@ func (i *importing) run(source string) error {
 }
 
 // importResult is the result of reading ZooKeeper's data.
-type importEnd struct {
+type importResult struct {
 	p   *persistence.Import
 	err error
 }
 
 // read runs the import or the dry run until it finishes or the user presses Ctrl-C.
-func (i *importing) read(o persistence.StoreOptions) (*persistence.Import, error) {
+func (i *importRun) read(o persistence.StoreOptions) (*persistence.Import, error) {
 	ctx, stop := operate.Context(i.cmd)
 	defer stop()
-	fresh := missing(ownFolders(i.conf))
+	fresh := missing(ownDirs(i.conf))
 	line := terminal.NewProgress(nil)
 	if isatty.IsTerminal(os.Stderr.Fd()) {
 		line = terminal.NewProgress(i.cmd.ErrOrStderr())
 	}
-	steps, done := make(chan persistence.Progress), make(chan importEnd, 1)
+	steps, done := make(chan persistence.Progress), make(chan importResult, 1)
 	progress := func(p persistence.Progress) {
 		select {
 		case steps <- p:
@@ -112,11 +112,11 @@ func (i *importing) read(o persistence.StoreOptions) (*persistence.Import, error
 	go func() {
 		if i.dryRun {
 			p, err := persistence.PreviewImport(o, monotonic(), progress)
-			done <- importEnd{p, err}
+			done <- importResult{p, err}
 			return
 		}
 		p, err := convert(o, progress)
-		done <- importEnd{p, err}
+		done <- importResult{p, err}
 	}()
 	for {
 		select {
@@ -166,12 +166,12 @@ func monotonic() func() int64 {
 }
 
 // ownDirs returns the directories that Troupe creates within dataDir and dataLogDir.
-func ownFolders(c *config.Config) []string {
+func ownDirs(c *config.Config) []string {
 	return []string{filepath.Join(c.Data.Dir, "troupe"), filepath.Join(c.Data.LogDir, "troupe")}
 }
 
-func missing(folders []string) (gone []string) {
-	for _, dir := range folders {
+func missing(dirs []string) (gone []string) {
+	for _, dir := range dirs {
 		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 			gone = append(gone, dir)
 		}

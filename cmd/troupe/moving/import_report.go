@@ -154,15 +154,15 @@ func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int)
 }
 
 // write prints the report in human-readable form.
-func (r *importReport) write(w io.Writer, i *importing) {
-	verdict := "can be imported"
+func (r *importReport) write(w io.Writer, i *importRun) {
+	result := "can be imported"
 	switch {
 	case r.Imported:
-		verdict = "was imported"
+		result = "was imported"
 	case len(r.Missing) > 0:
-		verdict = "looks incomplete"
+		result = "looks incomplete"
 	}
-	fmt.Fprintf(w, "%s %s, up to transaction %s\n", messages.Printable(r.DataDir), verdict, r.Zxid)
+	fmt.Fprintf(w, "%s %s, up to transaction %s\n", messages.Printable(r.DataDir), result, r.Zxid)
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "  %-9s %s\n", name, messages.Printable(fmt.Sprintf(format, args...)))
 	}

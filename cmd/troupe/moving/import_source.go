@@ -14,10 +14,10 @@ import (
 )
 
 // databaseDir is the subdirectory of dataDir and dataLogDir that holds ZooKeeper's files.
-const databaseFolder = "version-2"
+const databaseDir = "version-2"
 
 // configure locates the data and loads the configuration of the server that will use it.
-func (i *importing) configure() ([]config.Warning, error) {
+func (i *importRun) configure() ([]config.Warning, error) {
 	info, err := os.Stat(i.source)
 	if err != nil {
 		return nil, err
@@ -26,27 +26,27 @@ func (i *importing) configure() ([]config.Warning, error) {
 	if !info.IsDir() {
 		return i.load(i.source)
 	}
-	if filepath.Base(dir) == databaseFolder {
+	if filepath.Base(dir) == databaseDir {
 		dir = filepath.Dir(dir)
 	}
-	if own := filepath.Join(dir, "zoo.cfg"); !isThere(filepath.Join(dir, databaseFolder)) && isThere(own) {
+	if own := filepath.Join(dir, "zoo.cfg"); !exists(filepath.Join(dir, databaseDir)) && exists(own) {
 		return i.load(own)
 	}
 	i.conf, _, err = config.Load("", nil, map[string]string{"dataDir": dir})
-	i.member = isThere(filepath.Join(dir, "myid"))
+	i.member = exists(filepath.Join(dir, "myid"))
 	return nil, err
 }
 
 // load reads a zoo.cfg. Relative paths are resolved against the working directory, as a server would do. If no data is found there,
 // load tries the file's own directory, where most servers are started.
-func (i *importing) load(file string) (warnings []config.Warning, err error) {
+func (i *importRun) load(file string) (warnings []config.Warning, err error) {
 	file, err = filepath.Abs(file)
 	if err != nil {
 		return nil, err
 	}
 	i.file = file
 	i.conf, warnings, err = config.Load(file, nil, nil)
-	if err != nil || !isThere(filepath.Join(i.conf.Data.Dir, databaseFolder)) {
+	if err != nil || !exists(filepath.Join(i.conf.Data.Dir, databaseDir)) {
 		if err := os.Chdir(filepath.Dir(file)); err != nil {
 			return nil, err
 		}
@@ -60,7 +60,7 @@ func (i *importing) load(file string) (warnings []config.Warning, err error) {
 }
 
 // serve returns the shell command that starts the server.
-func (i *importing) serve() string {
+func (i *importRun) serve() string {
 	switch {
 	case i.moved:
 		return "cd " + quoted(filepath.Dir(i.file)) + " && troupe serve " + quoted(filepath.Base(i.file))
@@ -80,13 +80,13 @@ func quoted(file string) string {
 	return file
 }
 
-func isThere(name string) bool {
+func exists(name string) bool {
 	_, err := os.Stat(name)
 	return err == nil
 }
 
 // checkPort verifies that ZooKeeper is not running on the data, by checking that its configured client port is free.
-func (i *importing) checkPort() error {
+func (i *importRun) checkPort() error {
 	if i.file == "" || i.conf.Client.Port <= 0 {
 		return nil
 	}

@@ -18,7 +18,7 @@ import (
 
 // writeZooKeeperDir creates the data directory of a standalone ZooKeeper with a container, a TTL node, and an ephemeral node with its
 // session.
-func leftBehind(t *testing.T) (dir string) {
+func writeZooKeeperDir(t *testing.T) (dir string) {
 	t.Helper()
 	left, result := tree.New(), tree.Result{}
 	const session = 0x100000000000001
@@ -37,10 +37,10 @@ func leftBehind(t *testing.T) (dir string) {
 	var b bytes.Buffer
 	err := zookeeper.WriteSnapshot(&b, left, zookeeper.WriteOptions{})
 	if err == nil {
-		err = os.Mkdir(filepath.Join(dir, databaseFolder), 0o700)
+		err = os.Mkdir(filepath.Join(dir, databaseDir), 0o700)
 	}
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, databaseFolder, zookeeper.SnapshotName(4)), b.Bytes(), 0o600)
+		err = os.WriteFile(filepath.Join(dir, databaseDir, zookeeper.SnapshotName(4)), b.Bytes(), 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func runImport(t *testing.T, args ...string) (string, error) {
 
 // A dry run reports the data and writes nothing. The import then does what was reported, and only once.
 func TestImport(t *testing.T) {
-	dir := leftBehind(t)
+	dir := writeZooKeeperDir(t)
 	own := filepath.Join(dir, "troupe")
 	var r importReport
 	for _, dryRun := range []bool{true, false} {
@@ -77,7 +77,7 @@ func TestImport(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		if r.Imported == dryRun || isThere(own) == dryRun || r.Nodes != 7 || r.Containers != 1 || r.TTLNodes != 1 || r.Ephemerals != 1 ||
+		if r.Imported == dryRun || exists(own) == dryRun || r.Nodes != 7 || r.Containers != 1 || r.TTLNodes != 1 || r.Ephemerals != 1 ||
 			r.Sessions != 1 || r.Zxid != "0x4" || r.Member || r.Largest != (subject{"/lock", 2}) {
 			t.Errorf("%s", out)
 		}
@@ -85,7 +85,7 @@ func TestImport(t *testing.T) {
 	if _, err := runImport(t, dir); !errors.Is(err, persistence.ErrHasData) {
 		t.Errorf("a second import: %v", err)
 	}
-	if !isThere(own) {
+	if !exists(own) {
 		t.Error("a second import has removed the first one")
 	}
 }
@@ -99,8 +99,8 @@ func TestImportFails(t *testing.T) {
 	if _, err := runImport(t, empty); !errors.Is(err, zookeeper.ErrNone) || !strings.Contains(err.Error(), empty) {
 		t.Errorf("an empty folder: %v", err)
 	}
-	dir := leftBehind(t)
-	file := filepath.Join(dir, databaseFolder, zookeeper.SnapshotName(4))
+	dir := writeZooKeeperDir(t)
+	file := filepath.Join(dir, databaseDir, zookeeper.SnapshotName(4))
 	b, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -112,14 +112,14 @@ func TestImportFails(t *testing.T) {
 	if _, err := runImport(t, dir); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("a damaged snapshot: %v", err)
 	}
-	if isThere(filepath.Join(dir, "troupe")) {
+	if exists(filepath.Join(dir, "troupe")) {
 		t.Error("a folder is left of an import that has failed")
 	}
 }
 
 // A snapshot without a log is reported by the dry run and refused by the import, which leaves nothing behind.
 func TestImportRefusesPartialData(t *testing.T) {
-	dir := leftBehind(t)
+	dir := writeZooKeeperDir(t)
 	out, err := runImport(t, dir, "--dry-run")
 	if !errors.Is(err, persistence.ErrPartialImport) || !strings.Contains(out, "looks incomplete") || strings.Contains(out, "troupe serve") {
 		t.Errorf("the dry run: %v\n%s", err, out)
@@ -128,7 +128,7 @@ func TestImportRefusesPartialData(t *testing.T) {
 	if !errors.Is(err, persistence.ErrPartialImport) || !strings.Contains(err.Error(), "--allow-partial") {
 		t.Errorf("the import: %v", err)
 	}
-	if isThere(filepath.Join(dir, "troupe")) {
+	if exists(filepath.Join(dir, "troupe")) {
 		t.Error("the refused import has left a directory")
 	}
 }

@@ -50,11 +50,11 @@ type Flags struct {
 	JSON    bool
 	Yes     bool
 
-	changes bool // the command modifies the ensemble
-	access  *connect.Flags
-	context connect.Context
-	sure    []string // protected contexts named with --confirm
-	agreed  bool     // the change to the protected context has been confirmed
+	changes   bool // the command modifies the ensemble
+	access    *connect.Flags
+	context   connect.Context
+	confirmed []string // protected contexts named with --confirm
+	agreed    bool     // the change to the protected context has been confirmed
 }
 
 // Add registers the shared flags on cmd. If changes is true, the command requires confirmation and also gets --yes and --confirm.
@@ -67,7 +67,7 @@ func Add(cmd *cobra.Command, changes bool) *Flags {
 	set.BoolVar(&f.JSON, "json", false, "print the result as JSON")
 	if changes {
 		set.BoolVarP(&f.Yes, "yes", "y", false, "do not prompt for confirmation")
-		set.StringArrayVar(&f.sure, "confirm", nil, "confirm a change in the protected context with this `NAME`, where --yes is not sufficient")
+		set.StringArrayVar(&f.confirmed, "confirm", nil, "confirm a change in the protected context `NAME`, where --yes is not sufficient")
 	}
 	f.access = connect.Add(set, nil)
 	f.access.Complete(cmd)
@@ -188,7 +188,7 @@ func (f *Flags) consent(cmd *cobra.Command, question string) error {
 	if f.agreed {
 		return nil
 	}
-	err := f.context.Consent(question, f.sure, answer)
+	err := f.context.Consent(question, f.confirmed, answer)
 	f.agreed = err == nil
 	return err
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // dateLayouts are the accepted time formats, in addition to a time of day within the last 24 hours.
-var momentForms = []string{"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", time.RFC3339}
+var dateLayouts = []string{"2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", time.RFC3339}
 
 // Moment parses a point in time: 2h (ago), 03:12, "2026-01-31 03:12", or a zxid such as 0x100000005. It returns either a time or a
 // zxid.
@@ -33,7 +33,7 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 			return at, 0, nil
 		}
 	}
-	for _, form := range momentForms {
+	for _, form := range dateLayouts {
 		t, err := time.ParseInLocation(form, text, now.Location())
 		if err == nil && t.After(now) {
 			return at, 0, UsageError{fmt.Errorf("%s %q is in the future: the current time is %s", flag, text, now.Format("2006-01-02 15:04:05 MST"))}

@@ -40,7 +40,7 @@ type command struct {
 	cmd      *cobra.Command
 	dryRun   bool
 	withdraw bool
-	folders  []string
+	dirs     []string
 	with     []uint
 }
 
@@ -59,7 +59,7 @@ func New() *cobra.Command {
 	}
 	c.Flags = operate.Add(c.cmd, true)
 	c.cmd.Flags().BoolVar(&c.dryRun, "dry-run", false, "only check whether recovery is possible; change nothing")
-	c.cmd.Flags().StringArrayVar(&c.folders, "data-dir", nil, "the `dataDir` of a stopped server; can be repeated")
+	c.cmd.Flags().StringArrayVar(&c.dirs, "data-dir", nil, "the `dataDir` of a stopped server; can be repeated")
 	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of stopped servers on other machines that still have their data")
 	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the recovery order stored in the data directory of a stopped server")
 	return c.cmd
@@ -68,7 +68,7 @@ func New() *cobra.Command {
 func (c *command) run(args []string) error {
 	ctx, cancel := operate.Context(c.cmd)
 	defer cancel()
-	stopped := len(args)+len(c.folders) > 0
+	stopped := len(args)+len(c.dirs) > 0
 	switch {
 	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun):
 		return operate.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
@@ -175,16 +175,16 @@ func readLine(ctx context.Context) string {
 }
 
 const (
-	leaderPatience = time.Minute // time for the survivors to elect a leader
-	leaderPause    = 200 * time.Millisecond
+	leaderTimeout      = time.Minute // time for the survivors to elect a leader
+	leaderPollInterval = 200 * time.Millisecond
 )
 
 // await returns once the survivors serve the recovered data. It fails if it finds a second leader.
 func (c *command) await(ctx context.Context, port *adminport.Port, announced *recovery.Report) error {
-	ctx, cancel := context.WithTimeout(ctx, leaderPatience)
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	look := time.NewTicker(leaderPause)
-	defer look.Stop()
+	ticker := time.NewTicker(leaderPollInterval)
+	defer ticker.Stop()
 	for pending := "the survivor is not responding"; ; {
 		var r recovery.Report
 		if err := port.Get(ctx, "/recovery", nil, &r); err == nil {
@@ -199,10 +199,10 @@ func (c *command) await(ctx context.Context, port *adminport.Port, announced *re
 			}
 		}
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return fmt.Errorf("the recovery was performed but could not be verified within %v: %s; check the servers' logs for the "+
-				"cause", leaderPatience, pending)
+				"cause", leaderTimeout, pending)
 		}
 	}
 }

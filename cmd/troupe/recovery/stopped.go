@@ -23,7 +23,7 @@ import (
 )
 
 // dataDir describes the data directories of a stopped server.
-type folder struct {
+type dataDir struct {
 	id        messages.ServerID
 	data, log string
 	conf      *config.Config // nil if only the directory was specified
@@ -37,13 +37,13 @@ func (c *command) stopped(ctx context.Context, configs []string) error {
 			return operate.UsageError{Err: fmt.Errorf("recover: invalid --with %d: server ids range from 1 to %d", id, messages.MaxServerID)}
 		}
 	}
-	var folders []*folder
+	var dirs []*dataDir
 	defer func() {
-		for _, f := range folders {
+		for _, f := range dirs {
 			_ = f.Close()
 		}
 	}()
-	for _, find := range c.places(configs) {
+	for _, find := range c.locators(configs) {
 		f, err := find()
 		if err == nil {
 			f.Stopped, err = persistence.Inspect(disk.OSFS{}, f.data, f.log, c.warn)
@@ -51,31 +51,31 @@ func (c *command) stopped(ctx context.Context, configs []string) error {
 		if err != nil {
 			return fmt.Errorf("recover: %w", err)
 		}
-		folders = append(folders, f)
-		if i := slices.IndexFunc(folders, func(o *folder) bool { return o.id == f.id }); folders[i] != f {
+		dirs = append(dirs, f)
+		if i := slices.IndexFunc(dirs, func(o *dataDir) bool { return o.id == f.id }); dirs[i] != f {
 			return operate.UsageError{Err: fmt.Errorf("recover: %s and %s both belong to server %d: specify only "+
-				"one", folders[i].data, f.data, f.id)}
+				"one", dirs[i].data, f.data, f.id)}
 		}
 	}
 	if c.withdraw {
-		return c.withdrawOrders(folders)
+		return c.withdrawOrders(dirs)
 	}
-	return c.storeOrder(ctx, folders)
+	return c.storeOrder(ctx, dirs)
 }
 
-func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
+func (c *command) storeOrder(ctx context.Context, dirs []*dataDir) error {
 	access, err := c.HTTP(c.cmd)
 	if err != nil {
 		return err
 	}
 	var r recovery.Report
 	var order *persistence.RecoveryOrder
-	var best *folder
+	var best *dataDir
 	decide := func() error {
-		states, err := c.states(ctx, folders, access)
+		states, err := c.states(ctx, dirs, access)
 		r, order = recovery.Decide(states, time.Now().UnixMilli())
-		if i := slices.IndexFunc(folders, func(f *folder) bool { return f.id == r.DataOf }); i >= 0 {
-			best = folders[i]
+		if i := slices.IndexFunc(dirs, func(f *dataDir) bool { return f.id == r.DataOf }); i >= 0 {
+			best = dirs[i]
 		} else if r.Possible {
 			r.Possible = false
 			r.Obstacle = fmt.Sprintf("Server %d is running and has the newest data: start the stopped servers, then use troupe recover "+
@@ -101,10 +101,10 @@ func (c *command) storeOrder(ctx context.Context, folders []*folder) error {
 
 // states returns the states of the data directories, of the members that respond at any known address, and of the servers listed in
 // --with.
-func (c *command) states(ctx context.Context, folders []*folder, access adminport.Options) (states []recovery.State, err error) {
+func (c *command) states(ctx context.Context, dirs []*dataDir, access adminport.Options) (states []recovery.State, err error) {
 	var book recovery.AddressBook
 	var conf *config.Config
-	for _, f := range folders {
+	for _, f := range dirs {
 		own, _ := f.Members.Member(f.id)
 		book.ClientPort = cmp.Or(book.ClientPort, own.ClientPort)
 		if f.conf != nil {
@@ -114,7 +114,7 @@ func (c *command) states(ctx context.Context, folders []*folder, access adminpor
 		states = append(states, recovery.StateOf(f.id, f.Stopped))
 	}
 	book.ClientPort = cmp.Or(book.ClientPort, defaultClientPort)
-	book.AddStopped(stoppedOf(folders)...)
+	book.AddStopped(stoppedOf(dirs)...)
 	book.AddClients(c.namedServers())
 	seen, err := survey(ctx, conf, access, book.Addresses)
 	states = append(states, seen...)
@@ -127,8 +127,8 @@ func (c *command) states(ctx context.Context, folders []*folder, access adminpor
 // defaultClientPort is assumed for members whose client port is given neither by their server line nor by a zoo.cfg.
 const defaultClientPort = 2181
 
-func stoppedOf(folders []*folder) (all []*persistence.Stopped) {
-	for _, f := range folders {
+func stoppedOf(dirs []*dataDir) (all []*persistence.Stopped) {
+	for _, f := range dirs {
 		all = append(all, f.Stopped)
 	}
 	return all
@@ -140,9 +140,9 @@ type withdrawn struct {
 }
 
 // withdrawOrders removes stored orders. It fails if there is none, because the order is then elsewhere or has already run.
-func (c *command) withdrawOrders(folders []*folder) error {
+func (c *command) withdrawOrders(dirs []*dataDir) error {
 	var done withdrawn
-	for _, f := range folders {
+	for _, f := range dirs {
 		found, err := f.WithdrawRecovery()
 		if err != nil {
 			return fmt.Errorf("recover: %w", err)
@@ -163,18 +163,18 @@ func (c *command) withdrawOrders(folders []*folder) error {
 func (c *command) warn(text string) { fmt.Fprintln(c.cmd.ErrOrStderr(), "warning:", text) }
 
 // locators returns one function per specified server that locates its data directories.
-func (c *command) places(configs []string) (find []func() (*folder, error)) {
+func (c *command) locators(configs []string) (find []func() (*dataDir, error)) {
 	for _, name := range configs {
-		find = append(find, func() (*folder, error) {
+		find = append(find, func() (*dataDir, error) {
 			conf, _, err := config.Load(name, nil, nil)
 			if err != nil {
 				return nil, operate.UsageError{Err: err}
 			}
-			return &folder{id: messages.ServerID(conf.Ensemble.MyID), data: conf.Data.Dir, log: conf.Data.LogDir, conf: conf}, nil
+			return &dataDir{id: messages.ServerID(conf.Ensemble.MyID), data: conf.Data.Dir, log: conf.Data.LogDir, conf: conf}, nil
 		})
 	}
-	for _, dir := range c.folders {
-		find = append(find, func() (*folder, error) {
+	for _, dir := range c.dirs {
+		find = append(find, func() (*dataDir, error) {
 			text, err := os.ReadFile(filepath.Join(dir, "myid"))
 			if errors.Is(err, os.ErrNotExist) {
 				return nil, fmt.Errorf("%s has no myid file: specify the server's zoo.cfg instead", dir)
@@ -186,7 +186,7 @@ func (c *command) places(configs []string) (find []func() (*folder, error)) {
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", filepath.Join(dir, "myid"), err)
 			}
-			return &folder{id: messages.ServerID(id), data: dir}, nil
+			return &dataDir{id: messages.ServerID(id), data: dir}, nil
 		})
 	}
 	return find

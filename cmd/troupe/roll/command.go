@@ -52,7 +52,7 @@ func New() *cobra.Command {
 		defer stop()
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		r := &roller{
-			ensemble: &ensemble{flags: flags, cmd: cmd}, hook: hook, force: force, wait: wait, pause: askPause, now: time.Now,
+			ensemble: &ensemble{flags: flags, cmd: cmd}, hook: hook, force: force, wait: wait, interval: pollInterval, now: time.Now,
 			out: cmd.OutOrStdout(),
 		}
 		if flags.JSON {

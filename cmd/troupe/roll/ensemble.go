@@ -24,7 +24,7 @@ type ensemble struct {
 }
 
 // call runs a request against a member's admin port.
-func (e *ensemble) ask(ctx context.Context, question func(p *adminport.Port) error) error {
+func (e *ensemble) call(ctx context.Context, question func(p *adminport.Port) error) error {
 	if e.http == nil { // prompt for a password only once
 		o, err := e.flags.HTTP(e.cmd)
 		if err != nil {
@@ -48,7 +48,7 @@ func (e *ensemble) ask(ctx context.Context, question func(p *adminport.Port) err
 
 func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	plan := &probes.Plan{}
-	if err := e.ask(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
+	if err := e.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
 		return nil, err
 	}
 	if len(plan.Members) == 0 {
@@ -64,9 +64,9 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 
 func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool) error {
 	query := url.Values{"member": {strconv.Itoa(int(id))}, "force": {strconv.FormatBool(force)}}
-	return e.ask(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
+	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
 }
 
 func (e *ensemble) moveLeader(ctx context.Context) error {
-	return e.ask(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", nil, nil) })
+	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", nil, nil) })
 }

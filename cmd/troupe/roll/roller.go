@@ -19,7 +19,7 @@ import (
 )
 
 // pollInterval is the time between requests for the ensemble's state.
-const askPause = 500 * time.Millisecond
+const pollInterval = 500 * time.Millisecond
 
 // members is the set of ensemble operations that a roller uses.
 type members interface {
@@ -34,7 +34,7 @@ type roller struct {
 	hook     string        // "" if members restart themselves
 	force    bool          // restart even if that interrupts writes
 	wait     time.Duration // timeout for each member
-	pause    time.Duration // time between polls
+	interval time.Duration // time between polls
 	now      func() time.Time
 	out      io.Writer
 }
@@ -173,11 +173,11 @@ func inSync(plan *probes.Plan, m probes.Planned) bool {
 func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, error) {
 	begun := r.now()
 	fmt.Fprintf(r.out, "restarting server %d\n", m.ID)
-	err := r.begin(ctx, m)
+	err := r.startRestart(ctx, m)
 	if err != nil {
 		return restarted{}, err
 	}
-	now, err := r.returned(ctx, m, begun)
+	now, err := r.awaitRestart(ctx, m, begun)
 	if err != nil {
 		return restarted{}, fmt.Errorf("server %d did not come back within %v: %w\n"+
 			"Check its log for the cause. No further servers were restarted",
@@ -189,7 +189,7 @@ func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, e
 }
 
 // startRestart requests that a member restart itself, or runs the hook.
-func (r *roller) begin(ctx context.Context, m probes.Planned) error {
+func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
 	if r.hook == "" {
 		return r.ensemble.restart(ctx, m.ID, !m.SafeToStop) // an unsafe restart implies --force or a single server
 	}
@@ -207,7 +207,7 @@ func (r *roller) begin(ctx context.Context, m probes.Planned) error {
 }
 
 // awaitRestart waits until a member has restarted, as a new process or by re-executing, and is in sync.
-func (r *roller) returned(ctx context.Context, before probes.Planned, begun time.Time) (now probes.Planned, err error) {
+func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun time.Time) (now probes.Planned, err error) {
 	err = r.until(ctx, func() error {
 		plan, err := r.ensemble.plan(ctx)
 		if err != nil {
@@ -247,7 +247,7 @@ func (r *roller) until(ctx context.Context, attempt func() error) error {
 			return err
 		}
 		select {
-		case <-time.After(r.pause):
+		case <-time.After(r.interval):
 		case <-ctx.Done():
 			return ctx.Err()
 		}

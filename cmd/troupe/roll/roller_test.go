@@ -19,10 +19,10 @@ import (
 
 // fakeMembers is an ensemble whose members restart immediately. It records the operations performed on it.
 type fakeMembers struct {
-	now    probes.Plan
-	did    []string
-	during func() // called during each restart
-	look   func() // called before each plan is returned
+	now        probes.Plan
+	did        []string
+	during     func() // called during each restart
+	beforePlan func() // called before each plan is returned
 }
 
 func newFake(n int) *fakeMembers {
@@ -37,8 +37,8 @@ func newFake(n int) *fakeMembers {
 }
 
 func (f *fakeMembers) plan(context.Context) (*probes.Plan, error) {
-	if f.look != nil {
-		f.look()
+	if f.beforePlan != nil {
+		f.beforePlan()
 	}
 	p := f.now
 	p.Members = slices.Clone(p.Members)
@@ -88,7 +88,7 @@ func TestRollOrder(t *testing.T) {
 }
 
 // TestRollSmallEnsembles checks that --force is required if no member can be spared, but not for a standalone server.
-func TestRollOfFew(t *testing.T) {
+func TestRollSmallEnsembles(t *testing.T) {
 	f := newFake(2)
 	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "--force") || len(f.did) > 0 {
 		t.Errorf("two servers: %v, %q, %v", f.did, out, err)
@@ -119,12 +119,12 @@ func TestRollMissing(t *testing.T) {
 	f := newFake(3)
 	lost := &f.now.Members[0]
 	lost.Ready, lost.InStep, lost.StartedMs, lost.NotReady = false, false, 0, "connection refused"
-	const says = "(connection refused): start it manually"
-	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), says) || len(f.did) > 0 {
+	const want = "(connection refused): start it manually"
+	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), want) || len(f.did) > 0 {
 		t.Errorf("%v, %q, %v", f.did, out, err)
 	}
 	file := filepath.Join(t.TempDir(), "ran")
-	f.look = func() {
+	f.beforePlan = func() {
 		if _, err := os.Stat(file); err == nil {
 			lost.Ready, lost.InStep, lost.StartedMs = true, true, 5
 		}
@@ -141,28 +141,28 @@ func TestRollMissing(t *testing.T) {
 // TestRollVerifies checks that a rolling restart succeeds only if every member has restarted and is still present.
 func TestRollVerifies(t *testing.T) {
 	for name, c := range map[string]struct {
-		hook, says string
+		hook, want string
 		after      int // number of restarts before the change
 		change     func(f *fakeMembers)
 	}{
-		"a hook that does nothing": {hook: "true", says: "it has not restarted", change: func(*fakeMembers) {}},
-		"removed while it restarts": {says: "no longer lists it", after: 1, change: func(f *fakeMembers) {
+		"a hook that does nothing": {hook: "true", want: "it has not restarted", change: func(*fakeMembers) {}},
+		"removed while it restarts": {want: "no longer lists it", after: 1, change: func(f *fakeMembers) {
 			f.now.Members = slices.DeleteFunc(f.now.Members, func(m probes.Planned) bool { return m.ID == 3 })
 		}},
-		"lost after its restart": {says: "server 3 was restarted, but is now unreachable", after: 3, change: func(f *fakeMembers) {
+		"lost after its restart": {want: "server 3 was restarted, but is now unreachable", after: 3, change: func(f *fakeMembers) {
 			f.now.Members[0].StartedMs = 0
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, restarts, now := newFake(3), 0, time.Time{}
 			f.during = func() { restarts++ }
-			f.look = func() {
+			f.beforePlan = func() {
 				if now = now.Add(time.Minute); restarts >= c.after {
 					c.change(f)
 				}
 			}
 			out, err := f.roll(t.Context(), func(r *roller) { r.hook, r.now = c.hook, func() time.Time { return now } })
-			if err == nil || !strings.Contains(err.Error(), c.says) {
+			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%q, %v", out, err)
 			}
 		})

@@ -19,25 +19,25 @@ import (
 )
 
 // writeBundle writes a support bundle and reports its progress on standard error.
-func (c *command) pack(ctx context.Context) error {
+func (c *command) writeBundle(ctx context.Context) error {
 	if c.bundle == "-" && isTerminal(c.cmd.OutOrStdout()) {
 		return operate.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
 			"| …")}
 	}
 	port, err := adminport.Find(ctx, c.port)
 	if err != nil {
-		return c.nobody(ctx, err)
+		return c.reportUnreachable(ctx, err)
 	}
 	fmt.Fprintf(c.cmd.ErrOrStderr(), "%s is collecting data from all members; this takes a few seconds\n", port)
-	answer, err := port.Do(ctx, http.MethodGet, "/status/bundle", nil, nil)
+	resp, err := port.Do(ctx, http.MethodGet, "/status/bundle", nil, nil)
 	if err != nil {
 		return fmt.Errorf("status --bundle: %w", err)
 	}
-	defer answer.Body.Close()
+	defer resp.Body.Close()
 	if c.bundle == "-" {
-		return c.copyBundle(c.cmd.OutOrStdout(), answer.Body)
+		return c.copyBundle(c.cmd.OutOrStdout(), resp.Body)
 	}
-	size, err := c.save(answer.Body)
+	size, err := c.save(resp.Body)
 	if err != nil {
 		return fmt.Errorf("status --bundle %s: %w", c.bundle, err)
 	}
@@ -79,7 +79,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 	if err != nil {
 		return err
 	}
-	whole, last := false, ""
+	complete, last := false, ""
 	for files := tar.NewReader(zip); ; {
 		h, err := files.Next()
 		if errors.Is(err, io.EOF) {
@@ -88,7 +88,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 		if err != nil {
 			return err
 		}
-		whole = h.Name == status.Contents
+		complete = h.Name == status.Contents
 		_, name, _ := strings.Cut(h.Name, "/")
 		member, file, below := strings.Cut(name, "/")
 		switch {
@@ -109,7 +109,7 @@ func (c *command) copyBundle(to io.Writer, body io.Reader) error {
 	if _, err := io.Copy(io.Discard, body); err != nil {
 		return err
 	}
-	if !whole {
+	if !complete {
 		return errors.New("the response is incomplete; try again")
 	}
 	return nil

@@ -36,7 +36,7 @@ func find(r *status.Report, name string) (*status.Member, error) {
 }
 
 // showMember prints the details of the member given on the command line.
-func (c *command) one(r *status.Report) error {
+func (c *command) showMember(r *status.Report) error {
 	if len(r.Members) == 0 { // the server has no ensemble yet
 		return c.Print(c.cmd, r, func(w io.Writer) { c.write(w, r) })
 	}
@@ -55,7 +55,7 @@ func (c *command) one(r *status.Report) error {
 			}
 		}
 		if !m.Answered && !m.Earlier {
-			c.silent(w, r, m)
+			c.writeUnreachableHelp(w, r, m)
 		}
 		t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 		fmt.Fprintln(t)
@@ -67,7 +67,7 @@ func (c *command) one(r *status.Report) error {
 }
 
 // writeUnreachableHelp prints commands for diagnosing a member that does not respond.
-func (c *command) silent(w io.Writer, r *status.Report, m *status.Member) {
+func (c *command) writeUnreachableHelp(w io.Writer, r *status.Report, m *status.Member) {
 	host := "its machine"
 	if len(m.Addresses) > 0 { // host:port:port
 		host, _, _ = net.SplitHostPort(m.Addresses[0][:strings.LastIndexByte(m.Addresses[0], ':')])

@@ -16,11 +16,11 @@ import (
 )
 
 // fourLetterTimeout is how long a server may take to reply to a four-letter word.
-const wordPatience = 2 * time.Second
+const fourLetterTimeout = 2 * time.Second
 
 // reportUnreachable handles the case that no member's admin port responds. It prints the addresses that were tried, which servers
 // respond on their client ports, and what to do next.
-func (c *command) nobody(ctx context.Context, err error) error {
+func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return operate.Interrupted
 	}
@@ -38,14 +38,14 @@ func (c *command) nobody(ctx context.Context, err error) error {
 	for line := range strings.Lines(err.Error()) {
 		fmt.Fprintf(out, "  %s\n", messages.Printable(strings.TrimRight(line, "\n")))
 	}
-	there := false
+	running := false
 	if c.Admin == "" || c.cmd.Flags().Changed("server") { // otherwise the default client port may belong to an unrelated server
-		for _, line := range c.words(ctx) {
-			there = there || line.there
+		for _, line := range c.probeClientPorts(ctx) {
+			running = running || line.running
 			fmt.Fprintf(out, "  %s\n", messages.Printable(line.text))
 		}
 	}
-	if there {
+	if running {
 		fmt.Fprint(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or specify "+
 			"the admin address\n"+
 			"  next: troupe status --admin HOST:PORT     # admin.serverAddress and admin.serverPort in zoo.cfg\n")
@@ -57,38 +57,38 @@ func (c *command) nobody(ctx context.Context, err error) error {
 }
 
 // probeResult is the result of probing a server's client port.
-type answered struct {
-	there bool
-	text  string
-	mode  string // as reported by srvr; empty if the server is not serving
+type probeResult struct {
+	running bool
+	text    string
+	mode    string // as reported by srvr; empty if the server is not serving
 }
 
 // probeClientPorts sends srvr, a four-letter word that every server accepts, to each server.
-func (c *command) words(ctx context.Context) []answered {
+func (c *command) probeClientPorts(ctx context.Context) []probeResult {
 	servers, _, err := client.ParseServers(c.Servers)
 	if err != nil {
 		return nil
 	}
-	list := make([]answered, len(servers))
+	list := make([]probeResult, len(servers))
 	var all sync.WaitGroup
 	for i, server := range servers {
-		all.Go(func() { list[i] = word(ctx, server) })
+		all.Go(func() { list[i] = probeClientPort(ctx, server) })
 	}
 	all.Wait()
 	return list
 }
 
-func word(ctx context.Context, server string) answered {
-	ctx, cancel := context.WithTimeout(ctx, wordPatience)
+func probeClientPort(ctx context.Context, server string) probeResult {
+	ctx, cancel := context.WithTimeout(ctx, fourLetterTimeout)
 	defer cancel()
 	text, err := client.FourLetterWord(ctx, server, "srvr")
 	if err != nil {
-		return answered{text: fmt.Sprintf("%s (client port): %v", server, err)}
+		return probeResult{text: fmt.Sprintf("%s (client port): %v", server, err)}
 	}
 	for line := range strings.Lines(text) {
 		if mode, ok := strings.CutPrefix(strings.TrimSpace(line), "Mode: "); ok {
-			return answered{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
+			return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
 		}
 	}
-	return answered{there: true, text: server + " (client port): running but not serving; there may be no quorum"}
+	return probeResult{running: true, text: server + " (client port): running but not serving; there may be no quorum"}
 }

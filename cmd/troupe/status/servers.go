@@ -20,7 +20,7 @@ const viewTimeout = 3 * time.Second
 
 // fetch gets a report from any member and compares it with the view of each server in --server, because both sides of a split ensemble
 // may look healthy. If the first server has no quorum, a server on the other side of a partition may have a better report.
-func (c *command) ask(ctx context.Context) (*status.Report, error) {
+func (c *command) fetch(ctx context.Context) (*status.Report, error) {
 	var views []status.View
 	var both sync.WaitGroup
 	both.Go(func() { views = c.views(ctx) })
@@ -51,7 +51,7 @@ func (c *command) views(ctx context.Context) []status.View {
 	for i, server := range servers {
 		views[i].Server = server
 		all.Go(func() { views[i].Report = c.reportOf(ctx, server) })
-		all.Go(func() { views[i].Mode = status.State(word(ctx, server).mode) })
+		all.Go(func() { views[i].Mode = status.State(probeClientPort(ctx, server).mode) })
 		all.Go(func() { addresses[i] = resolve(ctx, server) })
 	}
 	all.Wait()

@@ -23,7 +23,7 @@ const (
 )
 
 // reportTimeout is how long a server may take to return its report. The server itself waits up to two seconds for the other members.
-const answerPatience = 10 * time.Second
+const reportTimeout = 10 * time.Second
 
 // command holds the state of one invocation of `troupe status`.
 type command struct {
@@ -86,18 +86,18 @@ func (c *command) run() error {
 	}
 	switch {
 	case c.bundle != "":
-		return c.pack(ctx)
+		return c.writeBundle(ctx)
 	case c.watch:
 		return c.follow(ctx)
 	}
-	r, err := c.ask(ctx)
+	r, err := c.fetch(ctx)
 	if err != nil {
-		return c.nobody(ctx, err)
+		return c.reportUnreachable(ctx, err)
 	}
 	if c.member == "" {
 		err = c.Print(c.cmd, r, func(w io.Writer) { c.write(w, r) })
 	} else {
-		err = c.one(r)
+		err = c.showMember(r)
 	}
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func exit(r *status.Report) error {
 }
 
 func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerPatience)
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	port, err := adminport.Find(ctx, o)
 	if err != nil {

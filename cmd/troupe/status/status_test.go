@@ -18,7 +18,7 @@ import (
 )
 
 // runStatus runs troupe status and returns its exit code and output.
-func tell(t *testing.T, args ...string) (code int, out, errOut string) {
+func runStatus(t *testing.T, args ...string) (code int, out, errOut string) {
 	t.Helper()
 	cmd := New()
 	var stdout, stderr bytes.Buffer
@@ -45,7 +45,7 @@ func embed(t *testing.T, servers int) *server.Embedded {
 	}
 	t.Cleanup(e.Stop)
 	for deadline := time.Now().Add(time.Minute); ; {
-		code, out, errOut := tell(t, "--admin", e.Server(1).AdminAddress())
+		code, out, errOut := runStatus(t, "--admin", e.Server(1).AdminAddress())
 		if code == 0 {
 			return e
 		}
@@ -55,13 +55,13 @@ func embed(t *testing.T, servers int) *server.Embedded {
 	}
 }
 
-func TestServerThatRunsAlone(t *testing.T) {
+func TestStandaloneServer(t *testing.T) {
 	admin := embed(t, 1).Server(1).AdminAddress()
-	code, out, _ := tell(t, "--admin", admin)
+	code, out, _ := runStatus(t, "--admin", admin)
 	if code != 0 || !strings.HasPrefix(out, "ok: one server, which serves its clients\n") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
-	code, out, _ = tell(t, "--admin", admin, "--json")
+	code, out, _ = runStatus(t, "--admin", admin, "--json")
 	var r status.Report
 	if err := json.Unmarshal([]byte(out), &r); err != nil || code != 0 || r.Verdict != status.OK {
 		t.Errorf("exit code %d, %v, %s", code, err, out)
@@ -96,8 +96,8 @@ func TestWatchInAPipe(t *testing.T) {
 	}
 	await(" ok: ")
 	e.StopServer(gone)
-	await("2 of 3 voters in step; one_more_loss")
-	if code, out, _ := tell(t, "--admin", admin); code != 1 || !strings.HasPrefix(out, "degraded: one more loss stops writes") ||
+	await("2 of 3 voters in sync; one_more_loss")
+	if code, out, _ := runStatus(t, "--admin", admin); code != 1 || !strings.HasPrefix(out, "degraded: one more loss stops writes") ||
 		!strings.Contains(out, "--admin "+admin) {
 		t.Errorf("exit code %d, %s", code, out)
 	}
@@ -109,14 +109,14 @@ func TestWatchInAPipe(t *testing.T) {
 }
 
 // TestNoMemberResponds queries an address where nothing is listening.
-func TestNobodyAnswers(t *testing.T) {
+func TestNoMemberResponds(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	free := l.Addr().String()
 	l.Close()
-	code, out, errOut := tell(t, "--admin", free)
+	code, out, errOut := runStatus(t, "--admin", free)
 	if code != 2 || out != "" || !strings.Contains(errOut, free) || !strings.Contains(errOut, "next: ") {
 		t.Errorf("exit code %d, %s%s", code, out, errOut)
 	}

@@ -22,7 +22,7 @@ func (c *command) write(w io.Writer, r *status.Report) {
 	fmt.Fprintln(w)
 	table(w, r)
 	fmt.Fprintln(w)
-	for _, line := range figures(r) {
+	for _, line := range metricLines(r) {
 		fmt.Fprintln(w, printable(line))
 	}
 }
@@ -40,16 +40,16 @@ func headline(r *status.Report) string {
 // findings prints each finding with its suggested command. Unless the first finding is a note, it has already been printed as the
 // headline.
 func (c *command) findings(w io.Writer, list []status.Finding) {
-	said := ""
+	lastNext := ""
 	if len(list) > 0 && list[0].Severity != status.Note {
-		said = c.next(list[0].Next)
-		fmt.Fprintf(w, "  next: %s\n", printable(said))
+		lastNext = c.next(list[0].Next)
+		fmt.Fprintf(w, "  next: %s\n", printable(lastNext))
 		list = list[1:]
 	}
 	for _, f := range list {
 		fmt.Fprintf(w, "%s: %s\n", f.Severity, printable(f.Text))
-		if next := c.next(f.Next); next != said {
-			said = next
+		if next := c.next(f.Next); next != lastNext {
+			lastNext = next
 			fmt.Fprintf(w, "  next: %s\n", printable(next))
 		}
 	}
@@ -101,7 +101,7 @@ func orDash(text string) string {
 }
 
 // metricLines returns the ensemble-wide metrics, omitting any that are unknown.
-func figures(r *status.Report) []string {
+func metricLines(r *status.Report) []string {
 	load := []string{rate("writes", r.WritesPerSec, r.WriteP99Ms), rate("reads", r.ReadsPerSec, r.ReadP99Ms)}
 	if r.FsyncP99Ms != nil {
 		load = append(load, "fsync p99 "+millis(*r.FsyncP99Ms))

@@ -20,7 +20,7 @@ func (c *command) follow(ctx context.Context) error {
 	defer tick.Stop()
 	last := ""
 	for {
-		r, err := c.ask(ctx)
+		r, err := c.fetch(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}

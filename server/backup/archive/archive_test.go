@@ -24,7 +24,7 @@ func logDir(backups string, databaseID uint64) string {
 // moment records the real tree's digest after a transaction.
 type moment struct {
 	zxid   messages.Zxid
-	made   int64 // transaction time in Unix milliseconds
+	timeMs int64 // transaction time in Unix milliseconds
 	digest uint64
 }
 
@@ -104,18 +104,18 @@ func (p *past) check(place Place, from, upto messages.Zxid) {
 		// The state at a time is the state just before the first transaction with a later timestamp.
 		later := i
 		for later = range p.moments {
-			if p.moments[later].made > m.made {
+			if p.moments[later].timeMs > m.timeMs {
 				break
 			}
 		}
-		if p.moments[later].made > m.made {
+		if p.moments[later].timeMs > m.timeMs {
 			later--
 		}
 		want := p.moments[later]
-		if m.made == 0 || want.zxid < from || want.zxid > upto {
+		if m.timeMs == 0 || want.zxid < from || want.zxid > upto {
 			continue
 		}
-		s, err = TreeAt(p.t.Context(), place, When{Time: time.UnixMilli(m.made)}, nil)
+		s, err = TreeAt(p.t.Context(), place, When{Time: time.UnixMilli(m.timeMs)}, nil)
 		if err != nil || s.Tree.LastZxid() != want.zxid || s.Tree.Digest() != want.digest {
 			p.t.Fatalf("the state when %v was made: %v, want that at %v", m.zxid, err, want.zxid)
 		}
@@ -151,7 +151,7 @@ func TestTreeAtEachTransaction(t *testing.T) {
 
 // TestLeadersShareADirectory lets two servers lead in turn. Each archives only what the other has not, and every state remains
 // available.
-func TestLeadersShareAFolder(t *testing.T) {
+func TestLeadersShareADirectory(t *testing.T) {
 	p := newPast(t, 2)
 	copiers := [2]Copier{}
 	p.write(1)

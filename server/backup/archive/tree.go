@@ -64,7 +64,7 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
 		if zxid, newest, err = w.find(when.Time); err != nil {
-			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(shownTime), err)
+			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(timeLayout), err)
 		}
 	}
 	s, err := w.build(ctx, zxid, progress)

@@ -26,7 +26,7 @@ type step struct {
 }
 
 // timeMs returns when the step happened, in Unix milliseconds, or 0 if that is unknown.
-func (s *step) made() int64 {
+func (s *step) timeMs() int64 {
 	if s.restore != nil {
 		return s.restore.TimeMs
 	}
@@ -92,14 +92,14 @@ func (w *walker) next() (*step, error) {
 }
 
 // maxClockSkew is how far the clocks of two leaders may differ before a time is searched for in the wrong part of the history.
-const clocksDiffer = 10 * time.Minute
+const maxClockSkew = 10 * time.Minute
 
 // find returns the last transaction at a time, which is the one before the first transaction with a later timestamp. newest reports
 // that there is no later transaction.
 func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
 	for i := range w.line.Bases {
-		if !w.line.Bases[i].Time.After(at.Add(-clocksDiffer)) || from < 0 && !w.line.Bases[i].Time.After(at) {
+		if !w.line.Bases[i].Time.After(at.Add(-maxClockSkew)) || from < 0 && !w.line.Bases[i].Time.After(at) {
 			from = i
 		}
 	}
@@ -122,7 +122,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 			w.log.MoveTo(b.Zxid)
 		case err != nil:
 			return 0, false, err
-		case s.made() > at.UnixMilli():
+		case s.timeMs() > at.UnixMilli():
 			return before, false, nil
 		}
 	}
@@ -139,7 +139,7 @@ func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
 }
 
 // timeLayout includes the time zone, because the reader may be in a different one.
-const shownTime = time.DateTime + " MST"
+const timeLayout = time.DateTime + " MST"
 
 func (w *walker) tooOld(what string) error {
 	others := ""
@@ -151,5 +151,5 @@ func (w *walker) tooOld(what string) error {
 	}
 	first := w.line.Bases[0]
 	return fmt.Errorf("no data remains %s: the oldest available state is at %v, from %s (%s)%s",
-		what, first.Zxid, first.Time.Local().Format(shownTime), first.Path, others)
+		what, first.Zxid, first.Time.Local().Format(timeLayout), first.Path, others)
 }

@@ -86,14 +86,14 @@ func (c *command) run() error {
 	if c.JSON {
 		out = c.cmd.ErrOrStderr()
 	}
-	if alone, err := c.lone(ctx, out); alone || err != nil {
+	if alone, err := c.checkStandalone(ctx, out); alone || err != nil {
 		return err
 	}
-	m := &mover{ours: &followers{flags: c.Flags, cmd: c.cmd}, sight: sight, conf: settingsOf, hands: person{out}, out: out}
+	m := &migration{troupe: &followers{flags: c.Flags, cmd: c.cmd}, probe: probe, conf: settingsOf, signaler: manualSignaler{out}, out: out}
 	if c.hook != "" {
-		m.hands = newHook(c.hook, out)
+		m.signaler = newHook(c.hook, out)
 	}
-	l, err := m.look(ctx, c.zookeeper, zxid)
+	l, err := m.check(ctx, c.zookeeper, zxid)
 	if err != nil {
 		return err
 	}
@@ -107,18 +107,18 @@ func (c *command) run() error {
 	case c.dryRun, l.Stage != Ready && l.Stage != Ended:
 		return errors.Join(c.document(outcome{Look: l}), operate.ExitCode(1))
 	}
-	if err := c.Confirm(c.cmd, question(m.keepers, l)); err != nil {
+	if err := c.Confirm(c.cmd, question(m.members, l)); err != nil {
 		return err
 	}
 	return c.act(ctx, m, l)
 }
 
 // act performs the steps that change state.
-func (c *command) act(ctx context.Context, m *mover, l *Look) error {
+func (c *command) act(ctx context.Context, m *migration, l *Look) error {
 	var at takeover.Zxid
 	err := at.UnmarshalText([]byte(l.Zxid))
 	if l.Stage == Ready {
-		at, err = m.end(ctx)
+		at, err = m.shutDownZooKeeper(ctx)
 	} else if err == nil {
 		err = m.killRest(ctx, m.others())
 	}
@@ -132,9 +132,9 @@ func (c *command) act(ctx context.Context, m *mover, l *Look) error {
 		err = operate.Interrupted
 	case err == nil:
 		l.Stage, l.Zxid = TakenOver, at.String()
-		m.say("server %d is the leader, and the ensemble accepts writes", l.Troupe.Leader())
-		farewell(m.out, m.keepers, operate.Target(c.cmd))
-		err = m.staysGone(ctx)
+		m.printf("server %d is the leader, and the ensemble accepts writes", l.Troupe.Leader())
+		printNextSteps(m.out, m.members, operate.Target(c.cmd))
+		err = m.checkStaysDown(ctx)
 	}
 	return errors.Join(c.document(done), err)
 }
@@ -155,13 +155,13 @@ func (c *command) document(o outcome) error {
 
 // checkStandalone detects and reports a standalone ZooKeeper, which has no quorum port to follow. It works before any Troupe server is
 // running.
-func (c *command) lone(ctx context.Context, out io.Writer) (bool, error) {
+func (c *command) checkStandalone(ctx context.Context, out io.Writer) (bool, error) {
 	if c.zookeeper == "" || strings.Contains(c.zookeeper, ",") {
 		return false, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, calmPatience)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	s := sight(ctx, c.zookeeper)
+	s := probe(ctx, c.zookeeper)
 	if s.Mode != "standalone" {
 		return false, nil
 	}
@@ -178,7 +178,7 @@ type followers struct {
 	port  *adminport.Port // the member that responded last; nil if none
 }
 
-func (f *followers) ask(ctx context.Context, question func(p *adminport.Port) error) error {
+func (f *followers) call(ctx context.Context, question func(p *adminport.Port) error) error {
 	if f.http == nil { // prompt for a password only once
 		o, err := f.flags.HTTP(f.cmd)
 		if err != nil {
@@ -202,11 +202,11 @@ func (f *followers) ask(ctx context.Context, question func(p *adminport.Port) er
 
 func (f *followers) report(ctx context.Context) (*takeover.Report, error) {
 	r := &takeover.Report{}
-	return r, f.ask(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/takeover", nil, r) })
+	return r, f.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/takeover", nil, r) })
 }
 
 func (f *followers) step(ctx context.Context, step string, at takeover.Zxid) (*takeover.Report, error) {
 	r := &takeover.Report{}
 	query := url.Values{takeover.ParameterStep: {step}, takeover.ParameterZxid: {at.String()}}
-	return r, f.ask(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/takeover", query, r) })
+	return r, f.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/takeover", query, r) })
 }

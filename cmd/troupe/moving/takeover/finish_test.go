@@ -24,7 +24,7 @@ func TestRepeatedTakeOverVerifiesItsClaim(t *testing.T) {
 				w := newWorld()
 				w.taken[1], w.taken[2], w.taken[3] = true, true, true
 				c.script(w)
-				l, err := w.look(t.Context(), all, 0)
+				l, err := w.check(t.Context(), all, 0)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -41,7 +41,7 @@ func TestInterruptedVerificationIsNoSuccess(t *testing.T) {
 	w.kill("zk1", "zk2", "zk3")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := w.staysGone(ctx); !errors.Is(err, operate.Interrupted) {
+	if err := w.checkStaysDown(ctx); !errors.Is(err, operate.Interrupted) {
 		t.Errorf("got %v", err)
 	}
 }

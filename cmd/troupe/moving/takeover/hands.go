@@ -35,55 +35,55 @@ func (s Step) signal() string {
 }
 
 // A signaler sends SIGSTOP, SIGCONT and SIGKILL to ZooKeeper's processes, through a hook or by prompting the operator.
-type hands interface {
+type signaler interface {
 	// do applies a step to the members. It may return before the step has taken effect.
-	do(ctx context.Context, step Step, members []keeper) error
+	do(ctx context.Context, step Step, members []zkMember) error
 	// automatic reports whether a step takes effect soon after do, rather than whenever the operator runs the command.
-	prompt() bool
+	automatic() bool
 	// release indicates that no member needs to be thawed any longer.
-	leave()
+	release()
 }
 
 // manualSignaler prints the commands for the operator to run. The caller detects when they have taken effect.
-type person struct{ out io.Writer }
+type manualSignaler struct{ out io.Writer }
 
-func (p person) do(_ context.Context, step Step, members []keeper) error {
+func (p manualSignaler) do(_ context.Context, step Step, members []zkMember) error {
 	for _, k := range members {
 		fmt.Fprintf(p.out, "  on %-16s %s\n", k.host()+":", signal(step, k))
 	}
 	return nil
 }
 
-func (person) prompt() bool { return false }
+func (manualSignaler) automatic() bool { return false }
 
-func (person) leave() {}
+func (manualSignaler) release() {}
 
 // signal returns a shell command that signals only the process listening on a member's client port.
-func signal(step Step, k keeper) string {
+func signal(step Step, k zkMember) string {
 	port := k.Client[strings.LastIndexByte(k.Client, ':')+1:]
 	return fmt.Sprintf("sudo fuser -k -%s %s/tcp", step.signal(), port)
 }
 
 // hookTimeout is how long a hook may run for one member.
-const hookPatience = 10 * time.Second
+const hookTimeout = 10 * time.Second
 
 // hook runs a command for each step and member. While a member is frozen, a separate guard process stands by and thaws the member if
 // this process exits without doing so.
 type hook struct {
-	text     string // shell command
-	patience time.Duration
-	out      io.Writer
-	mu       sync.Mutex
-	guards   map[string]func() // functions that dismiss the guards, by member address
+	text    string // shell command
+	timeout time.Duration
+	out     io.Writer
+	mu      sync.Mutex
+	guards  map[string]func() // functions that dismiss the guards, by member address
 }
 
 func newHook(text string, out io.Writer) *hook {
-	return &hook{text: text, patience: hookPatience, out: out, guards: map[string]func(){}}
+	return &hook{text: text, timeout: hookTimeout, out: out, guards: map[string]func(){}}
 }
 
-func (*hook) prompt() bool { return true }
+func (*hook) automatic() bool { return true }
 
-func (h *hook) do(ctx context.Context, step Step, members []keeper) error {
+func (h *hook) do(ctx context.Context, step Step, members []zkMember) error {
 	errs := make([]error, len(members))
 	var all sync.WaitGroup
 	for i, k := range members {
@@ -93,13 +93,13 @@ func (h *hook) do(ctx context.Context, step Step, members []keeper) error {
 	return errors.Join(errs...)
 }
 
-func (h *hook) one(ctx context.Context, step Step, k keeper) error {
+func (h *hook) one(ctx context.Context, step Step, k zkMember) error {
 	if step == Freeze {
 		if err := h.guard(k); err != nil {
 			return err
 		}
 	}
-	limited, cancel := context.WithTimeout(ctx, h.patience)
+	limited, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
 	cmd := exec.CommandContext(limited, "/bin/sh", "-c", h.text)
 	cmd.Env = environment(step, k)
@@ -110,7 +110,7 @@ func (h *hook) one(ctx context.Context, step Step, k keeper) error {
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
-		err = fmt.Errorf("timed out after %v", h.patience)
+		err = fmt.Errorf("timed out after %v", h.timeout)
 	}
 	if err != nil {
 		return fmt.Errorf("--hook failed to %s %s: %w", step, k.Client, err)
@@ -122,7 +122,7 @@ func (h *hook) one(ctx context.Context, step Step, k keeper) error {
 }
 
 // environment returns the environment variables that specify a hook's step and member.
-func environment(step Step, k keeper) []string {
+func environment(step Step, k zkMember) []string {
 	all := append(os.Environ(), "STEP="+string(step), "SIGNAL="+step.signal(), "MEMBER_HOST="+k.host(), "MEMBER_CLIENT="+k.Client)
 	if k.ID != 0 {
 		all = append(all, fmt.Sprintf("MEMBER_ID=%d", k.ID))
@@ -131,7 +131,7 @@ func environment(step Step, k keeper) []string {
 }
 
 // guard starts a process that thaws the member if the pipe from this process closes before a line has been written to it.
-func (h *hook) guard(k keeper) error {
+func (h *hook) guard(k zkMember) error {
 	cmd := exec.Command("/bin/sh", "-c", `read -r done || exec /bin/sh -c "$0"`, h.text)
 	cmd.Env = environment(Thaw, k)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // the guard survives if this process's terminal is closed
@@ -153,7 +153,7 @@ func (h *hook) guard(k keeper) error {
 	return nil
 }
 
-func (h *hook) leave() {
+func (h *hook) release() {
 	h.mu.Lock()
 	guards := h.guards
 	h.guards = map[string]func(){}
@@ -164,7 +164,7 @@ func (h *hook) leave() {
 }
 
 // dismiss stops the guard of a member that is no longer frozen.
-func (h *hook) dismiss(k keeper) {
+func (h *hook) dismiss(k zkMember) {
 	h.mu.Lock()
 	guard := h.guards[k.Client]
 	delete(h.guards, k.Client)

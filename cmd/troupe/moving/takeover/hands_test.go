@@ -16,49 +16,49 @@ import (
 	"time"
 )
 
-var zk2 = keeper{ID: 2, Client: "zk2:2181", Peer: "zk2:2888", Votes: true}
+var zk2 = zkMember{ID: 2, Client: "zk2:2181", Peer: "zk2:2888", Votes: true}
 
 func TestHook(t *testing.T) {
 	var out bytes.Buffer
 	h := newHook(`echo "$STEP $SIGNAL $MEMBER_ID $MEMBER_HOST $MEMBER_CLIENT"; test "$STEP" != kill`, &out)
 	for _, step := range []Step{Freeze, Thaw} {
-		if err := h.do(t.Context(), step, []keeper{zk2}); err != nil {
+		if err := h.do(t.Context(), step, []zkMember{zk2}); err != nil {
 			t.Error(err)
 		}
 	}
 	if got := out.String(); got != "freeze STOP 2 zk2 zk2:2181\nthaw CONT 2 zk2 zk2:2181\n" || len(h.guards) != 0 {
 		t.Errorf("%q, %d guards", got, len(h.guards))
 	}
-	if err := h.do(t.Context(), Kill, []keeper{zk2}); err == nil || !strings.Contains(err.Error(), "--hook, kill zk2:2181: exit status 1") {
+	if err := h.do(t.Context(), Kill, []zkMember{zk2}); err == nil || !strings.Contains(err.Error(), "--hook, kill zk2:2181: exit status 1") {
 		t.Errorf("a hook that fails: %v", err)
 	}
 	h = newHook("sleep 60 & wait", io.Discard)
-	h.patience = 50 * time.Millisecond
-	if err := h.do(t.Context(), Kill, []keeper{zk2}); err == nil || !strings.Contains(err.Error(), "timed out after 50ms") {
+	h.timeout = 50 * time.Millisecond
+	if err := h.do(t.Context(), Kill, []zkMember{zk2}); err == nil || !strings.Contains(err.Error(), "timed out after 50ms") {
 		t.Errorf("a hook that hangs: %v", err)
 	}
 }
 
 // childFileEnv is the environment variable that names the output file of a child process, which freezes a member and is then killed.
-const dies = "TAKEOVER_TEST_DIES"
+const childFileEnv = "TAKEOVER_TEST_DIES"
 
 // TestKilledWhileFrozen checks that no member stays frozen if the command dies.
 func TestKilledWhileFrozen(t *testing.T) {
-	if file := os.Getenv(dies); file != "" {
+	if file := os.Getenv(childFileEnv); file != "" {
 		h := newHook(`echo "$STEP $MEMBER_CLIENT" >>'`+file+`'`, io.Discard)
-		fmt.Println(h.do(context.Background(), Freeze, []keeper{zk2}))
+		fmt.Println(h.do(context.Background(), Freeze, []zkMember{zk2}))
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	}
 	file := filepath.Join(t.TempDir(), "did")
 	cmd := exec.Command(os.Args[0], "-test.run=^TestKilledWhileFrozen$")
-	cmd.Env = append(os.Environ(), dies+"="+file)
+	cmd.Env = append(os.Environ(), childFileEnv+"="+file)
 	out, err := cmd.Output()
 	if err == nil || !strings.HasPrefix(string(out), "<nil>") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	patience, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	timeout, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	if err := until(patience, func() error {
+	if err := until(timeout, func() error {
 		if did, _ := os.ReadFile(file); string(did) != "freeze zk2:2181\nthaw zk2:2181\n" {
 			return errors.New(string(did))
 		}
@@ -69,7 +69,7 @@ func TestKilledWhileFrozen(t *testing.T) {
 }
 
 // TestProbe probes a server that responds, one that is frozen, and one that is down.
-func TestSight(t *testing.T) {
+func TestProbe(t *testing.T) {
 	listen := func() net.Listener {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -100,11 +100,11 @@ func TestSight(t *testing.T) {
 		want.Client = at
 		timeout := time.Minute
 		if want.Presence == Silent {
-			timeout = sightPatience
+			timeout = fastProbeTimeout
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
-		if got := sight(ctx, at); got != want {
+		if got := probe(ctx, at); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // zkMember is a member of the ZooKeeper ensemble that is being shut down.
-type keeper struct {
+type zkMember struct {
 	ID     messages.ServerID // 0 if unknown
 	Client string            // client address, as host:port
 	Peer   string            // quorum address that observers connect to; "" if unknown
@@ -27,12 +27,12 @@ type keeper struct {
 }
 
 // host returns the host on which the member runs.
-func (k keeper) host() string {
+func (k zkMember) host() string {
 	host, _, _ := net.SplitHostPort(k.Client)
 	return host
 }
 
-func names(list []keeper) string {
+func names(list []zkMember) string {
 	all := make([]string, len(list))
 	for i, k := range list {
 		all[i] = k.Client
@@ -62,10 +62,10 @@ type Sight struct {
 
 // A process counts as silent if it does not reply to a four-letter word within these timeouts. The short one applies while clients are
 // blocked. A member that must be frozen is probed several times.
-const calmPatience, sightPatience = 3 * time.Second, 250 * time.Millisecond
+const probeTimeout, fastProbeTimeout = 3 * time.Second, 250 * time.Millisecond
 
 // probe sends srvr to one member and waits for the reply until ctx is done.
-func sight(ctx context.Context, address string) Sight {
+func probe(ctx context.Context, address string) Sight {
 	text, err := client.FourLetterWord(ctx, address, "srvr")
 	s := Sight{Client: address, Presence: presence(err)}
 	for line := range strings.Lines(text) {
@@ -98,13 +98,13 @@ func presence(err error) Presence {
 }
 
 // probeAll probes several members concurrently, waiting at most timeout.
-func (m *mover) sights(ctx context.Context, of []keeper, patience time.Duration) []Sight {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (m *migration) probeAll(ctx context.Context, of []zkMember, timeout time.Duration) []Sight {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	list := make([]Sight, len(of))
 	var all sync.WaitGroup
 	for i, k := range of {
-		all.Go(func() { list[i] = m.sight(ctx, k.Client) })
+		all.Go(func() { list[i] = m.probe(ctx, k.Client) })
 	}
 	all.Wait()
 	return list
@@ -113,7 +113,7 @@ func (m *mover) sights(ctx context.Context, of []keeper, patience time.Duration)
 // settingsOf returns the numeric settings in a member's reply to the four-letter word conf, which ZooKeeper rejects unless it is
 // whitelisted.
 func settingsOf(ctx context.Context, address string) map[string]int64 {
-	ctx, cancel := context.WithTimeout(ctx, calmPatience)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	text, _ := client.FourLetterWord(ctx, address, "conf") // an error leaves the result empty, which the caller handles
 	all := map[string]int64{}
@@ -128,68 +128,68 @@ func settingsOf(ctx context.Context, address string) map[string]int64 {
 
 // findMembers returns the ZooKeeper members listed in flag or, if flag is empty, in the configuration that ZooKeeper's leader sent to a
 // Troupe server.
-func findKeepers(flag string, r *takeover.Report) ([]keeper, error) {
-	told := toldKeepers(r)
+func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
+	reported := reportedMembers(r)
 	if flag == "" {
-		if len(told) == 0 || slices.ContainsFunc(told, func(k keeper) bool { return k.Client == "" }) {
+		if len(reported) == 0 || slices.ContainsFunc(reported, func(k zkMember) bool { return k.Client == "" }) {
 			return nil, operate.UsageError{Err: errors.New("ZooKeeper does not report the client addresses of all its members: specify them with " +
 				"--zookeeper HOST:PORT,HOST:PORT,…")}
 		}
-		return told, nil
+		return reported, nil
 	}
 	addresses, chroot, err := client.ParseServers(flag)
 	if err != nil || chroot != "" {
 		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %q: expected host:port[,host:port…], for example zk1:2181", flag)}
 	}
-	var list []keeper
+	var list []zkMember
 	for _, address := range addresses {
-		if slices.ContainsFunc(told, func(t keeper) bool { return t.Peer == address }) {
+		if slices.ContainsFunc(reported, func(t zkMember) bool { return t.Peer == address }) {
 			return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper %s: that is ZooKeeper's quorum port: specify its client port "+
 				"(clientPort)", address)}
 		}
-		k := keeper{Client: address, Votes: true}
-		if i := slices.IndexFunc(told, func(t keeper) bool { return t.Client == address }); i >= 0 {
-			k = told[i]
+		k := zkMember{Client: address, Votes: true}
+		if i := slices.IndexFunc(reported, func(t zkMember) bool { return t.Client == address }); i >= 0 {
+			k = reported[i]
 		}
 		list = append(list, k)
 	}
-	if len(list) < len(told) {
+	if len(list) < len(reported) {
 		return nil, operate.UsageError{Err: fmt.Errorf("--zookeeper lists %s, but ZooKeeper reports %d: list all of them, because an omitted "+
-			"member would keep running", operate.Count(len(list), "member"), len(told))}
+			"member would keep running", operate.Count(len(list), "member"), len(reported))}
 	}
 	return list, nil
 }
 
 // reportedMembers parses ZooKeeper's configuration, which may be unavailable. A server line usually has no client port if clientPort is
 // set. Such a member is assumed to use the same port as the others, unless it shares a host with another member; Client is then "".
-func toldKeepers(r *takeover.Report) (list []keeper) {
-	var told messages.Membership
+func reportedMembers(r *takeover.Report) (list []zkMember) {
+	var reported messages.Membership
 	for _, m := range r.Members {
 		if m.State != nil && m.State.Following != nil {
-			if t, err := messages.ParseMembership(m.State.Following.Members); err == nil && len(t.Members) > 0 && t.Version >= told.Version {
-				told = t
+			if t, err := messages.ParseMembership(m.State.Following.Members); err == nil && len(t.Members) > 0 && t.Version >= reported.Version {
+				reported = t
 			}
 		}
 	}
 	port, hosts := 0, map[string]int{}
-	for _, one := range told.Members {
+	for _, one := range reported.Members {
 		port = max(port, one.ClientPort)
 		hosts[one.Addresses[0].Host]++
 	}
-	for _, one := range told.Members {
+	for _, one := range reported.Members {
 		if one.ClientPort == 0 && hosts[one.Addresses[0].Host] == 1 {
 			one.ClientPort = port
 		}
-		list = append(list, keeperOf(one))
+		list = append(list, zkMemberOf(one))
 	}
 	return list
 }
 
 // zkMemberOf converts a server line. If the member listens on a wildcard address, the host of its quorum address is used for clients
 // too.
-func keeperOf(m messages.Member) keeper {
+func zkMemberOf(m messages.Member) zkMember {
 	at := m.Addresses[0]
-	k := keeper{ID: m.ID, Votes: m.Role == messages.Participant, Peer: net.JoinHostPort(at.Host, strconv.Itoa(at.QuorumPort))}
+	k := zkMember{ID: m.ID, Votes: m.Role == messages.Participant, Peer: net.JoinHostPort(at.Host, strconv.Itoa(at.QuorumPort))}
 	if m.ClientPort == 0 {
 		return k
 	}

@@ -44,17 +44,17 @@ func (l *Look) note(format string, args ...any) {
 
 const (
 	// A server counts as in sync once several checks have found it caught up. The checks span more than one ping from ZooKeeper's leader.
-	wholeLooks, wholePause = 4, 400 * time.Millisecond
+	syncChecks, syncCheckInterval = 4, 400 * time.Millisecond
 	// syncTimeout is how long those checks may take under load.
-	wholePatience = 10 * time.Second
+	syncTimeout = 10 * time.Second
 )
 
 // awaitSync polls until a quorum of Troupe servers has been found caught up several times. It returns the last report and how often
 // each member was caught up.
-func (m *mover) whole(ctx context.Context) (r *takeover.Report, times map[messages.ServerID]int, err error) {
+func (m *migration) awaitSync(ctx context.Context) (r *takeover.Report, times map[messages.ServerID]int, err error) {
 	times = map[messages.ServerID]int{}
 	for begun := time.Now(); ; {
-		if r, err = m.ours.report(ctx); err != nil {
+		if r, err = m.troupe.report(ctx); err != nil {
 			return nil, nil, err
 		}
 		followed := r.Followed()
@@ -66,12 +66,12 @@ func (m *mover) whole(ctx context.Context) (r *takeover.Report, times map[messag
 				times[one.ID]++
 			}
 		}
-		enough := followed == nil || r.Leader() != 0 || r.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= wholeLooks })
-		if enough || time.Since(begun) > wholePatience {
+		enough := followed == nil || r.Leader() != 0 || r.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= syncChecks })
+		if enough || time.Since(begun) > syncTimeout {
 			return r, times, nil
 		}
 		select {
-		case <-time.After(wholePause):
+		case <-time.After(syncCheckInterval):
 		case <-ctx.Done():
 			return nil, nil, ctx.Err()
 		}
@@ -80,46 +80,46 @@ func (m *mover) whole(ctx context.Context) (r *takeover.Report, times map[messag
 
 // check determines the stage of the migration and what blocks the next step. zxid is ZooKeeper's last zxid as specified by the
 // operator, or 0.
-func (m *mover) look(ctx context.Context, flag string, zxid takeover.Zxid) (*Look, error) {
+func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) (*Look, error) {
 	l := &Look{Stage: NotReady, Obstacles: []string{}, Notes: []string{}, ZooKeeper: []Sight{}}
-	r, times, err := m.whole(ctx)
+	r, times, err := m.awaitSync(ctx)
 	if err != nil {
 		return nil, err
 	}
 	l.Troupe = r
-	m.keepers, err = findKeepers(flag, r)
-	l.ZooKeeper = append(l.ZooKeeper, m.sights(ctx, m.keepers, calmPatience)...)
+	m.members, err = findMembers(flag, r)
+	l.ZooKeeper = append(l.ZooKeeper, m.probeAll(ctx, m.members, probeTimeout)...)
 	m.gone = map[string]bool{}
 	for i, s := range l.ZooKeeper {
 		m.gone[s.Client] = isGone(s)
-		m.keepers[i].Votes = m.keepers[i].Votes && s.Mode != "observer"
+		m.members[i].Votes = m.members[i].Votes && s.Mode != "observer"
 	}
 	at, known := r.Ended()
-	lives := m.lives(l.ZooKeeper)
+	isAlive := m.isAlive(l.ZooKeeper)
 	switch followed := r.Followed(); {
 	case r.Leader() != 0:
 		l.Stage, l.Zxid = TakenOver, at.String()
-		m.resurrected(l)
+		m.noteRestarted(l)
 		return l, nil
 	case err != nil:
 		return nil, err
 	case slices.ContainsFunc(l.ZooKeeper, func(s Sight) bool { return s.Mode == "standalone" }):
 		l.Stage = Lone
-	case followed == nil && !lives && !known && zxid != 0 && !l.reached(zxid):
+	case followed == nil && !isAlive && !known && zxid != 0 && !l.reached(zxid):
 		l.obstacle("no Troupe server has ZooKeeper's last transaction, %v: start ZooKeeper again and let this command shut it down", zxid)
-	case followed == nil && !lives && (known || zxid != 0):
+	case followed == nil && !isAlive && (known || zxid != 0):
 		l.Stage = Ended
 		if !known {
 			at = zxid
 		}
 		l.Zxid = at.String()
 	case followed == nil:
-		l.nobodyFollows(lives || slices.ContainsFunc(l.ZooKeeper, func(s Sight) bool { return s.Presence == Answers }))
+		l.explainNotFollowing(isAlive || slices.ContainsFunc(l.ZooKeeper, func(s Sight) bool { return s.Presence == Answers }))
 	default:
 		l.Zxid = followed.Zxid.String()
-		m.theirs(l, followed)
+		m.checkZooKeeper(l, followed)
 		m.settings(ctx, l)
-		l.ours(times, followed)
+		l.checkTroupe(times, followed)
 		if len(l.Obstacles) == 0 {
 			l.Stage = Ready
 		}
@@ -136,13 +136,13 @@ func (l *Look) reached(end takeover.Zxid) bool {
 }
 
 // isAlive reports whether ZooKeeper has a leader or can elect one.
-func (m *mover) lives(sights []Sight) bool {
+func (m *migration) isAlive(sights []Sight) bool {
 	answer := 0
 	for i, s := range sights {
 		if s.Mode == "leader" || s.Mode == "follower" {
 			return true
 		}
-		if s.Presence == Answers && m.keepers[i].Votes {
+		if s.Presence == Answers && m.members[i].Votes {
 			answer++
 		}
 	}
@@ -150,16 +150,17 @@ func (m *mover) lives(sights []Sight) bool {
 }
 
 // noteRestarted adds a note for each ZooKeeper process that is running after the takeover.
-func (m *mover) resurrected(l *Look) {
+func (m *migration) noteRestarted(l *Look) {
 	for _, s := range l.ZooKeeper {
 		if !isGone(s) {
-			l.note("%s %s: stop that ZooKeeper server and disable its unit, or clients may read stale data from it", s.Client, inWords(s.Presence))
+			l.note("%s %s: stop that ZooKeeper server and disable its unit, or clients may read stale data from it",
+				s.Client, describePresence(s.Presence))
 		}
 	}
 }
 
 // explainNotFollowing records why no Troupe server is connected to a ZooKeeper leader.
-func (l *Look) nobodyFollows(lives bool) {
+func (l *Look) explainNotFollowing(isAlive bool) {
 	any := false
 	for _, one := range l.Troupe.Members {
 		if one.State != nil && one.State.Following != nil {
@@ -172,7 +173,7 @@ func (l *Look) nobodyFollows(lives bool) {
 	switch {
 	case !any:
 		l.obstacle("no Troupe server is following ZooKeeper: start them with followZookeeper; see `troupe help migration`")
-	case lives:
+	case isAlive:
 		l.obstacle("the Troupe servers cannot reach ZooKeeper's leader, or it has no leader")
 	default:
 		l.obstacle("ZooKeeper has stopped, and it is unknown whether the Troupe servers have all its transactions. Find the highest last zxid " +
@@ -181,10 +182,10 @@ func (l *Look) nobodyFollows(lives bool) {
 }
 
 // checkZooKeeper checks ZooKeeper's members and finds their leader.
-func (m *mover) theirs(l *Look, followed *takeover.Following) {
+func (m *migration) checkZooKeeper(l *Look, followed *takeover.Following) {
 	leaders := 0
 	for i, s := range l.ZooKeeper {
-		k := m.keepers[i]
+		k := m.members[i]
 		switch {
 		case s.Mode == "leader" || s.Mode == "" && s.Presence == Answers && k.Peer == followed.Leader:
 			m.leader = k
@@ -222,7 +223,7 @@ func sameTerm(leader string, followed *takeover.Following) bool {
 }
 
 // settings compares the settings that must match on both sides, as far as ZooKeeper reports them.
-func (m *mover) settings(ctx context.Context, l *Look) {
+func (m *migration) settings(ctx context.Context, l *Look) {
 	theirs := m.conf(ctx, m.leader.Client)
 	var ours *takeover.State
 	for _, one := range l.Troupe.Members {
@@ -251,19 +252,19 @@ func (m *mover) settings(ctx context.Context, l *Look) {
 }
 
 // checkTroupe checks the servers that will take over.
-func (l *Look) ours(times map[messages.ServerID]int, followed *takeover.Following) {
-	if !l.Troupe.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= wholeLooks }) {
+func (l *Look) checkTroupe(times map[messages.ServerID]int, followed *takeover.Following) {
+	if !l.Troupe.Quorum(func(one *takeover.Member) bool { return times[one.ID] >= syncChecks }) {
 		l.obstacle("fewer than a majority of the Troupe servers are in sync with ZooKeeper")
 	}
 	for _, one := range l.Troupe.Members {
 		if times[one.ID] == 0 {
-			l.note("server %d %s", one.ID, lack(&one, followed))
+			l.note("server %d %s", one.ID, whyNotInSync(&one, followed))
 		}
 	}
 }
 
 // whyNotInSync explains why a Troupe server is not in sync with ZooKeeper.
-func lack(m *takeover.Member, followed *takeover.Following) string {
+func whyNotInSync(m *takeover.Member, followed *takeover.Following) string {
 	if m.State == nil {
 		return "is not responding: " + strings.TrimPrefix(m.Problem, fmt.Sprintf("server %d: ", m.ID))
 	}

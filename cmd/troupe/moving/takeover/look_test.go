@@ -37,11 +37,11 @@ func TestLook(t *testing.T) {
 		"it has ended, nobody has seen how": {func(w *world) { w.kill("zk1", "zk2", "zk3") }, NotReady, "troupe import DIR --dry-run"},
 		"it has ended, and a person has looked": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
-			w.says = last
+			w.operatorZxid = last
 		}, Ended, last.String()},
 		"it has ended behind what ours have": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
-			w.says = last + 1
+			w.operatorZxid = last + 1
 		}, NotReady, "start ZooKeeper again"},
 		"killed between two kills": {func(w *world) {
 			w.kill("zk1", "zk2")
@@ -66,7 +66,7 @@ func TestLook(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld()
 				c.script(w)
-				l, err := w.mover.look(t.Context(), all, w.says)
+				l, err := w.migration.check(t.Context(), all, w.operatorZxid)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -81,8 +81,8 @@ func TestLook(t *testing.T) {
 }
 
 // TestFindMembers derives ZooKeeper's members from the configuration that its leader sent.
-func TestKeepers(t *testing.T) {
-	told := func(text string) *takeover.Report {
+func TestFindMembers(t *testing.T) {
+	reported := func(text string) *takeover.Report {
 		f := &takeover.Following{Phase: zookeeper.PhaseFollowing, Members: text}
 		return &takeover.Report{Members: []takeover.Member{{ID: 1, State: &takeover.State{Following: f}}, {ID: 2}}}
 	}
@@ -97,7 +97,7 @@ func TestKeepers(t *testing.T) {
 		{"zk1:2181/app", "", "expected host:port"},
 		{"zk1:2888", "server.1=zk1:2888:3888:participant", "that is ZooKeeper's quorum port"},
 	} {
-		list, err := findKeepers(c.flag, told(c.members))
+		list, err := findMembers(c.flag, reported(c.members))
 		var got []string
 		for _, k := range list {
 			got = append(got, fmt.Sprint(k.Client, " ", k.Votes))

@@ -15,18 +15,18 @@ import (
 
 const (
 	// pollInterval is the time between checks while waiting for a change.
-	lookPause = 50 * time.Millisecond
+	pollInterval = 50 * time.Millisecond
 	// effectTimeout is how long a hook's action may take to become visible at a client port.
-	showPatience = 5 * time.Second
+	effectTimeout = 5 * time.Second
 	// undoTimeout is how long to keep trying to thaw ZooKeeper's followers.
-	undoPatience = time.Minute
+	undoTimeout = time.Minute
 	// thawBackoff is the delay before retrying a hook that failed to thaw the followers. It doubles up to maxThawBackoff.
-	thawPause, thawPauseMost = 500 * time.Millisecond, 8 * time.Second
+	thawBackoff, maxThawBackoff = 500 * time.Millisecond, 8 * time.Second
 	// finishTimeout is how long the Troupe servers may take to detect that ZooKeeper's leader is gone and to start serving. If the
 	// leader's machine lost power, they detect that only through a timeout.
-	finishPatience = time.Minute
+	finishTimeout = time.Minute
 	// restartWindow is how long to watch for a supervisor restarting a killed process.
-	restartPatience, restartPause = 3 * time.Second, 250 * time.Millisecond
+	restartWindow, restartPollInterval = 3 * time.Second, 250 * time.Millisecond
 	// quietPings is the number of pings from ZooKeeper's leader, after the freeze, that prove that no transaction is in flight.
 	quietPings = 2
 )
@@ -40,50 +40,50 @@ type ensemble interface {
 
 // migration shuts down ZooKeeper and lets a Troupe ensemble take over. If a step fails, the earlier steps are undone, until ZooKeeper
 // has permanently lost its majority. After that, running the command again resumes the takeover.
-type mover struct {
-	ours    ensemble
-	sight   func(ctx context.Context, address string) Sight
-	conf    func(ctx context.Context, address string) map[string]int64 // see settingsOf
-	hands   hands
-	keepers []keeper
-	leader  keeper
-	gone    map[string]bool // members that are not running, by client address
-	limit   time.Duration   // how long the followers may stay frozen before ZooKeeper's leader drops them
-	out     io.Writer
+type migration struct {
+	troupe   ensemble
+	probe    func(ctx context.Context, address string) Sight
+	conf     func(ctx context.Context, address string) map[string]int64 // see settingsOf
+	signaler signaler
+	members  []zkMember
+	leader   zkMember
+	gone     map[string]bool // members that are not running, by client address
+	limit    time.Duration   // how long the followers may stay frozen before ZooKeeper's leader drops them
+	out      io.Writer
 
-	mu      sync.Mutex
-	waiting time.Time         // when clients became blocked; zero if they are not
-	tooLong func(cause error) // cancels the steps that must finish within limit
+	mu           sync.Mutex
+	blockedSince time.Time         // when clients became blocked; zero if they are not
+	tooLong      func(cause error) // cancels the steps that must finish within limit
 }
 
 // printf prints a progress line. While clients are blocked, the line starts with the elapsed time.
-func (m *mover) say(format string, args ...any) {
+func (m *migration) printf(format string, args ...any) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.waiting.IsZero() {
-		fmt.Fprintf(m.out, "%5.1f s  ", time.Since(m.waiting).Seconds())
+	if !m.blockedSince.IsZero() {
+		fmt.Fprintf(m.out, "%5.1f s  ", time.Since(m.blockedSince).Seconds())
 	}
 	fmt.Fprintf(m.out, format+"\n", args...)
 }
 
 // startBlocked starts measuring how long clients are blocked.
-func (m *mover) waits() {
+func (m *migration) startBlocked() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.waiting.IsZero() {
-		m.waiting = time.Now()
+	if m.blockedSince.IsZero() {
+		m.blockedSince = time.Now()
 		time.AfterFunc(m.limit, func() { m.tooLong(errTooLong) })
 	}
 }
 
 // waited returns how long clients have been blocked so far.
-func (m *mover) waited() time.Duration {
+func (m *migration) waited() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.waiting.IsZero() {
+	if m.blockedSince.IsZero() {
 		return 0
 	}
-	return time.Since(m.waiting)
+	return time.Since(m.blockedSince)
 }
 
 var errTooLong = errors.New("timed out: ZooKeeper's leader will drop its followers if they stay frozen longer")
@@ -101,7 +101,7 @@ func until(ctx context.Context, missing func() error) error {
 			return err
 		}
 		select {
-		case <-time.After(lookPause):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
@@ -109,27 +109,27 @@ func until(ctx context.Context, missing func() error) error {
 }
 
 // act applies a step to ZooKeeper members and waits until probes show its effect.
-func (m *mover) act(ctx context.Context, step Step, members []keeper, shows func(s Sight) bool) error {
+func (m *migration) act(ctx context.Context, step Step, members []zkMember, shows func(s Sight) bool) error {
 	if len(members) == 0 || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if err := m.hands.do(ctx, step, members); err != nil {
+	if err := m.signaler.do(ctx, step, members); err != nil {
 		return err
 	}
-	if m.hands.prompt() {
-		limited, cancel := context.WithTimeoutCause(ctx, showPatience, fmt.Errorf("the %s step of --hook had no effect", step))
+	if m.signaler.automatic() {
+		limited, cancel := context.WithTimeoutCause(ctx, effectTimeout, fmt.Errorf("the %s step of --hook had no effect", step))
 		defer cancel()
 		ctx = limited
 	}
 	return until(ctx, func() error {
 		var not []string
-		for _, s := range m.sights(ctx, members, sightPatience) {
+		for _, s := range m.probeAll(ctx, members, fastProbeTimeout) {
 			if !shows(s) {
-				not = append(not, fmt.Sprintf("%s %s", s.Client, inWords(s.Presence)))
+				not = append(not, fmt.Sprintf("%s %s", s.Client, describePresence(s.Presence)))
 			}
 		}
 		if len(not) < len(members) && step == Freeze {
-			m.waits()
+			m.startBlocked()
 		}
 		if len(not) > 0 {
 			return errors.New(strings.Join(not, ", "))
@@ -138,7 +138,7 @@ func (m *mover) act(ctx context.Context, step Step, members []keeper, shows func
 	})
 }
 
-func inWords(p Presence) string {
+func describePresence(p Presence) string {
 	switch p {
 	case Answers:
 		return "is still responding"
@@ -152,13 +152,13 @@ func isGone(s Sight) bool { return s.Presence == Gone || s.Presence == Unreachab
 
 // shutDownZooKeeper freezes ZooKeeper, waits until the Troupe servers have all transactions, and kills it. It returns ZooKeeper's last
 // zxid. If a step fails while ZooKeeper can still resume, ZooKeeper is thawed.
-func (m *mover) end(ctx context.Context) (at takeover.Zxid, err error) {
+func (m *migration) shutDownZooKeeper(ctx context.Context) (at takeover.Zxid, err error) {
 	limited, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	m.tooLong = cancel
 	at, err = m.freeze(limited)
 	if err == nil {
-		_, err = m.ours.step(limited, takeover.StepEnded, at)
+		_, err = m.troupe.step(limited, takeover.StepEnded, at)
 	}
 	if err == nil {
 		err = m.kill(ctx, limited)
@@ -174,45 +174,45 @@ func (m *mover) end(ctx context.Context) (at takeover.Zxid, err error) {
 
 // freeze suspends the followers, without which the leader cannot commit, and waits until the Troupe servers have every committed
 // transaction.
-func (m *mover) freeze(ctx context.Context) (at takeover.Zxid, err error) {
-	var followers []keeper
+func (m *migration) freeze(ctx context.Context) (at takeover.Zxid, err error) {
+	var followers []zkMember
 	for _, k := range m.others() {
 		if k.Votes {
 			followers = append(followers, k)
 		}
 	}
-	m.say("freeze ZooKeeper's followers, all within one second: %s", names(followers))
-	if m.hands.prompt() {
-		m.waits()
+	m.printf("freeze ZooKeeper's followers, all within one second: %s", names(followers))
+	if m.signaler.automatic() {
+		m.startBlocked()
 	}
-	if !m.hands.prompt() {
+	if !m.signaler.automatic() {
 		err = m.act(ctx, Freeze, followers, func(s Sight) bool { return s.Presence != Answers })
 	} else {
-		err = m.hands.do(ctx, Freeze, followers) // the effect is verified while waiting for the pings
+		err = m.signaler.do(ctx, Freeze, followers) // the effect is verified while waiting for the pings
 	}
 	if err != nil {
 		return 0, err
 	}
-	m.say("frozen; waiting for two pings from ZooKeeper's leader without a new transaction")
+	m.printf("frozen; waiting for two pings from ZooKeeper's leader without a new transaction")
 	first := map[messages.ServerID]takeover.Following{}
 	err = until(ctx, func() error {
 		at, err = m.quiet(ctx, first)
 		return err
 	})
 	if err == nil {
-		m.say("Troupe has all transactions, up to %v", at)
+		m.printf("Troupe has all transactions, up to %v", at)
 	}
 	return at, err
 }
 
 // quiet checks whether a quorum of Troupe servers has every transaction that ZooKeeper committed. first holds each server's first state
 // after the freeze.
-func (m *mover) quiet(ctx context.Context, first map[messages.ServerID]takeover.Following) (at takeover.Zxid, err error) {
+func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeover.Following) (at takeover.Zxid, err error) {
 	var now *takeover.Report
 	var theirs []Sight
 	var all sync.WaitGroup
-	all.Go(func() { now, err = m.ours.report(ctx) })
-	all.Go(func() { theirs = m.sights(ctx, m.keepers, sightPatience) })
+	all.Go(func() { now, err = m.troupe.report(ctx) })
+	all.Go(func() { theirs = m.probeAll(ctx, m.members, fastProbeTimeout) })
 	all.Wait()
 	if err != nil {
 		return 0, err
@@ -222,7 +222,7 @@ func (m *mover) quiet(ctx context.Context, first map[messages.ServerID]takeover.
 		m.gone[s.Client] = isGone(s)
 		if s.Client == m.leader.Client {
 			leader = s.Zxid
-		} else if m.keepers[i].Votes && s.Presence == Answers {
+		} else if m.members[i].Votes && s.Presence == Answers {
 			return 0, finalError{fmt.Errorf("%s is not frozen: it still responds", s.Client)}
 		}
 	}
@@ -256,11 +256,11 @@ func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Repor
 			first[m.ID] = f
 			continue
 		}
-		heard := f.Quiet
+		pings := f.Quiet
 		if f.Zxid == old.Zxid {
-			heard -= old.Quiet
+			pings -= old.Quiet
 		}
-		if f.Phase == followed.Phase && f.Leader == followed.Leader && f.Epoch == followed.Epoch && heard >= quietPings {
+		if f.Phase == followed.Phase && f.Leader == followed.Leader && f.Epoch == followed.Epoch && pings >= quietPings {
 			quiet[m.ID] = true
 			at = max(at, f.Zxid)
 		}
@@ -277,18 +277,18 @@ func sameEnd(leader string, at takeover.Zxid) bool {
 
 // kill first kills ZooKeeper's leader, which clients notice, and then the other members, which would otherwise elect a new leader. The
 // context limited applies to the part that can still be undone.
-func (m *mover) kill(ctx, limited context.Context) error {
-	m.say("kill ZooKeeper's leader: %s", names([]keeper{m.leader}))
-	if err := m.act(limited, Kill, []keeper{m.leader}, isGone); err != nil {
+func (m *migration) kill(ctx, limited context.Context) error {
+	m.printf("kill ZooKeeper's leader: %s", names([]zkMember{m.leader}))
+	if err := m.act(limited, Kill, []zkMember{m.leader}, isGone); err != nil {
 		return err
 	}
-	m.say("the leader is down")
+	m.printf("the leader is down")
 	return m.killRest(ctx, m.others())
 }
 
 // others returns the running members except the leader.
-func (m *mover) others() (list []keeper) {
-	for _, k := range m.keepers {
+func (m *migration) others() (list []zkMember) {
+	for _, k := range m.members {
 		if k.Client != m.leader.Client && !m.gone[k.Client] {
 			list = append(list, k)
 		}
@@ -297,31 +297,31 @@ func (m *mover) others() (list []keeper) {
 }
 
 // killRest kills the members that remain after the leader. It fails only if the survivors could still form a majority.
-func (m *mover) killRest(ctx context.Context, rest []keeper) error {
+func (m *migration) killRest(ctx context.Context, rest []zkMember) error {
 	if len(rest) == 0 {
 		return nil
 	}
-	m.say("kill the other members: %s", names(rest))
+	m.printf("kill the other members: %s", names(rest))
 	err := m.act(ctx, Kill, rest, isGone)
-	if err != nil && len(m.left(ctx))*2 <= m.votes() {
-		m.say("%v; the remaining members cannot form a majority, so you can kill them later", err)
+	if err != nil && len(m.liveVoters(ctx))*2 <= m.votes() {
+		m.printf("%v; the remaining members cannot form a majority, so you can kill them later", err)
 		return nil
 	}
 	return err
 }
 
 // liveVoters returns the voters whose processes are still alive.
-func (m *mover) left(ctx context.Context) (list []keeper) {
-	for i, s := range m.sights(context.WithoutCancel(ctx), m.keepers, sightPatience) {
-		if m.keepers[i].Votes && !isGone(s) {
-			list = append(list, m.keepers[i])
+func (m *migration) liveVoters(ctx context.Context) (list []zkMember) {
+	for i, s := range m.probeAll(context.WithoutCancel(ctx), m.members, fastProbeTimeout) {
+		if m.members[i].Votes && !isGone(s) {
+			list = append(list, m.members[i])
 		}
 	}
 	return list
 }
 
-func (m *mover) votes() (n int) {
-	for _, k := range m.keepers {
+func (m *migration) votes() (n int) {
+	for _, k := range m.members {
 		if k.Votes {
 			n++
 		}

@@ -17,45 +17,45 @@ import (
 )
 
 const (
-	last      = takeover.Zxid(0x500000010)
-	pingEvery = time.Second // ping interval of ZooKeeper's leader
-	three     = "server.1=t1:2888:3888:participant;2181\nserver.2=t2:2888:3888:participant;2181\nserver.3=t3:2888:3888:participant;2181\n"
+	last         = takeover.Zxid(0x500000010)
+	pingInterval = time.Second // ping interval of ZooKeeper's leader
+	three        = "server.1=t1:2888:3888:participant;2181\nserver.2=t2:2888:3888:participant;2181\nserver.3=t3:2888:3888:participant;2181\n"
 )
 
 // world simulates both sides: a three-member ZooKeeper led by zk1, and three Troupe servers that follow it. Each test scripts the
 // failures. Everything runs in a synctest bubble with virtual time.
 type world struct {
-	mover
-	text    bytes.Buffer
-	now     map[string]Presence // state of each ZooKeeper member
-	did     []string            // steps performed so far
-	fails   map[string]error    // hook errors by step and member, such as "kill zk2:2181"
-	deaf    map[string]bool     // steps that succeed but have no effect
-	behind  map[messages.ServerID]bool
-	lost    bool // the Troupe servers have lost ZooKeeper's leader
-	observe bool // the other members are observers
-	mute    bool // the leader has stopped sending pings
-	theirs  takeover.Zxid
-	begun   time.Time
-	ended   takeover.Zxid
-	taken   map[messages.ServerID]bool
-	says    takeover.Zxid // ZooKeeper's last zxid as specified by the operator
-	refuses int           // number of takeover requests that fail
-	during  func(step Step, k keeper)
+	migration
+	text         bytes.Buffer
+	now          map[string]Presence // state of each ZooKeeper member
+	did          []string            // steps performed so far
+	fails        map[string]error    // hook errors by step and member, such as "kill zk2:2181"
+	noEffect     map[string]bool     // steps that succeed but have no effect
+	behind       map[messages.ServerID]bool
+	lost         bool // the Troupe servers have lost ZooKeeper's leader
+	observe      bool // the other members are observers
+	mute         bool // the leader has stopped sending pings
+	theirs       takeover.Zxid
+	begun        time.Time
+	ended        takeover.Zxid
+	taken        map[messages.ServerID]bool
+	operatorZxid takeover.Zxid // ZooKeeper's last zxid as specified by the operator
+	refuses      int           // number of takeover requests that fail
+	during       func(step Step, k zkMember)
 }
 
 func newWorld() *world {
 	w := &world{
-		now: map[string]Presence{}, fails: map[string]error{}, deaf: map[string]bool{}, behind: map[messages.ServerID]bool{},
+		now: map[string]Presence{}, fails: map[string]error{}, noEffect: map[string]bool{}, behind: map[messages.ServerID]bool{},
 		taken: map[messages.ServerID]bool{}, theirs: last, begun: time.Now(),
 	}
 	for i := range 3 {
-		k := keeper{ID: messages.ServerID(i + 1), Client: fmt.Sprintf("zk%d:2181", i+1), Peer: fmt.Sprintf("zk%d:2888", i+1), Votes: true}
-		w.keepers = append(w.keepers, k)
+		k := zkMember{ID: messages.ServerID(i + 1), Client: fmt.Sprintf("zk%d:2181", i+1), Peer: fmt.Sprintf("zk%d:2888", i+1), Votes: true}
+		w.members = append(w.members, k)
 		w.now[k.Client] = Answers
 	}
-	w.mover = mover{
-		ours: w, hands: w, sight: w.look1, keepers: w.keepers, leader: w.keepers[0], gone: map[string]bool{}, limit: 8 * time.Second,
+	w.migration = migration{
+		troupe: w, signaler: w, probe: w.probeOne, members: w.members, leader: w.members[0], gone: map[string]bool{}, limit: 8 * time.Second,
 		out: &w.text,
 	}
 	w.conf = func(context.Context, string) map[string]int64 { return nil }
@@ -69,7 +69,7 @@ func (w *world) kill(hosts ...string) {
 }
 
 // probeOne simulates probing one ZooKeeper member.
-func (w *world) look1(ctx context.Context, address string) Sight {
+func (w *world) probeOne(ctx context.Context, address string) Sight {
 	s := Sight{Client: address, Presence: w.now[address]}
 	switch {
 	case s.Presence == Silent:
@@ -85,11 +85,11 @@ func (w *world) look1(ctx context.Context, address string) Sight {
 	return s
 }
 
-func (w *world) prompt() bool { return true }
+func (w *world) automatic() bool { return true }
 
-func (w *world) leave() {}
+func (w *world) release() {}
 
-func (w *world) do(_ context.Context, step Step, members []keeper) (err error) {
+func (w *world) do(_ context.Context, step Step, members []zkMember) (err error) {
 	for _, k := range members {
 		what := string(step) + " " + k.Client
 		w.did = append(w.did, what)
@@ -100,7 +100,7 @@ func (w *world) do(_ context.Context, step Step, members []keeper) (err error) {
 			err = w.fails[what]
 			continue
 		}
-		if !w.deaf[what] && w.now[k.Client] != Gone {
+		if !w.noEffect[what] && w.now[k.Client] != Gone {
 			w.now[k.Client] = map[Step]Presence{Freeze: Silent, Thaw: Answers, Kill: Gone}[step]
 		}
 	}
@@ -113,7 +113,7 @@ func (w *world) report(context.Context) (*takeover.Report, error) {
 	for id := messages.ServerID(1); id <= 3; id++ {
 		f := &takeover.Following{Phase: zookeeper.PhaseFollowing, Leader: "zk1:2888", Epoch: 5, Zxid: last, Proposed: last}
 		if !w.mute {
-			f.Quiet = 100 + int(time.Since(w.begun)/pingEvery)
+			f.Quiet = 100 + int(time.Since(w.begun)/pingInterval)
 		}
 		if w.behind[id] {
 			f.Zxid, f.Behind, f.Quiet = last-5, 5, 0
@@ -162,7 +162,7 @@ func (w *world) serves() bool {
 
 // run performs the steps that change state.
 func (w *world) run(ctx context.Context) error {
-	at, err := w.end(ctx)
+	at, err := w.shutDownZooKeeper(ctx)
 	if err == nil {
 		_, err = w.finish(ctx, at)
 	}
@@ -174,7 +174,7 @@ func TestMissingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.now["zk2:2181"] = Gone
-		l, err := w.mover.look(t.Context(), all, 0)
+		l, err := w.migration.check(t.Context(), all, 0)
 		if err == nil {
 			err = w.run(t.Context())
 		}
@@ -196,7 +196,7 @@ func TestTakeover(t *testing.T) {
 		if got := strings.Join(w.did, ", "); got != want {
 			t.Errorf("it did %s\nwant   %s", got, want)
 		}
-		if waited := w.waited(); waited < quietPings*pingEvery-sightPatience || waited > 3*time.Second {
+		if waited := w.waited(); waited < quietPings*pingInterval-fastProbeTimeout || waited > 3*time.Second {
 			t.Errorf("clients waited %v:\n%s", waited, &w.text)
 		}
 	})
@@ -211,9 +211,9 @@ func TestUndone(t *testing.T) {
 		within time.Duration // limit on how long clients are blocked; 0 for the usual limit
 	}{
 		"a follower can't be frozen": {func(w *world) { w.fails["freeze zk3:2181"] = errors.New("no route") }, "no route", 0},
-		"the hook freezes nobody":    {func(w *world) { w.deaf["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", time.Second},
+		"the hook freezes nobody":    {func(w *world) { w.noEffect["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", time.Second},
 		"the leader is lost before the pings": {
-			func(w *world) { w.during = func(Step, keeper) { w.lost = true } }, "lost ZooKeeper's leader", time.Second,
+			func(w *world) { w.during = func(Step, zkMember) { w.lost = true } }, "lost ZooKeeper's leader", time.Second,
 		},
 		"no pings come":           {func(w *world) { w.mute = true }, errTooLong.Error(), 9 * time.Second},
 		"too few have everything": {func(w *world) { w.behind[1], w.behind[2] = true, true }, errTooLong.Error(), 9 * time.Second},
@@ -221,7 +221,7 @@ func TestUndone(t *testing.T) {
 		"the leader can't be killed": {
 			func(w *world) { w.fails["kill zk1:2181"] = errors.New("not permitted") }, "not permitted", 0,
 		},
-		"the leader survives": {func(w *world) { w.deaf["kill zk1:2181"] = true }, "zk1:2181 is still responding", 9 * time.Second},
+		"the leader survives": {func(w *world) { w.noEffect["kill zk1:2181"] = true }, "zk1:2181 is still responding", 9 * time.Second},
 		"the followers survive their leader": {func(w *world) {
 			w.fails["kill zk2:2181"], w.fails["kill zk3:2181"] = errors.New("not permitted"), errors.New("not permitted")
 		}, "not permitted", 0},
@@ -251,7 +251,7 @@ func TestInterrupted(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld()
 			ctx, cancel := context.WithCancel(t.Context())
-			w.during = func(step Step, k keeper) {
+			w.during = func(step Step, k zkMember) {
 				if string(step)+" "+k.Client == at {
 					cancel()
 				}
@@ -269,7 +269,7 @@ func TestMajorityIsGone(t *testing.T) {
 		w := newWorld()
 		w.fails["kill zk3:2181"] = errors.New("no route")
 		ctx, cancel := context.WithCancel(t.Context())
-		w.during = func(_ Step, k keeper) {
+		w.during = func(_ Step, k zkMember) {
 			if w.now["zk2:2181"] == Gone {
 				cancel()
 			}
@@ -322,11 +322,11 @@ func TestRestartedZooKeeper(t *testing.T) {
 		if err := w.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.staysGone(t.Context()); err != nil {
+		if err := w.checkStaysDown(t.Context()); err != nil {
 			t.Errorf("it stays gone: %v", err)
 		}
 		time.AfterFunc(time.Second, func() { w.now["zk2:2181"] = Answers })
-		if err := w.staysGone(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is running again") {
+		if err := w.checkStaysDown(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is running again") {
 			t.Errorf("it runs again: %v", err)
 		}
 	})

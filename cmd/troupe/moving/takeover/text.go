@@ -81,17 +81,17 @@ func printable(text string) string {
 }
 
 // question returns the confirmation prompt, which names the affected ZooKeeper members.
-func question(keepers []keeper, l *Look) string {
+func question(members []zkMember, l *Look) string {
 	if l.Stage == Ended {
-		return fmt.Sprintf("\nLet the Troupe servers take over from the ZooKeeper ensemble that ran at %s?", names(keepers))
+		return fmt.Sprintf("\nLet the Troupe servers take over from the ZooKeeper ensemble that ran at %s?", names(members))
 	}
 	return fmt.Sprintf("\nPermanently shut down ZooKeeper at %s and let the %d Troupe servers take "+
-		"over?", names(keepers), len(l.Troupe.Members))
+		"over?", names(members), len(l.Troupe.Members))
 }
 
 // printNextSteps prints what the operator still has to do. target holds the flags that select the ensemble.
-func farewell(w io.Writer, keepers []keeper, target string) {
+func printNextSteps(w io.Writer, members []zkMember, target string) {
 	fmt.Fprintf(w, "\nNow make sure that ZooKeeper does not start again (%s), or clients may read stale data from it:\n  sudo systemctl "+
 		"disable zookeeper    # and move its data directory aside\n"+
-		"  next: troupe status%s\n", names(keepers), target)
+		"  next: troupe status%s\n", names(members), target)
 }
