@@ -76,7 +76,7 @@ func TestWrongJoin(t *testing.T) {
 		"bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "list only 2 voters",
 		"bootstrapExpect=3":               "add --join or server.N lines",
 		"join=zk1\nbootstrapExpect=-1":    "bootstrapExpect",
-		"join=zk1:x":                      `"x" invalid port`,
+		"join=zk1:x":                      `invalid port "x"`,
 		"join=zk1\nreconfigEnabled=false": "must be true",
 		"join=zk1\njoin.address=zk4:2888": "host:quorumPort:electionPort",
 		"join=zk1\njoin.address=zk4:1:1":  "must differ",
