@@ -1,6 +1,5 @@
-// Package jaas reads the login configuration files of Java, in which ZooKeeper's servers and clients find names, passwords and key
-// tables.
+// Package jaas parses Java's JAAS login configuration files, which hold the user names, passwords and keytab paths of ZooKeeper servers
+// and clients.
 //
-// In comes the text of a file, out come its sections. What must always hold: whatever Java reads means the same here, and no error
-// holds a word of the file that may be a password.
+// Any file that Java accepts has the same meaning here. Errors never quote text from the file that could be a password.
 package jaas

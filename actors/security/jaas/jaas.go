@@ -8,32 +8,32 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// File is a login configuration.
+// File is a parsed JAAS configuration.
 type File struct {
 	Path     string
 	Sections []Section
 }
 
-// Section is what one program, or one side of it, logs in by.
+// Section is a named login context, such as Server or Client.
 type Section struct {
 	Name    string
 	Line    int
 	Modules []Module
 }
 
-// Module is one way to log in.
+// Module is one login module entry of a section.
 type Module struct {
-	Class   string // its full name in Java
+	Class   string // fully qualified Java class name
 	Flag    string // required, requisite, sufficient or optional
 	Line    int
 	Options map[string]string
 }
 
-// flags say how modules of one section go together.
+// flags are the control flags that define how the modules of a section are combined.
 var flags = []string{"required", "requisite", "sufficient", "optional"}
 
-// Parse reads the text of a file as any editor saves it. path is for errors, which name the line, too. property gives the value of
-// Java's system property name, for ${name} in the value of an option; nil: there are none.
+// Parse parses a JAAS file in any common text encoding. Errors contain path and the line number. property resolves Java system
+// properties for ${name} in option values; if it is nil, no properties are defined.
 func Parse(path string, text []byte, property func(name string) (string, bool)) (*File, error) {
 	if property == nil {
 		property = func(string) (string, bool) { return "", false }
@@ -58,7 +58,7 @@ func (f *File) add(p *parser) {
 	f.Sections = append(f.Sections, s)
 }
 
-// Section returns a section by its name; nil: there is none.
+// Section returns the section with the given name, or nil if there is none.
 func (f *File) Section(name string) *Section {
 	if i := slices.IndexFunc(f.Sections, func(s Section) bool { return s.Name == name }); i >= 0 {
 		return &f.Sections[i]
@@ -66,7 +66,7 @@ func (f *File) Section(name string) *Section {
 	return nil
 }
 
-// parser takes the tokens apart. It goes on after an error, of which the first counts, but not for long: each loop ends with it.
+// parser builds sections from tokens. It records only the first error, and every loop stops once an error is set.
 type parser struct {
 	scan     scanner
 	token    token
@@ -76,7 +76,7 @@ type parser struct {
 
 func (p *parser) next() { p.token = p.scan.next() }
 
-// fail notes the first error. A quote that nothing has ended is the likelier cause of what comes after it.
+// fail records the first error. If there was an unterminated quote, it reports that instead, because that is the likelier cause.
 func (p *parser) fail(line int, format string, args ...any) {
 	switch {
 	case p.err != nil:
@@ -96,12 +96,12 @@ func (p *parser) expected(what string) {
 		text += fmt.Sprintf(", found %q", p.token.text)
 	case tokenNumber:
 		text += `, found a number: put text that begins with a digit in "quotes"`
-	case tokenText, tokenBroken: // never shown: it may be a password
+	case tokenText, tokenBroken: // never quoted, because it may be a password
 	}
 	p.fail(p.token.line, "%s", text)
 }
 
-// word takes a name or a text in quotes.
+// word consumes a name or a quoted string.
 func (p *parser) word(what string) (s string) {
 	switch {
 	case p.token.kind == tokenBroken:
@@ -156,7 +156,7 @@ func (p *parser) module() Module {
 	return m
 }
 
-// expand puts in Java's system properties.
+// expand substitutes Java system properties in value.
 func (p *parser) expand(line int, value string) string {
 	var out strings.Builder
 	rest := value
@@ -166,7 +166,7 @@ func (p *parser) expand(line int, value string) string {
 		if !found {
 			break
 		}
-		end, whole := "}", strings.HasPrefix(after, "{") // ${{ … }} stays as it is
+		end, whole := "}", strings.HasPrefix(after, "{") // ${{ … }} is not expanded
 		if whole {
 			end = "}}"
 		}

@@ -9,7 +9,7 @@ import (
 	"unicode/utf16"
 )
 
-// show writes what was read on one line.
+// show formats a parsed file as one line.
 func show(f *File) string {
 	var out strings.Builder
 	for _, s := range f.Sections {
@@ -27,7 +27,7 @@ func show(f *File) string {
 
 func property(name string) (string, bool) { return "value", name == "known" }
 
-// Java 17 reads all of these in the same way.
+// Java 17 parses all of these inputs the same way.
 func TestParse(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                       "",

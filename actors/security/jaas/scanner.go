@@ -8,11 +8,11 @@ import (
 type tokenKind uint8
 
 const (
-	tokenEnd    tokenKind = iota // of the file
-	tokenText                    // a word, or a text in quotes
+	tokenEnd    tokenKind = iota // end of file
+	tokenText                    // a word or a quoted string
 	tokenSign                    // any other character
-	tokenNumber                  // what begins like a number outside of quotes, which Java doesn't take for a text
-	tokenBroken                  // a text that isn't in UTF-8
+	tokenNumber                  // unquoted text that starts like a number, which Java does not accept as a word
+	tokenBroken                  // text that is not valid UTF-8
 )
 
 type token struct {
@@ -21,12 +21,12 @@ type token struct {
 	line int
 }
 
-// scanner cuts a file into tokens as Java's StreamTokenizer does with the settings for login configurations.
+// scanner splits a file into tokens as Java's StreamTokenizer does when it is configured for JAAS files.
 type scanner struct {
 	text      string
 	at        int
 	line      int
-	openQuote int // line of the first quote that its line doesn't close; 0: none
+	openQuote int // line of the first unterminated quote; 0 if there is none
 }
 
 func (s *scanner) peek(ahead int) byte {
@@ -63,7 +63,7 @@ func textToken(text string, line int) token {
 	return token{tokenText, text, line}
 }
 
-// skip passes white space and comments. A single / begins a comment, too.
+// skip skips whitespace and comments. A single / also starts a comment.
 func (s *scanner) skip() {
 	for s.at < len(s.text) {
 		switch c := s.text[s.at]; {
@@ -88,7 +88,7 @@ func (s *scanner) skip() {
 	}
 }
 
-// to goes on to a place and counts the lines on the way, which end in \n, \r\n or \r.
+// advanceTo moves to offset at and counts the lines passed. A line ends in \n, \r\n or \r.
 func (s *scanner) to(at int) {
 	for ; s.at < at; s.at++ {
 		if c := s.text[s.at]; c == '\n' || c == '\r' && s.peek(1) != '\n' {
@@ -111,10 +111,10 @@ func isWord(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= utf8.RuneSelf || strings.IndexByte("$_-*", c) >= 0
 }
 
-// escapes are the letters that mean another character after a backslash; any other character stands for itself.
+// escapes maps the letters that have a special meaning after a backslash. Any other escaped character stands for itself.
 var escapes = map[byte]byte{'a': '\a', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v'}
 
-// quoted takes a text up to its closing quote. As in Java, the end of the line closes it as well.
+// quoted reads a string up to its closing quote. As in Java, the end of the line also closes it.
 func (s *scanner) quoted() string {
 	var out strings.Builder
 	for s.at < len(s.text) {
@@ -147,7 +147,7 @@ func (s *scanner) quoted() string {
 
 func isOctal(c byte) bool { return c >= '0' && c <= '7' }
 
-// octal takes the number of a character: up to three digits, but not above 377.
+// octal reads an octal character code of up to three digits, at most 377.
 func (s *scanner) octal() (r rune) {
 	most := 2
 	if s.peek(0) <= '3' {

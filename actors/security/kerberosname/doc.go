@@ -1,5 +1,5 @@
-// Package kerberosname makes the names of users from the names of principals, by the rules of ZooKeeper and Hadoop.
+// Package kerberosname maps Kerberos principals to user names with the auth_to_local rules of ZooKeeper and Hadoop.
 //
-// In come a principal, as alice/host@REALM, and the rules of the configuration; out goes the id of scheme sasl that ACLs name.
-// What must always hold: two principals get one id only where the configuration says so.
+// The input is a principal such as alice/host@REALM, and the result is the id that ACLs use with the sasl scheme. Two principals map to
+// the same id only if the configuration says so.
 package kerberosname

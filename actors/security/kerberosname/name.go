@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// Validate tells whether ZooKeeper takes a text for the name of a principal, as in an id of scheme sasl: user@REALM,
-// service/host@REALM, or anything without an @.
+// Validate returns an error unless ZooKeeper would accept name as a principal, for example in an ACL id of the sasl scheme. The valid
+// forms are user@REALM, service/host@REALM, and any name without an @.
 func Validate(name string) error {
 	_, err := parse(name)
 	return err
 }
 
-// parse returns the parts of a principal, the realm first, as rules number them. A name without a realm is one part, whatever is
-// in it, so that users of other mechanisms pass.
+// parse splits a principal into components in the order in which rules number them, so the realm comes first. A name without a realm is
+// always a single component, so that user names from other mechanisms pass unchanged.
 func parse(name string) ([]string, error) {
 	before, realm, found := strings.Cut(name, "@")
 	if !found {
@@ -26,21 +26,21 @@ func parse(name string) ([]string, error) {
 	return parts, nil
 }
 
-// Options say how principals become users.
+// Options configures the mapping from principals to user names.
 type Options struct {
-	Rules        string // security.auth_to_local; "" is DEFAULT
-	DefaultRealm string // whose users the rule DEFAULT knows; "": none
+	Rules        string // security.auth_to_local; empty means DEFAULT
+	DefaultRealm string // realm to which the DEFAULT rule applies; empty means none
 	RemoveHost   bool   // kerberos.removeHostFromPrincipal
 	RemoveRealm  bool   // kerberos.removeRealmFromPrincipal
 }
 
-// Mapper names users. Any goroutine may use it.
+// Mapper maps principals to user names. It is safe for concurrent use.
 type Mapper struct {
 	options Options
 	rules   []rule
 }
 
-// New returns a Mapper. Its error names the rule that is broken.
+// New returns a Mapper. An error names the invalid rule.
 func New(options Options) (*Mapper, error) {
 	rules, err := parseRules(options.Rules)
 	if err != nil {
@@ -49,8 +49,8 @@ func New(options Options) (*Mapper, error) {
 	return &Mapper{options: options, rules: rules}, nil
 }
 
-// User returns the user that a principal is: its short name, with host and realm unless they are to be removed. A principal that
-// no rule knows keeps its whole name. The error is that of Validate.
+// User returns the user name for a principal: its short name, followed by the host and realm unless the options remove them. A
+// principal that no rule matches keeps its full name. The errors are the same as those of Validate.
 func (m *Mapper) User(principal string) (string, error) {
 	parts, err := parse(principal)
 	if err != nil || len(parts) == 1 {
@@ -69,7 +69,7 @@ func (m *Mapper) User(principal string) (string, error) {
 	return user, nil
 }
 
-// short applies the first rule that fits; false if there is none, or if what it makes is not a short name.
+// short applies the first matching rule. It returns false if no rule matches or if the result is not a short name.
 func (m *Mapper) short(parts []string) (string, bool) {
 	for _, r := range m.rules {
 		if short, fits := r.apply(parts, m.options.DefaultRealm); fits {

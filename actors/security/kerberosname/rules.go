@@ -8,22 +8,22 @@ import (
 	"strings"
 )
 
-// rule is one of security.auth_to_local: DEFAULT, or RULE:[parts:format](match)s/from/to/g/L.
+// rule is one rule of security.auth_to_local: DEFAULT, or RULE:[parts:format](match)s/from/to/g/L.
 type rule struct {
-	standard bool // DEFAULT: the service of principals of the own realm
-	parts    int  // number of parts, without the realm, that a principal must have
+	standard bool // DEFAULT: maps a principal of the default realm to its first component
+	parts    int  // number of components, excluding the realm, that a principal must have
 	format   string
-	match    *regexp.Regexp // must match all that format makes; nil: anything
-	from     *regexp.Regexp // nil: nothing is replaced
-	to       string         // as regexp.Expand takes it
-	all      bool           // each match of from is replaced, not only the first
+	match    *regexp.Regexp // must match the entire formatted name; nil matches anything
+	from     *regexp.Regexp // nil if there is no substitution
+	to       string         // replacement in the syntax of regexp.Expand
+	all      bool           // replace every match of from, not only the first
 	lower    bool
 }
 
-// reference is a part of the principal in a format: $0 is the realm.
+// reference matches a reference to a principal's component in a format. $0 is the realm.
 var reference = regexp.MustCompile(`\$\d*`)
 
-// parseRules reads rules that follow each other, with or without space between.
+// parseRules parses a sequence of rules, optionally separated by whitespace.
 func parseRules(text string) ([]rule, error) {
 	rest := strings.TrimSpace(text)
 	if rest == "" {
@@ -40,7 +40,7 @@ func parseRules(text string) ([]rule, error) {
 	return rules, nil
 }
 
-// parseRule reads the first rule of a text and returns what follows it.
+// parseRule parses the first rule in text and returns the remaining text.
 func parseRule(text string) (r rule, rest string, err error) {
 	if after, found := strings.CutPrefix(text, "DEFAULT"); found {
 		return rule{standard: true}, after, nil
@@ -76,7 +76,7 @@ func parseRule(text string) (r rule, rest string, err error) {
 	return r, rest, err
 }
 
-// parseSubstitution reads s/from/to/g and /L, which both may be missing.
+// parseSubstitution parses s/from/to/g and /L, both of which are optional.
 func (r *rule) parseSubstitution(text string) (rest string, err error) {
 	rest = text
 	if after, found := strings.CutPrefix(rest, "s/"); found {
@@ -104,8 +104,8 @@ func compile(expression string) (*regexp.Regexp, error) {
 	return compiled, nil
 }
 
-// replacement turns what Java puts in place of a match into what Go does: $1 is a group with as many digits as there are groups
-// for, and a backslash takes the meaning from the next character.
+// replacement converts a Java replacement string to Go's syntax. In Java, a group reference such as $1 takes as many digits as still
+// form a valid group number, and a backslash escapes the next character.
 func replacement(java string, groups int) (string, error) {
 	var b strings.Builder
 	literal := func(c byte) {
@@ -141,7 +141,8 @@ func replacement(java string, groups int) (string, error) {
 	return b.String(), nil
 }
 
-// apply returns the short name that the rule makes of a principal: realm, service, host. False if the rule is not for it.
+// apply returns the short name that the rule produces for a principal, given as realm, service and host. It returns false if the rule
+// does not match.
 func (r *rule) apply(parts []string, defaultRealm string) (string, bool) {
 	if r.standard {
 		return parts[1], parts[0] == defaultRealm

@@ -1,5 +1,5 @@
-// Package login makes a SASL mechanism from what a login configuration file says.
+// Package login creates SASL mechanisms from a JAAS login configuration file.
 //
-// In come the file and the name of a section, out comes the mechanism for one side of connections. What must always hold: a mistake in
-// the file is found before the first connection, and the error names the file, the line and the remedy, never a password.
+// Given the file and a section name, it returns the mechanism for the client or the server side of a connection. Errors in the file are
+// detected before the first connection. They name the file, the line and the remedy, and never contain a password.
 package login

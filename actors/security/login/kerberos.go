@@ -9,17 +9,18 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
 )
 
-// Kerberos is what a login configuration file doesn't say.
+// Kerberos holds the Kerberos settings that are not part of the JAAS file.
 type Kerberos struct {
-	Conf gssapi.ConfSource // where krb5.conf is
-	// Servers is the principal of the servers that a client connects to, _HOST standing for the host; "": zookeeper/_HOST.
+	Conf gssapi.ConfSource // location of krb5.conf
+	// Servers is the service principal of the servers that a client connects to. _HOST is replaced by the host name. The default is
+	// zookeeper/_HOST.
 	Servers string
-	// ExactHost has clients take the host as it was dialled, not as DNS names it.
+	// ExactHost makes clients use the host name as dialed instead of its canonical DNS name.
 	ExactHost bool
 }
 
-// kerberos gives the mechanism GSSAPI as a section's Krb5LoginModule describes it. Options that only say when Java logs in, or whether it
-// asks for a password, have no meaning.
+// kerberos creates the GSSAPI mechanism that a section's Krb5LoginModule describes. Options that only control when Java logs in, or
+// whether it prompts for a password, are ignored.
 func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 	conf, err := gssapi.ReadConf(o.Kerberos.Conf)
 	if err != nil {
@@ -41,7 +42,7 @@ func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 			"the tickets of kinit")
 	default:
 		if principal == "" {
-			keytab = "" // whoever ran kinit
+			keytab = "" // use the principal of the credential cache
 		}
 		mechanism, err = gssapi.NewClient(gssapi.ClientOptions{
 			Conf: conf, Principal: principal, Keytab: keytab, Cache: m.Options["ticketCache"], Server: o.Kerberos.Servers,

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
 )
 
-// serverKeytab has a key of zk/one@A, of type aes256-cts-hmac-sha1-96, as kadmin's ktadd writes it.
+// serverKeytab holds an aes256-cts-hmac-sha1-96 key for zk/one@A, as written by kadmin's ktadd.
 const serverKeytab = "0502" + "0000003b" + "0002" + "0001" + "41" + "0002" + "7a6b" + "0003" + "6f6e65" + "00000001" + "00000001" + "02" +
 	"0012" + "0020" + "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 
@@ -46,7 +46,7 @@ func TestKerberos(t *testing.T) {
 		err     string
 	}{
 		{"Server", Server, ""},
-		{"Server", Client, ""}, // as members do, which are both
+		{"Server", Client, ""}, // ensemble members are both server and client
 		{"Realmless", Server, ""},
 		{"Kinit", Client, ""},
 		{"Kinit", Server, `:9: section Kinit: expected useKeyTab=true, keyTab="<path>" and principal=`},

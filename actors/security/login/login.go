@@ -12,28 +12,28 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 )
 
-// ErrNoSection means that the file has no section of that name, or an empty one. Errors wrap it.
+// ErrNoSection is wrapped by errors that report a missing or empty section.
 var ErrNoSection = errors.New("no such section")
 
-// Options say what to log in by, and to what.
+// Options selects the JAAS section to use and the service to authenticate to.
 type Options struct {
-	Path    string // of the login configuration file, as java.security.auth.login.config has it
-	Section string // of that file: Server, Client, …
-	// Property gives the value of a system property of Java, for ${name} in the file; nil: SystemProperty.
+	Path    string // path of the JAAS file, in the syntax of java.security.auth.login.config
+	Section string // section name, such as Server or Client
+	// Property resolves Java system properties for ${name} in the file. If it is nil, SystemProperty is used.
 	Property func(name string) (string, bool)
-	Service  digestmd5.Service // what DIGEST-MD5 authenticates to; the zero value: digestmd5.Clients
-	// SuperPassword counts for the user super of a server instead of the one in the file; "": the one in the file counts.
+	Service  digestmd5.Service // DIGEST-MD5 service; the zero value means digestmd5.Clients
+	// SuperPassword, if not empty, overrides the file's password for a server's user super.
 	SuperPassword string
-	// Changed hears of each change of the file, which new exchanges go by: nil, or why the former text counts on. Any goroutine may call
-	// it. Without it the file is read once.
+	// Changed is called after each change of the file, from any goroutine. Its argument is nil if new exchanges use the new contents, or
+	// else the reason why the previous contents stay in use. If Changed is nil, the file is read only once.
 	Changed  func(error)
 	Kerberos Kerberos
 }
 
-// Server gives the mechanism of who accepts connections.
+// Server returns the mechanism for the side that accepts connections.
 func Server(o Options) (sasl.Mechanism, error) { return o.mechanism(server) }
 
-// Client gives the mechanism of who opens connections.
+// Client returns the mechanism for the side that opens connections.
 func Client(o Options) (sasl.Mechanism, error) { return o.mechanism(client) }
 
 func server(o *Options, text []byte) (sasl.Mechanism, error) {
@@ -87,7 +87,7 @@ func (o *Options) service() digestmd5.Service {
 	return o.Service
 }
 
-// file takes the forms that Java allows: a path or a URL, behind a = if no other file counts.
+// file returns the path of the JAAS file. As in Java, Path may be a path or a file URL, and may start with "=" to exclude other files.
 func (o *Options) file() string {
 	path := strings.TrimPrefix(o.Path, "=")
 	if rest, ok := strings.CutPrefix(path, "file:"); ok {
@@ -137,7 +137,7 @@ const (
 	kerberosModule = "com.sun.security.auth.module.Krb5LoginModule"
 )
 
-// isDigest and isKerberos know a module by the end of its name, as other makers of Java have their own.
+// isDigest and isKerberos match only the end of the class name, because other Java vendors use their own packages.
 func isDigest(m *jaas.Module) bool { return strings.HasSuffix(m.Class, ".DigestLoginModule") }
 
 func isKerberos(m *jaas.Module) bool { return strings.HasSuffix(m.Class, ".Krb5LoginModule") }
@@ -151,7 +151,7 @@ func find(s *jaas.Section, is func(*jaas.Module) bool) *jaas.Module {
 	return nil
 }
 
-// SystemProperty gives the system properties that Java takes from the machine.
+// SystemProperty returns the value of a system property that Java derives from the machine, such as user.home.
 func SystemProperty(name string) (value string, ok bool) {
 	var err error
 	switch name {

@@ -42,7 +42,7 @@ func write(t *testing.T, text string) string {
 	return path
 }
 
-// meet lets two sides talk until one has an error or both are done, and returns who the server has met.
+// authenticate runs an exchange until one side fails or both are done. It returns the user that the server authenticated.
 func meet(t *testing.T, server, client sasl.Mechanism) (string, error) {
 	t.Helper()
 	s, err := server.Start("")
@@ -115,7 +115,7 @@ func TestMistakesAreNamed(t *testing.T) {
 	}
 }
 
-// A user who is added can log in without a restart, and a mistake leaves those who are there.
+// A newly added user can log in without a restart, and an invalid file leaves the existing users in place.
 func TestChangedFile(t *testing.T) {
 	path := write(t, conf)
 	told := make(chan error, 10)

@@ -11,10 +11,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 )
 
-// lookEvery is how often at most the file is read again.
+// reloadInterval is the minimum time between two reads of the file.
 const lookEvery = time.Second
 
-// maker makes a mechanism of a file's text.
+// mechanismFactory creates a mechanism from the contents of a JAAS file.
 type maker func(o *Options, text []byte) (sasl.Mechanism, error)
 
 func (o *Options) mechanism(from maker) (sasl.Mechanism, error) {
@@ -40,25 +40,25 @@ func (o *Options) read() ([]byte, error) {
 	return text, nil
 }
 
-// reloading is the mechanism that the present text of the file makes.
+// reloading is a mechanism that follows the current contents of the JAAS file.
 type reloading struct {
 	o      Options
 	from   maker
 	now    atomic.Pointer[sasl.Mechanism]
-	looked atomic.Int64 // when the file was read, Unix nanoseconds
-	mu     sync.Mutex   // of who reads it; others wait for that
+	looked atomic.Int64 // time of the last read, in Unix nanoseconds
+	mu     sync.Mutex   // held while reloading; other goroutines wait
 	text   []byte
 }
 
 // Name implements sasl.Mechanism.
 func (r *reloading) Name() string { return (*r.now.Load()).Name() }
 
-// Slow is true while the file is to be read again: the disk may be.
+// Slow returns true when a reload is due, because reading from disk may be slow.
 func (r *reloading) Slow() bool { return r.due() || (*r.now.Load()).Slow() }
 
 func (r *reloading) due() bool { return time.Now().UnixNano()-r.looked.Load() > int64(lookEvery) }
 
-// Start implements sasl.Mechanism. The exchange looks at the file with its first step.
+// Start implements sasl.Mechanism. The exchange checks the file for changes in its first step.
 func (r *reloading) Start(host string) (sasl.Exchange, error) {
 	return &lateExchange{from: r, host: host}, nil
 }
@@ -70,9 +70,9 @@ func (r *reloading) look() {
 		return
 	}
 	defer func() { r.looked.Store(time.Now().UnixNano()) }()
-	text, err := r.o.read() // nil with an error
+	text, err := r.o.read() // text is nil on error
 	if bytes.Equal(text, r.text) {
-		return // also if it was missing before: each mistake is told once
+		return // also if the file is still missing, so each error is reported once
 	}
 	r.text = text
 	if err == nil {
@@ -84,7 +84,7 @@ func (r *reloading) look() {
 	r.o.Changed(err)
 }
 
-// lateExchange is begun by its first step.
+// lazyExchange starts the underlying exchange in its first step.
 type lateExchange struct {
 	sasl.Exchange
 	from *reloading

@@ -1,5 +1,6 @@
-// Package sasl is how two sides authenticate by an exchange of tokens (RFC 4422), as ZooKeeper's clients and servers do.
+// Package sasl defines the interfaces for SASL authentication (RFC 4422) as ZooKeeper's clients and servers use it. The two sides
+// exchange tokens until the peer's identity is established.
 //
-// In come the tokens of the other side, out go those for it, and in the end who the other side is. Each mechanism is a package
-// below this one. What must always hold: an Exchange belongs to one connection, a Mechanism may be used by any goroutine.
+// Each mechanism is implemented in a subpackage. An Exchange belongs to a single connection, whereas a Mechanism is safe for concurrent
+// use.
 package sasl

@@ -2,25 +2,24 @@ package sasl
 
 import "errors"
 
-// ErrRefused means that the other side has not proved who it says it is. Errors of exchanges wrap it, unless the fault is this
-// side's own.
+// ErrRefused means that the peer failed to prove its identity. Errors from an exchange wrap it unless the cause is local.
 var ErrRefused = errors.New("SASL authentication refused")
 
-// Mechanism starts exchanges, for one side of them.
+// Mechanism starts exchanges for either the client or the server side.
 type Mechanism interface {
-	// Name is what the mechanism is registered as: DIGEST-MD5, GSSAPI.
+	// Name returns the registered name of the mechanism, such as DIGEST-MD5 or GSSAPI.
 	Name() string
-	// Start begins an exchange. host is the server that a client has dialled; servers leave it empty.
+	// Start starts an exchange. A client passes the host that it dialed; a server passes an empty host.
 	Start(host string) (Exchange, error)
-	// Slow tells whether a step may take milliseconds, as with Kerberos: an actor doesn't wait for it.
+	// Slow reports whether a step may take milliseconds, as with Kerberos. An actor must not block on such a step.
 	Slow() bool
 }
 
-// Exchange is one side of an authentication under way.
+// Exchange is one side of an authentication in progress.
 type Exchange interface {
-	// Step takes the other side's token and returns the one for it. A client's first step has no token. nil is the null token,
-	// which is sent, too, unless the exchange is done at a client. done tells that this side waits for nothing more.
+	// Step processes the peer's token and returns the reply. A client's first step has no token. A nil reply is the null token, which must
+	// also be sent unless a client's exchange is done. done reports that this side expects no more tokens.
 	Step(token []byte) (reply []byte, done bool, err error)
-	// User is who the other side of a finished exchange is; at a client, who this side is.
+	// User returns the authenticated peer once the exchange is done. On a client it returns the client's own name.
 	User() string
 }

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Expiry is when a file in use ends: new connections fail from then on.
+// Expiry is the expiry time of a file in use. New connections fail after that time.
 type Expiry struct {
 	What error  // ErrKey, ErrTrust or ErrCRL
-	File string // or folder
+	File string // path of the file or directory
 	Ends time.Time
 }
 
-// Expires tells when the files in use end, the soonest first. Of several private keys it is the one that is taken first, of several
-// authorities the one that lasts longest, of the lists of an authority the newest.
+// Expires returns the expiry times of the files in use, earliest first. For a keystore with several keys it uses the preferred key, for
+// a truststore the CA that expires last, and for CRLs the newest one of each CA.
 func (s *Source) Expires() (all []Expiry) {
 	if keys := s.keys(); len(keys) > 0 {
 		all = append(all, Expiry{ErrKey, s.o.Key.String(), keys[0].Leaf.NotAfter})

@@ -11,7 +11,7 @@ import (
 
 func TestExpires(t *testing.T) {
 	now := time.Now().Truncate(time.Second)
-	ours := newIssuer(t, "ours") // good for an hour
+	ours := newIssuer(t, "ours") // valid for an hour
 	template := certtest.Named("server")
 	template.NotAfter = now.Add(time.Minute)
 	key, trust := tlsconfig.Store{Path: ours.Store(template)}, ours.trust()

@@ -2,7 +2,7 @@ package tlsconfig
 
 import "context"
 
-// SetLookup replaces the search for the name of an address.
+// SetLookup replaces the reverse DNS lookup.
 func (s *Source) SetLookup(lookup func(ctx context.Context, address string) ([]string, error)) {
 	s.lookup = lookup
 }

@@ -43,11 +43,12 @@ func TestServerMustBeOfItsHost(t *testing.T) {
 }
 
 func TestClientMustBeOfWhereItComesFrom(t *testing.T) {
-	ours, theirs := newIssuer(t, "authority"), newIssuer(t, "authority") // a client shows nothing to whom doesn't know that name
+	// same name: a client offers only certificates from CAs that the server lists
+	ours, theirs := newIssuer(t, "authority"), newIssuer(t, "authority")
 	key, trust := ours.store("server", "127.0.0.1"), ours.trust()
 	need, want := tls.RequireAndVerifyClientCert, tls.VerifyClientCertIfGiven
 	for name, c := range map[string]struct {
-		options tlsconfig.Options // of the server
+		options tlsconfig.Options // the server's options
 		client  tlsconfig.Store
 		wrong   string
 	}{

@@ -10,15 +10,15 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 )
 
-// issuer makes certificates, and files of them.
+// issuer creates certificates and their files.
 type issuer struct{ *certtest.Authority }
 
 func newIssuer(t testing.TB, name string) *issuer { return &issuer{certtest.New(t, name)} }
 
-// trust is a file with this issuer's certificate.
+// trust returns a truststore with this issuer's certificate.
 func (i *issuer) trust() tlsconfig.Store { return tlsconfig.Store{Path: i.Trust()} }
 
-// store is a file with a new key whose certificate names hosts.
+// store returns a keystore with a new key whose certificate is valid for hosts.
 func (i *issuer) store(name string, hosts ...string) tlsconfig.Store {
 	return tlsconfig.Store{Path: i.Store(certtest.Named(name, hosts...))}
 }
@@ -32,7 +32,7 @@ func newSource(t testing.TB, o tlsconfig.Options) *tlsconfig.Source {
 	return s
 }
 
-// connect opens a connection over loopback, and gives what each side finds wrong, and what the client sees.
+// connect opens a loopback connection. It returns the error of each side and the client's connection state.
 func connect(t testing.TB, server, client *tls.Config) (accepts, dials error, seen tls.ConnectionState) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -59,7 +59,7 @@ func connect(t testing.TB, server, client *tls.Config) (accepts, dials error, se
 	_ = raw.SetDeadline(time.Now().Add(time.Minute))
 	conn := tls.Client(raw, client)
 	if dials = conn.Handshake(); dials == nil {
-		_, dials = conn.Read(make([]byte, 1)) // with TLS 1.3 a client hears only then that its certificate isn't good
+		_, dials = conn.Read(make([]byte, 1)) // with TLS 1.3, the client learns only now that its certificate was rejected
 	}
 	seen = conn.ConnectionState()
 	_ = conn.Close()

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 )
 
-// readLists reads the lists of revoked certificates of a file or a folder.
+// readLists reads the CRLs in a file or directory.
 func (o Options) readLists(f files) (lists []*revocation.List, err error) {
 	if o.CRLFile == "" {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 )
 
-// Both sides refuse a certificate as soon as a list in a folder has it, without a restart.
+// Both sides reject a certificate as soon as a CRL in the directory lists it, without a restart.
 func TestRevokedCertificatesAreRefused(t *testing.T) {
 	ours := newIssuer(t, "ours")
 	key, trust, folder := ours.store("server", "127.0.0.1"), ours.trust(), t.TempDir()

@@ -9,15 +9,16 @@ import (
 	"strings"
 )
 
-// The words of ZooKeeper's configuration, which are Java's.
+// This file translates the Java names that ZooKeeper's configuration uses for TLS versions and cipher suites.
 
-// javaVersions are all that Java knows. It has the old ones off, whatever a configuration says, and so has this package.
+// javaVersions lists all protocol versions that Java knows. Like Java, this package disables the old ones regardless of the
+// configuration.
 var javaVersions = map[string]uint16{
 	"TLSv1.3": tls.VersionTLS13, "TLSv1.2": tls.VersionTLS12, "TLSv1.1": 0, "TLSv1": 0, "SSLv3": 0, "SSLv2Hello": 0,
 }
 
-// Versions gives the oldest and the newest version of TLS that ssl.protocol and ssl.enabledProtocols ask for. The list counts if
-// there is one; else it is from TLSv1.2 to protocol, where "" and TLS are the newest.
+// Versions returns the lowest and highest TLS version that ssl.protocol and ssl.enabledProtocols select. A non-empty list takes
+// precedence. Otherwise the range is TLSv1.2 up to protocol, where "" and "TLS" mean the highest supported version.
 func Versions(protocol string, enabled []string) (oldest, newest uint16, err error) {
 	if len(enabled) == 0 {
 		if protocol == "" || protocol == "TLS" {
@@ -47,16 +48,17 @@ func Versions(protocol string, enabled []string) (oldest, newest uint16, err err
 	return oldest, newest, nil
 }
 
-// brokenCiphers are those that Java has off, whatever a configuration says.
+// brokenCiphers matches the suites that Java disables regardless of the configuration.
 var brokenCiphers = regexp.MustCompile(`_(3DES|RC4|NULL|anon|EXPORT)_`)
 
-// javaSuite matches names that Java knows though Go's library has no such suite. A list may have them beside others.
+// javaSuite matches suite names that Java knows even if Go does not implement them. A list may contain them along with supported
+// suites.
 var javaSuite = regexp.MustCompile(`^(TLS|SSL)_(DHE?|ECDHE?|RSA|KRB5|PSK)(_(RSA|DSS|ECDSA|anon|EXPORT))*_WITH_` +
 	`(AES_(128|256)_(CBC|GCM|CCM)|CHACHA20_POLY1305|3DES_EDE_CBC|DES40?_CBC|RC4_(40|128)|NULL)_(SHA|SHA256|SHA384|MD5)$` +
 	`|^TLS_EMPTY_RENEGOTIATION_INFO_SCSV$`)
 
-// CipherSuites gives the numbers of suites that ssl.ciphersuites names, as Java and Go call them. Suites that Java knows and Go's
-// library hasn't, and broken ones, are left out, as long as one is left.
+// CipherSuites returns the IDs of the suites in ssl.ciphersuites, given by their Java or Go names. Insecure suites and suites that only
+// Java implements are skipped, provided that at least one suite remains.
 func CipherSuites(names []string) ([]uint16, error) {
 	known := map[string]uint16{}
 	var allowed []string
@@ -81,13 +83,13 @@ func CipherSuites(names []string) ([]uint16, error) {
 	return ids, nil
 }
 
-// isSuite13 tells whether a suite is one of TLS 1.3, whose suites the older versions don't have.
+// isSuite13 reports whether id is a TLS 1.3 suite. Older TLS versions cannot use those suites.
 func isSuite13(id uint16) bool {
 	return id == tls.TLS_AES_128_GCM_SHA256 || id == tls.TLS_AES_256_GCM_SHA384 || id == tls.TLS_CHACHA20_POLY1305_SHA256
 }
 
-// fitVersions leaves out versions that have none of the suites, as Java does. Go's library has the suites of TLS 1.3 on all
-// together or not at all.
+// fitVersions disables the TLS versions for which no suite is enabled, as Java does. In Go, the TLS 1.3 suites can only be enabled or
+// disabled together.
 func fitVersions(oldest, newest uint16, suites []uint16) (uint16, uint16, error) {
 	if oldest == 0 {
 		oldest = tls.VersionTLS12
@@ -107,7 +109,7 @@ func fitVersions(oldest, newest uint16, suites []uint16) (uint16, uint16, error)
 	return oldest, newest, nil
 }
 
-// ClientAuth gives what ssl.clientAuth means: need, which is the default, want or none, in any case.
+// ClientAuth parses ssl.clientAuth: need (the default), want or none, case-insensitively.
 func ClientAuth(word string) (tls.ClientAuthType, error) {
 	switch strings.ToLower(word) {
 	case "", "need":

@@ -41,7 +41,7 @@ func TestCipherSuites(t *testing.T) {
 	}{
 		{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384",
 			[]uint16{tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_AES_256_GCM_SHA384}, ""},
-		// ZooKeeper's own list has these, and many a configuration names some that only Java has.
+		// ZooKeeper's default list contains these suites, and many configurations name suites that only Java implements.
 		{"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256, TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,SSL_RSA_WITH_3DES_EDE_CBC_SHA",
 			[]uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256}, ""},
 		{"TLS_DHE_RSA_WITH_AES_256_GCM_SHA384", nil, "none of them is supported; allowed: "},
@@ -55,7 +55,7 @@ func TestCipherSuites(t *testing.T) {
 	}
 }
 
-// A list without a suite of TLS 1.3 turns that off, as in Java.
+// As in Java, a list without a TLS 1.3 suite disables TLS 1.3.
 func TestCipherSuitesChooseVersions(t *testing.T) {
 	old, current := tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_AES_128_GCM_SHA256
 	for _, c := range []struct {

@@ -7,46 +7,46 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 )
 
-// Options are what connections are made with.
+// Options configures a Source.
 type Options struct {
-	// Key holds this side's certificate, those between it and its authority, and its private key. Who only dials may have none.
+	// Key is the keystore with this side's certificate chain and private key. It is optional for a client.
 	Key Store
-	// Trust holds the authorities that the other side's certificate must come from, or such certificates themselves. Without it a
-	// client trusts the system's authorities.
+	// Trust is the truststore with the CAs that must have issued the peer's certificate, or with the peer certificates themselves. If it
+	// is not set, a client trusts the system's CAs.
 	Trust Store
-	// MinVersion and MaxVersion bound the version of TLS; 0: 1.2, and the newest.
+	// MinVersion and MaxVersion limit the TLS version. Zero means TLS 1.2 and the highest supported version, respectively.
 	MinVersion, MaxVersion uint16
-	// CipherSuites are those that may be used; none: all that Go's library finds secure. A version of TLS that has none of them
-	// isn't spoken, and those of TLS 1.3 are on together.
+	// CipherSuites lists the enabled suites. Empty means all that Go considers secure. A TLS version without an enabled suite is disabled,
+	// and the TLS 1.3 suites can only be enabled together.
 	CipherSuites []uint16
-	// ClientAuth is what who dials must show.
+	// ClientAuth is the policy for client certificates.
 	ClientAuth tls.ClientAuthType
-	// SkipHostname lets a client take a good certificate of another host.
+	// SkipHostname disables a client's host name verification.
 	SkipHostname bool
-	// CheckClient demands that the certificate of who dials, if one is shown, names where the connection comes from: the address, or
-	// one of Known, which may be called on any goroutine; with ReverseLookup also a name that the address is resolved back to.
+	// CheckClient requires a client's certificate, if it presents one, to match the source of the connection: its address, one of the
+	// hosts that Known returns or, with ReverseLookup, the reverse DNS name of the address. Known must be safe for concurrent use.
 	CheckClient   bool
 	Known         func() []string
 	ReverseLookup bool
-	// CRL and OCSP refuse the other side's certificate if it, or one between it and its authority, was revoked or can't be checked: by
-	// the lists at the addresses that certificates name, and by the responders that they name, where lists come second.
+	// CRL and OCSP reject the peer if its certificate or an intermediate certificate is revoked or cannot be checked. CRL uses the
+	// certificates' distribution points. OCSP uses their OCSP responders and falls back to CRLs.
 	CRL, OCSP bool
-	// CRLFile is a file with lists of revoked certificates, or a folder of such files: what they cover isn't looked up elsewhere. They
-	// are always read again when they have changed.
+	// CRLFile is a CRL file or a directory of CRL files. Certificates that these CRLs cover are not checked online. The files are always
+	// reloaded when they change.
 	CRLFile string
-	// Reload lets new connections use files of keys and authorities that have changed since.
+	// Reload makes new connections use the keystore and truststore as changed on disk.
 	Reload bool
-	// Reloaded, if it is set, is called once for each change of a file that is read again, on any goroutine, with nil or with what is
-	// wrong with the file: then what was read before stays in use.
+	// Reloaded, if set, is called once for each change of a reloaded file, from any goroutine. Its argument is nil on success. On error,
+	// the previous contents stay in use.
 	Reloaded func(error)
 }
 
-// What can be wrong with the files. Errors of New wrap one of them.
+// These errors identify the file that is at fault. Errors of New wrap one of them.
 var (
 	ErrKey   = errors.New("this side's certificate")
 	ErrTrust = errors.New("the authorities that certificates must come from")
 	ErrCRL   = errors.New("the lists of revoked certificates")
 )
 
-// ErrPassword is the reason when a password doesn't open a file, or none is set for one that needs it.
+// ErrPassword indicates that a file's password is wrong, or is required but not set.
 var ErrPassword = keystore.ErrPassword

@@ -9,21 +9,22 @@ import (
 	"time"
 )
 
-// settled is how old a file must be for its time to tell a later change: some file systems count in steps of two seconds.
+// settled is the age from which a file's modification time reliably reveals a later change. Some file systems have a resolution of two
+// seconds.
 const settled = 2 * time.Second
 
-// files reads files and remembers what they were, so that a change is found by their size, time and number alone.
+// files reads files and records their state, so that changes can be detected from size, modification time and inode alone.
 type files map[string]fileState
 
 type fileState struct {
-	info    os.FileInfo // nil: it can't be read
+	info    os.FileInfo // nil if the file could not be read
 	sum     [sha256.Size]byte
 	settled bool
 }
 
-// read reads a file, or the names in a folder, a line each.
+// read returns the contents of a file. For a directory it returns the names of its entries, one per line.
 func (f files) read(path string) ([]byte, error) {
-	info, err := os.Stat(path) // before it is read: a change in between is found the next time
+	info, err := os.Stat(path) // stat first, so that a concurrent change is detected next time
 	var text []byte
 	switch {
 	case err != nil:
@@ -40,7 +41,7 @@ func (f files) read(path string) ([]byte, error) {
 	return text, nil
 }
 
-// readNames leaves out hidden files: mounted folders have such of their own.
+// readNames lists a directory. It skips hidden files, which mounted volumes use for their own bookkeeping.
 func readNames(folder string) (names []byte, err error) {
 	entries, err := os.ReadDir(folder)
 	for _, e := range entries {
@@ -51,7 +52,7 @@ func readNames(folder string) (names []byte, err error) {
 	return names, err
 }
 
-// changed tells whether one of the files is another than when it was read.
+// changed reports whether any of the files has changed since it was read.
 func (f files) changed() bool {
 	for path, was := range f {
 		info, err := os.Stat(path)
@@ -69,14 +70,14 @@ func (f files) changed() bool {
 	return false
 }
 
-// watched is something that is made from files, and anew when they have changed.
+// watched is a value that is built from files and rebuilt when they change.
 type watched[T any] struct {
 	make func(files) (T, error)
-	look bool        // whether changes are looked for
-	told func(error) // of each change: nil if it was taken up
+	look bool        // whether to check for changes
+	told func(error) // called after each change, with nil if the reload succeeded
 
 	now   atomic.Pointer[T]
-	mu    sync.Mutex // of who looks at the files; others go on with what there is
+	mu    sync.Mutex // held while checking the files; other goroutines use the current value
 	files files
 }
 
@@ -87,7 +88,7 @@ func newWatched[T any](look bool, told func(error), from func(files) (T, error))
 	return w, err
 }
 
-// get gives what the files make, or what they made before they were broken.
+// get returns the value for the current files, or the last good value if the files are invalid.
 func (w *watched[T]) get() T {
 	if w.look && w.mu.TryLock() {
 		defer w.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 )
 
-// renewed puts another file in a file's place, as those who renew certificates do.
+// renewed replaces a file by renaming another over it, as certificate renewal tools do.
 func renewed(t *testing.T, place, by tlsconfig.Store) {
 	t.Helper()
 	if err := os.Rename(by.Path, place.Path); err != nil {
@@ -25,7 +25,7 @@ func TestChangedFilesAreTakenUp(t *testing.T) {
 	client := newSource(t, tlsconfig.Options{
 		Trust: trust, SkipHostname: true, Reload: true, Reloaded: func(err error) { told = append(told, err) },
 	})
-	// The settings stay the same: a listener has them as long as it lives.
+	// The tls.Config values are created once, because a listener keeps its configuration for its lifetime.
 	serves, fixedServes, dials := server.Server(), fixed.Server(), client.Client("any")
 	sees := func(want string) {
 		t.Helper()
@@ -71,7 +71,7 @@ func TestChangedFilesAreTakenUp(t *testing.T) {
 	sees("fourth.example")
 }
 
-// A file of the same size, written within the same tick of the file system's clock, is another one all the same.
+// A change is detected even if the file keeps its size and its modification time.
 func TestChangeThatTheClockDoesNotShow(t *testing.T) {
 	ours := newIssuer(t, "ours")
 	key, changes := ours.store("server", "a.example"), 0

@@ -11,18 +11,18 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 )
 
-// Source makes settings from files. Any goroutine may use it.
+// Source builds TLS configurations from files. It is safe for concurrent use.
 type Source struct {
 	o     Options
 	key   *watched[[]tls.Certificate]
 	trust *watched[authorities]
-	// Lists of revoked certificates that are in files, and who looks up others; nil: nothing is looked up.
+	// lists holds the local CRLs. revoked checks certificates against them and online; it is nil if revocation checking is disabled.
 	lists   *watched[[]*revocation.List]
 	revoked *revocation.Checker
 	lookup  func(ctx context.Context, address string) ([]string, error)
 }
 
-// New reads the files. The error wraps ErrKey or ErrTrust, and names the file, if it is one of them.
+// New loads the files. If the keystore or truststore is at fault, the error wraps ErrKey or ErrTrust and names the file.
 func New(o Options) (s *Source, err error) {
 	s = &Source{o: o, lookup: net.DefaultResolver.LookupAddr}
 	if s.o.MinVersion, s.o.MaxVersion, err = fitVersions(o.MinVersion, o.MaxVersion, o.CipherSuites); err != nil {
@@ -47,8 +47,8 @@ func (s *Source) config() *tls.Config {
 	return &tls.Config{MinVersion: s.o.MinVersion, MaxVersion: s.o.MaxVersion, CipherSuites: s.o.CipherSuites}
 }
 
-// keys gives the private keys, of which the first that the other side can use is taken: as in Java one whose certificate has ended
-// is taken last.
+// keys returns the private keys in order of preference; the first one that the peer supports is used. As in Java, keys with an expired
+// certificate come last.
 func (s *Source) keys() []tls.Certificate {
 	keys := s.key.get()
 	if len(keys) < 2 {
@@ -66,8 +66,9 @@ func (s *Source) keys() []tls.Certificate {
 	return keys
 }
 
-// Server is for who accepts connections. What the caller sets in it before it is used, such as NextProtos, counts; a VerifyConnection
-// is called after this package's. No session is resumed, so that every connection is checked.
+// Server returns a configuration for accepting connections. Fields that the caller sets before first use, such as NextProtos, are
+// honored, and a VerifyConnection callback runs after this package's checks. Session resumption is disabled so that every connection is
+// verified.
 func (s *Source) Server() *tls.Config {
 	base := s.config()
 	base.Certificates, base.ClientAuth, base.ClientCAs, base.SessionTicketsDisabled = s.keys(), s.o.ClientAuth, s.trust.get().pool, true
@@ -90,10 +91,10 @@ func (s *Source) Server() *tls.Config {
 	return base
 }
 
-// Client is for who opens connections to host, a name or an address.
+// Client returns a configuration for connecting to host, which is a name or an IP address.
 func (s *Source) Client(host string) *tls.Config { return s.ClientContext(context.Background(), host) }
 
-// ClientContext is Client for as long as ctx lives: nothing is looked up after that.
+// ClientContext is like Client, but revocation lookups stop when ctx is done.
 func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 	c := s.config()
 	c.ServerName = host
@@ -105,8 +106,8 @@ func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 		}
 		return new(tls.Certificate), nil
 	}
-	// The library can't leave out the name alone, nor does it know a name that only the subject has, so it leaves out
-	// everything and all of it is checked here.
+	// crypto/tls cannot skip only the host name check, and does not match a host name that appears only in the subject. Its verification
+	// is therefore disabled, and VerifyConnection performs all checks.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		ways, err := s.checkServer(state, host)
@@ -118,7 +119,7 @@ func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 	return c
 }
 
-// checkRevoked takes the ways from a certificate to authorities that are trusted.
+// checkRevoked checks the verified certificate chains for revocation.
 func (s *Source) checkRevoked(ctx context.Context, ways [][]*x509.Certificate) error {
 	if s.revoked == nil || len(ways) == 0 {
 		return nil

@@ -12,20 +12,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Store is a file of certificates, with or without a private key.
+// Store is a keystore or truststore: a file with certificates and, optionally, private keys.
 type Store struct {
 	Path string
-	// Type is PEM, PKCS12 or JKS; "": the file itself tells. As in Java, a file of one of the latter two may be named the other.
+	// Type is PEM, PKCS12 or JKS. Empty means auto-detect. As in Java, PKCS12 and JKS are interchangeable.
 	Type string
-	// Password is that of the file and of the private keys in it; "": none.
+	// Password protects the file and its private keys. Empty means none.
 	Password string
-	// PasswordPath is of a file with the password, which counts instead of Password. A line end behind the password is no part of it.
+	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. A trailing newline is ignored.
 	PasswordPath string
-	// KeyPath is of a PEM file with the private key, if that is not in Path.
+	// KeyPath is the path of a PEM file with the private key, if the key is not in Path.
 	KeyPath string
 }
 
-// String names the files and keeps the password.
+// String returns the file names, without the password.
 func (s Store) String() string {
 	if s.KeyPath != "" && s.KeyPath != s.Path {
 		return s.Path + " and " + s.KeyPath
@@ -83,7 +83,7 @@ func (s Store) refuseBCFKS() error {
 		"-providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider -providerpath bc-fips.jar", s.Path, s.Path, to)
 }
 
-// checkType compares what a file is said to be with what it is.
+// checkType compares the configured type with the detected format.
 func (s Store) checkType(is keystore.Kind) error {
 	text := is == keystore.PEM
 	switch s.Type {
@@ -103,7 +103,7 @@ func (s Store) checkType(is keystore.Kind) error {
 	return nil
 }
 
-// readKeys gives the private keys, of which the other side's wishes choose one.
+// readKeys returns the private keys. The handshake selects one that the peer supports.
 func (s Store) readKeys(f files) ([]tls.Certificate, error) {
 	if s.Path == "" {
 		return nil, nil
@@ -120,14 +120,14 @@ func (s Store) readKeys(f files) ([]tls.Certificate, error) {
 	return nil, fmt.Errorf("%w: %s: there is no private key in it", ErrKey, s)
 }
 
-// errNothingTrusted is for a file of keys that is given as one of authorities.
+// errNothingTrusted reports a keystore that is configured as a truststore.
 var errNothingTrusted = errors.New("there is no certificate in it that is trusted, only those of its own private keys: " +
 	"keytool -importcert adds those of authorities")
 
-// authorities are those that certificates must come from.
+// authorities holds the trusted CAs.
 type authorities struct {
-	pool *x509.CertPool    // nil: the system's
-	last *x509.Certificate // the one that ends last
+	pool *x509.CertPool    // nil means the system's CAs
+	last *x509.Certificate // the certificate that expires last
 }
 
 func (s Store) readAuthorities(f files) (a authorities, err error) {

@@ -24,7 +24,7 @@ func write(t testing.TB, dir, name, text string) string {
 	return path
 }
 
-// The file with the password counts, not the password; its line end doesn't.
+// The password file takes precedence over the password, and its trailing newline is ignored.
 func TestPasswordFiles(t *testing.T) {
 	dir := t.TempDir()
 	for text, opens := range map[string]bool{
@@ -79,7 +79,7 @@ func TestStoreNamesWhatIsWrong(t *testing.T) {
 	}
 }
 
-// Java reads a PKCS12 file that is named JKS, and the other way round: keytool has made such files since Java 9.
+// Java accepts a PKCS12 file declared as JKS and vice versa. keytool has produced such files since Java 9.
 func TestStoreTypesOfJavaAreOne(t *testing.T) {
 	for name, kind := range map[string]string{"java.p12": "JKS", "java.jks": "PKCS12"} {
 		if _, err := tlsconfig.New(tlsconfig.Options{Key: tlsconfig.Store{Path: stores + name, Type: kind, Password: password}}); err != nil {

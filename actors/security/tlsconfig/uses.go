@@ -2,8 +2,7 @@ package tlsconfig
 
 import "sync"
 
-// Uses are the certificates of a whole server, by what they are used for. The zero value has none, and so has nil; any goroutine may use
-// it.
+// Uses tracks all of a server's TLS sources by purpose. The zero value and a nil pointer are empty. It is safe for concurrent use.
 type Uses struct {
 	mu   sync.Mutex
 	list []use
@@ -14,13 +13,13 @@ type use struct {
 	source *Source
 }
 
-// UseExpiry is when a file that is used for something ends.
+// UseExpiry is the expiry time of a file, together with its purpose.
 type UseExpiry struct {
 	Use string
 	Expiry
 }
 
-// Add notes what a source is used for; nil has no files.
+// Add registers a source under the name of its purpose. A nil source is ignored.
 func (u *Uses) Add(name string, source *Source) {
 	if u == nil || source == nil {
 		return
@@ -30,7 +29,7 @@ func (u *Uses) Add(name string, source *Source) {
 	u.list = append(u.list, use{name, source})
 }
 
-// Expires tells when the files in use end, for one use after the other.
+// Expires returns the expiry times of all files in use, grouped by purpose.
 func (u *Uses) Expires() (all []UseExpiry) {
 	if u == nil {
 		return nil

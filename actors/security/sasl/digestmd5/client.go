@@ -10,14 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 )
 
-// Client is the mechanism of who opens connections.
+// Client is the client side of DIGEST-MD5.
 type Client struct {
 	service        Service
 	user, password string
 	nonce          func() string
 }
 
-// NewClient makes the client's side.
+// NewClient creates the client side of the mechanism.
 func NewClient(service Service, user, password string) *Client {
 	return &Client{service: service, user: user, password: password, nonce: newNonce}
 }
@@ -25,7 +25,7 @@ func NewClient(service Service, user, password string) *Client {
 // Name implements sasl.Mechanism.
 func (*Client) Name() string { return Name }
 
-// Slow is false.
+// Slow returns false.
 func (*Client) Slow() bool { return false }
 
 // Start implements sasl.Mechanism.
@@ -34,9 +34,9 @@ func (c *Client) Start(string) (sasl.Exchange, error) { return &clientExchange{c
 type clientStep uint8
 
 const (
-	stepEmpty clientStep = iota // an empty token asks for the challenge
+	stepEmpty clientStep = iota // an empty token requests the challenge
 	stepResponse
-	stepCheck // the server's proof comes
+	stepCheck // waiting for the server's rspauth
 	stepOver
 )
 
@@ -46,7 +46,7 @@ type clientExchange struct {
 	proof  proof
 }
 
-// User is this client's name.
+// User returns this client's user name.
 func (e *clientExchange) User() string { return e.client.user }
 
 // Step implements sasl.Exchange.

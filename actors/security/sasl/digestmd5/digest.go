@@ -1,7 +1,7 @@
 package digestmd5
 
 import (
-	"crypto/md5" //nolint:gosec // what the mechanism is made of
+	"crypto/md5" //nolint:gosec // DIGEST-MD5 requires MD5
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
@@ -10,16 +10,16 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// Name is what the mechanism is registered as.
+// Name is the registered name of the mechanism.
 const Name = "DIGEST-MD5"
 
-// Service is what clients authenticate to. It is the same for all servers, wherever they run.
+// Service identifies the service that clients authenticate to. It is the same for all servers, regardless of their host.
 type Service struct {
 	Protocol string
-	Host     string // also the realm
+	Host     string // also used as the realm
 }
 
-// The services of ZooKeeper: for its clients, and for the servers of an ensemble.
+// ZooKeeper's services, for clients and for the servers of an ensemble.
 var (
 	Clients = Service{"zookeeper", "zk-sasl-md5"}
 	Quorum  = Service{"zookeeper-quorum", "zk-quorum-sasl-md5"}
@@ -27,20 +27,20 @@ var (
 
 func (s Service) uri() string { return s.Protocol + "/" + s.Host }
 
-// firstUse is the count of a nonce that is used once, as all of them are here.
+// firstUse is the nonce count (nc) of a nonce's first use. This package never reuses a nonce.
 const firstUse = "00000001"
 
-// proof is what both sides make of the password and of what they have sent each other.
+// proof holds the inputs from which both sides compute the digests: the password and the exchanged values.
 type proof struct {
 	user, realm, password string
 	nonce, cnonce         string
 	uri, qop              string
 	authzid               string
 	hasAuthzid            bool
-	utf8                  bool // names and passwords that Latin-1 could write are hashed in UTF-8 all the same
+	utf8                  bool // hash names and passwords as UTF-8 even if Latin-1 can represent them
 }
 
-// response is the proof of a client, rspauth that of a server.
+// response is the digest that the client sends, and rspauth is the one that the server sends.
 func (p *proof) response() string { return p.value("AUTHENTICATE:") }
 
 func (p *proof) rspauth() string { return p.value(":") }
@@ -52,7 +52,7 @@ func (p *proof) value(method string) string {
 		}
 		return s
 	}
-	secret := md5.Sum([]byte(text(p.user) + ":" + text(p.realm) + ":" + text(p.password))) //nolint:gosec // see above
+	secret := md5.Sum([]byte(text(p.user) + ":" + text(p.realm) + ":" + text(p.password))) //nolint:gosec // DIGEST-MD5 requires MD5
 	a1 := string(secret[:]) + ":" + p.nonce + ":" + p.cnonce
 	if p.hasAuthzid {
 		a1 += ":" + p.authzid
@@ -61,11 +61,11 @@ func (p *proof) value(method string) string {
 }
 
 func hash(s string) string {
-	sum := md5.Sum([]byte(s)) //nolint:gosec // see above
+	sum := md5.Sum([]byte(s)) //nolint:gosec // DIGEST-MD5 requires MD5
 	return hex.EncodeToString(sum[:])
 }
 
-// newNonce makes a text that nobody can guess.
+// newNonce returns an unpredictable random string.
 func newNonce() string {
 	b := make([]byte, 30)
 	_, _ = rand.Read(b) // never fails

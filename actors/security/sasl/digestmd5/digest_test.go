@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 )
 
-// recorded reads testdata/exchanges.
+// recorded reads the exchanges in testdata/exchanges.
 func recorded(t *testing.T) (blocks []map[string]string) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/exchanges")
@@ -91,8 +91,8 @@ func TestClientAnswersRecordedServers(t *testing.T) {
 	}
 }
 
-// exchange lets a client with a password talk to a server, whose user ann has the password right. change may alter the client's
-// response.
+// exchange authenticates a client with the given credentials to a server whose user ann has the password "right". change may modify the
+// client's response.
 func exchange(t *testing.T, user, password string, change func(string) string) (serverErr, clientErr error) {
 	t.Helper()
 	server := start(t, NewServer(Clients, func(user string) (string, bool) { return "right", user == "ann" }))

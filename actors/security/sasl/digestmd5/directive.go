@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// maxToken is the longest token that is read, in bytes. RFC 2831 sets 2048 for challenges and 4096 for responses.
+// maxToken is the maximum size of a token in bytes. RFC 2831 allows 2048 for challenges and 4096 for responses.
 const maxToken = 4096
 
 var (
@@ -14,10 +14,10 @@ var (
 	errTwice   = errors.New("the token has a directive twice")
 )
 
-// directives are the parts of a token, by their names in lower case.
+// directives holds the fields of a token, keyed by lower-case name.
 type directives map[string]string
 
-// parse reads name=value, name="value", … Names that may come more than once keep their first value.
+// parse parses a list of name=value or name="value" directives. For names that may be repeated, the first value is kept.
 func parse(token []byte) (directives, error) {
 	if len(token) > maxToken {
 		return nil, errTooLong
@@ -46,7 +46,7 @@ func parse(token []byte) (directives, error) {
 	}
 }
 
-// cutValue takes the value at the start of s, and ends at the comma behind it.
+// cutValue parses the value at the start of s, up to the following comma.
 func cutValue(s string) (value, rest string, ok bool) {
 	if !strings.HasPrefix(s, `"`) {
 		value, rest, _ = strings.Cut(s, ",")
@@ -68,7 +68,7 @@ func cutValue(s string) (value, rest string, ok bool) {
 	return "", "", false
 }
 
-// quote writes a value in quotes.
+// quote returns s as a quoted string.
 func quote(s string) string {
 	var out strings.Builder
 	out.WriteByte('"')

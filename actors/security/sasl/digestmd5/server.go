@@ -12,18 +12,18 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 )
 
-// errWrong says no more than a client may know.
+// errBadCredentials deliberately does not reveal whether the user exists.
 var errWrong = fmt.Errorf("%w: the name or the password is wrong", sasl.ErrRefused)
 
-// Server is the mechanism of who accepts connections.
+// Server is the server side of DIGEST-MD5.
 type Server struct {
 	service  Service
 	password func(user string) (string, bool)
-	nobody   string // password of all that have none
+	nobody   string // random password used for unknown users
 	nonce    func() string
 }
 
-// NewServer makes the server's side. password knows the users, and is called by any goroutine.
+// NewServer creates the server side of the mechanism. password looks up a user's password and must be safe for concurrent use.
 func NewServer(service Service, password func(user string) (password string, known bool)) *Server {
 	return &Server{service: service, password: password, nobody: newNonce(), nonce: newNonce}
 }
@@ -31,7 +31,7 @@ func NewServer(service Service, password func(user string) (password string, kno
 // Name implements sasl.Mechanism.
 func (*Server) Name() string { return Name }
 
-// Slow is false.
+// Slow returns false.
 func (*Server) Slow() bool { return false }
 
 // Start implements sasl.Mechanism.
@@ -39,15 +39,15 @@ func (s *Server) Start(string) (sasl.Exchange, error) { return &serverExchange{s
 
 type serverExchange struct {
 	server *Server
-	nonce  string // "": the challenge is still to be sent
+	nonce  string // empty until the challenge has been sent
 	ended  bool
 	user   string
 }
 
-// User is the name that the client has proved.
+// User returns the authenticated user name.
 func (e *serverExchange) User() string { return e.user }
 
-// Step answers the first token, which should be empty, with the challenge, and the client's response with the server's own proof.
+// Step answers the first token, which should be empty, with the challenge. It answers the client's response with rspauth.
 func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error) {
 	switch {
 	case e.ended:
@@ -73,7 +73,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 	}
 	user := d["username"]
 	if !utf8.ValidString(user) {
-		user, _ = charmap.ISO8859_1.NewDecoder().String(user) // each byte is a letter
+		user, _ = charmap.ISO8859_1.NewDecoder().String(user) // cannot fail: every byte is valid Latin-1
 	}
 	password, known := e.server.password(user)
 	if !known {
@@ -83,7 +83,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 		user: user, realm: d["realm"], password: password, nonce: e.nonce, cnonce: d["cnonce"], uri: d["digest-uri"], qop: "auth",
 	}
 	p.authzid, p.hasAuthzid = d["authzid"]
-	// The RFC has names and passwords hashed in Latin-1 where that can write them, but some clients always take UTF-8.
+	// The RFC requires names and passwords to be hashed as Latin-1 if possible, but some clients always use UTF-8.
 	var reply string
 	for _, wide := range []bool{true, false} {
 		p.utf8 = wide
@@ -98,7 +98,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 	return []byte(reply), nil
 }
 
-// fits tells whether a response is one to this exchange's challenge.
+// validate checks that a response belongs to this exchange's challenge.
 func (e *serverExchange) fits(d directives) error {
 	for _, name := range []string{"username", "nonce", "cnonce", "response", "digest-uri"} {
 		if _, has := d[name]; !has {

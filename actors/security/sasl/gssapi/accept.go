@@ -20,15 +20,15 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// request is what a client has proved with its ticket.
+// request is a client's verified AP-REQ.
 type request struct {
 	client        principal
-	session       types.EncryptionKey // of the ticket
+	session       types.EncryptionKey // session key of the ticket
 	authenticator types.Authenticator
-	mutual        bool // the client wants a proof of the server, too
+	mutual        bool // the client requested mutual authentication
 }
 
-// accept checks a client's AP-REQ (RFC 4120, 3.2.3).
+// accept verifies a client's AP-REQ (RFC 4120, 3.2.3).
 func (s *Server) accept(message []byte) (*request, error) {
 	var r messages.APReq
 	if err := r.Unmarshal(message); err != nil {
@@ -79,7 +79,8 @@ func (s *Server) accept(message []byte) (*request, error) {
 	return &request{client: client, session: ticket.Key, authenticator: a, mutual: wishes&gssapi.ContextFlagMutual != 0}, nil
 }
 
-// open decrypts a ticket. One for another name of the same service passes if the KDC encrypted it with the same key, as with Java.
+// open decrypts a ticket. As in Java, a ticket for another name of the same service is accepted if the KDC encrypted it with the same
+// key.
 func (s *Server) open(t messages.Ticket, target principal) (*messages.EncTicketPart, error) {
 	self := s.self
 	if s.any {
@@ -113,7 +114,7 @@ func (s *Server) open(t messages.Ticket, target principal) (*messages.EncTicketP
 		"keytab %s; a client may also have to drop old tickets (kdestroy)", keys[0].version, self, t.EncPart.KVNO, s.keys.path)
 }
 
-// inTime checks when a ticket is valid, and that the client has just sent it.
+// checkTimes checks the ticket's validity period and that the authenticator is recent.
 func (s *Server) inTime(client principal, ticket *messages.EncTicketPart, a *types.Authenticator) error {
 	now := s.now()
 	start := ticket.StartTime
@@ -138,7 +139,8 @@ func (s *Server) inTime(client principal, ticket *messages.EncTicketPart, a *typ
 	return nil
 }
 
-// contextFlags returns what a client asks for, which stands where a checksum would (RFC 4121, 4.1.1).
+// contextFlags returns the context flags that the client requested. They are carried in the authenticator's checksum field (RFC 4121,
+// 4.1.1).
 func contextFlags(sum types.Checksum) (uint32, error) {
 	if sum.CksumType != chksumtype.GSSAPI || len(sum.Checksum) < 24 {
 		return 0, errors.New("a ticket that wasn't sent for GSSAPI")
@@ -146,20 +148,20 @@ func contextFlags(sum types.Checksum) (uint32, error) {
 	return binary.LittleEndian.Uint32(sum.Checksum[20:]), nil
 }
 
-// context returns what protects the tokens that follow: the client's own key, if it has sent one.
+// context returns the security context for the following tokens. It uses the client's subkey if there is one.
 func (r *request) context() *securityContext {
 	c := &securityContext{acceptor: true, key: r.session, sequence: uint64(newSequence())}
 	if r.authenticator.SubKey.KeyType != 0 {
 		c.key = r.authenticator.SubKey
 	}
 	if !r.mutual {
-		// Without a message that tells the server's first number, both sides count from the client's.
+		// Without an AP-REP to carry the server's initial sequence number, both sides start from the client's.
 		c.sequence = uint64(uint32(r.authenticator.SeqNumber))
 	}
 	return c
 }
 
-// proof returns the AP-REP, which only who could open the ticket can make.
+// apRep returns the AP-REP, which proves that the server could decrypt the ticket.
 func (r *request) proof(sequence uint64) ([]byte, error) {
 	part, err := asn1.Marshal(messages.EncAPRepPart{
 		CTime: r.authenticator.CTime, Cusec: r.authenticator.Cusec, SequenceNumber: int64(sequence),

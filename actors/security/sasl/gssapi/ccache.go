@@ -11,7 +11,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 )
 
-// readCache takes the tickets of the credential cache that kinit fills, and returns whose they are.
+// readCache loads the tickets from the credential cache that kinit writes, and returns the cache's principal.
 func (t *tickets) readCache() (principal, error) {
 	path, err := cachePath(t.cache)
 	if err != nil {
@@ -44,7 +44,7 @@ func (t *tickets) readCache() (principal, error) {
 	return owner, nil
 }
 
-// cachePath returns the file that the name of a credential cache stands for; "" is the user's own.
+// cachePath resolves the name of a credential cache to a file. An empty name means the user's default cache.
 func cachePath(name string) (string, error) {
 	if name == "" {
 		name = os.Getenv("KRB5CCNAME")

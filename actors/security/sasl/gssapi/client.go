@@ -17,30 +17,30 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 )
 
-// anyHost in a server's principal stands for the host that the client has dialled.
+// anyHost in a server's principal is replaced by the host that the client dialed.
 const anyHost = "_HOST"
 
-// ClientOptions say who a client is, and whom it wants to reach.
+// ClientOptions specifies the client's credentials and the server's principal.
 type ClientOptions struct {
 	Conf      *Conf  // required
-	Principal string // user@REALM; "": whom the credential cache is for
-	Keytab    string // path; "": the credential cache that kinit fills
-	Cache     string // credential cache; "": what KRB5CCNAME says, or else /tmp/krb5cc_UID
-	Server    string // the server's principal, _HOST being the host that was dialled; "": zookeeper/_HOST
-	// ExactHost takes the host as it was dialled. Otherwise the server goes by the name that DNS has for its address; with
-	// dns_canonicalize_hostname=false in krb5.conf only if it was dialled by address.
+	Principal string // user@REALM; empty means the principal of the credential cache
+	Keytab    string // path of the keytab; empty means that the credential cache is used
+	Cache     string // credential cache; empty means $KRB5CCNAME, or else /tmp/krb5cc_UID
+	Server    string // server principal, with _HOST for the dialed host; empty means zookeeper/_HOST
+	// ExactHost uses the host name as dialed. Otherwise the server's canonical DNS name is used; with dns_canonicalize_hostname=false in
+	// krb5.conf, that happens only if the server was dialed by IP address.
 	ExactHost bool
 }
 
-// Client is the mechanism of who connects.
+// Client is the client side of GSSAPI.
 type Client struct {
 	server  string
-	realm   string // of the server; "": as krb5.conf says for its host
+	realm   string // the server's realm; empty means the realm that krb5.conf assigns to its host
 	tickets *tickets
 	names   func(host string) string
 }
 
-// NewClient looks at the keytab, if there is one. Tickets are got when an exchange needs them.
+// NewClient creates a Client and validates the keytab, if there is one. Tickets are requested when an exchange needs them.
 func NewClient(options ClientOptions) (*Client, error) {
 	if options.Server == "" {
 		options.Server = "zookeeper/" + anyHost
@@ -63,7 +63,7 @@ func NewClient(options ClientOptions) (*Client, error) {
 // Name implements sasl.Mechanism.
 func (*Client) Name() string { return Name }
 
-// Slow is true: the first step may ask a KDC.
+// Slow returns true, because the first step may contact a KDC.
 func (*Client) Slow() bool { return true }
 
 // Start implements sasl.Mechanism.
@@ -77,15 +77,15 @@ func (c *Client) Start(host string) (sasl.Exchange, error) {
 // clientExchange is the client's side of RFC 4752, 3.1.
 type clientExchange struct {
 	client  *Client
-	host    string                                            // as it was dialled
-	server  string                                            // service/host, once the exchange has begun
-	next    func([]byte) (reply []byte, done bool, err error) // nil: the exchange begins
+	host    string                                            // as dialed
+	server  string                                            // service/host, set by the first step
+	next    func([]byte) (reply []byte, done bool, err error) // nil before the first step
 	ticket  *ticket
 	sent    types.Authenticator
 	context *securityContext
 }
 
-// User is this side's principal: user@REALM.
+// User returns the client's own principal, as user@REALM.
 func (e *clientExchange) User() string {
 	if e.ticket == nil {
 		return ""
@@ -110,7 +110,7 @@ func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error)
 	return reply, done, nil
 }
 
-// begin sends the ticket. Its errors are this side's own: no ticket was to be had.
+// begin sends the AP-REQ. Its errors are local: the client could not obtain a ticket.
 func (e *clientExchange) begin() ([]byte, bool, error) {
 	e.server = e.client.server
 	if service, found := strings.CutSuffix(e.server, "/"+anyHost); found {
@@ -128,7 +128,7 @@ func (e *clientExchange) begin() ([]byte, bool, error) {
 	}
 	e.sent.CTime = e.sent.CTime.Truncate(time.Second)
 	e.sent.SubKey = newKey(e.ticket.key.KeyType)
-	// Instead of a checksum: the length of what binds to a channel, nothing, and the wishes.
+	// The checksum field carries the length of the channel bindings, empty bindings, and the context flags.
 	wishes := make([]byte, 24)
 	wishes[0] = 16
 	wishes[20] = gssapi.ContextFlagMutual | gssapi.ContextFlagReplay | gssapi.ContextFlagSequence | gssapi.ContextFlagInteg
@@ -147,7 +147,7 @@ func (e *clientExchange) begin() ([]byte, bool, error) {
 	return token, false, err
 }
 
-// proof checks that the server could open the ticket.
+// verifyAPRep verifies the server's AP-REP, which proves that the server could decrypt the ticket.
 func (e *clientExchange) proof(token []byte) ([]byte, bool, error) {
 	kind, message, err := unframe(token)
 	if err != nil {
@@ -183,7 +183,7 @@ func (e *clientExchange) proof(token []byte) ([]byte, bool, error) {
 	return []byte{}, false, nil
 }
 
-// offer chooses no security layer.
+// offer answers the server's offer of security layers by choosing none.
 func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 	layers, err := e.context.unwrapLayers(token)
 	if err != nil {
@@ -197,7 +197,7 @@ func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 	return choice, false, err
 }
 
-// end takes the null token that says that the server agrees.
+// end consumes the null token with which the server confirms success.
 func (e *clientExchange) end(token []byte) ([]byte, bool, error) {
 	if len(token) > 0 {
 		return nil, false, errors.New("a token after the last one")

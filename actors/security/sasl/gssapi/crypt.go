@@ -10,8 +10,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// encryptions are the types that this package takes, with their names in krb5.conf and the bytes of a key. The older ones are broken, and
-// have security layers of another form.
+// encryptions lists the supported encryption types with their krb5.conf names and key sizes in bytes. Older types are insecure and use
+// a different token format for security layers.
 var encryptions = map[int32]struct {
 	name string
 	key  int
@@ -22,10 +22,10 @@ var encryptions = map[int32]struct {
 	etypeID.AES256_CTS_HMAC_SHA384_192: {"aes256-cts-hmac-sha384-192", 32},
 }
 
-// confounder is the length of the random start of all that is encrypted.
+// confounder is the length of the random prefix of every encrypted message.
 const confounder = 16
 
-// encryptionName returns the name of an encryption type for people.
+// encryptionName returns a human-readable name for an encryption type.
 func encryptionName(id int32) string {
 	if known, ok := encryptions[id]; ok {
 		return known.name
@@ -33,7 +33,7 @@ func encryptionName(id int32) string {
 	return fmt.Sprintf("encryption type %d", id)
 }
 
-// checkKey refuses keys that are of another type or length than this package works with.
+// checkKey rejects keys of an unsupported type or length.
 func checkKey(key types.EncryptionKey) error {
 	known, ok := encryptions[key.KeyType]
 	if !ok {
@@ -53,14 +53,14 @@ func newKey(encryption int32) types.EncryptionKey {
 	return key
 }
 
-// newSequence returns a random number to count tokens from. Some old peers read it as a signed number of 32 bits.
+// newSequence returns a random initial sequence number. It is kept small because some old peers treat it as a signed 32-bit number.
 func newSequence() int64 {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return int64(b[0]&0x3f)<<24 | int64(b[1])<<16 | int64(b[2])<<8 | int64(b[3])
 }
 
-// decrypt opens what the other side encrypted with a key that both know.
+// decrypt decrypts data that the peer encrypted with a shared key.
 func decrypt(data types.EncryptedData, key types.EncryptionKey, usage uint32) (plain []byte, err error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func decrypt(data types.EncryptedData, key types.EncryptionKey, usage uint32) (p
 	return crypto.DecryptEncPart(data, key, usage)
 }
 
-// guard turns a panic of the Kerberos library into an error.
+// guard converts a panic in the Kerberos library into an error.
 func guard(read func() error) (err error) {
 	defer func() {
 		if recover() != nil {

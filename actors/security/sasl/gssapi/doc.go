@@ -1,9 +1,10 @@
-// Package gssapi is the SASL mechanism GSSAPI (RFC 4752) with Kerberos 5: both sides of it, as ZooKeeper's clients and servers do.
+// Package gssapi implements both sides of the SASL mechanism GSSAPI (RFC 4752) with Kerberos 5, as ZooKeeper's clients and servers use
+// it.
 //
-// A server takes tickets for its principal with the keys of a keytab and needs no KDC. A client gets tickets with a keytab, or
-// with what kinit left in a credential cache. In come tokens, out go tokens and the principal of the client; which user that is, package
-// kerberosname says. Both sides agree on no security layer: what follows the exchange is as plain as before.
+// A server verifies tickets for its principal with the keys in a keytab and does not contact the KDC. A client obtains tickets with a
+// keytab or from the credential cache that kinit writes. The result of an exchange is the client's principal, which package
+// kerberosname maps to a user name. Both sides negotiate no security layer, so later traffic is not protected by SASL.
 //
-// What must always hold: nothing that came from the other side reaches github.com/jcmturner/gokrb5, which indexes without looking,
-// but through guard. No error holds a key, or what that library says of a file of keys, as it prints the file.
+// Data from the peer is passed to github.com/jcmturner/gokrb5 only through guard, because that library does not check bounds. Errors
+// never contain a key. They also never include the library's errors about a keytab, which quote the file's contents.
 package gssapi

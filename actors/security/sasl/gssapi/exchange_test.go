@@ -23,7 +23,7 @@ const (
 
 var present = fileKey{zk, aes256, 2, "server"}
 
-// listen returns a server with these keys.
+// listen returns a server with the given keys.
 func listen(t testing.TB, now func() time.Time, self string, keys ...fileKey) *Server {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "zk.keytab")
@@ -35,7 +35,7 @@ func listen(t testing.TB, now func() time.Time, self string, keys ...fileKey) *S
 	return s
 }
 
-// exchange lets two sides talk, and returns who the server says the client is, and the first error of either side.
+// exchange runs both sides. It returns the client principal that the server authenticated, and the first error of either side.
 func exchange(t testing.TB, client, server sasl.Mechanism) (string, error) {
 	t.Helper()
 	from, err := client.Start("one.example.com")
@@ -139,7 +139,7 @@ func TestTicketsThatDoNot(t *testing.T) {
 	}
 }
 
-// TestNamesThatMislead has a principal of one part that reads like one of two.
+// TestNamesThatMislead uses single-component principals that look like principals with more components.
 func TestNamesThatMislead(t *testing.T) {
 	for _, name := range []string{"hdfs/two", "super@EXAMPLE.COM", "al\nice", ""} {
 		one := types.PrincipalName{NameString: []string{name}}
@@ -193,7 +193,7 @@ func TestClientRefuses(t *testing.T) {
 	}
 }
 
-// TestPlainClient is what Java's client does: it asks for no proof of the server and gets the offer at once.
+// TestPlainClient behaves like Java's client, which does not request mutual authentication and receives the offer immediately.
 func TestPlainClient(t *testing.T) {
 	server := listen(t, nil, zk, present)
 	held := issue(t, alice, zk, present, nil)
@@ -287,7 +287,7 @@ func TestNewServerNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// FuzzServer sends a server what no client sends. Nobody gets in with it, and nothing panics.
+// FuzzServer sends arbitrary tokens to a server. They must neither authenticate nor cause a panic.
 func FuzzServer(f *testing.F) {
 	server := listen(f, nil, zk, present)
 	_, request := ask(f, issue(f, alice, zk, present, nil), 0)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// write makes files in a folder of the test's own, which %s in a text stands for.
+// write creates files in a temporary directory. %s in their contents is replaced by that directory.
 func write(t *testing.T, files map[string]string) string {
 	t.Helper()
 	folder := t.TempDir()

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// dnsWait bounds what DNS may take for a name.
+// dnsTimeout limits the DNS lookups for one host.
 const dnsWait = 5 * time.Second
 
-// CanonicalHost returns the name that DNS has for the address of a host, or the host as it is. As with Java, the name must lead back to the
-// address: whoever rules the names of addresses alone could send clients to another server.
+// CanonicalHost returns the reverse DNS name of host's address, or host itself if there is none. As in Java, the name must resolve back
+// to the address. Otherwise an attacker who controls only reverse DNS could direct clients to another server.
 func CanonicalHost(host string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), dnsWait)
 	defer cancel()

@@ -26,13 +26,13 @@ const (
 	aes256 = etypeID.AES256_CTS_HMAC_SHA1_96
 )
 
-// named reads a principal that a test writes.
+// named parses a principal given in a test.
 func named(text string) principal {
 	name, realm := types.ParseSPNString(text)
 	return principal{name, realm}
 }
 
-// emptyConf is a krb5.conf without anything.
+// emptyConf returns an empty krb5.conf.
 func emptyConf(t testing.TB) *Conf {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "krb5.conf")
@@ -46,7 +46,7 @@ func emptyConf(t testing.TB) *Conf {
 	return conf
 }
 
-// fileKey is a key as a keytab has it. Its bytes follow from the seed, so that an equal seed is an equal key.
+// fileKey is a keytab entry. Its bytes are derived from the seed, so equal seeds give equal keys.
 type fileKey struct {
 	owner      string
 	encryption int32
@@ -59,7 +59,7 @@ func (k fileKey) key() types.EncryptionKey {
 	return types.EncryptionKey{KeyType: k.encryption, KeyValue: sum[:encryptions[k.encryption].key]}
 }
 
-// writeKeytab writes the format that MIT Kerberos describes under "keytab file format", version 2.
+// writeKeytab writes version 2 of the format that MIT Kerberos documents under "keytab file format".
 func writeKeytab(t testing.TB, path string, keys ...fileKey) {
 	t.Helper()
 	text := func(b []byte, s string) []byte { return append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...) }
@@ -79,7 +79,7 @@ func writeKeytab(t testing.TB, path string, keys ...fileKey) {
 	}
 }
 
-// issue makes a ticket as a KDC does that knows the service's key. change may spoil it.
+// issue creates a ticket as a KDC with the service's key would. change may corrupt it.
 func issue(t testing.TB, client, service string, k fileKey, change func(*messages.EncTicketPart)) *ticket {
 	t.Helper()
 	owner, target := named(client), named(service)
@@ -107,7 +107,7 @@ func issue(t testing.TB, client, service string, k fileKey, change func(*message
 	}
 }
 
-// holding returns a client that has a ticket already.
+// holding returns a client that already has a ticket.
 func holding(t testing.TB, held *ticket) *Client {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "client.keytab")
@@ -122,7 +122,7 @@ func holding(t testing.TB, held *ticket) *Client {
 	return c
 }
 
-// ask makes the first token of a client that doesn't choose a key of its own.
+// initialToken creates the first token of a client that does not send a subkey.
 func ask(t testing.TB, held *ticket, wishes byte) (types.Authenticator, []byte) {
 	t.Helper()
 	a, err := types.NewAuthenticator(held.client.realm, held.client.name)

@@ -16,7 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// keyFile is a keytab. It is read again when it has changed, so that new keys need no restart.
+// keyFile is a keytab. It is reloaded when it changes, so new keys need no restart.
 type keyFile struct {
 	path string
 
@@ -55,7 +55,8 @@ func (f *keyFile) read(info os.FileInfo) error {
 	return nil
 }
 
-// load returns the present keys: the last ones that could be read, as the file may be half written.
+// load returns the current keys. If the file cannot be parsed, for example because it is partly written, the previous keys are
+// returned.
 func (f *keyFile) load() *keytab.Keytab {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -65,13 +66,13 @@ func (f *keyFile) load() *keytab.Keytab {
 	return f.keys
 }
 
-// principal is a name with its realm.
+// principal is a Kerberos name with its realm.
 type principal struct {
 	name  types.PrincipalName
 	realm string
 }
 
-// parsePrincipal reads a principal as administrators write it; the realm may be the default one.
+// parsePrincipal parses a principal in its usual text form. If the realm is omitted, defaultRealm is used.
 func parsePrincipal(text, defaultRealm string) (principal, error) {
 	name, realm := types.ParseSPNString(text)
 	if realm == "" {
@@ -88,7 +89,8 @@ func parsePrincipal(text, defaultRealm string) (principal, error) {
 
 func (p principal) String() string { return p.name.PrincipalNameString() + "@" + p.realm }
 
-// plain tells whether String says exactly which principal it is, and on one line: parts may hold what stands between them.
+// plain reports whether String identifies the principal unambiguously and fits on one line. That is not the case if a component
+// contains a separator or an unprintable character.
 func (p principal) plain() bool {
 	odd := func(part string) bool {
 		return part == "" || strings.ContainsFunc(part, func(c rune) bool { return c == '/' || c == '@' || !unicode.IsPrint(c) })
@@ -96,17 +98,17 @@ func (p principal) plain() bool {
 	return len(p.name.NameString) > 0 && !odd(p.realm) && !slices.ContainsFunc(p.name.NameString, odd)
 }
 
-// versionedKey is a key of a keytab.
+// versionedKey is a keytab key with its version number (kvno).
 type versionedKey struct {
 	version int
 	key     types.EncryptionKey
 }
 
-// anyEncryption has keysOf take keys of each type.
+// anyEncryption makes keysOf return keys of every encryption type.
 const anyEncryption = 0
 
-// keysOf returns the keys of a principal for a ticket, those most likely first: of the ticket's version, or else the newest. Keytabs
-// that are made on Windows often have another version than the tickets.
+// keysOf returns a principal's candidate keys for a ticket, the most likely first: the ticket's key version, then the newest. Keytabs
+// created on Windows often have a different version than the tickets.
 func keysOf(keys *keytab.Keytab, who principal, encryption int32, version int) (found []versionedKey, err error) {
 	var others []string
 	for _, entry := range keys.Entries {

@@ -13,21 +13,21 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 )
 
-// ConfSource says where krb5.conf is, as Java's options do.
+// ConfSource locates krb5.conf in the same way as Java's system properties.
 type ConfSource struct {
-	File  string // java.security.krb5.conf; "": the files that KRB5_CONFIG names, or else /etc/krb5.conf
-	Realm string // java.security.krb5.realm: the default realm, whatever the file says
-	KDC   string // java.security.krb5.kdc: hosts of the KDCs of Realm, with colons between
+	File  string // java.security.krb5.conf; empty means the files in KRB5_CONFIG, or else /etc/krb5.conf
+	Realm string // java.security.krb5.realm: the default realm, overriding the file
+	KDC   string // java.security.krb5.kdc: KDC hosts of Realm, separated by colons
 }
 
-// Conf is Kerberos' configuration. It isn't changed once read.
+// Conf is a parsed Kerberos configuration. It is immutable.
 type Conf struct {
-	file   string // for errors
+	file   string // used in error messages
 	values *config.Config
 }
 
-// ReadConf reads krb5.conf and what it includes. A file that nobody named may be missing: then all has its default and no realm has a
-// KDC.
+// ReadConf reads krb5.conf and the files that it includes. The default file may be missing, in which case all settings have their
+// defaults and no realm has a KDC.
 func ReadConf(source ConfSource) (*Conf, error) {
 	files, named := []string{source.File}, true
 	if source.File == "" {
@@ -65,16 +65,17 @@ func ReadConf(source ConfSource) (*Conf, error) {
 	return conf, nil
 }
 
-// DefaultRealm is the realm of principals that are written without one; "" if there is none.
+// DefaultRealm returns the realm for principals that do not specify one, or "" if there is none.
 func (c *Conf) DefaultRealm() string { return c.values.LibDefaults.DefaultRealm }
 
-// Keytab is the file of keys that is used where nobody names another one.
+// Keytab returns the path of the default keytab.
 func (c *Conf) Keytab() string { return c.values.LibDefaults.DefaultKeytabName }
 
-// File says where the configuration was looked for.
+// File returns the paths from which the configuration was to be read.
 func (c *Conf) File() string { return c.file }
 
-// chooseEncryptions has KDCs give keys for services that this package works with. The library's defaults lack those with SHA-2.
+// chooseEncryptions makes the client request only session keys of the types that this package supports. It also adds the SHA-2 types,
+// which the library's defaults lack.
 func (c *Conf) chooseEncryptions() {
 	defaults, usual := &c.values.LibDefaults, config.New().LibDefaults
 	sha2 := []int32{etypeID.AES256_CTS_HMAC_SHA384_192, etypeID.AES128_CTS_HMAC_SHA256_128}
@@ -90,16 +91,16 @@ func (c *Conf) chooseEncryptions() {
 	})
 }
 
-// confSections are the lines of krb5.conf by their section. The library reads no other file than the first, and of sections that come twice
-// only the last.
+// confSections holds the lines of krb5.conf by section. They are merged here because the library ignores includes and uses only the
+// last occurrence of a repeated section.
 type confSections map[string][]string
 
-// includeDepth bounds files that include each other.
+// includeDepth limits nested includes, which stops include cycles.
 const includeDepth = 10
 
 var (
 	sectionHead = regexp.MustCompile(`^\s*\[([^\]]+)\]`)
-	// includedName is what MIT Kerberos reads of a folder.
+	// includedName matches the file names that MIT Kerberos reads from an included directory.
 	includedName = regexp.MustCompile(`^([A-Za-z0-9_-]+|[^.].*\.conf)$`)
 )
 
@@ -139,7 +140,8 @@ func (s confSections) read(file string, depth int) error {
 	return nil
 }
 
-// confFolder returns the files of a folder that is included. A missing one is empty, as packages name folders that others fill.
+// includedFiles returns the files of an included directory. A missing directory is treated as empty, because OS packages include
+// directories that other packages populate.
 func confFolder(folder string) (files []string, err error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -153,7 +155,8 @@ func confFolder(folder string) (files []string, err error) {
 	return files, nil
 }
 
-// text returns one file with each section once. The first line that sets something counts, but the library takes the last.
+// text returns a single file in which each section occurs once. In Kerberos the first assignment wins, but in the library the last one
+// does, so the lines are reversed.
 func (s confSections) text() string {
 	var b strings.Builder
 	for _, section := range []string{"libdefaults", "realms", "domain_realm"} {
@@ -167,7 +170,7 @@ func (s confSections) text() string {
 	return b.String()
 }
 
-// outermost leaves out the settings for single realms or programs, which the library refuses.
+// outermost removes the nested settings for individual realms or programs, which the library rejects.
 func outermost(lines []string) (kept []string) {
 	depth := 0
 	for _, line := range lines {

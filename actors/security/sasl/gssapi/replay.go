@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// replays remembers the authenticators that were taken, for as long as their time lets them pass again. Only who had a ticket gets in,
-// so that strangers can't fill it.
+// replayCache remembers accepted authenticators for as long as their timestamps would still be accepted. Only clients with a valid
+// ticket add entries, so unauthenticated clients cannot fill it.
 type replays struct {
-	life time.Duration // from the first moment that an authenticator passes to the last
+	life time.Duration // length of the window in which an authenticator is accepted
 
 	mu       sync.Mutex
-	now, old map[[sha256.Size]byte]struct{} // old ones are dropped as a whole, after life to twice that
-	since    time.Time                      // when now was begun
+	now, old map[[sha256.Size]byte]struct{} // old is dropped as a whole; entries last one to two times life
+	since    time.Time                      // when now was created
 }
 
-// first tells whether an authenticator, as it was sent, comes for the first time.
+// first records an encrypted authenticator and reports whether it has not been seen before.
 func (r *replays) first(authenticator []byte, at time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,25 +12,25 @@ import (
 // Name is the name of the mechanism.
 const Name = "GSSAPI"
 
-// ServerOptions are what a server is known by.
+// ServerOptions specifies the server's principal and keys.
 type ServerOptions struct {
 	Conf      *Conf            // required
-	Principal string           // service/host@REALM; "*": each one in the keytab
-	Keytab    string           // path; "": default_keytab_name of krb5.conf
-	Now       func() time.Time // nil: the system's clock
+	Principal string           // service/host@REALM; "*" means every principal in the keytab
+	Keytab    string           // path of the keytab; empty means default_keytab_name in krb5.conf
+	Now       func() time.Time // nil means the system clock
 }
 
-// Server is the mechanism of who accepts connections.
+// Server is the server side of GSSAPI.
 type Server struct {
 	self  principal
-	any   bool // each principal of the keytab
+	any   bool // accept every principal in the keytab
 	keys  *keyFile
-	skew  time.Duration // longest difference between this clock and that of a client or KDC
+	skew  time.Duration // maximum clock skew relative to a client or the KDC
 	taken replays
 	now   func() time.Time
 }
 
-// NewServer reads the keytab. An error says what is missing in it.
+// NewServer reads the keytab and creates a Server. An error states which key is missing.
 func NewServer(options ServerOptions) (*Server, error) {
 	defaults := options.Conf.values.LibDefaults
 	s := &Server{any: options.Principal == "*", skew: defaults.Clockskew, now: options.Now}
@@ -58,21 +58,21 @@ func NewServer(options ServerOptions) (*Server, error) {
 // Name implements sasl.Mechanism.
 func (*Server) Name() string { return Name }
 
-// Slow is true: a keytab that has changed is read.
+// Slow returns true, because a step may reload the keytab.
 func (*Server) Slow() bool { return true }
 
 // Start implements sasl.Mechanism.
 func (s *Server) Start(string) (sasl.Exchange, error) { return &serverExchange{server: s}, nil }
 
-// serverExchange is the server's side of RFC 4752, 3.2: ticket, offer of security layers, choice.
+// serverExchange is the server side of RFC 4752, 3.2: it verifies the ticket, offers security layers and checks the client's choice.
 type serverExchange struct {
 	server  *Server
-	next    func([]byte) (reply []byte, done bool, err error) // nil: the ticket is due
+	next    func([]byte) (reply []byte, done bool, err error) // nil while waiting for the ticket
 	context *securityContext
 	user    string
 }
 
-// User is the principal of the client: user@REALM.
+// User returns the client's principal, as user@REALM.
 func (e *serverExchange) User() string { return e.user }
 
 // Step implements sasl.Exchange.
@@ -101,7 +101,8 @@ func (e *serverExchange) over([]byte) ([]byte, bool, error) {
 	return nil, false, errors.New("the exchange is over")
 }
 
-// ticket answers a client that wants a proof of the server with one, and others with the offer at once, as Java does.
+// ticket verifies the AP-REQ. As in Java, it replies with an AP-REP if the client requested mutual authentication, and otherwise
+// immediately with the offer of security layers.
 func (e *serverExchange) ticket(token []byte) ([]byte, bool, error) {
 	kind, message, err := unframe(token)
 	if err == nil && kind != tokenAPReq {
@@ -133,8 +134,8 @@ func (e *serverExchange) offer(token []byte) ([]byte, bool, error) {
 	return offer, false, err
 }
 
-// choice ends with the null token, for which Java's client waits. The name behind the choice, which a client may ask to act as, counts for
-// nothing, as with ZooKeeper.
+// choice completes the exchange with the null token that Java's client waits for. As in ZooKeeper, the authorization identity that may
+// follow the client's choice is ignored.
 func (e *serverExchange) choice(token []byte) ([]byte, bool, error) {
 	layers, err := e.context.unwrapLayers(token)
 	if err == nil && layers != noLayer[0] {

@@ -14,7 +14,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// ticket lets a client talk to one service, or to the KDC.
+// ticket is a service ticket or a ticket-granting ticket (TGT).
 type ticket struct {
 	client principal
 	value  messages.Ticket
@@ -22,19 +22,20 @@ type ticket struct {
 	end    time.Time
 }
 
-// spare is the life that a ticket must have left, so that it doesn't expire on the way.
+// minTicketLifetime is the remaining lifetime that a ticket needs so that it does not expire in transit.
 const spare = time.Minute
 
-// tickets gets tickets and keeps them until they expire. Any goroutine may use it; one at a time asks the KDC.
+// tickets obtains tickets and caches them until they expire. It is safe for concurrent use; only one goroutine at a time contacts the
+// KDC.
 type tickets struct {
 	conf  *config.Config
-	file  string    // of conf, for errors
-	self  principal // empty: the owner of the credential cache
-	keys  *keyFile  // nil: the credential cache is used
+	file  string    // path of conf, used in error messages
+	self  principal // empty means the principal of the credential cache
+	keys  *keyFile  // nil if the credential cache is used
 	cache string
 
 	mu   sync.Mutex
-	kept map[[2]string]*ticket // by client and service
+	kept map[[2]string]*ticket // keyed by client and service
 }
 
 func newTickets(options ClientOptions) (*tickets, error) {
@@ -66,7 +67,8 @@ func newTickets(options ClientOptions) (*tickets, error) {
 	return t, nil
 }
 
-// get returns a ticket for a service. realm is that of the service; "": as krb5.conf says for its host, or else the client's.
+// get returns a ticket for a service in the given realm. An empty realm means the one that krb5.conf assigns to the service's host, or
+// else the client's realm.
 func (t *tickets) get(service, realm string) (found *ticket, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -83,7 +85,7 @@ func (t *tickets) get(service, realm string) (found *ticket, err error) {
 func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, error) {
 	owner := t.self
 	if t.keys == nil {
-		// kinit may have run since, also for somebody else.
+		// kinit may have run again in the meantime, possibly for a different principal.
 		var err error
 		if owner, err = t.readCache(); err != nil {
 			return nil, err
@@ -115,12 +117,12 @@ func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, erro
 	return t.ask(kdc, grant, principal{service, realm})
 }
 
-// grantOf is the service that gives tickets of a realm, to users of home.
+// tgsPrincipal returns the ticket-granting service of realm for users of the realm home.
 func grantOf(realm, home string) principal {
 	return principal{types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: []string{"krbtgt", realm}}, home}
 }
 
-// known returns a ticket that is kept and still good, or nil.
+// cached returns a cached ticket that is still valid, or nil.
 func (t *tickets) known(owner, service principal) *ticket {
 	if found := t.kept[[2]string{owner.String(), service.String()}]; found != nil && time.Until(found.end) > spare {
 		return found
@@ -133,7 +135,7 @@ func (t *tickets) keep(service principal, k *ticket) *ticket {
 	return k
 }
 
-// login returns the ticket for the KDC of the client's own realm.
+// login returns the TGT for the client's own realm.
 func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 	service := grantOf(owner.realm, owner.realm)
 	if found := t.known(owner, service); found != nil {
@@ -153,7 +155,7 @@ func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 	return t.keep(service, &ticket{owner, reply.Ticket, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}), nil
 }
 
-// ask gets a ticket for a service from the KDC that a grant is for.
+// request obtains a service ticket from the KDC, using the TGT grant.
 func (t *tickets) ask(kdc *client.Client, grant *ticket, service principal) (*ticket, error) {
 	if found := t.known(grant.client, service); found != nil {
 		return found, nil
@@ -166,7 +168,7 @@ func (t *tickets) ask(kdc *client.Client, grant *ticket, service principal) (*ti
 	return t.keep(service, &ticket{grant.client, reply.Ticket, part.Key, part.EndTime}), nil
 }
 
-// explain adds the remedy to an error of the KDC.
+// explain adds a remedy to a KDC error.
 func (t *tickets) explain(err error, realm string) error {
 	remedies := []struct{ sign, remedy string }{
 		{"no KDCs defined", fmt.Sprintf("name a kdc of %s under [realms] in %s, or set dns_lookup_kdc=true there", realm, t.file)},

@@ -13,7 +13,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// tokenKind is what stands before a message of Kerberos in a token (RFC 4121, 4.1).
+// tokenKind is the token ID that precedes the Kerberos message in a token (RFC 4121, 4.1).
 type tokenKind uint16
 
 const (
@@ -22,13 +22,13 @@ const (
 	tokenError tokenKind = 0x0300
 )
 
-// maxToken is far more than a ticket takes, even one with the groups that Active Directory lists.
+// maxToken is far larger than any ticket, even one with Active Directory's group list.
 const maxToken = 1 << 17
 
-// mechanism is Kerberos 5 (RFC 1964, 1) as an object identifier in DER.
+// mechanism is the DER-encoded object identifier of Kerberos 5 (RFC 1964, 1).
 var mechanism = []byte{0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02}
 
-// frame makes a token of a message.
+// frame wraps a Kerberos message in a GSSAPI token.
 func frame(kind tokenKind, message []byte) ([]byte, error) {
 	content := binary.BigEndian.AppendUint16(slices.Clone(mechanism), uint16(kind))
 	return asn1.Marshal(asn1.RawValue{Class: asn1.ClassApplication, IsCompound: true, Bytes: append(content, message...)})
@@ -48,17 +48,18 @@ func unframe(token []byte) (tokenKind, []byte, error) {
 	return tokenKind(binary.BigEndian.Uint16(message)), message[2:], nil
 }
 
-// securityContext is what both sides share once they know each other. It protects the two tokens that agree on a security layer.
+// securityContext is the state that both sides share after authentication. It protects the two tokens that negotiate the security
+// layer.
 type securityContext struct {
 	acceptor       bool // this side is the server
 	key            types.EncryptionKey
-	acceptorSubkey bool   // key was chosen by the server
-	sequence       uint64 // number of this side's next token
+	acceptorSubkey bool   // key is the server's subkey
+	sequence       uint64 // sequence number of this side's next token
 }
 
 const flagAcceptorSubkey = 4
 
-// noLayer is the offer of no security layer, and the choice of it: a bit, and the longest protected message (RFC 4752, 3.1).
+// noLayer both offers and chooses "no security layer". It consists of a bit mask and the maximum message size (RFC 4752, 3.1).
 var noLayer = []byte{1, 0, 0, 0}
 
 // wrap signs a message.
@@ -79,7 +80,8 @@ func (c *securityContext) wrap(message []byte) ([]byte, error) {
 	return token.Marshal()
 }
 
-// unwrap returns the message that the other side signed. The number of the token isn't looked at: there is one in each direction.
+// unwrap verifies a token that the peer signed and returns its message. The sequence number is not checked, because only one token is
+// sent in each direction.
 func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	if len(signed) < gssapi.HdrLen {
 		return nil, errors.New("no signed token")
@@ -87,7 +89,7 @@ func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	if signed[2]&gssapi.MICTokenFlagSealed != 0 {
 		return nil, errors.New("an encrypted token where a signed one is due")
 	}
-	// Windows moves the checksum before the message, which counts as a rotation to the right.
+	// Windows places the checksum before the message and declares that as a right rotation (RRC).
 	signed = slices.Clone(signed)
 	if body := signed[gssapi.HdrLen:]; len(body) > 0 {
 		by := int(binary.BigEndian.Uint16(signed[6:])) % len(body)
@@ -101,14 +103,14 @@ func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	if c.acceptor {
 		usage = keyusage.GSSAPI_INITIATOR_SEAL
 	}
-	// The library's error would tell the right checksum.
+	// The library's error is dropped because it would reveal the correct checksum.
 	if right, err := token.Verify(c.key, usage); err != nil || !right {
 		return nil, errors.New("a token with a wrong signature")
 	}
 	return token.Payload, nil
 }
 
-// unwrapLayers returns the bits of the security layers in a signed token.
+// unwrapLayers returns the security layer bit mask of a signed token.
 func (c *securityContext) unwrapLayers(signed []byte) (byte, error) {
 	message, err := c.unwrap(signed)
 	if err == nil && len(message) < len(noLayer) {

@@ -15,7 +15,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 )
 
-// TestChecksumBeforeMessage unwraps what Windows sends: a token whose parts are moved to the right.
+// TestChecksumBeforeMessage unwraps a token that is rotated to the right, as Windows sends it.
 func TestChecksumBeforeMessage(t *testing.T) {
 	from, to := &securityContext{key: newKey(aes256), sequence: 7}, &securityContext{acceptor: true}
 	to.key = from.key
@@ -35,7 +35,7 @@ func TestChecksumBeforeMessage(t *testing.T) {
 	}
 }
 
-// TestKeyOfServer has a server that chooses the key itself, as those with MIT's library do.
+// TestKeyOfServer uses a server that chooses its own subkey, as servers based on MIT's library do.
 func TestKeyOfServer(t *testing.T) {
 	held := issue(t, alice, zk, present, nil)
 	started, _ := holding(t, held).Start("")

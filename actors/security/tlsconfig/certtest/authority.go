@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// Authority issues certificates.
+// Authority is a CA that issues certificates.
 type Authority struct {
 	Certificate *x509.Certificate
 	Key         *ecdsa.PrivateKey
@@ -29,7 +29,7 @@ type Authority struct {
 
 var serial atomic.Int64
 
-// New makes an authority whose certificate is its own.
+// New creates a root CA with a self-signed certificate.
 func New(t testing.TB, name string) *Authority {
 	t.Helper()
 	a := &Authority{t: t, dir: t.TempDir()}
@@ -37,7 +37,7 @@ func New(t testing.TB, name string) *Authority {
 	return a
 }
 
-// Under makes an authority whose certificate another one has issued.
+// Under creates an intermediate CA whose certificate is issued by a.
 func (a *Authority) Under(template *x509.Certificate) *Authority {
 	a.t.Helper()
 	all := authority(template.Subject.CommonName)
@@ -54,7 +54,7 @@ func authority(name string) *x509.Certificate {
 	}
 }
 
-// Issue makes a key and its certificate, good for an hour unless the template says more.
+// Issue creates a key and its certificate, which is valid for an hour unless the template sets NotAfter.
 func (a *Authority) Issue(template *x509.Certificate) (*x509.Certificate, *ecdsa.PrivateKey) {
 	a.t.Helper()
 	key, err1 := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -75,7 +75,7 @@ func (a *Authority) Issue(template *x509.Certificate) (*x509.Certificate, *ecdsa
 	return cert, key
 }
 
-// Named is a template for a certificate with a common name, which names hosts.
+// Named returns a certificate template with the given common name and hosts.
 func Named(name string, hosts ...string) *x509.Certificate {
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}}
 	for _, h := range hosts {
@@ -88,7 +88,7 @@ func Named(name string, hosts ...string) *x509.Certificate {
 	return template
 }
 
-// Store writes a PEM file with a new key and its certificate, and gives its path.
+// Store writes a new key and its certificate to a PEM file and returns the path.
 func (a *Authority) Store(template *x509.Certificate) string {
 	a.t.Helper()
 	cert, key := a.Issue(template)
@@ -103,27 +103,27 @@ func (a *Authority) Store(template *x509.Certificate) string {
 	return a.Write(cert.SerialNumber.String()+".pem", text)
 }
 
-// TLS makes a certificate with its key as a tls.Config takes it.
+// TLS creates a certificate and key for use in a tls.Config.
 func (a *Authority) TLS(template *x509.Certificate) tls.Certificate {
 	a.t.Helper()
 	cert, key := a.Issue(template)
 	return tls.Certificate{Certificate: [][]byte{cert.Raw}, PrivateKey: key}
 }
 
-// Pool trusts the authority.
+// Pool returns a certificate pool that trusts the CA.
 func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.Certificate)
 	return pool
 }
 
-// Trust writes a PEM file with the authority's certificate, and gives its path.
+// Trust writes the CA's certificate to a PEM file and returns the path.
 func (a *Authority) Trust() string {
 	a.t.Helper()
 	return a.Write("trust"+a.Certificate.SerialNumber.String()+".pem", PEM("CERTIFICATE", a.Certificate.Raw))
 }
 
-// Revoke signs a list of revoked certificates, in DER.
+// Revoke returns a signed, DER-encoded CRL that lists the given certificates.
 func (a *Authority) Revoke(template *x509.RevocationList, revoked ...*x509.Certificate) []byte {
 	a.t.Helper()
 	template.Number = big.NewInt(serial.Add(1))
@@ -142,8 +142,8 @@ func (a *Authority) Revoke(template *x509.RevocationList, revoked ...*x509.Certi
 	return der
 }
 
-// Write writes a file among those of the authority, and gives its path. A server that reads the file meanwhile finds the old one or the
-// new one, and never a part.
+// Write writes a file in the CA's directory and returns its path. The write is atomic, so a concurrent reader sees either the old or
+// the new contents.
 func (a *Authority) Write(name, text string) string {
 	a.t.Helper()
 	path := filepath.Join(a.dir, name)
@@ -161,7 +161,7 @@ func (a *Authority) Write(name, text string) string {
 	return path
 }
 
-// PEM is a part of a PEM file.
+// PEM encodes der as a PEM block of the given type.
 func PEM(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }

@@ -1,4 +1,2 @@
-// Package certtest makes authorities, certificates and lists of revoked ones for tests.
-//
-// In come templates; out come certificates and files of them. What must always hold: each certificate has a number of its own.
+// Package certtest creates CAs, certificates and CRLs for tests, in memory and as files. Every certificate has a unique serial number.
 package certtest

@@ -1,5 +1,5 @@
-// Package keystore reads files of private keys and certificates, as openssl and keytool make them: PEM, PKCS12 and JKS.
+// Package keystore parses keystores and truststores in the formats that openssl and keytool produce: PEM, PKCS12 and JKS.
 //
-// In come the bytes of a file and its password; out come keys with their certificates, and certificates that are trusted. What must
-// always hold: no error tells a password or a part of a key, and no file makes a reader take more memory than a few times its size.
+// Given a file and its password, it returns the private keys with their certificate chains, and the trusted certificates. Errors never
+// reveal a password or key material, and parsing never uses more memory than a few times the file's size.
 package keystore

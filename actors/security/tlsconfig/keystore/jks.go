@@ -14,9 +14,9 @@ import (
 
 var jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 
-// parseJKS reads the format that keytool made until Java 9.
+// parseJKS parses the JKS format, which was keytool's default before Java 9.
 func parseJKS(file []byte, password string) (c Contents, err error) {
-	// The library widens each byte to a character of Java.
+	// The library widens each byte of the password to a Java char.
 	secret, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password))
 	if err != nil {
 		return c, errors.New("its password can't have characters beyond Latin-1 here: change it with keytool -storepasswd")
@@ -26,7 +26,7 @@ func parseJKS(file []byte, password string) (c Contents, err error) {
 		if errors.Unwrap(err) != nil {
 			return c, fmt.Errorf("%w: %w", ErrDamaged, err)
 		}
-		return c, wrongPassword(password) // the sum over password and file is another one
+		return c, wrongPassword(password) // the digest over password and contents does not match
 	}
 	for _, alias := range hashtableOrder(store.Aliases()) {
 		if store.IsTrustedCertificateEntry(alias) {
@@ -74,8 +74,8 @@ func (c *Contents) addJKSKey(store keystore.KeyStore, alias string, secret []byt
 	return nil
 }
 
-// hashtableOrder sorts the names of entries as Java goes through them: it keeps them in a java.util.Hashtable, which grows from
-// 11 places to twice as many and one when three quarters are taken, and is read from its end.
+// hashtableOrder sorts aliases into Java's iteration order. Java keeps them in a java.util.Hashtable, which starts with 11 buckets,
+// grows to 2n+1 buckets when it is three quarters full, and is iterated from the last bucket.
 func hashtableOrder(aliases []string) []string {
 	places := 11
 	for len(aliases) > places*3/4 {

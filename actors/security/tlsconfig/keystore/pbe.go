@@ -20,15 +20,16 @@ import (
 	"unicode/utf16"
 )
 
-// Encryption by a password: PBES2 and its forerunners, which old versions of openssl and keytool use (RFC 8018 and 7292).
+// This file implements password-based encryption: PBES2, and the legacy schemes that old versions of openssl and keytool use (RFC 8018
+// and 7292).
 
-// maxIterations bounds the time that a file can take to be opened; Java has the same limit.
+// maxIterations bounds the time needed to open a file. Java has the same limit.
 const maxIterations = 5_000_000
 
-// secret is a password in the two forms that are in use.
+// secret holds a password in the two encodings that the schemes use.
 type secret struct {
 	text string
-	wide []byte // UTF-16 with a zero at the end
+	wide []byte // zero-terminated UTF-16
 }
 
 func newSecret(password string) secret {
@@ -46,11 +47,11 @@ type pbeParams struct {
 	Iterations int
 }
 
-// scheme is an encryption whose name says all of it.
+// scheme is an encryption scheme that is fully determined by its object identifier.
 type scheme struct {
-	key    int // bytes
+	key    int // key size in bytes
 	cipher func(key []byte) (cipher.Block, error)
-	digest func() hash.Hash // of PKCS#5; nil: PKCS#12 with SHA-1
+	digest func() hash.Hash // PKCS#5 digest; nil means the PKCS#12 derivation with SHA-1
 }
 
 var oldSchemes = map[string]scheme{
@@ -66,16 +67,16 @@ func newTwoKeyTripleDES(key []byte) (cipher.Block, error) {
 	return des.NewTripleDESCipher(append(bytes.Clone(key), key[:8]...))
 }
 
-// Those of PBES2.
+// Algorithms of PBES2.
 var (
 	hmacs = map[string]func() hash.Hash{
-		"":                       sha1.New, // what it is if nothing is said
+		"":                       sha1.New, // the default if none is specified
 		"1.2.840.113549.2.7":     sha1.New,
 		"1.2.840.113549.2.8":     sha256.New224,
 		"1.2.840.113549.2.9":     sha256.New,
 		"1.2.840.113549.2.10":    sha512.New384,
 		"1.2.840.113549.2.11":    sha512.New,
-		"1.3.14.3.2.26":          sha1.New, // as the digest of a PKCS12 file
+		"1.3.14.3.2.26":          sha1.New, // used for the MAC of a PKCS12 file
 		"2.16.840.1.101.3.4.2.1": sha256.New,
 		"2.16.840.1.101.3.4.2.2": sha512.New384,
 		"2.16.840.1.101.3.4.2.3": sha512.New,
@@ -112,7 +113,7 @@ func checkIterations(n int) error {
 	return nil
 }
 
-// decrypt opens data, whose padding is checked: with a wrong password it is wrong in 255 of 256 cases.
+// decrypt decrypts data and checks its padding, which detects a wrong password in 255 of 256 cases.
 func decrypt(by pkix.AlgorithmIdentifier, data []byte, password secret) ([]byte, error) {
 	block, iv, err := newCipher(by, password)
 	if err != nil {
@@ -178,7 +179,7 @@ func newPBES2(by pkix.AlgorithmIdentifier, password secret) (block cipher.Block,
 	return block, iv, err
 }
 
-// stretch is PBKDF2.
+// stretch derives a key with PBKDF2.
 func stretch(by pkix.AlgorithmIdentifier, password secret, size int) ([]byte, error) {
 	if !by.Algorithm.Equal(oidPBKDF2) {
 		return nil, unsupported("way from the password to a key", by.Algorithm)
@@ -197,14 +198,14 @@ func stretch(by pkix.AlgorithmIdentifier, password secret, size int) ([]byte, er
 	return pbkdf2.Key(digest, password.text, p.Salt, p.Iterations, size)
 }
 
-// What a key of PKCS12 is derived for.
+// Purposes of a PKCS12 key derivation.
 const (
 	forKey = 1
 	forIV  = 2
 	forMAC = 3
 )
 
-// deriveKey is the way from a password to a key of RFC 7292, appendix B.2.
+// deriveKey implements the key derivation of RFC 7292, appendix B.2.
 func deriveKey(digest func() hash.Hash, password, salt []byte, iterations int, purpose byte, size int) []byte {
 	block := digest().BlockSize()
 	state := append(fill(salt, block), fill(password, block)...)
@@ -227,7 +228,7 @@ func deriveKey(digest func() hash.Hash, password, salt []byte, iterations int, p
 	}
 }
 
-// fill repeats b until whole blocks are full; nothing stays nothing.
+// fill repeats b up to the next multiple of the block size. Empty input stays empty.
 func fill(b []byte, block int) []byte {
 	size := (len(b) + block - 1) / block * block
 	full := make([]byte, 0, size+len(b))
@@ -249,7 +250,7 @@ func repeatHash(digest func() hash.Hash, b []byte, times int) []byte {
 	return b
 }
 
-// macData is the sum over a PKCS12 file, by which a password is known to be right.
+// macData is the MAC of a PKCS12 file, which verifies the password.
 type macData struct {
 	Mac struct {
 		Algorithm pkix.AlgorithmIdentifier
@@ -259,7 +260,7 @@ type macData struct {
 	Iterations int `asn1:"optional,default:1"`
 }
 
-// check gives the form of the password that opens the file. A file may have no sum.
+// check verifies the MAC and returns the encoding of the password that matches it. A file may have no MAC.
 func (m *macData) check(data []byte, password string) (secret, error) {
 	s := newSecret(password)
 	if len(m.Mac.Algorithm.Algorithm) == 0 {
@@ -267,7 +268,7 @@ func (m *macData) check(data []byte, password string) (secret, error) {
 	}
 	sum, err := m.sum(data, s)
 	if err == nil && password == "" && subtle.ConstantTimeCompare(sum, m.Mac.Digest) == 0 {
-		s.wide = nil // some programs write no password so
+		s.wide = nil // some programs encode an empty password as zero bytes
 		sum, err = m.sum(data, s)
 	}
 	if err != nil {

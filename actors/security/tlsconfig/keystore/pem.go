@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// parsePEM reads text, however an editor has saved it. Other text between the parts is allowed. Every certificate is trusted by
-// whom the file is given for that.
+// parsePEM parses a PEM file in any common text encoding. Text between the blocks is ignored. If the file is used as a truststore, all
+// of its certificates are trusted.
 func parsePEM(file []byte, password string) (c Contents, err error) {
 	var keys []crypto.PrivateKey
 	for block, rest := pem.Decode(messages.DecodeText(file)); block != nil; block, rest = pem.Decode(rest) {
@@ -25,7 +25,7 @@ func parsePEM(file []byte, password string) (c Contents, err error) {
 				continue
 			}
 			keys = append(keys, key)
-		case strings.HasSuffix(block.Type, "CERTIFICATE"): // of OpenSSL, too: X509 CERTIFICATE, TRUSTED CERTIFICATE
+		case strings.HasSuffix(block.Type, "CERTIFICATE"): // includes OpenSSL's X509 CERTIFICATE and TRUSTED CERTIFICATE
 			cert, err := parseCertificate(block.Bytes)
 			if err != nil {
 				c.Skipped = err
@@ -45,7 +45,7 @@ func parsePEM(file []byte, password string) (c Contents, err error) {
 	return c, nil
 }
 
-// parseCertificate takes one that OpenSSL's TRUSTED CERTIFICATE continues with its own marks.
+// parseCertificate parses a certificate. It ignores the trust settings that OpenSSL appends in a TRUSTED CERTIFICATE block.
 func parseCertificate(der []byte) (*x509.Certificate, error) {
 	var whole asn1.RawValue
 	if _, err := asn1.Unmarshal(der, &whole); err != nil {
@@ -58,7 +58,7 @@ func parseCertificate(der []byte) (*x509.Certificate, error) {
 	return c, nil
 }
 
-// parsePEMKey reads a private key as any version of openssl writes it.
+// parsePEMKey parses a private key in any format that openssl has written.
 func parsePEMKey(block *pem.Block, password string) (crypto.PrivateKey, error) {
 	der := block.Bytes
 	old := strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED")
@@ -68,7 +68,7 @@ func parsePEMKey(block *pem.Block, password string) (crypto.PrivateKey, error) {
 	case sealed:
 		return decryptKey(der, password)
 	case old:
-		plain, err := x509.DecryptPEMBlock(block, []byte(password)) //nolint:staticcheck // keys are what they are; who has them decides
+		plain, err := x509.DecryptPEMBlock(block, []byte(password)) //nolint:staticcheck // existing keys may use legacy PEM encryption
 		if err != nil {
 			return nil, fmt.Errorf("the private key: %w", wrongPassword(password))
 		}
@@ -93,7 +93,7 @@ type encryptedKey struct {
 	Data      []byte
 }
 
-// decryptKey reads a private key in PKCS#8 that has a password.
+// decryptKey decrypts a password-protected PKCS#8 private key.
 func decryptKey(der []byte, password string) (crypto.PrivateKey, error) {
 	var sealed encryptedKey
 	if err := unmarshal(der, &sealed); err != nil {
@@ -106,7 +106,8 @@ func decryptKey(der []byte, password string) (crypto.PrivateKey, error) {
 	return parsePlainKey(plain, password)
 }
 
-// parsePlainKey reads what decryption has made. One password in 256 makes padding that looks right, but no key.
+// parsePlainKey parses a decrypted key. One in 256 wrong passwords produces valid padding, so invalid DER is reported as a wrong
+// password.
 func parsePlainKey(plain []byte, password string) (crypto.PrivateKey, error) {
 	var whole asn1.RawValue
 	if rest, err := asn1.Unmarshal(plain, &whole); err != nil || len(rest) > 0 {

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// RFC 7292. Libraries for it read one key, or certificates alone, while a store of Java has several of both: so the structure is
-// read here.
+// This file parses PKCS12 (RFC 7292). Existing libraries read either one key or only certificates, but a Java keystore can hold several
+// of each.
 
 type pfx struct {
 	Version int
@@ -57,10 +57,10 @@ var (
 	oidSealedKeyBag  = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 2}
 	oidCertBag       = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 12, 10, 1, 3}
 	oidX509          = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 22, 1}
-	oidJavaTrusted   = asn1.ObjectIdentifier{2, 16, 840, 1, 113894, 746875, 1, 1} // what keytool -importcert marks certificates with
+	oidJavaTrusted   = asn1.ObjectIdentifier{2, 16, 840, 1, 113894, 746875, 1, 1} // marks certificates added by keytool -importcert
 )
 
-// unmarshal reads all of der.
+// unmarshal parses der and rejects trailing data.
 func unmarshal(der []byte, into any) error {
 	rest, err := asn1.Unmarshal(der, into)
 	if err == nil && len(rest) > 0 {
@@ -104,15 +104,15 @@ func parsePKCS12(file []byte, password string) (Contents, error) {
 	return found.contents(), nil
 }
 
-// bags are what a PKCS12 file holds, in its order.
+// bags holds the contents of a PKCS12 file, in file order.
 type bags struct {
 	keys    []crypto.PrivateKey
 	certs   []*x509.Certificate
-	trusted []*x509.Certificate // those of certs that are marked so
+	trusted []*x509.Certificate // the certs that are marked as trusted
 	skipped error
 }
 
-// add reads a part of a file, which may be encrypted.
+// add parses one section of the file, decrypting it if necessary.
 func (b *bags) add(info contentInfo, secret secret) error {
 	var plain []byte
 	switch {
@@ -152,7 +152,7 @@ func (b *bags) addBag(bag safeBag, secret secret) error {
 			return err
 		}
 		if !holder.ID.Equal(oidX509) {
-			return nil // SDSI: of no use for TLS
+			return nil // SDSI certificates are not usable for TLS
 		}
 		b.addCertificate(holder.Data, bag.Attributes)
 	case bag.ID.Equal(oidKeyBag):
@@ -183,8 +183,8 @@ func (b *bags) addKey(key crypto.PrivateKey, err error) {
 	b.keys = append(b.keys, key)
 }
 
-// contents pairs keys with certificates. Java trusts the marked certificates alone; openssl marks none, and a file without a key is
-// there to be trusted.
+// contents pairs keys with certificates. Java trusts only the certificates that are marked as trusted. openssl marks none, so a file
+// without keys is treated as a truststore.
 func (b *bags) contents() Contents {
 	c := Contents{Trusted: b.trusted, Skipped: b.skipped}
 	if len(b.trusted) == 0 && len(b.keys) == 0 && b.skipped == nil {

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 )
 
-// rc2 is the cipher of RFC 2268, which openssl and keytool encrypted certificates with by default until 2021. It only decrypts.
+// rc2 implements decryption with RC2 (RFC 2268). Until 2021, openssl and keytool used it by default to encrypt certificates.
 type rc2 [64]uint16
 
 func newRC2(key []byte) (cipher.Block, error) {
@@ -30,7 +30,7 @@ func newRC2(key []byte) (cipher.Block, error) {
 // BlockSize implements cipher.Block.
 func (c *rc2) BlockSize() int { return 8 }
 
-// Encrypt implements cipher.Block. Nothing is written with this cipher.
+// Encrypt implements cipher.Block. It panics, because this package never encrypts.
 func (c *rc2) Encrypt(_, _ []byte) { panic("RC2 only decrypts") }
 
 // Decrypt implements cipher.Block.

@@ -9,27 +9,27 @@ import (
 	"fmt"
 )
 
-// Contents are what a file holds.
+// Contents holds the keys and certificates of a file.
 type Contents struct {
-	// Keys are private keys, each with its certificate and those between that and its authority, in the order in which Java's key
-	// manager looks for one that suits the other side.
+	// Keys are the private keys, each with its certificate chain, in the order in which Java's key manager searches for one that the peer
+	// accepts.
 	Keys []tls.Certificate
-	// Trusted are certificates that stand for themselves: those of authorities, as a rule.
+	// Trusted are the trust anchors, usually CA certificates.
 	Trusted []*x509.Certificate
-	// Skipped says why a private key or a certificate of the file can't be used; nil: all can.
+	// Skipped is the reason why a private key or certificate in the file is unusable. It is nil if all are usable.
 	Skipped error
 }
 
-// What can be wrong with a file. Errors of Parse wrap one of them.
+// Errors of Parse wrap one of these.
 var (
 	ErrPassword = errors.New("the password does not open it")
 	ErrDamaged  = errors.New("it is damaged, or no file of keys and certificates")
 )
 
-// errNoPassword is the commonest reason for ErrPassword.
+// errNoPassword is the most common cause of ErrPassword.
 var errNoPassword = fmt.Errorf("%w: it has one, and none is set", ErrPassword)
 
-// wrongPassword is the error for a password that didn't do.
+// wrongPassword returns the error for a password that failed to open the file.
 func wrongPassword(password string) error {
 	if password == "" {
 		return errNoPassword
@@ -37,17 +37,17 @@ func wrongPassword(password string) error {
 	return ErrPassword
 }
 
-// Kind is a format of files.
+// Kind is a file format.
 type Kind string
 
-// The formats that are read.
+// The supported formats.
 const (
 	PEM    Kind = "PEM"
 	PKCS12 Kind = "PKCS12"
 	JKS    Kind = "JKS"
 )
 
-// KindOf tells the format of a file by its bytes: whatever is none of the others can only be text.
+// KindOf detects the format of a file from its contents. A file that is neither JKS nor PKCS12 is assumed to be PEM.
 func KindOf(file []byte) Kind {
 	switch {
 	case bytes.HasPrefix(file, jksMagic):
@@ -60,7 +60,8 @@ func KindOf(file []byte) Kind {
 
 const asn1Sequence = 0x30
 
-// Parse reads a file. The password is that of the file and of the keys in it, as in ZooKeeper; "" is none.
+// Parse parses a keystore or truststore. As in ZooKeeper, the same password protects the file and its keys. An empty password means
+// none.
 func Parse(file []byte, password string) (Contents, error) {
 	switch KindOf(file) {
 	case JKS:
@@ -72,7 +73,7 @@ func Parse(file []byte, password string) (Contents, error) {
 	}
 }
 
-// pair finds the certificate of a private key, and those between it and its authority.
+// pair finds the certificate of a private key and builds its chain.
 func pair(key crypto.PrivateKey, certs []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
@@ -93,7 +94,7 @@ func pair(key crypto.PrivateKey, certs []*x509.Certificate) (tls.Certificate, er
 	return tls.Certificate{}, errors.New("its private key does not match any certificate that is there")
 }
 
-// withChain follows a certificate's issuers through a file. One that another authority has signed as well is there twice.
+// withChain builds a certificate's chain from the issuers in certs. A cross-signed issuer appears once for each of its certificates.
 func withChain(key crypto.PrivateKey, leaf *x509.Certificate, certs []*x509.Certificate) tls.Certificate {
 	chain := []*x509.Certificate{leaf}
 	for i := 0; i < len(chain); i++ {

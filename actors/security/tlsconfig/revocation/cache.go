@@ -8,17 +8,17 @@ import (
 )
 
 const (
-	maxAge     = time.Hour        // after which something new is fetched, while the old is still used
-	retryAfter = 10 * time.Second // after a failure
-	fetchTime  = 15 * time.Second // for one answer, as in Java
-	patience   = 3 * time.Second  // that a handshake waits; the answer serves the next one
+	maxAge     = time.Hour        // age at which an entry is refreshed; the old one is used meanwhile
+	retryAfter = 10 * time.Second // delay after a failed fetch
+	fetchTime  = 15 * time.Second // limit for one fetch, as in Java
+	patience   = 3 * time.Second  // how long a handshake waits; a late result serves the next one
 )
 
 var errLate = errors.New("the answer takes too long; the next attempt finds it if it comes")
 
-// cache keeps answers by what was asked. Each question is asked by one goroutine at a time.
+// cache stores fetched results by key. At most one goroutine at a time fetches each key.
 type cache[T any] struct {
-	most int // answers that are kept
+	most int // maximum number of entries
 	now  func() time.Time
 
 	mu    sync.Mutex
@@ -27,13 +27,13 @@ type cache[T any] struct {
 
 type slot[T any] struct {
 	answer T
-	until  time.Time // when the answer ends
-	again  time.Time // when it may be asked anew
-	err    error     // of the last attempt
+	until  time.Time // when the result expires
+	again  time.Time // earliest time of the next fetch
+	err    error     // error of the last fetch
 	asked  chan struct{}
 }
 
-// question gets an answer, and until when it holds.
+// fetchFunc fetches a result and returns its expiry time.
 type question[T any] func(context.Context) (answer T, until time.Time, err error)
 
 func newCache[T any](most int, now func() time.Time) *cache[T] {
@@ -67,7 +67,7 @@ func (c *cache[T]) get(ctx context.Context, key string, ask question[T]) (answer
 	return s.answer, s.err
 }
 
-// slot gives that of a key, and makes room for it.
+// slot returns the entry for key. If there is none, it creates one and evicts others as needed.
 func (c *cache[T]) slot(key string) *slot[T] {
 	if s := c.slots[key]; s != nil {
 		return s

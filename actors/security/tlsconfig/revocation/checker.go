@@ -9,30 +9,30 @@ import (
 	"time"
 )
 
-// Options are where a Checker looks.
+// Options selects the sources that a Checker uses.
 type Options struct {
-	// Lists makes it read the lists at the addresses that certificates name.
+	// Lists enables fetching CRLs from the certificates' distribution points.
 	Lists bool
-	// Responders makes it ask the responders that certificates name (OCSP), and read lists where that gives no answer.
+	// Responders enables querying the certificates' OCSP responders, with CRLs as the fallback.
 	Responders bool
-	// Now is the time; nil: time.Now.
+	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 }
 
-// Checker tells whether certificates were revoked. Any goroutine may use it.
+// Checker checks whether certificates have been revoked. It is safe for concurrent use.
 type Checker struct {
 	o          Options
 	lists      *cache[*List]
 	responders *responders
 }
 
-// What keeps a certificate out. Errors of Check wrap one of them.
+// Reasons for rejecting a certificate. Errors of Check wrap one of them.
 var (
 	ErrRevoked = errors.New("was revoked")
 	ErrUnknown = errors.New("can't be checked for revocation, and is refused")
 )
 
-// New makes a Checker.
+// New creates a Checker.
 func New(o Options) *Checker {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -40,8 +40,9 @@ func New(o Options) *Checker {
 	return &Checker{o: o, lists: newCache[*List](maxLists, o.Now), responders: newResponders(o.Now)}
 }
 
-// Check accepts a certificate if none on one of the ways to its authorities was revoked. The ways are verified, each from the
-// certificate to an authority, which itself isn't checked. Local lists are asked first; what they don't cover is looked up.
+// Check accepts a certificate if at least one of its chains contains no revoked certificate. Each chain must be verified and lead from
+// the certificate to a trusted CA, which is not itself checked. The local CRLs are consulted first, and certificates that they do not
+// cover are checked online.
 func (c *Checker) Check(ctx context.Context, ways [][]*x509.Certificate, local []*List) (err error) {
 	for _, way := range ways {
 		if err = c.checkWay(ctx, way, local); err == nil {
@@ -82,7 +83,7 @@ func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, 
 	return fmt.Errorf("%w: %w", ErrUnknown, why)
 }
 
-// checkLists reads the lists that a certificate names. before is why its responder didn't help.
+// checkLists checks a certificate against the CRLs at its distribution points. before is the reason why the OCSP check failed.
 func (c *Checker) checkLists(ctx context.Context, cert, issuer *x509.Certificate, before error) error {
 	why := errors.New("it names no address of a list")
 	for _, at := range cert.CRLDistributionPoints {

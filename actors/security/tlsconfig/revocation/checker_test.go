@@ -42,7 +42,7 @@ func parse(t *testing.T, file []byte) []*revocation.List {
 	return lists
 }
 
-// server answers everything at a loopback port, and counts how often.
+// server starts an HTTP server on a loopback port and counts its requests.
 func server(t *testing.T, answer func(w http.ResponseWriter, r *http.Request)) (at string, asked *atomic.Int64) {
 	asked = new(atomic.Int64)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -65,9 +65,9 @@ func TestLocalLists(t *testing.T) {
 
 	check(t, c, both, nil, "", goodWay)
 	check(t, c, both, revocation.ErrRevoked, "CN=bad", badWay)
-	check(t, c, parse(t, ofBetween), revocation.ErrUnknown, "CN=between", goodWay) // the root's list is missing
+	check(t, c, parse(t, ofBetween), revocation.ErrUnknown, "CN=between", goodWay) // the root's CRL is missing
 	check(t, c, nil, revocation.ErrUnknown, "no list of its authority", goodWay)
-	check(t, c, nil, nil, "", chain{good}) // trusted itself
+	check(t, c, nil, nil, "", chain{good}) // the certificate is itself a trust anchor
 	noBetween := parse(t, root.Revoke(&x509.RevocationList{}, between.Certificate))
 	check(t, c, append(noBetween, both[1]), revocation.ErrRevoked, "CN=between", goodWay)
 	late := between.Revoke(&x509.RevocationList{NextUpdate: time.Now().Add(-time.Minute)})
@@ -79,7 +79,7 @@ func TestLocalLists(t *testing.T) {
 	}
 }
 
-// openssl writes lists of version 1 unless it is told to number them.
+// openssl writes version 1 CRLs unless it is configured to number them.
 func TestListOfVersion1(t *testing.T) {
 	root := certtest.New(t, "root")
 	bad, _ := root.Issue(certtest.Named("bad"))
@@ -129,7 +129,7 @@ func TestListsAtAddresses(t *testing.T) {
 	c := revocation.New(revocation.Options{Lists: true, Now: func() time.Time { return now }})
 
 	check(t, c, nil, revocation.ErrUnknown, "404", way)
-	check(t, c, nil, revocation.ErrUnknown, "404", way) // not asked again at once
+	check(t, c, nil, revocation.ErrUnknown, "404", way) // not retried immediately
 	if got := asked.Load(); got != 2 {
 		t.Error(got, "requests")
 	}
@@ -153,7 +153,8 @@ func TestListsAtAddresses(t *testing.T) {
 	check(t, c, nil, revocation.ErrUnknown, "no file of up to", named("file:///dev/zero"))
 }
 
-// An authority that divides its certificates among lists signs all of them: one of them is no answer for another's certificate.
+// A CA that partitions its certificates among several CRLs signs all of them. A CRL must not be accepted for a certificate of another
+// partition.
 func TestListOfOtherCertificates(t *testing.T) {
 	root := certtest.New(t, "root")
 	of := func(address string) []byte {
@@ -244,7 +245,7 @@ func TestResponders(t *testing.T) {
 	}
 }
 
-// Who waits too long for an answer gives up; the answer is there for the next one.
+// A caller that waits too long gives up, but the result is cached for the next caller.
 func TestSlowAnswerServesTheNext(t *testing.T) {
 	root := certtest.New(t, "root")
 	come, gone, gate := make(chan bool), make(chan bool), make(chan bool)

@@ -1,7 +1,5 @@
-// Package revocation tells whether a certificate was revoked: by lists in files, by those at the addresses that certificates name, or
-// by asking the responders that they name.
+// Package revocation checks whether certificates have been revoked, using local CRL files, CRL distribution points or OCSP responders.
 //
-// In come chains of certificates that are good otherwise; out comes nil or a reason to refuse them. What must always hold: a
-// certificate about which nothing can be learnt is refused, nothing is fetched for a certificate of an unknown authority, and what is
-// kept and what is waited for is bounded.
+// It takes certificate chains that are otherwise valid. A certificate whose status cannot be determined is rejected. Nothing is fetched
+// for a certificate from an untrusted CA, and both the cache sizes and the wait times are bounded.
 package revocation

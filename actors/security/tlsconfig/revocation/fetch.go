@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	maxLists    = 64        // that are kept
-	maxListSize = 16 << 20  // bytes
-	maxAnswer   = 64 << 10  // bytes that a responder says
-	noNext      = time.Hour // for what doesn't say how long it holds
+	maxLists    = 64        // maximum number of cached CRLs
+	maxListSize = 16 << 20  // maximum size of a CRL in bytes
+	maxAnswer   = 64 << 10  // maximum size of an OCSP response in bytes
+	noNext      = time.Hour // validity of a CRL or OCSP response without nextUpdate
 )
 
-// client follows a few redirects, keeps no connection open, and has its time from the context.
+// client follows a few redirects, does not keep connections open, and takes its timeout from the request's context.
 var client = &http.Client{
 	Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true},
 	CheckRedirect: func(_ *http.Request, via []*http.Request) error {
@@ -30,7 +30,7 @@ var client = &http.Client{
 	},
 }
 
-// fetchList reads the list at an address: http, https or file.
+// fetchList fetches the CRL at an http, https or file URL.
 func fetchList(ctx context.Context, at string, now func() time.Time) (*List, time.Time, error) {
 	text, err := fetch(ctx, at)
 	if err != nil {

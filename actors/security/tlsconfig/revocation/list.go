@@ -15,14 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// List is a list of revoked certificates of one authority (RFC 5280, section 5).
+// List is the certificate revocation list (CRL) of one CA (RFC 5280, section 5).
 type List struct {
-	signed  certificateList // without its entries
-	revoked map[string]bool // by serial number
+	signed  certificateList // the CRL without its entries
+	revoked map[string]bool // keyed by serial number
 	scope   scope
 }
 
-// certificateList is what x509.RevocationList is, which doesn't read version 1, though openssl writes it.
+// certificateList replaces x509.RevocationList, which cannot parse the version 1 CRLs that openssl writes.
 type certificateList struct {
 	Body struct {
 		Raw        asn1.RawContent
@@ -44,7 +44,7 @@ type entry struct {
 	Extensions []pkix.Extension `asn1:"optional"`
 }
 
-// scope is the extension IssuingDistributionPoint: which certificates a list is about.
+// scope is the IssuingDistributionPoint extension, which defines the certificates that a CRL covers.
 type scope struct {
 	Point          pointName      `asn1:"optional,tag:0"`
 	OnlyUsers      bool           `asn1:"optional,tag:1"`
@@ -68,10 +68,10 @@ var (
 
 const (
 	asn1Sequence = 0x30
-	tagAddress   = 6 // of a GeneralName that is a URI
+	tagAddress   = 6 // tag of a GeneralName that is a URI
 )
 
-// ParseLists reads a file of lists, in PEM or one in DER.
+// ParseLists parses a file with one or more PEM-encoded CRLs, or with a single DER-encoded CRL.
 func ParseLists(file []byte) (lists []*List, err error) {
 	if len(file) > 0 && file[0] == asn1Sequence {
 		l, err := parseList(file)
@@ -119,13 +119,13 @@ func parseList(der []byte) (*List, error) {
 	return l, nil
 }
 
-// Authority is whose list it is, in DER.
+// Authority returns the DER-encoded name of the CRL's issuer.
 func (l *List) Authority() string { return string(l.signed.Body.Issuer.FullBytes) }
 
-// Until is when the next list is due; zero: the list doesn't say.
+// Until returns the CRL's nextUpdate time, or the zero time if it has none.
 func (l *List) Until() time.Time { return l.signed.Body.NextUpdate }
 
-// about tells whether a list says of a certificate whether it was revoked.
+// covers returns nil if the CRL is valid and determines the status of c. Otherwise it returns the reason why not.
 func (l *List) about(c, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case !l.isFrom(c) || l.scope.Indirect:
@@ -137,7 +137,7 @@ func (l *List) about(c, issuer *x509.Certificate, now time.Time) error {
 	case issuer.KeyUsage != 0 && issuer.KeyUsage&x509.KeyUsageCRLSign == 0:
 		return errors.New("the authority's certificate doesn't allow it to sign lists")
 	}
-	//nolint:staticcheck // the only way to a signature of a list of version 1
+	//nolint:staticcheck // the only API that verifies the signature of a version 1 CRL
 	if err := issuer.CheckCRLSignature(&pkix.CertificateList{
 		TBSCertList:        pkix.TBSCertificateList{Raw: l.signed.Body.Raw},
 		SignatureAlgorithm: l.signed.Algorithm, SignatureValue: l.signed.Signature,
@@ -152,8 +152,8 @@ func (l *List) about(c, issuer *x509.Certificate, now time.Time) error {
 
 func (l *List) has(c *x509.Certificate) bool { return l.revoked[c.SerialNumber.String()] }
 
-// isOf tells whether a list is the one at an address that a certificate names. An authority that divides its certificates among
-// lists signs all of them with one key: whoever is on the way could give the wrong one.
+// matches reports whether the CRL's distribution point is one that the certificate names. A CA that partitions its certificates among
+// several CRLs signs all of them with one key, so an attacker on the network could otherwise substitute the wrong CRL.
 func (p pointName) isOf(c *x509.Certificate) bool {
 	if len(p.Full)+len(p.Relative) == 0 {
 		return true

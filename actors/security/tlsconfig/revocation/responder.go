@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	maxAnswers  = 4096             // that are kept
-	maxClockOff = 15 * time.Minute // by which a responder's clock may be ahead, as in Java
+	maxAnswers  = 4096             // maximum number of cached OCSP responses
+	maxClockOff = 15 * time.Minute // how far a responder's clock may be ahead, as in Java
 )
 
-// responders asks those that certificates name (RFC 6960).
+// responders queries the OCSP responders that certificates name (RFC 6960).
 type responders struct {
 	now     func() time.Time
 	answers *cache[bool]
@@ -28,7 +28,7 @@ func newResponders(now func() time.Time) *responders {
 	return &responders{now: now, answers: newCache[bool](maxAnswers, now)}
 }
 
-// ask tells whether a certificate was revoked.
+// query reports whether a certificate has been revoked.
 func (r *responders) ask(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, err error) {
 	key := sha256.Sum256(append(bytes.Clone(cert.Raw), issuer.Raw...))
 	return r.answers.get(ctx, string(key[:]), func(ctx context.Context) (bool, time.Time, error) { return r.fetch(ctx, cert, issuer) })
@@ -73,8 +73,8 @@ func (r *responders) read(answer []byte, cert, issuer *x509.Certificate) (revoke
 	return a.Status == ocsp.Revoked, until, nil
 }
 
-// checkSigner accepts the authority itself, and whom it has given a certificate for that. The library has checked the signature by a
-// certificate that comes with the answer.
+// checkSigner accepts a response signed by the CA itself or by a responder that the CA has certified for OCSP signing. If the response
+// includes a certificate, the library has already verified the signature against it.
 func checkSigner(a *ocsp.Response, issuer *x509.Certificate, now time.Time) error {
 	by := a.Certificate
 	switch {
