@@ -53,7 +53,7 @@ func Parse(path string, text []byte, property func(name string) (string, bool)) 
 func (f *File) add(p *parser) {
 	s := p.section()
 	if f.Section(s.Name) != nil {
-		p.fail(s.Line, "the section %s is there twice: remove one", s.Name)
+		p.fail(s.Line, "duplicate section %s: remove one of them", s.Name)
 	}
 	f.Sections = append(f.Sections, s)
 }
@@ -81,7 +81,7 @@ func (p *parser) fail(line int, format string, args ...any) {
 	switch {
 	case p.err != nil:
 	case p.scan.openQuote > 0:
-		p.err = fmt.Errorf(`%d: expected a closing " in this line`, p.scan.openQuote)
+		p.err = fmt.Errorf(`%d: expected a closing " on this line`, p.scan.openQuote)
 	default:
 		p.err = fmt.Errorf("%d: %s", line, fmt.Sprintf(format, args...))
 	}
@@ -91,11 +91,11 @@ func (p *parser) expected(what string) {
 	text := "expected " + what
 	switch p.token.kind {
 	case tokenEnd:
-		text += ", but the file ends"
+		text += ", found end of file"
 	case tokenSign:
 		text += fmt.Sprintf(", found %q", p.token.text)
 	case tokenNumber:
-		text += `, found a number: put text that begins with a digit in "quotes"`
+		text += `, found a number: put text that starts with a digit in "quotes"`
 	case tokenText, tokenBroken: // never quoted, because it may be a password
 	}
 	p.fail(p.token.line, "%s", text)
@@ -105,7 +105,7 @@ func (p *parser) expected(what string) {
 func (p *parser) word(what string) (s string) {
 	switch {
 	case p.token.kind == tokenBroken:
-		p.fail(p.token.line, "%s is not in UTF-8: save the file as UTF-8", what)
+		p.fail(p.token.line, "%s is not valid UTF-8: save the file as UTF-8", what)
 	case p.token.kind != tokenText:
 		p.expected(what)
 	}
@@ -183,7 +183,7 @@ func (p *parser) expand(line int, value string) string {
 		rest = next
 	}
 	if out.Len() == 0 && value != "" {
-		p.fail(line, "the value of an option is empty once its properties are put in")
+		p.fail(line, "the value of an option is empty after property substitution")
 	}
 	return out.String()
 }
@@ -194,7 +194,7 @@ func (p *parser) value(line int, name string) string {
 	}
 	value, ok := p.property(name)
 	if !ok {
-		p.fail(line, "the value of an option has a ${…} that names no known system property: give it as -Dname=value, or write the value")
+		p.fail(line, "the value of an option refers to an undefined system property (${…}): define it with -Dname=value, or use a literal value")
 	}
 	return value
 }

@@ -21,7 +21,7 @@ func parse(name string) ([]string, error) {
 	}
 	parts := append([]string{realm}, strings.Split(before, "/")...)
 	if len(parts) > 3 || strings.ContainsAny(realm, "/@") {
-		return nil, fmt.Errorf("%q is no name of a principal: user@REALM or service/host@REALM is", name)
+		return nil, fmt.Errorf("invalid principal %q: expected user@REALM or service/host@REALM", name)
 	}
 	return parts, nil
 }

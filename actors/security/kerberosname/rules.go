@@ -47,26 +47,26 @@ func parseRule(text string) (r rule, rest string, err error) {
 	}
 	rest, found := strings.CutPrefix(text, "RULE:[")
 	if !found {
-		return r, "", errors.New("a rule is DEFAULT or begins with RULE:[")
+		return r, "", errors.New("a rule must be DEFAULT or start with RULE:[")
 	}
 	head, rest, found := strings.Cut(rest, "]")
 	number, format, colon := strings.Cut(head, ":")
 	if !found || !colon {
-		return r, "", errors.New("after RULE: comes [parts:format], as [2:$1@$0]")
+		return r, "", errors.New("expected [parts:format] after RULE:, for example [2:$1@$0]")
 	}
 	if r.parts, err = strconv.Atoi(number); err != nil || r.parts < 1 || r.parts > 2 {
-		return r, "", fmt.Errorf("the number of parts is %q: principals have 1, as alice@REALM, or 2, as alice/host@REALM", number)
+		return r, "", fmt.Errorf("invalid number of components %q: use 1 (as in alice@REALM) or 2 (as in alice/host@REALM)", number)
 	}
 	r.format = format
 	for _, part := range reference.FindAllString(format, -1) {
 		if n, err := strconv.Atoi(part[1:]); err != nil || n > r.parts {
-			return r, "", fmt.Errorf("%s in the format %q: it may name $0, the realm, to $%d", part, format, r.parts)
+			return r, "", fmt.Errorf("invalid reference %s in format %q: allowed are $0 (the realm) to $%d", part, format, r.parts)
 		}
 	}
 	if after, found := strings.CutPrefix(rest, "("); found {
 		var match string
 		if match, rest, found = strings.Cut(after, ")"); !found {
-			return r, "", errors.New("the regular expression in ( has no end )")
+			return r, "", errors.New("missing ) after the regular expression")
 		}
 		if r.match, err = compile(`\A(?:` + match + `)\z`); err != nil {
 			return r, "", err
@@ -82,7 +82,7 @@ func (r *rule) parseSubstitution(text string) (rest string, err error) {
 	if after, found := strings.CutPrefix(rest, "s/"); found {
 		fields := strings.SplitN(after, "/", 3)
 		if len(fields) < 3 {
-			return "", errors.New("a substitution is s/from/to/ or s/from/to/g")
+			return "", errors.New("invalid substitution: expected s/from/to/ or s/from/to/g")
 		}
 		if r.from, err = compile(fields[0]); err != nil {
 			return "", err
@@ -99,7 +99,7 @@ func (r *rule) parseSubstitution(text string) (rest string, err error) {
 func compile(expression string) (*regexp.Regexp, error) {
 	compiled, err := regexp.Compile(expression)
 	if err != nil {
-		return nil, fmt.Errorf("%w (expressions are those of RE2: without look-around, back references and possessive quantifiers)", err)
+		return nil, fmt.Errorf("%w (regular expressions use RE2 syntax, which has no lookaround, backreferences or possessive quantifiers)", err)
 	}
 	return compiled, nil
 }
@@ -128,12 +128,12 @@ func replacement(java string, groups int) (string, error) {
 				group, digits = group*10+int(c-'0'), digits+1
 			}
 			if digits == 0 || group > groups {
-				return "", fmt.Errorf("the replacement %q names a group that the expression doesn't have: it has %d", java, groups)
+				return "", fmt.Errorf("replacement %q refers to a group that does not exist: the expression has %d", java, groups)
 			}
 			fmt.Fprintf(&b, "${%d}", group)
 			i += digits
 		case java[i] == '\\':
-			return "", fmt.Errorf("the replacement %q ends in a backslash", java)
+			return "", fmt.Errorf("replacement %q ends in a backslash", java)
 		default:
 			literal(java[i])
 		}

@@ -38,8 +38,8 @@ func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 	case server:
 		mechanism, err = gssapi.NewServer(gssapi.ServerOptions{Conf: conf, Principal: principal, Keytab: keytab})
 	case !is("useTicketCache") && (keytab == "" || principal == ""):
-		return nil, o.wrong(m.Line, `expected useKeyTab=true, keyTab="<path>" and principal="<user>@<REALM>", or useTicketCache=true for `+
-			"the tickets of kinit")
+		return nil, o.wrong(m.Line, "expected useKeyTab=true, keyTab=\"<path>\" and principal=\"<user>@<REALM>\", or useTicketCache=true to "+
+			"use tickets from kinit")
 	default:
 		if principal == "" {
 			keytab = "" // use the principal of the credential cache

@@ -56,7 +56,7 @@ func server(o *Options, text []byte) (sasl.Mechanism, error) {
 		users["super"] = o.SuperPassword
 	}
 	if len(users) == 0 {
-		return nil, o.wrong(s.Line, `expected users, each as user_<name>="<password>"`)
+		return nil, o.wrong(s.Line, `expected at least one user_<name>="<password>" option`)
 	}
 	return digestmd5.NewServer(o.service(), func(user string) (string, bool) { p, ok := users[user]; return p, ok }), nil
 }
@@ -75,7 +75,7 @@ func client(o *Options, text []byte) (sasl.Mechanism, error) {
 	}
 	password, ok := m.Options["password"]
 	if !ok {
-		return nil, o.wrong(m.Line, `expected password="…" beside username`)
+		return nil, o.wrong(m.Line, `expected password="…" together with username`)
 	}
 	return digestmd5.NewClient(o.service(), m.Options["username"], password), nil
 }
@@ -111,11 +111,11 @@ func (o *Options) section(text []byte) (*jaas.Section, error) {
 	}
 	s := f.Section(o.Section)
 	if s == nil || len(s.Modules) == 0 {
-		return nil, fmt.Errorf("%w as %s in %s: %s", ErrNoSection, o.Section, f.Path, has(f))
+		return nil, fmt.Errorf("%w %s in %s: %s", ErrNoSection, o.Section, f.Path, has(f))
 	}
 	for _, m := range s.Modules {
 		if !isKerberos(&m) && !isDigest(&m) {
-			return nil, o.wrong(m.Line, "unknown login module; known are "+digestModule+" and "+kerberosModule)
+			return nil, o.wrong(m.Line, "unknown login module; the supported modules are "+digestModule+" and "+kerberosModule)
 		}
 	}
 	return s, nil
@@ -123,13 +123,13 @@ func (o *Options) section(text []byte) (*jaas.Section, error) {
 
 func has(f *jaas.File) string {
 	if len(f.Sections) == 0 {
-		return "it has none"
+		return "the file has no sections"
 	}
 	names := make([]string, len(f.Sections))
 	for i := range f.Sections {
 		names[i] = f.Sections[i].Name
 	}
-	return "it has " + strings.Join(names, ", ")
+	return "the file has " + strings.Join(names, ", ")
 }
 
 const (

@@ -35,7 +35,7 @@ func (o *Options) mechanism(from maker) (sasl.Mechanism, error) {
 func (o *Options) read() ([]byte, error) {
 	text, err := os.ReadFile(o.file())
 	if err != nil {
-		return nil, fmt.Errorf("login configuration: %w", err)
+		return nil, fmt.Errorf("JAAS configuration: %w", err)
 	}
 	return text, nil
 }

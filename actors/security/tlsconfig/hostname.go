@@ -21,7 +21,7 @@ const reverseLookup = time.Second
 func (s *Source) checkServer(state tls.ConnectionState, host string) ([][]*x509.Certificate, error) {
 	chain := state.PeerCertificates
 	if len(chain) == 0 {
-		return nil, errors.New("the other side shows no certificate")
+		return nil, errors.New("the peer presented no certificate")
 	}
 	between := x509.NewCertPool()
 	for _, c := range chain[1:] {
@@ -32,7 +32,7 @@ func (s *Source) checkServer(state tls.ConnectionState, host string) ([][]*x509.
 		return nil, err
 	}
 	if !s.o.SkipHostname && !names(chain[0], host) {
-		return nil, fmt.Errorf("the certificate is good, but not for %s: it names %s", host, allNames(chain[0]))
+		return nil, fmt.Errorf("the certificate is valid, but not for %s: it is issued for %s", host, allNames(chain[0]))
 	}
 	return ways, nil
 }
@@ -59,14 +59,14 @@ func (s *Source) checkClient(ctx context.Context, chain []*x509.Certificate, rem
 			return nil
 		}
 		if err != nil {
-			found = []string{"no name, " + err.Error()}
+			found = []string{"reverse DNS lookup failed: " + err.Error()}
 		}
 		from += " (" + strings.Join(found, ", ") + ")"
 	}
 	if s.o.Known != nil {
 		from = "a known host or " + from
 	}
-	return fmt.Errorf("the certificate is good, but not for %s, where the connection comes from: it names %s", from, allNames(chain[0]))
+	return fmt.Errorf("the certificate is valid, but not for %s, the source of the connection: it is issued for %s", from, allNames(chain[0]))
 }
 
 // names tells whether a certificate is one of a host, by name or address. One that lists neither is one of the host that is

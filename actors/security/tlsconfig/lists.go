@@ -36,7 +36,7 @@ func (o Options) readLists(f files) (lists []*revocation.List, err error) {
 		lists = append(lists, more...)
 	}
 	if len(lists) == 0 {
-		return nil, fmt.Errorf("%w: %s: there is no file in it", ErrCRL, o.CRLFile)
+		return nil, fmt.Errorf("%w: %s: the directory contains no files", ErrCRL, o.CRLFile)
 	}
 	return lists, nil
 }

@@ -26,7 +26,7 @@ func Versions(protocol string, enabled []string) (oldest, newest uint16, err err
 		}
 		newest := javaVersions[protocol]
 		if newest == 0 {
-			return 0, 0, fmt.Errorf("%q is not spoken; allowed: TLSv1.2, TLSv1.3", protocol)
+			return 0, 0, fmt.Errorf("unsupported TLS version %q; allowed: TLSv1.2, TLSv1.3", protocol)
 		}
 		return tls.VersionTLS12, newest, nil
 	}
@@ -34,7 +34,7 @@ func Versions(protocol string, enabled []string) (oldest, newest uint16, err err
 		version, known := javaVersions[strings.TrimSpace(name)]
 		switch {
 		case !known:
-			return 0, 0, fmt.Errorf("%q is no version of TLS; allowed: TLSv1.2, TLSv1.3", name)
+			return 0, 0, fmt.Errorf("unknown TLS version %q; allowed: TLSv1.2, TLSv1.3", name)
 		case version == 0:
 			continue
 		case oldest == 0:
@@ -43,7 +43,7 @@ func Versions(protocol string, enabled []string) (oldest, newest uint16, err err
 		oldest, newest = min(oldest, version), max(newest, version)
 	}
 	if oldest == 0 {
-		return 0, 0, fmt.Errorf("%s is not spoken, as it is not safe; allowed: TLSv1.2, TLSv1.3", strings.Join(enabled, ", "))
+		return 0, 0, fmt.Errorf("insecure and unsupported TLS version %s; allowed: TLSv1.2, TLSv1.3", strings.Join(enabled, ", "))
 	}
 	return oldest, newest, nil
 }
@@ -74,11 +74,12 @@ func CipherSuites(names []string) ([]uint16, error) {
 		if id := known[name]; id != 0 {
 			ids = append(ids, id)
 		} else if !javaSuite.MatchString(name) {
-			return nil, fmt.Errorf("%q is no cipher suite; allowed: %s", name, strings.Join(allowed, ", "))
+			return nil, fmt.Errorf("unknown cipher suite %q; allowed: %s", name, strings.Join(allowed, ", "))
 		}
 	}
 	if len(ids) == 0 && len(names) > 0 {
-		return nil, fmt.Errorf("%s: none of them is supported; allowed: %s", strings.Join(names, ", "), strings.Join(allowed, ", "))
+		return nil, fmt.Errorf("%s: none of these cipher suites is supported; allowed: "+
+			"%s", strings.Join(names, ", "), strings.Join(allowed, ", "))
 	}
 	return ids, nil
 }
@@ -104,7 +105,7 @@ func fitVersions(oldest, newest uint16, suites []uint16) (uint16, uint16, error)
 		oldest = max(oldest, tls.VersionTLS13)
 	}
 	if oldest > newest {
-		return 0, 0, errors.New("no cipher suite of those that are set is one of the versions of TLS that are set")
+		return 0, 0, errors.New("none of the configured cipher suites works with the configured TLS versions")
 	}
 	return oldest, newest, nil
 }
@@ -119,5 +120,5 @@ func ClientAuth(word string) (tls.ClientAuthType, error) {
 	case "none":
 		return tls.NoClientCert, nil
 	}
-	return 0, fmt.Errorf("%q is not known; allowed: need, want, none", word)
+	return 0, fmt.Errorf("unknown client authentication mode %q; allowed: need, want, none", word)
 }

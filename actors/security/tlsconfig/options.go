@@ -43,9 +43,9 @@ type Options struct {
 
 // These errors identify the file that is at fault. Errors of New wrap one of them.
 var (
-	ErrKey   = errors.New("this side's certificate")
-	ErrTrust = errors.New("the authorities that certificates must come from")
-	ErrCRL   = errors.New("the lists of revoked certificates")
+	ErrKey   = errors.New("keystore")
+	ErrTrust = errors.New("truststore")
+	ErrCRL   = errors.New("CRL file")
 )
 
 // ErrPassword indicates that a file's password is wrong, or is required but not set.

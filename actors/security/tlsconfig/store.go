@@ -39,7 +39,7 @@ func (s Store) password(f files) (string, error) {
 	}
 	text, err := f.read(s.PasswordPath)
 	if err != nil {
-		return "", fmt.Errorf("its password: %w", err)
+		return "", fmt.Errorf("password file: %w", err)
 	}
 	return strings.TrimSuffix(strings.TrimSuffix(string(messages.DecodeText(text)), "\n"), "\r"), nil
 }
@@ -78,9 +78,9 @@ func (s Store) refuseBCFKS() error {
 		return nil
 	}
 	to := strings.TrimSuffix(s.Path, filepath.Ext(s.Path)) + ".p12"
-	return fmt.Errorf("%s: BCFKS files are not read, PKCS12 files are. This makes one: keytool -importkeystore -srckeystore %s "+
-		"-srcstoretype BCFKS -destkeystore %s -deststoretype PKCS12 "+
-		"-providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider -providerpath bc-fips.jar", s.Path, s.Path, to)
+	return fmt.Errorf("%s: the BCFKS format is not supported; convert the file to PKCS12 with: keytool -importkeystore -srckeystore %s "+
+		"-srcstoretype BCFKS -destkeystore %s -deststoretype PKCS12 -providerclass org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider "+
+		"-providerpath bc-fips.jar", s.Path, s.Path, to)
 }
 
 // checkType compares the configured type with the detected format.
@@ -91,14 +91,14 @@ func (s Store) checkType(is keystore.Kind) error {
 		return nil
 	case "PEM":
 		if !text {
-			return fmt.Errorf("it is %s, and said to be PEM: set its type to %s", is, is)
+			return fmt.Errorf("the file is %s, but its type is configured as PEM: set the type to %s", is, is)
 		}
 	case "PKCS12", "JKS":
 		if text {
-			return fmt.Errorf("it is no %s file: if it is PEM, set its type to that", s.Type)
+			return fmt.Errorf("not a %s file: if it is a PEM file, set the type to PEM", s.Type)
 		}
 	default:
-		return fmt.Errorf("%q is no type of files that are read: those are PEM, PKCS12 and JKS", s.Type)
+		return fmt.Errorf("unsupported store type %q: use PEM, PKCS12 or JKS", s.Type)
 	}
 	return nil
 }
@@ -117,12 +117,12 @@ func (s Store) readKeys(f files) ([]tls.Certificate, error) {
 	case c.Skipped != nil:
 		return nil, fmt.Errorf("%w: %s: %w", ErrKey, s, c.Skipped)
 	}
-	return nil, fmt.Errorf("%w: %s: there is no private key in it", ErrKey, s)
+	return nil, fmt.Errorf("%w: %s: the file contains no private key", ErrKey, s)
 }
 
 // errNothingTrusted reports a keystore that is configured as a truststore.
-var errNothingTrusted = errors.New("there is no certificate in it that is trusted, only those of its own private keys: " +
-	"keytool -importcert adds those of authorities")
+var errNothingTrusted = errors.New("the file contains no trusted certificates, only those of its own private keys: add CA certificates " +
+	"with keytool -importcert")
 
 // authorities holds the trusted CAs.
 type authorities struct {
@@ -160,5 +160,5 @@ func (s Store) readTrusted(f files) ([]*x509.Certificate, error) {
 	case c.Skipped != nil:
 		return nil, fmt.Errorf("%w: %s: %w", ErrTrust, s, c.Skipped)
 	}
-	return nil, fmt.Errorf("%w: %s: there is no certificate in it", ErrTrust, s)
+	return nil, fmt.Errorf("%w: %s: the file contains no certificate", ErrTrust, s)
 }

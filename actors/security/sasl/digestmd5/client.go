@@ -57,7 +57,7 @@ func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error)
 	}
 	d, err := parse(token)
 	if err != nil {
-		return nil, false, fmt.Errorf("the server's %w", err)
+		return nil, false, fmt.Errorf("invalid token from the server: %w", err)
 	}
 	switch e.step {
 	case stepEmpty, stepResponse:
@@ -67,12 +67,12 @@ func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error)
 	case stepCheck:
 		e.step = stepOver
 		if subtle.ConstantTimeCompare([]byte(d["rspauth"]), []byte(e.proof.rspauth())) != 1 {
-			return nil, false, fmt.Errorf("%w: the server doesn't know the password of %q", sasl.ErrRefused, e.client.user)
+			return nil, false, fmt.Errorf("%w: invalid rspauth: the server does not know the password of %q", sasl.ErrRefused, e.client.user)
 		}
 		return nil, true, nil
 	case stepOver:
 	}
-	return nil, false, errors.New("the exchange is over")
+	return nil, false, errors.New("the SASL exchange is already complete")
 }
 
 func (e *clientExchange) respond(d directives) ([]byte, error) {
@@ -81,9 +81,9 @@ func (e *clientExchange) respond(d directives) ([]byte, error) {
 	isAuth := func(s string) bool { return strings.TrimSpace(s) == "auth" }
 	switch {
 	case d["nonce"] == "" || d["algorithm"] != "md5-sess":
-		return nil, errors.New("the server's token is no challenge of " + Name)
+		return nil, errors.New("the server's token is not a valid challenge for " + Name)
 	case offers && !slices.ContainsFunc(strings.Split(qop, ","), isAuth):
-		return nil, errors.New("the server wants a protection layer, which ZooKeeper doesn't have")
+		return nil, errors.New("the server requires a SASL security layer, which ZooKeeper does not support")
 	}
 	e.proof = proof{
 		user: c.user, realm: d["realm"], password: c.password, nonce: d["nonce"], cnonce: c.nonce(), uri: c.service.uri(), qop: "auth",

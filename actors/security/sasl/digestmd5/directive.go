@@ -9,9 +9,9 @@ import (
 const maxToken = 4096
 
 var (
-	errTooLong = errors.New("the token has more than 4096 bytes")
-	errSyntax  = errors.New("the token is no list of directives")
-	errTwice   = errors.New("the token has a directive twice")
+	errTooLong = errors.New("the token is longer than 4096 bytes")
+	errSyntax  = errors.New("the token is not a valid list of directives")
+	errTwice   = errors.New("the token contains a duplicate directive")
 )
 
 // directives holds the fields of a token, keyed by lower-case name.

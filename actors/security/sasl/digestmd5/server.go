@@ -13,7 +13,7 @@ import (
 )
 
 // errBadCredentials deliberately does not reveal whether the user exists.
-var errWrong = fmt.Errorf("%w: the name or the password is wrong", sasl.ErrRefused)
+var errWrong = fmt.Errorf("%w: wrong user name or password", sasl.ErrRefused)
 
 // Server is the server side of DIGEST-MD5.
 type Server struct {
@@ -51,7 +51,7 @@ func (e *serverExchange) User() string { return e.user }
 func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error) {
 	switch {
 	case e.ended:
-		return nil, false, fmt.Errorf("%w: the exchange is over", sasl.ErrRefused)
+		return nil, false, fmt.Errorf("%w: the SASL exchange is already complete", sasl.ErrRefused)
 	case len(token) > maxToken:
 		return nil, false, fmt.Errorf("%w: %w", sasl.ErrRefused, errTooLong)
 	case e.nonce == "":
@@ -102,7 +102,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 func (e *serverExchange) fits(d directives) error {
 	for _, name := range []string{"username", "nonce", "cnonce", "response", "digest-uri"} {
 		if _, has := d[name]; !has {
-			return errors.New("the response has no " + name)
+			return errors.New("the response is missing the directive " + name)
 		}
 	}
 	value := func(name, usual string) string {
@@ -113,17 +113,17 @@ func (e *serverExchange) fits(d directives) error {
 	}
 	switch {
 	case d["realm"] != e.server.service.Host:
-		return errors.New("the response is for another realm than " + e.server.service.Host)
+		return errors.New("the response has the wrong realm: expected " + e.server.service.Host)
 	case subtle.ConstantTimeCompare([]byte(d["nonce"]), []byte(e.nonce)) != 1:
-		return errors.New("the response is to another challenge")
+		return errors.New("the response's nonce does not match the challenge")
 	case strings.TrimLeft(value("nc", firstUse), "0") != "1":
-		return errors.New("the response counts more than one use of the challenge")
+		return errors.New("the response's nonce count (nc) is not 1")
 	case value("qop", "auth") != "auth":
-		return errors.New("the response asks for a protection layer, which wasn't offered")
+		return errors.New("the response requests a security layer (qop) that was not offered")
 	case value("charset", "utf-8") != "utf-8":
-		return errors.New("the response has another charset than utf-8")
+		return errors.New("the response's charset is not utf-8")
 	case !strings.EqualFold(d["digest-uri"], e.server.service.uri()):
-		return errors.New("the response is for another service than " + e.server.service.uri())
+		return errors.New("the response has the wrong digest-uri: expected " + e.server.service.uri())
 	}
 	return nil
 }

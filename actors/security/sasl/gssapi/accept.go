@@ -32,14 +32,14 @@ type request struct {
 func (s *Server) accept(message []byte) (*request, error) {
 	var r messages.APReq
 	if err := r.Unmarshal(message); err != nil {
-		return nil, errors.New("a malformed ticket")
+		return nil, errors.New("malformed ticket")
 	}
 	target := principal{r.Ticket.SName, r.Ticket.Realm}
 	if !target.plain() {
-		return nil, errors.New("a ticket for nobody")
+		return nil, errors.New("the ticket has an invalid service principal")
 	}
 	if types.IsFlagSet(&r.APOptions, flags.APOptionUseSessionKey) {
-		return nil, errors.New("a ticket for a user, not for a service")
+		return nil, errors.New("user-to-user tickets are not supported")
 	}
 	ticket, err := s.open(r.Ticket, target)
 	if err != nil {
@@ -47,21 +47,21 @@ func (s *Server) accept(message []byte) (*request, error) {
 	}
 	plain, err := decrypt(r.EncryptedAuthenticator, ticket.Key, keyusage.AP_REQ_AUTHENTICATOR)
 	if err != nil {
-		return nil, fmt.Errorf("the sender doesn't have the key of the ticket: %w", err)
+		return nil, fmt.Errorf("cannot decrypt the authenticator with the ticket's session key: %w", err)
 	}
 	var a types.Authenticator
 	if err := a.Unmarshal(plain); err != nil {
-		return nil, errors.New("a malformed authenticator")
+		return nil, errors.New("malformed authenticator")
 	}
 	client := principal{ticket.CName, ticket.CRealm}
 	if !client.plain() || !a.CName.Equal(client.name) || a.CRealm != client.realm {
-		return nil, fmt.Errorf("a ticket of %q, sent by %q", client, principal{a.CName, a.CRealm})
+		return nil, fmt.Errorf("the ticket belongs to %q, but was sent by %q", client, principal{a.CName, a.CRealm})
 	}
 	if err := s.inTime(client, ticket, &a); err != nil {
 		return nil, err
 	}
 	if len(ticket.CAddr) > 0 {
-		return nil, fmt.Errorf("the ticket of %s is bound to addresses, which aren't looked at here: set noaddresses=true in the client's "+
+		return nil, fmt.Errorf("the ticket of %s is bound to addresses, which is not supported: set noaddresses=true in the client's "+
 			"krb5.conf", client)
 	}
 	if a.SubKey.KeyType != 0 {
@@ -74,7 +74,7 @@ func (s *Server) accept(message []byte) (*request, error) {
 		return nil, err
 	}
 	if !s.taken.first(r.EncryptedAuthenticator.Cipher, s.now()) {
-		return nil, fmt.Errorf("a token of %s came twice: it may have been recorded on the way", client)
+		return nil, fmt.Errorf("replayed token from %s: it may have been intercepted", client)
 	}
 	return &request{client: client, session: ticket.Key, authenticator: a, mutual: wishes&gssapi.ContextFlagMutual != 0}, nil
 }
@@ -87,12 +87,12 @@ func (s *Server) open(t messages.Ticket, target principal) (*messages.EncTicketP
 		self = target
 	}
 	if target.realm != self.realm {
-		return nil, fmt.Errorf("a ticket for %q, of another realm than this server, which is %s: the client's krb5.conf may lack this host in "+
-			"[domain_realm]", target, self)
+		return nil, fmt.Errorf("the ticket is for %q, which is not in the realm of this server (%s): the client's krb5.conf may be missing "+
+			"this host in [domain_realm]", target, self)
 	}
 	keys, err := keysOf(s.keys.load(), self, t.EncPart.EType, t.EncPart.KVNO)
 	if err != nil {
-		return nil, fmt.Errorf("a ticket for %q with %s, version %d of the key: keytab %s has no such key of %s, %w", target,
+		return nil, fmt.Errorf("the ticket for %q uses %s and key version %d, but keytab %s has no such key for %s; %w", target,
 			encryptionName(t.EncPart.EType), t.EncPart.KVNO, s.keys.path, self, err)
 	}
 	for _, k := range keys {
@@ -102,16 +102,16 @@ func (s *Server) open(t messages.Ticket, target principal) (*messages.EncTicketP
 		}
 		var opened messages.EncTicketPart
 		if err := opened.Unmarshal(plain); err != nil {
-			return nil, errors.New("a malformed ticket")
+			return nil, errors.New("malformed ticket")
 		}
 		return &opened, nil
 	}
 	if !target.name.Equal(self.name) {
-		return nil, fmt.Errorf("a ticket for %q, but this server is %s: the client must be told the server's principal, or another name of "+
-			"the host", target, self)
+		return nil, fmt.Errorf("the ticket is for %q, but this server is %s: configure the server's principal in the client, or connect with a "+
+			"different host name", target, self)
 	}
-	return nil, fmt.Errorf("version %d of the key of %s doesn't open the ticket, which was made with version %d: put the present key into "+
-		"keytab %s; a client may also have to drop old tickets (kdestroy)", keys[0].version, self, t.EncPart.KVNO, s.keys.path)
+	return nil, fmt.Errorf("key version %d of %s cannot decrypt the ticket, which was issued for version %d: add the current key to keytab "+
+		"%s; clients may also need to discard old tickets (kdestroy)", keys[0].version, self, t.EncPart.KVNO, s.keys.path)
 }
 
 // checkTimes checks the ticket's validity period and that the authenticator is recent.
@@ -122,19 +122,19 @@ func (s *Server) inTime(client principal, ticket *messages.EncTicketPart, a *typ
 		start = ticket.AuthTime
 	}
 	sent := a.CTime.Add(time.Duration(a.Cusec) * time.Microsecond)
-	const clocks = "set the clocks of clients, servers and KDCs by NTP"
+	const clocks = "synchronize the clocks of clients, servers and KDCs with NTP"
 	switch off := sent.Sub(now); {
 	case off.Abs() > s.skew:
 		direction := "ahead of"
 		if off < 0 {
 			direction = "behind"
 		}
-		return fmt.Errorf("the clock of %s is %s %s this server's, more than clockskew=%s in krb5.conf allows: %s", client,
+		return fmt.Errorf("clock skew too great: the clock of %s is %s %s this server's, but krb5.conf allows clockskew=%s: %s", client,
 			off.Abs().Round(time.Second), direction, s.skew, clocks)
 	case start.Sub(now) > s.skew || types.IsFlagSet(&ticket.Flags, flags.Invalid):
 		return fmt.Errorf("the ticket of %s is not valid before %s: %s", client, start.UTC().Format(time.RFC3339), clocks)
 	case now.Sub(ticket.EndTime) > s.skew:
-		return fmt.Errorf("the ticket of %s has expired at %s", client, ticket.EndTime.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the ticket of %s expired at %s", client, ticket.EndTime.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (s *Server) inTime(client principal, ticket *messages.EncTicketPart, a *typ
 // 4.1.1).
 func contextFlags(sum types.Checksum) (uint32, error) {
 	if sum.CksumType != chksumtype.GSSAPI || len(sum.Checksum) < 24 {
-		return 0, errors.New("a ticket that wasn't sent for GSSAPI")
+		return 0, errors.New("the authenticator has no GSSAPI checksum")
 	}
 	return binary.LittleEndian.Uint32(sum.Checksum[20:]), nil
 }

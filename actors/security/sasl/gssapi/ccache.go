@@ -19,19 +19,19 @@ func (t *tickets) readCache() (principal, error) {
 	}
 	content, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return principal{}, fmt.Errorf("there is no credential cache %s: kinit makes it; if krb5.conf has it elsewhere, export "+
-			"KRB5CCNAME=FILE:%s before", path, path)
+		return principal{}, fmt.Errorf("credential cache %s not found: run kinit; if krb5.conf specifies a different cache, first export "+
+			"KRB5CCNAME=FILE:%s", path, path)
 	}
 	if err != nil {
 		return principal{}, fmt.Errorf("credential cache: %w", err)
 	}
 	var cache credentials.CCache
 	if err := guard(func() error { return cache.Unmarshal(content) }); err != nil {
-		return principal{}, fmt.Errorf("%s is no credential cache: run kinit again", path)
+		return principal{}, fmt.Errorf("%s is not a valid credential cache: run kinit again", path)
 	}
 	owner := principal{cache.GetClientPrincipalName(), cache.GetClientRealm()}
 	if t.self.realm != "" && owner.String() != t.self.String() {
-		return principal{}, fmt.Errorf("credential cache %s is that of %s, not of %s: run kinit %s", path, owner, t.self, t.self)
+		return principal{}, fmt.Errorf("credential cache %s belongs to %s, not to %s: run kinit %s", path, owner, t.self, t.self)
 	}
 	for _, entry := range cache.GetEntries() {
 		var value messages.Ticket
@@ -67,6 +67,7 @@ func cachePath(name string) (string, error) {
 		}
 		return filepath.Join(path, strings.TrimSpace(string(primary))), err
 	}
-	return "", fmt.Errorf("credential cache %s can't be read: only those in files can, so export KRB5CCNAME=FILE:/path and run kinit again",
+	return "", fmt.Errorf("cannot read credential cache %s: only file-based caches are supported; export KRB5CCNAME=FILE:/path and run "+
+		"kinit again",
 		name)
 }

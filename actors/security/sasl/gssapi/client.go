@@ -53,7 +53,7 @@ func NewClient(options ClientOptions) (*Client, error) {
 	}}
 	c.server, c.realm, _ = strings.Cut(options.Server, "@")
 	if service, host, _ := strings.Cut(c.server, "/"); service == "" || host == "" {
-		return nil, fmt.Errorf("principal %q of the server: want service/host@REALM, or service/%s", options.Server, anyHost)
+		return nil, fmt.Errorf("invalid server principal %q: expected service/host@REALM or service/%s", options.Server, anyHost)
 	}
 	var err error
 	c.tickets, err = newTickets(options)
@@ -69,7 +69,7 @@ func (*Client) Slow() bool { return true }
 // Start implements sasl.Mechanism.
 func (c *Client) Start(host string) (sasl.Exchange, error) {
 	if host == "" && strings.HasSuffix(c.server, "/"+anyHost) {
-		return nil, errors.New("GSSAPI needs the name of the server's host")
+		return nil, errors.New("GSSAPI requires the server's host name")
 	}
 	return &clientExchange{client: c, host: host}, nil
 }
@@ -99,13 +99,15 @@ func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error)
 	if step == nil {
 		return e.begin()
 	}
-	e.next = func([]byte) ([]byte, bool, error) { return nil, false, errors.New("the exchange is over") }
+	e.next = func([]byte) ([]byte, bool, error) {
+		return nil, false, errors.New("the SASL exchange is already complete")
+	}
 	err = guard(func() (err error) {
 		reply, done, err = step(token)
 		return err
 	})
 	if err != nil {
-		return nil, false, fmt.Errorf("%w by the client: %s sent %w", sasl.ErrRefused, e.server, err)
+		return nil, false, fmt.Errorf("%w by the client: server %s: %w", sasl.ErrRefused, e.server, err)
 	}
 	return reply, done, nil
 }
@@ -156,13 +158,13 @@ func (e *clientExchange) proof(token []byte) ([]byte, bool, error) {
 	if kind == tokenError {
 		var fault messages.KRBError
 		if err := fault.Unmarshal(message); err != nil {
-			return nil, false, errors.New("a malformed error")
+			return nil, false, errors.New("malformed KRB-ERROR message")
 		}
 		return nil, false, fault
 	}
 	var reply messages.APRep
 	if err := reply.Unmarshal(message); err != nil || kind != tokenAPRep {
-		return nil, false, errors.New("something else than a proof of itself")
+		return nil, false, errors.New("unexpected token: expected AP-REP")
 	}
 	var part messages.EncAPRepPart
 	plain, err := decrypt(reply.EncPart, e.ticket.key, keyusage.AP_REP_ENCPART)
@@ -170,7 +172,7 @@ func (e *clientExchange) proof(token []byte) ([]byte, bool, error) {
 		err = part.Unmarshal(plain)
 	}
 	if err != nil || !part.CTime.Equal(e.sent.CTime) || part.Cusec != e.sent.Cusec {
-		return nil, false, errors.New("a wrong proof of itself")
+		return nil, false, errors.New("invalid AP-REP: mutual authentication failed")
 	}
 	e.context = &securityContext{key: e.sent.SubKey, sequence: uint64(e.sent.SeqNumber)}
 	if part.Subkey.KeyType != 0 {
@@ -190,7 +192,7 @@ func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 		return nil, false, err
 	}
 	if layers&noLayer[0] == 0 {
-		return nil, false, errors.New("an offer without the choice of no security layer, which alone is known here")
+		return nil, false, errors.New("a SASL security layer is required, but none is supported")
 	}
 	choice, err := e.context.wrap(noLayer)
 	e.next = e.end
@@ -200,7 +202,7 @@ func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 // end consumes the null token with which the server confirms success.
 func (e *clientExchange) end(token []byte) ([]byte, bool, error) {
 	if len(token) > 0 {
-		return nil, false, errors.New("a token after the last one")
+		return nil, false, errors.New("unexpected token after the end of the exchange")
 	}
 	return nil, true, nil
 }

@@ -37,11 +37,11 @@ func encryptionName(id int32) string {
 func checkKey(key types.EncryptionKey) error {
 	known, ok := encryptions[key.KeyType]
 	if !ok {
-		return fmt.Errorf("a key has %s: only aes128-cts and aes256-cts with SHA-1 or SHA-2 are taken, see permitted_enctypes in krb5.conf "+
-			"and the keys of the principals at the KDC", encryptionName(key.KeyType))
+		return fmt.Errorf("unsupported key (%s): only aes128-cts and aes256-cts with SHA-1 or SHA-2 are supported; check permitted_enctypes in "+
+			"krb5.conf and the principals' keys at the KDC", encryptionName(key.KeyType))
 	}
 	if len(key.KeyValue) != known.key {
-		return fmt.Errorf("a key of %s has %d bytes instead of %d", known.name, len(key.KeyValue), known.key)
+		return fmt.Errorf("invalid %s key: it has %d bytes instead of %d", known.name, len(key.KeyValue), known.key)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func decrypt(data types.EncryptedData, key types.EncryptionKey, usage uint32) (p
 		return nil, err
 	}
 	if len(data.Cipher) < confounder+encryption.GetHMACBitLength()/8 {
-		return nil, errors.New("too short for anything encrypted")
+		return nil, errors.New("ciphertext too short")
 	}
 	return crypto.DecryptEncPart(data, key, usage)
 }
@@ -79,7 +79,7 @@ func decrypt(data types.EncryptedData, key types.EncryptionKey, usage uint32) (p
 func guard(read func() error) (err error) {
 	defer func() {
 		if recover() != nil {
-			err = errors.New("malformed")
+			err = errors.New("malformed Kerberos data")
 		}
 	}()
 	return read()

@@ -49,7 +49,7 @@ func (f *keyFile) read(info os.FileInfo) error {
 	}
 	keys := keytab.New()
 	if err := guard(func() error { return keys.Unmarshal(content) }); err != nil {
-		return fmt.Errorf("%s is no keytab, or only the start of one: ktutil or kadmin's ktadd make them", f.path)
+		return fmt.Errorf("%s is not a keytab or is truncated: create one with ktutil or kadmin's ktadd", f.path)
 	}
 	f.keys, f.size, f.change = keys, info.Size(), info.ModTime()
 	return nil
@@ -79,7 +79,7 @@ func parsePrincipal(text, defaultRealm string) (principal, error) {
 		realm = defaultRealm
 	}
 	if slices.Contains(name.NameString, "") {
-		return principal{}, fmt.Errorf("principal %q: want user@REALM or service/host@REALM", text)
+		return principal{}, fmt.Errorf("invalid principal %q: expected user@REALM or service/host@REALM", text)
 	}
 	if realm == "" {
 		return principal{}, fmt.Errorf("principal %q has no realm: add @REALM, or set default_realm in krb5.conf", text)
@@ -134,7 +134,7 @@ func keysOf(keys *keytab.Keytab, who principal, encryption int32, version int) (
 	}
 	slices.Sort(others)
 	if others = slices.Compact(others); len(others) == 0 {
-		return nil, errors.New("it has no keys at all")
+		return nil, errors.New("it is empty")
 	}
-	return nil, fmt.Errorf("it has keys of %s", strings.Join(others, ", "))
+	return nil, fmt.Errorf("it has keys for %s", strings.Join(others, ", "))
 }

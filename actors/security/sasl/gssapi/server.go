@@ -52,7 +52,7 @@ func NewServer(options ServerOptions) (*Server, error) {
 			return s, nil
 		}
 	}
-	return nil, fmt.Errorf("keytab %s has no key of %s with AES, %w: add one with kadmin's ktadd", s.keys.path, s.self, err)
+	return nil, fmt.Errorf("keytab %s has no AES key for %s (%w): add one with kadmin's ktadd", s.keys.path, s.self, err)
 }
 
 // Name implements sasl.Mechanism.
@@ -83,7 +83,7 @@ func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error)
 	}
 	e.next = e.over
 	if len(token) > maxToken {
-		err = fmt.Errorf("a token of %d bytes", len(token))
+		err = fmt.Errorf("token too large: %d bytes", len(token))
 	} else {
 		err = guard(func() (err error) {
 			reply, done, err = step(token)
@@ -98,7 +98,7 @@ func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error)
 }
 
 func (e *serverExchange) over([]byte) ([]byte, bool, error) {
-	return nil, false, errors.New("the exchange is over")
+	return nil, false, errors.New("the SASL exchange is already complete")
 }
 
 // ticket verifies the AP-REQ. As in Java, it replies with an AP-REP if the client requested mutual authentication, and otherwise
@@ -106,7 +106,7 @@ func (e *serverExchange) over([]byte) ([]byte, bool, error) {
 func (e *serverExchange) ticket(token []byte) ([]byte, bool, error) {
 	kind, message, err := unframe(token)
 	if err == nil && kind != tokenAPReq {
-		err = fmt.Errorf("a token of kind %#04x where a ticket is due", int(kind))
+		err = fmt.Errorf("unexpected token type %#04x: expected AP-REQ", int(kind))
 	}
 	if err != nil {
 		return nil, false, err
@@ -127,7 +127,7 @@ func (e *serverExchange) ticket(token []byte) ([]byte, bool, error) {
 
 func (e *serverExchange) offer(token []byte) ([]byte, bool, error) {
 	if len(token) > 0 {
-		return nil, false, errors.New("a token where an empty one is due")
+		return nil, false, errors.New("unexpected token: expected an empty one")
 	}
 	e.next = e.choice
 	offer, err := e.context.wrap(noLayer)
@@ -139,7 +139,7 @@ func (e *serverExchange) offer(token []byte) ([]byte, bool, error) {
 func (e *serverExchange) choice(token []byte) ([]byte, bool, error) {
 	layers, err := e.context.unwrapLayers(token)
 	if err == nil && layers != noLayer[0] {
-		err = fmt.Errorf("the client chose security layer %d, which wasn't offered", layers)
+		err = fmt.Errorf("the client chose security layer %d, which was not offered", layers)
 	}
 	return nil, err == nil, err
 }

@@ -56,13 +56,13 @@ func newTickets(options ClientOptions) (*tickets, error) {
 		return t, nil
 	}
 	if options.Principal == "" {
-		return nil, fmt.Errorf("keytab %s: a principal must say whose keys in it to use", options.Keytab)
+		return nil, fmt.Errorf("keytab %s: a principal is required to select its keys", options.Keytab)
 	}
 	if t.keys, err = openKeyFile(options.Keytab); err != nil {
 		return nil, err
 	}
 	if _, err := keysOf(t.keys.load(), t.self, anyEncryption, 0); err != nil {
-		return nil, fmt.Errorf("keytab %s has no key of %s, %w: add one with kadmin's ktadd", t.keys.path, t.self, err)
+		return nil, fmt.Errorf("keytab %s has no key for %s (%w): add one with kadmin's ktadd", t.keys.path, t.self, err)
 	}
 	return t, nil
 }
@@ -77,7 +77,7 @@ func (t *tickets) get(service, realm string) (found *ticket, err error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("no Kerberos ticket for %s: %w", service, err)
+		return nil, fmt.Errorf("cannot obtain a Kerberos ticket for %s: %w", service, err)
 	}
 	return found, nil
 }
@@ -142,7 +142,7 @@ func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 		return found, nil
 	}
 	if t.keys == nil {
-		return nil, fmt.Errorf("the login of %s has expired: run kinit", owner)
+		return nil, fmt.Errorf("the ticket-granting ticket of %s has expired: run kinit", owner)
 	}
 	request, err := messages.NewASReqForTGT(owner.realm, t.conf, owner.name)
 	if err != nil {
@@ -150,7 +150,7 @@ func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 	}
 	reply, err := kdc.ASExchange(owner.realm, request, 0)
 	if err != nil {
-		return nil, fmt.Errorf("%s can't log in with keytab %s: %w", owner, t.keys.path, t.explain(err, owner.realm))
+		return nil, fmt.Errorf("%s cannot log in with keytab %s: %w", owner, t.keys.path, t.explain(err, owner.realm))
 	}
 	return t.keep(service, &ticket{owner, reply.Ticket, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}), nil
 }
@@ -171,12 +171,12 @@ func (t *tickets) ask(kdc *client.Client, grant *ticket, service principal) (*ti
 // explain adds a remedy to a KDC error.
 func (t *tickets) explain(err error, realm string) error {
 	remedies := []struct{ sign, remedy string }{
-		{"no KDCs defined", fmt.Sprintf("name a kdc of %s under [realms] in %s, or set dns_lookup_kdc=true there", realm, t.file)},
-		{"failed to communicate with KDC", fmt.Sprintf("no KDC of %s answers; %s names them", realm, t.file)},
-		{"KDC_ERR_S_PRINCIPAL_UNKNOWN", "the KDC doesn't know the server by this name: connect to the name in its principal"},
-		{"KDC_ERR_C_PRINCIPAL_UNKNOWN", "the KDC doesn't know this principal"},
-		{"KDC_ERR_PREAUTH_FAILED", "the key in the keytab is not the present one: write a new one with kadmin's ktadd"},
-		{"KRB_AP_ERR_SKEW", "set the clocks of this host and of the KDC by NTP"},
+		{"no KDCs defined", fmt.Sprintf("add a kdc for %s under [realms] in %s, or set dns_lookup_kdc=true there", realm, t.file)},
+		{"failed to communicate with KDC", fmt.Sprintf("no KDC for %s is reachable; check the KDCs in %s", realm, t.file)},
+		{"KDC_ERR_S_PRINCIPAL_UNKNOWN", "the KDC has no principal for this server name: connect with the host name in the server's principal"},
+		{"KDC_ERR_C_PRINCIPAL_UNKNOWN", "the KDC does not know this principal"},
+		{"KDC_ERR_PREAUTH_FAILED", "the key in the keytab is out of date: export a new one with kadmin's ktadd"},
+		{"KRB_AP_ERR_SKEW", "synchronize the clocks of this host and the KDC with NTP"},
 	}
 	for _, known := range remedies {
 		if strings.Contains(err.Error(), known.sign) {

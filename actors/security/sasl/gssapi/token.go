@@ -39,11 +39,11 @@ func unframe(token []byte) (tokenKind, []byte, error) {
 	var outer asn1.RawValue
 	rest, err := asn1.Unmarshal(token, &outer)
 	if err != nil || len(rest) > 0 || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
-		return 0, nil, errors.New("no token of GSSAPI")
+		return 0, nil, errors.New("not a GSSAPI token")
 	}
 	message, found := bytes.CutPrefix(outer.Bytes, mechanism)
 	if !found || len(message) < 2 {
-		return 0, nil, errors.New("a token of another mechanism than Kerberos 5")
+		return 0, nil, errors.New("the token's mechanism is not Kerberos 5")
 	}
 	return tokenKind(binary.BigEndian.Uint16(message)), message[2:], nil
 }
@@ -84,10 +84,10 @@ func (c *securityContext) wrap(message []byte) ([]byte, error) {
 // sent in each direction.
 func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	if len(signed) < gssapi.HdrLen {
-		return nil, errors.New("no signed token")
+		return nil, errors.New("signed token too short")
 	}
 	if signed[2]&gssapi.MICTokenFlagSealed != 0 {
-		return nil, errors.New("an encrypted token where a signed one is due")
+		return nil, errors.New("unexpected encrypted token: expected a signed one")
 	}
 	// Windows places the checksum before the message and declares that as a right rotation (RRC).
 	signed = slices.Clone(signed)
@@ -105,7 +105,7 @@ func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	}
 	// The library's error is dropped because it would reveal the correct checksum.
 	if right, err := token.Verify(c.key, usage); err != nil || !right {
-		return nil, errors.New("a token with a wrong signature")
+		return nil, errors.New("invalid token signature")
 	}
 	return token.Payload, nil
 }
@@ -114,7 +114,7 @@ func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 func (c *securityContext) unwrapLayers(signed []byte) (byte, error) {
 	message, err := c.unwrap(signed)
 	if err == nil && len(message) < len(noLayer) {
-		err = fmt.Errorf("security layers take %d bytes, not %d", len(noLayer), len(message))
+		err = fmt.Errorf("the security layer message must have %d bytes, not %d", len(noLayer), len(message))
 	}
 	if err != nil {
 		return 0, err

@@ -19,7 +19,7 @@ func parseJKS(file []byte, password string) (c Contents, err error) {
 	// The library widens each byte of the password to a Java char.
 	secret, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password))
 	if err != nil {
-		return c, errors.New("its password can't have characters beyond Latin-1 here: change it with keytool -storepasswd")
+		return c, errors.New("JKS passwords with characters outside Latin-1 are not supported: change the password with keytool -storepasswd")
 	}
 	store := keystore.New(keystore.WithCaseExactAliases())
 	if err := store.Load(bytes.NewReader(file), secret); err != nil {
@@ -52,11 +52,11 @@ func parseJKS(file []byte, password string) (c Contents, err error) {
 func (c *Contents) addJKSKey(store keystore.KeyStore, alias string, secret []byte) error {
 	entry, err := store.GetPrivateKeyEntry(alias, secret)
 	if err != nil {
-		return errors.New("its private key has another password than the file, and both must be the same: change it with keytool -keypasswd")
+		return errors.New("the private key's password must be the same as the keystore's: change it with keytool -keypasswd")
 	}
 	key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 	if err != nil {
-		return fmt.Errorf("a private key that can't be used: %w", err)
+		return fmt.Errorf("unusable private key: %w", err)
 	}
 	var chain []*x509.Certificate
 	for _, content := range entry.CertificateChain {

@@ -103,12 +103,12 @@ type pbkdf2Params struct {
 }
 
 func unsupported(what string, id asn1.ObjectIdentifier) error {
-	return fmt.Errorf("its %s (%s) is not supported: openssl and keytool make files with AES and SHA-256, which are", what, id)
+	return fmt.Errorf("unsupported %s (%s): recreate the file with AES and SHA-256, using openssl or keytool", what, id)
 }
 
 func checkIterations(n int) error {
 	if n < 1 || n > maxIterations {
-		return fmt.Errorf("%w: %d rounds to open it, allowed are up to %d", ErrDamaged, n, maxIterations)
+		return fmt.Errorf("%w: invalid iteration count %d (the maximum is %d)", ErrDamaged, n, maxIterations)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func decrypt(by pkix.AlgorithmIdentifier, data []byte, password secret) ([]byte,
 	}
 	size := block.BlockSize()
 	if len(data) == 0 || len(data)%size != 0 || len(iv) != size {
-		return nil, fmt.Errorf("%w: an encrypted part is cut off", ErrDamaged)
+		return nil, fmt.Errorf("%w: encrypted data is truncated", ErrDamaged)
 	}
 	plain := make([]byte, len(data))
 	cipher.NewCBCDecrypter(block, iv).CryptBlocks(plain, data)
@@ -138,7 +138,7 @@ func newCipher(by pkix.AlgorithmIdentifier, password secret) (block cipher.Block
 	}
 	scheme, known := oldSchemes[by.Algorithm.String()]
 	if !known {
-		return nil, nil, unsupported("encryption", by.Algorithm)
+		return nil, nil, unsupported("encryption algorithm", by.Algorithm)
 	}
 	var p pbeParams
 	if err := unmarshal(by.Parameters.FullBytes, &p); err != nil {
@@ -166,7 +166,7 @@ func newPBES2(by pkix.AlgorithmIdentifier, password secret) (block cipher.Block,
 	}
 	scheme, known := ciphers[p.Scheme.Algorithm.String()]
 	if !known {
-		return nil, nil, unsupported("encryption", p.Scheme.Algorithm)
+		return nil, nil, unsupported("encryption algorithm", p.Scheme.Algorithm)
 	}
 	key, err := stretch(p.Derivation, password, scheme.key)
 	if err != nil {
@@ -182,7 +182,7 @@ func newPBES2(by pkix.AlgorithmIdentifier, password secret) (block cipher.Block,
 // stretch derives a key with PBKDF2.
 func stretch(by pkix.AlgorithmIdentifier, password secret, size int) ([]byte, error) {
 	if !by.Algorithm.Equal(oidPBKDF2) {
-		return nil, unsupported("way from the password to a key", by.Algorithm)
+		return nil, unsupported("key derivation function", by.Algorithm)
 	}
 	var p pbkdf2Params
 	if err := unmarshal(by.Parameters.FullBytes, &p); err != nil {
@@ -190,7 +190,7 @@ func stretch(by pkix.AlgorithmIdentifier, password secret, size int) ([]byte, er
 	}
 	digest, known := hmacs[p.Digest.Algorithm.String()]
 	if !known {
-		return nil, unsupported("way from the password to a key", p.Digest.Algorithm)
+		return nil, unsupported("key derivation function", p.Digest.Algorithm)
 	}
 	if err := checkIterations(p.Iterations); err != nil {
 		return nil, err
@@ -296,7 +296,7 @@ func (m *macData) sum(data []byte, password secret) ([]byte, error) {
 	}
 	digest, known := hmacs[by.Algorithm.String()]
 	if !known {
-		return nil, unsupported("sum", by.Algorithm)
+		return nil, unsupported("MAC algorithm", by.Algorithm)
 	}
 	if key == nil {
 		if err := checkIterations(m.Iterations); err != nil {

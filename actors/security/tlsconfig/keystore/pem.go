@@ -49,11 +49,11 @@ func parsePEM(file []byte, password string) (c Contents, err error) {
 func parseCertificate(der []byte) (*x509.Certificate, error) {
 	var whole asn1.RawValue
 	if _, err := asn1.Unmarshal(der, &whole); err != nil {
-		return nil, fmt.Errorf("%w: a certificate: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: certificate: %w", ErrDamaged, err)
 	}
 	c, err := x509.ParseCertificate(whole.FullBytes)
 	if err != nil {
-		return nil, fmt.Errorf("a certificate that can't be used: %w", err)
+		return nil, fmt.Errorf("unusable certificate: %w", err)
 	}
 	return c, nil
 }
@@ -64,13 +64,13 @@ func parsePEMKey(block *pem.Block, password string) (crypto.PrivateKey, error) {
 	old := strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED")
 	switch sealed := block.Type == "ENCRYPTED PRIVATE KEY"; {
 	case (sealed || old) && password == "":
-		return nil, fmt.Errorf("the private key: %w", errNoPassword)
+		return nil, fmt.Errorf("private key: %w", errNoPassword)
 	case sealed:
 		return decryptKey(der, password)
 	case old:
 		plain, err := x509.DecryptPEMBlock(block, []byte(password)) //nolint:staticcheck // existing keys may use legacy PEM encryption
 		if err != nil {
-			return nil, fmt.Errorf("the private key: %w", wrongPassword(password))
+			return nil, fmt.Errorf("private key: %w", wrongPassword(password))
 		}
 		der = plain
 	}
@@ -82,7 +82,7 @@ func parsePEMKey(block *pem.Block, password string) (crypto.PrivateKey, error) {
 	}
 	key, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the private key: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: private key: %w", ErrDamaged, err)
 	}
 	return key, nil
 }
@@ -97,11 +97,11 @@ type encryptedKey struct {
 func decryptKey(der []byte, password string) (crypto.PrivateKey, error) {
 	var sealed encryptedKey
 	if err := unmarshal(der, &sealed); err != nil {
-		return nil, fmt.Errorf("the private key: %w", err)
+		return nil, fmt.Errorf("private key: %w", err)
 	}
 	plain, err := decrypt(sealed.Algorithm, sealed.Data, newSecret(password))
 	if err != nil {
-		return nil, fmt.Errorf("the private key: %w", err)
+		return nil, fmt.Errorf("private key: %w", err)
 	}
 	return parsePlainKey(plain, password)
 }
@@ -111,11 +111,11 @@ func decryptKey(der []byte, password string) (crypto.PrivateKey, error) {
 func parsePlainKey(plain []byte, password string) (crypto.PrivateKey, error) {
 	var whole asn1.RawValue
 	if rest, err := asn1.Unmarshal(plain, &whole); err != nil || len(rest) > 0 {
-		return nil, fmt.Errorf("the private key: %w", wrongPassword(password))
+		return nil, fmt.Errorf("private key: %w", wrongPassword(password))
 	}
 	key, err := x509.ParsePKCS8PrivateKey(plain)
 	if err != nil {
-		return nil, fmt.Errorf("a private key that can't be used: %w", err)
+		return nil, fmt.Errorf("unusable private key: %w", err)
 	}
 	return key, nil
 }

@@ -64,10 +64,10 @@ var (
 func unmarshal(der []byte, into any) error {
 	rest, err := asn1.Unmarshal(der, into)
 	if err == nil && len(rest) > 0 {
-		err = errors.New("there is more behind its end")
+		err = errors.New("trailing data")
 	}
 	if err != nil && strings.Contains(err.Error(), "indefinite length") {
-		return fmt.Errorf("%w: its lengths are left open (BER), and must be given (DER): openssl pkcs12 reads it and writes another", ErrDamaged)
+		return fmt.Errorf("%w: BER encoding with indefinite lengths is not supported: convert the file to DER with openssl pkcs12", ErrDamaged)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -81,7 +81,7 @@ func parsePKCS12(file []byte, password string) (Contents, error) {
 		return Contents{}, err
 	}
 	if whole.Version != 3 || !whole.Safes.Type.Equal(oidData) {
-		return Contents{}, fmt.Errorf("%w: it is no PKCS12 that is protected by a password", ErrDamaged)
+		return Contents{}, fmt.Errorf("%w: not a password-protected PKCS12 file", ErrDamaged)
 	}
 	var safes []byte
 	if err := unmarshal(whole.Safes.Content.Bytes, &safes); err != nil {
@@ -130,7 +130,7 @@ func (b *bags) add(info contentInfo, secret secret) error {
 			return err
 		}
 	default:
-		return fmt.Errorf("%w: a part is encrypted for a certificate, not by a password", ErrDamaged)
+		return fmt.Errorf("%w: a section is encrypted with a public key instead of a password", ErrDamaged)
 	}
 	var all []safeBag
 	if err := unmarshal(plain, &all); err != nil {

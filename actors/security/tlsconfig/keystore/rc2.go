@@ -31,7 +31,7 @@ func newRC2(key []byte) (cipher.Block, error) {
 func (c *rc2) BlockSize() int { return 8 }
 
 // Encrypt implements cipher.Block. It panics, because this package never encrypts.
-func (c *rc2) Encrypt(_, _ []byte) { panic("RC2 only decrypts") }
+func (c *rc2) Encrypt(_, _ []byte) { panic("RC2 encryption is not implemented") }
 
 // Decrypt implements cipher.Block.
 func (c *rc2) Decrypt(dst, src []byte) {

@@ -22,12 +22,12 @@ type Contents struct {
 
 // Errors of Parse wrap one of these.
 var (
-	ErrPassword = errors.New("the password does not open it")
-	ErrDamaged  = errors.New("it is damaged, or no file of keys and certificates")
+	ErrPassword = errors.New("incorrect password")
+	ErrDamaged  = errors.New("the file is corrupt or is not a keystore")
 )
 
 // errNoPassword is the most common cause of ErrPassword.
-var errNoPassword = fmt.Errorf("%w: it has one, and none is set", ErrPassword)
+var errNoPassword = fmt.Errorf("%w: a password is required, but none is set", ErrPassword)
 
 // wrongPassword returns the error for a password that failed to open the file.
 func wrongPassword(password string) error {
@@ -77,11 +77,11 @@ func Parse(file []byte, password string) (Contents, error) {
 func pair(key crypto.PrivateKey, certs []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a private key of a kind that TLS has no use for (%T)", key)
+		return tls.Certificate{}, fmt.Errorf("private key type %T is not usable for TLS", key)
 	}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("a private key of a kind that TLS has no use for (%T)", key)
+		return tls.Certificate{}, fmt.Errorf("private key type %T is not usable for TLS", key)
 	}
 	for _, c := range certs {
 		if public.Equal(c.PublicKey) {
@@ -89,9 +89,9 @@ func pair(key crypto.PrivateKey, certs []*x509.Certificate) (tls.Certificate, er
 		}
 	}
 	if len(certs) == 0 {
-		return tls.Certificate{}, errors.New("there is no certificate for its private key")
+		return tls.Certificate{}, errors.New("no certificate found for the private key")
 	}
-	return tls.Certificate{}, errors.New("its private key does not match any certificate that is there")
+	return tls.Certificate{}, errors.New("the private key does not match any certificate in the file")
 }
 
 // withChain builds a certificate's chain from the issuers in certs. A cross-signed issuer appears once for each of its certificates.

@@ -14,7 +14,7 @@ const (
 	patience   = 3 * time.Second  // how long a handshake waits; a late result serves the next one
 )
 
-var errLate = errors.New("the answer takes too long; the next attempt finds it if it comes")
+var errLate = errors.New("timed out waiting for the response; the next connection attempt will use it if it arrives")
 
 // cache stores fetched results by key. At most one goroutine at a time fetches each key.
 type cache[T any] struct {

@@ -29,7 +29,7 @@ type Checker struct {
 // Reasons for rejecting a certificate. Errors of Check wrap one of them.
 var (
 	ErrRevoked = errors.New("was revoked")
-	ErrUnknown = errors.New("can't be checked for revocation, and is refused")
+	ErrUnknown = errors.New("was rejected because its revocation status is unknown")
 )
 
 // New creates a Checker.
@@ -62,7 +62,7 @@ func (c *Checker) checkWay(ctx context.Context, way []*x509.Certificate, local [
 }
 
 func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, local []*List) error {
-	why := errors.New("no list of its authority is in the files")
+	why := errors.New("the CRL files contain no CRL from its CA")
 	for _, l := range local {
 		if err := l.about(cert, issuer, c.o.Now()); err == nil {
 			return l.verdict(cert)
@@ -85,7 +85,7 @@ func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, 
 
 // checkLists checks a certificate against the CRLs at its distribution points. before is the reason why the OCSP check failed.
 func (c *Checker) checkLists(ctx context.Context, cert, issuer *x509.Certificate, before error) error {
-	why := errors.New("it names no address of a list")
+	why := errors.New("it has no CRL distribution point")
 	for _, at := range cert.CRLDistributionPoints {
 		l, err := c.lists.get(ctx, at, func(ctx context.Context) (*List, time.Time, error) { return fetchList(ctx, at, c.o.Now) })
 		if err == nil {

@@ -65,11 +65,11 @@ func fetch(ctx context.Context, at string) ([]byte, error) {
 			return nil, err
 		}
 		if !info.Mode().IsRegular() || info.Size() > maxListSize {
-			return nil, fmt.Errorf("%s is no file of up to %d bytes", where.Path, maxListSize)
+			return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", where.Path, maxListSize)
 		}
 		return os.ReadFile(where.Path)
 	}
-	return nil, errors.New("only http, https and file are read")
+	return nil, errors.New("unsupported URL scheme: only http, https and file are supported")
 }
 
 func post(ctx context.Context, at string, body []byte) ([]byte, error) {
@@ -88,11 +88,11 @@ func send(request *http.Request, most int64) ([]byte, error) {
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the answer is %s", answer.Status)
+		return nil, fmt.Errorf("unexpected HTTP status %s", answer.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, most+1))
 	if err == nil && int64(len(body)) > most {
-		err = fmt.Errorf("the answer is longer than %d bytes", most)
+		err = fmt.Errorf("the response is larger than %d bytes", most)
 	}
 	return body, err
 }

@@ -63,7 +63,7 @@ var (
 	oidScope      = asn1.ObjectIdentifier{2, 5, 29, 28}
 	oidKeyID      = asn1.ObjectIdentifier{2, 5, 29, 35}
 	oidNumber     = asn1.ObjectIdentifier{2, 5, 29, 20}
-	errUnreadable = errors.New("no list of revoked certificates that can be read")
+	errUnreadable = errors.New("cannot parse the CRL")
 )
 
 const (
@@ -91,7 +91,7 @@ func ParseLists(file []byte) (lists []*List, err error) {
 		lists = append(lists, l)
 	}
 	if len(lists) == 0 {
-		return nil, errors.New("there is no list of revoked certificates in it")
+		return nil, errors.New("the file contains no CRL")
 	}
 	return lists, nil
 }
@@ -109,7 +109,7 @@ func parseList(der []byte) (*List, error) {
 				return nil, errors.Join(errUnreadable, err)
 			}
 		case e.Critical && !e.Id.Equal(oidKeyID) && !e.Id.Equal(oidNumber):
-			return nil, fmt.Errorf("%w: it has an extension (%s) that must be known", errUnreadable, e.Id)
+			return nil, fmt.Errorf("%w: unsupported critical extension %s", errUnreadable, e.Id)
 		}
 	}
 	for _, r := range body.Revoked {
@@ -129,23 +129,23 @@ func (l *List) Until() time.Time { return l.signed.Body.NextUpdate }
 func (l *List) about(c, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case !l.isFrom(c) || l.scope.Indirect:
-		return errors.New("the list is another authority's")
+		return errors.New("the CRL was issued by a different CA")
 	case l.scope.OnlyAttributes, l.scope.OnlyUsers && c.IsCA, l.scope.OnlyCAs && !c.IsCA, !l.scope.Point.isOf(c):
-		return errors.New("the list is about other certificates")
+		return errors.New("the CRL does not cover this certificate")
 	case !l.Until().IsZero() && now.After(l.Until()):
-		return fmt.Errorf("the list has ended on %s", l.Until().Format(time.DateTime))
+		return fmt.Errorf("the CRL expired at %s", l.Until().Format(time.DateTime))
 	case issuer.KeyUsage != 0 && issuer.KeyUsage&x509.KeyUsageCRLSign == 0:
-		return errors.New("the authority's certificate doesn't allow it to sign lists")
+		return errors.New("the CA's certificate does not permit CRL signing")
 	}
 	//nolint:staticcheck // the only API that verifies the signature of a version 1 CRL
 	if err := issuer.CheckCRLSignature(&pkix.CertificateList{
 		TBSCertList:        pkix.TBSCertificateList{Raw: l.signed.Body.Raw},
 		SignatureAlgorithm: l.signed.Algorithm, SignatureValue: l.signed.Signature,
 	}); err != nil {
-		return fmt.Errorf("the list is not signed by the authority: %w", err)
+		return fmt.Errorf("the CRL is not signed by the CA: %w", err)
 	}
 	if l.scope.SomeReasons.BitLength > 0 && !l.has(c) {
-		return errors.New("the list is about some of the reasons to revoke alone")
+		return errors.New("the CRL covers only some revocation reasons (onlySomeReasons)")
 	}
 	return nil
 }

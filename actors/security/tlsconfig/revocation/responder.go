@@ -39,7 +39,7 @@ func (r *responders) fetch(ctx context.Context, cert, issuer *x509.Certificate) 
 	if err != nil {
 		return false, until, err
 	}
-	err = errors.New("it names no responder")
+	err = errors.New("it names no OCSP responder")
 	for _, at := range cert.OCSPServer {
 		var answer []byte
 		if answer, err = post(ctx, at, question); err == nil {
@@ -59,16 +59,17 @@ func (r *responders) read(answer []byte, cert, issuer *x509.Certificate) (revoke
 	}
 	now := r.now()
 	if err := checkSigner(a, issuer, now); err != nil {
-		return false, until, fmt.Errorf("the answer is not signed by who may do that: %w", err)
+		return false, until, fmt.Errorf("the OCSP response is not signed by an authorized responder: %w", err)
 	}
 	if until = a.NextUpdate; until.IsZero() {
 		until = now.Add(noNext)
 	}
 	switch {
 	case a.ThisUpdate.After(now.Add(maxClockOff)), now.After(until):
-		return false, until, fmt.Errorf("the answer is for %s to %s", a.ThisUpdate.Format(time.DateTime), until.Format(time.DateTime))
+		return false, until, fmt.Errorf("the OCSP response is valid only from %s to "+
+			"%s", a.ThisUpdate.Format(time.DateTime), until.Format(time.DateTime))
 	case a.Status == ocsp.Unknown:
-		return false, until, errors.New("the responder does not know the certificate")
+		return false, until, errors.New("the OCSP responder does not know the certificate")
 	}
 	return a.Status == ocsp.Revoked, until, nil
 }
@@ -83,7 +84,7 @@ func checkSigner(a *ocsp.Response, issuer *x509.Certificate, now time.Time) erro
 	case by.Equal(issuer):
 		return nil
 	case !slices.Contains(by.ExtKeyUsage, x509.ExtKeyUsageOCSPSigning), now.After(by.NotAfter), now.Before(by.NotBefore):
-		return fmt.Errorf("the certificate of %s is not good for answers", by.Subject)
+		return fmt.Errorf("the certificate of %s is not valid for OCSP signing", by.Subject)
 	}
 	return by.CheckSignatureFrom(issuer)
 }
