@@ -70,10 +70,10 @@ func (s *scanner) skip() {
 		case c == '/' && s.peek(1) == '*':
 			end := strings.Index(s.text[s.at+2:], "*/")
 			if end < 0 {
-				s.to(len(s.text))
+				s.advanceTo(len(s.text))
 				return
 			}
-			s.to(s.at + 2 + end + 2)
+			s.advanceTo(s.at + 2 + end + 2)
 		case c == '/':
 			end := strings.IndexAny(s.text[s.at:], "\r\n")
 			if end < 0 {
@@ -81,7 +81,7 @@ func (s *scanner) skip() {
 			}
 			s.at += end
 		case c <= ' ':
-			s.to(s.at + 1)
+			s.advanceTo(s.at + 1)
 		default:
 			return
 		}
@@ -89,7 +89,7 @@ func (s *scanner) skip() {
 }
 
 // advanceTo moves to offset at and counts the lines passed. A line ends in \n, \r\n or \r.
-func (s *scanner) to(at int) {
+func (s *scanner) advanceTo(at int) {
 	for ; s.at < at; s.at++ {
 		if c := s.text[s.at]; c == '\n' || c == '\r' && s.peek(1) != '\n' {
 			s.line++
@@ -132,7 +132,7 @@ func (s *scanner) quoted() string {
 			out.WriteRune(s.octal())
 		default:
 			c = s.text[s.at]
-			s.to(s.at + 1)
+			s.advanceTo(s.at + 1)
 			if e, ok := escapes[c]; ok {
 				c = e
 			}
@@ -149,11 +149,11 @@ func isOctal(c byte) bool { return c >= '0' && c <= '7' }
 
 // octal reads an octal character code of up to three digits, at most 377.
 func (s *scanner) octal() (r rune) {
-	most := 2
+	digits := 2
 	if s.peek(0) <= '3' {
-		most = 3
+		digits = 3
 	}
-	for ; most > 0 && isOctal(s.peek(0)); most-- {
+	for ; digits > 0 && isOctal(s.peek(0)); digits-- {
 		r = r<<3 + rune(s.peek(0)-'0')
 		s.at++
 	}

@@ -24,7 +24,7 @@ type Kerberos struct {
 func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 	conf, err := gssapi.ReadConf(o.Kerberos.Conf)
 	if err != nil {
-		return nil, o.wrong(m.Line, err.Error())
+		return nil, o.errorAt(m.Line, err.Error())
 	}
 	is := func(name string) bool { return strings.EqualFold(m.Options[name], "true") }
 	principal, keytab := m.Options["principal"], ""
@@ -34,11 +34,11 @@ func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 	var mechanism sasl.Mechanism
 	switch {
 	case server && (keytab == "" || principal == ""):
-		return nil, o.wrong(m.Line, `expected useKeyTab=true, keyTab="<path>" and principal="zookeeper/<host>@<REALM>"`)
+		return nil, o.errorAt(m.Line, `expected useKeyTab=true, keyTab="<path>" and principal="zookeeper/<host>@<REALM>"`)
 	case server:
 		mechanism, err = gssapi.NewServer(gssapi.ServerOptions{Conf: conf, Principal: principal, Keytab: keytab})
 	case !is("useTicketCache") && (keytab == "" || principal == ""):
-		return nil, o.wrong(m.Line, "expected useKeyTab=true, keyTab=\"<path>\" and principal=\"<user>@<REALM>\", or useTicketCache=true to "+
+		return nil, o.errorAt(m.Line, "expected useKeyTab=true, keyTab=\"<path>\" and principal=\"<user>@<REALM>\", or useTicketCache=true to "+
 			"use tickets from kinit")
 	default:
 		if principal == "" {
@@ -50,7 +50,7 @@ func kerberos(m jaas.Module, server bool, o Options) (sasl.Mechanism, error) {
 		})
 	}
 	if err != nil {
-		return nil, o.wrong(m.Line, err.Error())
+		return nil, o.errorAt(m.Line, err.Error())
 	}
 	return mechanism, nil
 }

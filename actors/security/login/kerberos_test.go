@@ -28,18 +28,18 @@ Asks { com.sun.security.auth.module.Krb5LoginModule required principal="ann@A"; 
 `
 
 func TestKerberos(t *testing.T) {
-	folder := filepath.Dir(write(t, ""))
+	dir := filepath.Dir(write(t, ""))
 	keytab, err := hex.DecodeString(serverKeytab)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, content := range map[string][]byte{"zk.keytab": keytab, "krb5.conf": []byte("[libdefaults]\ndefault_realm = A\n")} {
-		if err := os.WriteFile(filepath.Join(folder, name), content, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	o := Options{Path: write(t, kerberosConf), Property: func(string) (string, bool) { return folder, true }}
-	o.Kerberos.Conf.File = filepath.Join(folder, "krb5.conf")
+	o := Options{Path: write(t, kerberosConf), Property: func(string) (string, bool) { return dir, true }}
+	o.Kerberos.Conf.File = filepath.Join(dir, "krb5.conf")
 	for _, test := range []struct {
 		section string
 		side    func(Options) (sasl.Mechanism, error)
@@ -52,7 +52,7 @@ func TestKerberos(t *testing.T) {
 		{"Kinit", Server, `:9: section Kinit: expected useKeyTab=true, keyTab="<path>" and principal=`},
 		{"Asks", Client, "or useTicketCache=true for the tickets of kinit"},
 		{"Stranger", Server, "has no key of zk/two@A with AES, it has keys of zk/one@A"},
-		{"NoFile", Server, "section NoFile: keytab: stat " + folder + "/none: no such file"},
+		{"NoFile", Server, "section NoFile: keytab: stat " + dir + "/none: no such file"},
 	} {
 		o.Section = test.section
 		mechanism, err := test.side(o)

@@ -56,7 +56,7 @@ func server(o *Options, text []byte) (sasl.Mechanism, error) {
 		users["super"] = o.SuperPassword
 	}
 	if len(users) == 0 {
-		return nil, o.wrong(s.Line, `expected at least one user_<name>="<password>" option`)
+		return nil, o.errorAt(s.Line, `expected at least one user_<name>="<password>" option`)
 	}
 	return digestmd5.NewServer(o.service(), func(user string) (string, bool) { p, ok := users[user]; return p, ok }), nil
 }
@@ -71,11 +71,11 @@ func client(o *Options, text []byte) (sasl.Mechanism, error) {
 	}
 	m := find(s, func(m *jaas.Module) bool { _, ok := m.Options["username"]; return ok })
 	if m == nil {
-		return nil, o.wrong(s.Line, `expected username="…" and password="…"`)
+		return nil, o.errorAt(s.Line, `expected username="…" and password="…"`)
 	}
 	password, ok := m.Options["password"]
 	if !ok {
-		return nil, o.wrong(m.Line, `expected password="…" together with username`)
+		return nil, o.errorAt(m.Line, `expected password="…" together with username`)
 	}
 	return digestmd5.NewClient(o.service(), m.Options["username"], password), nil
 }
@@ -96,7 +96,7 @@ func (o *Options) file() string {
 	return path
 }
 
-func (o *Options) wrong(line int, text string) error {
+func (o *Options) errorAt(line int, text string) error {
 	return fmt.Errorf("%s:%d: section %s: %s", o.file(), line, o.Section, text)
 }
 
@@ -111,17 +111,17 @@ func (o *Options) section(text []byte) (*jaas.Section, error) {
 	}
 	s := f.Section(o.Section)
 	if s == nil || len(s.Modules) == 0 {
-		return nil, fmt.Errorf("%w %s in %s: %s", ErrNoSection, o.Section, f.Path, has(f))
+		return nil, fmt.Errorf("%w %s in %s: %s", ErrNoSection, o.Section, f.Path, describeSections(f))
 	}
 	for _, m := range s.Modules {
 		if !isKerberos(&m) && !isDigest(&m) {
-			return nil, o.wrong(m.Line, "unknown login module; the supported modules are "+digestModule+" and "+kerberosModule)
+			return nil, o.errorAt(m.Line, "unknown login module; the supported modules are "+digestModule+" and "+kerberosModule)
 		}
 	}
 	return s, nil
 }
 
-func has(f *jaas.File) string {
+func describeSections(f *jaas.File) string {
 	if len(f.Sections) == 0 {
 		return "the file has no sections"
 	}

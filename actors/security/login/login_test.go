@@ -43,7 +43,7 @@ func write(t *testing.T, text string) string {
 }
 
 // authenticate runs an exchange until one side fails or both are done. It returns the user that the server authenticated.
-func meet(t *testing.T, server, client sasl.Mechanism) (string, error) {
+func authenticate(t *testing.T, server, client sasl.Mechanism) (string, error) {
 	t.Helper()
 	s, err := server.Start("")
 	if err != nil {
@@ -84,7 +84,7 @@ func TestSectionsMeet(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if user, err := meet(t, server, client); user != c.user || errors.Is(err, sasl.ErrRefused) != (c.user == "") {
+		if user, err := authenticate(t, server, client); user != c.user || errors.Is(err, sasl.ErrRefused) != (c.user == "") {
 			t.Errorf("%+v: %q, %v", c, user, err)
 		}
 	}
@@ -118,8 +118,8 @@ func TestMistakesAreNamed(t *testing.T) {
 // A newly added user can log in without a restart, and an invalid file leaves the existing users in place.
 func TestChangedFile(t *testing.T) {
 	path := write(t, conf)
-	told := make(chan error, 10)
-	server, err := Server(Options{Path: path, Section: "Server", Changed: func(err error) { told <- err }})
+	reloads := make(chan error, 10)
+	server, err := Server(Options{Path: path, Section: "Server", Changed: func(err error) { reloads <- err }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,26 +129,26 @@ func TestChangedFile(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		server.(*reloading).looked.Store(0)
+		server.(*reloading).lastRead.Store(0)
 		if !server.Slow() {
 			t.Error("an actor waits for the disk")
 		}
 	}
-	if _, err := meet(t, server, bob); !errors.Is(err, sasl.ErrRefused) || server.Slow() {
+	if _, err := authenticate(t, server, bob); !errors.Is(err, sasl.ErrRefused) || server.Slow() {
 		t.Errorf("bob isn't there yet: %v", err)
 	}
 	become(strings.Replace(conf, "user_ann", `user_bob="new" user_ann`, 1))
-	if user, err := meet(t, server, bob); user != "bob" || err != nil || <-told != nil {
+	if user, err := authenticate(t, server, bob); user != "bob" || err != nil || <-reloads != nil {
 		t.Errorf("bob was added: %q, %v", user, err)
 	}
 	become("Server {")
 	for range 2 {
-		server.(*reloading).looked.Store(0)
-		if user, err := meet(t, server, ann); user != "ann" || err != nil {
+		server.(*reloading).lastRead.Store(0)
+		if user, err := authenticate(t, server, ann); user != "ann" || err != nil {
 			t.Errorf("with a broken file: %q, %v", user, err)
 		}
 	}
-	if err := <-told; err == nil || len(told) > 0 {
-		t.Errorf("told %v, and %d more", err, len(told))
+	if err := <-reloads; err == nil || len(reloads) > 0 {
+		t.Errorf("told %v, and %d more", err, len(reloads))
 	}
 }

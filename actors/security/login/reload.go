@@ -12,12 +12,12 @@ import (
 )
 
 // reloadInterval is the minimum time between two reads of the file.
-const lookEvery = time.Second
+const reloadInterval = time.Second
 
 // mechanismFactory creates a mechanism from the contents of a JAAS file.
-type maker func(o *Options, text []byte) (sasl.Mechanism, error)
+type mechanismFactory func(o *Options, text []byte) (sasl.Mechanism, error)
 
-func (o *Options) mechanism(from maker) (sasl.Mechanism, error) {
+func (o *Options) mechanism(from mechanismFactory) (sasl.Mechanism, error) {
 	text, err := o.read()
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (o *Options) mechanism(from maker) (sasl.Mechanism, error) {
 	}
 	r := &reloading{o: *o, from: from, text: text}
 	r.now.Store(&m)
-	r.looked.Store(time.Now().UnixNano())
+	r.lastRead.Store(time.Now().UnixNano())
 	return r, nil
 }
 
@@ -42,12 +42,12 @@ func (o *Options) read() ([]byte, error) {
 
 // reloading is a mechanism that follows the current contents of the JAAS file.
 type reloading struct {
-	o      Options
-	from   maker
-	now    atomic.Pointer[sasl.Mechanism]
-	looked atomic.Int64 // time of the last read, in Unix nanoseconds
-	mu     sync.Mutex   // held while reloading; other goroutines wait
-	text   []byte
+	o        Options
+	from     mechanismFactory
+	now      atomic.Pointer[sasl.Mechanism]
+	lastRead atomic.Int64 // time of the last read, in Unix nanoseconds
+	mu       sync.Mutex   // held while reloading; other goroutines wait
+	text     []byte
 }
 
 // Name implements sasl.Mechanism.
@@ -56,20 +56,22 @@ func (r *reloading) Name() string { return (*r.now.Load()).Name() }
 // Slow returns true when a reload is due, because reading from disk may be slow.
 func (r *reloading) Slow() bool { return r.due() || (*r.now.Load()).Slow() }
 
-func (r *reloading) due() bool { return time.Now().UnixNano()-r.looked.Load() > int64(lookEvery) }
+func (r *reloading) due() bool {
+	return time.Now().UnixNano()-r.lastRead.Load() > int64(reloadInterval)
+}
 
 // Start implements sasl.Mechanism. The exchange checks the file for changes in its first step.
 func (r *reloading) Start(host string) (sasl.Exchange, error) {
-	return &lateExchange{from: r, host: host}, nil
+	return &lazyExchange{from: r, host: host}, nil
 }
 
-func (r *reloading) look() {
+func (r *reloading) reload() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.due() {
 		return
 	}
-	defer func() { r.looked.Store(time.Now().UnixNano()) }()
+	defer func() { r.lastRead.Store(time.Now().UnixNano()) }()
 	text, err := r.o.read() // text is nil on error
 	if bytes.Equal(text, r.text) {
 		return // also if the file is still missing, so each error is reported once
@@ -85,14 +87,14 @@ func (r *reloading) look() {
 }
 
 // lazyExchange starts the underlying exchange in its first step.
-type lateExchange struct {
+type lazyExchange struct {
 	sasl.Exchange
 	from *reloading
 	host string
 }
 
 // User implements sasl.Exchange.
-func (e *lateExchange) User() string {
+func (e *lazyExchange) User() string {
 	if e.Exchange == nil {
 		return ""
 	}
@@ -100,10 +102,10 @@ func (e *lateExchange) User() string {
 }
 
 // Step implements sasl.Exchange.
-func (e *lateExchange) Step(token []byte) (reply []byte, done bool, err error) {
+func (e *lazyExchange) Step(token []byte) (reply []byte, done bool, err error) {
 	if e.Exchange == nil {
 		if e.from.due() {
-			e.from.look()
+			e.from.reload()
 		}
 		if e.Exchange, err = (*e.from.now.Load()).Start(e.host); err != nil {
 			return nil, false, err

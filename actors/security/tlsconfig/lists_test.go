@@ -16,17 +16,17 @@ import (
 // Both sides reject a certificate as soon as a CRL in the directory lists it, without a restart.
 func TestRevokedCertificatesAreRefused(t *testing.T) {
 	ours := newIssuer(t, "ours")
-	key, trust, folder := ours.store("server", "127.0.0.1"), ours.trust(), t.TempDir()
+	key, trust, dir := ours.store("server", "127.0.0.1"), ours.trust(), t.TempDir()
 	revoke := func(certs ...*x509.Certificate) {
-		write(t, folder, "new", string(ours.Revoke(&x509.RevocationList{}, certs...)))
-		if err := os.Rename(filepath.Join(folder, "new"), filepath.Join(folder, "ours.crl")); err != nil {
+		write(t, dir, "new", string(ours.Revoke(&x509.RevocationList{}, certs...)))
+		if err := os.Rename(filepath.Join(dir, "new"), filepath.Join(dir, "ours.crl")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	revoke()
 	changes := 0
 	checks := newSource(t, tlsconfig.Options{
-		Key: key, Trust: trust, ClientAuth: tls.RequireAndVerifyClientCert, CRLFile: folder, Reloaded: func(error) { changes++ },
+		Key: key, Trust: trust, ClientAuth: tls.RequireAndVerifyClientCert, CRLFile: dir, Reloaded: func(error) { changes++ },
 	})
 	plain := newSource(t, tlsconfig.Options{Key: key, Trust: trust})
 	accepts, dials, seen := connect(t, checks.Server(), plain.Client("127.0.0.1"))
@@ -51,9 +51,9 @@ func TestRevokedCertificatesAreRefused(t *testing.T) {
 
 func TestListsNameWhatIsWrong(t *testing.T) {
 	ours := newIssuer(t, "ours")
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for path, want := range map[string]string{
-		"/no/such": "/no/such", ours.Trust(): "no list of revoked", folder: "there is no file in it",
+		"/no/such": "/no/such", ours.Trust(): "no list of revoked", dir: "there is no file in it",
 		ours.Write("broken.crl", certtest.PEM("X509 CRL", []byte("half"))): "broken.crl",
 	} {
 		_, err := tlsconfig.New(tlsconfig.Options{CRLFile: path})

@@ -42,8 +42,8 @@ func (f files) read(path string) ([]byte, error) {
 }
 
 // readNames lists a directory. It skips hidden files, which mounted volumes use for their own bookkeeping.
-func readNames(folder string) (names []byte, err error) {
-	entries, err := os.ReadDir(folder)
+func readNames(dir string) (names []byte, err error) {
+	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") {
 			names = append(append(names, e.Name()...), '\n')
@@ -72,17 +72,17 @@ func (f files) changed() bool {
 
 // watched is a value that is built from files and rebuilt when they change.
 type watched[T any] struct {
-	make func(files) (T, error)
-	look bool        // whether to check for changes
-	told func(error) // called after each change, with nil if the reload succeeded
+	make     func(files) (T, error)
+	reload   bool        // whether to check for changes
+	onReload func(error) // called after each change, with nil if the reload succeeded
 
 	now   atomic.Pointer[T]
 	mu    sync.Mutex // held while checking the files; other goroutines use the current value
 	files files
 }
 
-func newWatched[T any](look bool, told func(error), from func(files) (T, error)) (*watched[T], error) {
-	w := &watched[T]{make: from, look: look, told: told, files: files{}}
+func newWatched[T any](reload bool, onReload func(error), from func(files) (T, error)) (*watched[T], error) {
+	w := &watched[T]{make: from, reload: reload, onReload: onReload, files: files{}}
 	made, err := from(w.files)
 	w.now.Store(&made)
 	return w, err
@@ -90,7 +90,7 @@ func newWatched[T any](look bool, told func(error), from func(files) (T, error))
 
 // get returns the value for the current files, or the last good value if the files are invalid.
 func (w *watched[T]) get() T {
-	if w.look && w.mu.TryLock() {
+	if w.reload && w.mu.TryLock() {
 		defer w.mu.Unlock()
 		if w.files.changed() {
 			w.files = files{}
@@ -98,8 +98,8 @@ func (w *watched[T]) get() T {
 			if err == nil {
 				w.now.Store(&made)
 			}
-			if w.told != nil {
-				w.told(err)
+			if w.onReload != nil {
+				w.onReload(err)
 			}
 		}
 	}

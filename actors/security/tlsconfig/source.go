@@ -98,9 +98,9 @@ func (s *Source) Client(host string) *tls.Config { return s.ClientContext(contex
 func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 	c := s.config()
 	c.ServerName = host
-	c.GetClientCertificate = func(wish *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	c.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		for _, k := range s.keys() {
-			if wish.SupportsCertificate(&k) == nil {
+			if request.SupportsCertificate(&k) == nil {
 				return &k, nil
 			}
 		}
@@ -110,19 +110,19 @@ func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 	// is therefore disabled, and VerifyConnection performs all checks.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
-		ways, err := s.checkServer(state, host)
+		chains, err := s.checkServer(state, host)
 		if err != nil {
 			return err
 		}
-		return s.checkRevoked(ctx, ways)
+		return s.checkRevoked(ctx, chains)
 	}
 	return c
 }
 
 // checkRevoked checks the verified certificate chains for revocation.
-func (s *Source) checkRevoked(ctx context.Context, ways [][]*x509.Certificate) error {
-	if s.revoked == nil || len(ways) == 0 {
+func (s *Source) checkRevoked(ctx context.Context, chains [][]*x509.Certificate) error {
+	if s.revoked == nil || len(chains) == 0 {
 		return nil
 	}
-	return s.revoked.Check(ctx, ways, s.lists.get())
+	return s.revoked.Check(ctx, chains, s.lists.get())
 }

@@ -9,9 +9,9 @@ import (
 const maxToken = 4096
 
 var (
-	errTooLong = errors.New("the token is longer than 4096 bytes")
-	errSyntax  = errors.New("the token is not a valid list of directives")
-	errTwice   = errors.New("the token contains a duplicate directive")
+	errTooLong   = errors.New("the token is longer than 4096 bytes")
+	errSyntax    = errors.New("the token is not a valid list of directives")
+	errDuplicate = errors.New("the token contains a duplicate directive")
 )
 
 // directives holds the fields of a token, keyed by lower-case name.
@@ -41,7 +41,7 @@ func parse(token []byte) (directives, error) {
 		if _, has := d[name]; !has {
 			d[name] = value
 		} else if name != "realm" && name != "auth-param" {
-			return nil, errTwice
+			return nil, errDuplicate
 		}
 	}
 }

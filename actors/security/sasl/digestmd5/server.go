@@ -13,19 +13,19 @@ import (
 )
 
 // errBadCredentials deliberately does not reveal whether the user exists.
-var errWrong = fmt.Errorf("%w: wrong user name or password", sasl.ErrRefused)
+var errBadCredentials = fmt.Errorf("%w: wrong user name or password", sasl.ErrRefused)
 
 // Server is the server side of DIGEST-MD5.
 type Server struct {
-	service  Service
-	password func(user string) (string, bool)
-	nobody   string // random password used for unknown users
-	nonce    func() string
+	service       Service
+	password      func(user string) (string, bool)
+	dummyPassword string // random password used for unknown users
+	nonce         func() string
 }
 
 // NewServer creates the server side of the mechanism. password looks up a user's password and must be safe for concurrent use.
 func NewServer(service Service, password func(user string) (password string, known bool)) *Server {
-	return &Server{service: service, password: password, nobody: newNonce(), nonce: newNonce}
+	return &Server{service: service, password: password, dummyPassword: newNonce(), nonce: newNonce}
 }
 
 // Name implements sasl.Mechanism.
@@ -66,7 +66,7 @@ func (e *serverExchange) Step(token []byte) (reply []byte, done bool, err error)
 func (e *serverExchange) check(token []byte) ([]byte, error) {
 	d, err := parse(token)
 	if err == nil {
-		err = e.fits(d)
+		err = e.validate(d)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", sasl.ErrRefused, err)
@@ -77,7 +77,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 	}
 	password, known := e.server.password(user)
 	if !known {
-		password = e.server.nobody
+		password = e.server.dummyPassword
 	}
 	p := &proof{
 		user: user, realm: d["realm"], password: password, nonce: e.nonce, cnonce: d["cnonce"], uri: d["digest-uri"], qop: "auth",
@@ -92,24 +92,24 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 		}
 	}
 	if !known || reply == "" {
-		return nil, errWrong
+		return nil, errBadCredentials
 	}
 	e.user = user
 	return []byte(reply), nil
 }
 
 // validate checks that a response belongs to this exchange's challenge.
-func (e *serverExchange) fits(d directives) error {
+func (e *serverExchange) validate(d directives) error {
 	for _, name := range []string{"username", "nonce", "cnonce", "response", "digest-uri"} {
 		if _, has := d[name]; !has {
 			return errors.New("the response is missing the directive " + name)
 		}
 	}
-	value := func(name, usual string) string {
+	value := func(name, fallback string) string {
 		if v, ok := d[name]; ok {
 			return v
 		}
-		return usual
+		return fallback
 	}
 	switch {
 	case d["realm"] != e.server.service.Host:

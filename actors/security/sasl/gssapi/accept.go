@@ -57,7 +57,7 @@ func (s *Server) accept(message []byte) (*request, error) {
 	if !client.plain() || !a.CName.Equal(client.name) || a.CRealm != client.realm {
 		return nil, fmt.Errorf("the ticket belongs to %q, but was sent by %q", client, principal{a.CName, a.CRealm})
 	}
-	if err := s.inTime(client, ticket, &a); err != nil {
+	if err := s.checkTimes(client, ticket, &a); err != nil {
 		return nil, err
 	}
 	if len(ticket.CAddr) > 0 {
@@ -69,14 +69,14 @@ func (s *Server) accept(message []byte) (*request, error) {
 			return nil, err
 		}
 	}
-	wishes, err := contextFlags(a.Cksum)
+	ctxFlags, err := contextFlags(a.Cksum)
 	if err != nil {
 		return nil, err
 	}
-	if !s.taken.first(r.EncryptedAuthenticator.Cipher, s.now()) {
+	if !s.replays.first(r.EncryptedAuthenticator.Cipher, s.now()) {
 		return nil, fmt.Errorf("replayed token from %s: it may have been intercepted", client)
 	}
-	return &request{client: client, session: ticket.Key, authenticator: a, mutual: wishes&gssapi.ContextFlagMutual != 0}, nil
+	return &request{client: client, session: ticket.Key, authenticator: a, mutual: ctxFlags&gssapi.ContextFlagMutual != 0}, nil
 }
 
 // open decrypts a ticket. As in Java, a ticket for another name of the same service is accepted if the KDC encrypted it with the same
@@ -115,7 +115,7 @@ func (s *Server) open(t messages.Ticket, target principal) (*messages.EncTicketP
 }
 
 // checkTimes checks the ticket's validity period and that the authenticator is recent.
-func (s *Server) inTime(client principal, ticket *messages.EncTicketPart, a *types.Authenticator) error {
+func (s *Server) checkTimes(client principal, ticket *messages.EncTicketPart, a *types.Authenticator) error {
 	now := s.now()
 	start := ticket.StartTime
 	if start.IsZero() {
@@ -162,7 +162,7 @@ func (r *request) context() *securityContext {
 }
 
 // apRep returns the AP-REP, which proves that the server could decrypt the ticket.
-func (r *request) proof(sequence uint64) ([]byte, error) {
+func (r *request) apRep(sequence uint64) ([]byte, error) {
 	part, err := asn1.Marshal(messages.EncAPRepPart{
 		CTime: r.authenticator.CTime, Cusec: r.authenticator.Cusec, SequenceNumber: int64(sequence),
 	})

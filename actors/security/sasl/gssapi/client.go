@@ -131,10 +131,10 @@ func (e *clientExchange) begin() ([]byte, bool, error) {
 	e.sent.CTime = e.sent.CTime.Truncate(time.Second)
 	e.sent.SubKey = newKey(e.ticket.key.KeyType)
 	// The checksum field carries the length of the channel bindings, empty bindings, and the context flags.
-	wishes := make([]byte, 24)
-	wishes[0] = 16
-	wishes[20] = gssapi.ContextFlagMutual | gssapi.ContextFlagReplay | gssapi.ContextFlagSequence | gssapi.ContextFlagInteg
-	e.sent.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: wishes}
+	ctxFlags := make([]byte, 24)
+	ctxFlags[0] = 16
+	ctxFlags[20] = gssapi.ContextFlagMutual | gssapi.ContextFlagReplay | gssapi.ContextFlagSequence | gssapi.ContextFlagInteg
+	e.sent.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: ctxFlags}
 	request, err := messages.NewAPReq(e.ticket.value, e.ticket.key, e.sent)
 	if err != nil {
 		return nil, false, err
@@ -145,22 +145,22 @@ func (e *clientExchange) begin() ([]byte, bool, error) {
 		return nil, false, err
 	}
 	token, err := frame(tokenAPReq, message)
-	e.next = e.proof
+	e.next = e.verifyAPRep
 	return token, false, err
 }
 
 // verifyAPRep verifies the server's AP-REP, which proves that the server could decrypt the ticket.
-func (e *clientExchange) proof(token []byte) ([]byte, bool, error) {
+func (e *clientExchange) verifyAPRep(token []byte) ([]byte, bool, error) {
 	kind, message, err := unframe(token)
 	if err != nil {
 		return nil, false, err
 	}
 	if kind == tokenError {
-		var fault messages.KRBError
-		if err := fault.Unmarshal(message); err != nil {
+		var krbErr messages.KRBError
+		if err := krbErr.Unmarshal(message); err != nil {
 			return nil, false, errors.New("malformed KRB-ERROR message")
 		}
-		return nil, false, fault
+		return nil, false, krbErr
 	}
 	var reply messages.APRep
 	if err := reply.Unmarshal(message); err != nil || kind != tokenAPRep {

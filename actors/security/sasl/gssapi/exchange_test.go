@@ -145,7 +145,7 @@ func TestNamesThatMislead(t *testing.T) {
 		one := types.PrincipalName{NameString: []string{name}}
 		held := issue(t, alice, zk, present, func(p *messages.EncTicketPart) { p.CName = one })
 		held.client.name = one
-		_, request := ask(t, held, 0)
+		_, request := initialToken(t, held, 0)
 		e, _ := listen(t, nil, zk, present).Start("")
 		if _, _, err := e.Step(request); err == nil || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%q: %v", name, err)
@@ -197,7 +197,7 @@ func TestClientRefuses(t *testing.T) {
 func TestPlainClient(t *testing.T) {
 	server := listen(t, nil, zk, present)
 	held := issue(t, alice, zk, present, nil)
-	sent, request := ask(t, held, 0)
+	sent, request := initialToken(t, held, 0)
 	for _, test := range []struct {
 		name   string
 		layers []byte
@@ -212,7 +212,7 @@ func TestPlainClient(t *testing.T) {
 		{"the server's own words", []byte{1, 0, 0, 0}, func(c *securityContext) { c.acceptor = true }, "unexpected acceptor flag"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			server.taken = replays{life: time.Minute}
+			server.replays = replayCache{life: time.Minute}
 			e, _ := server.Start("")
 			offer, done, err := e.Step(request)
 			context := &securityContext{key: held.key, sequence: uint64(sent.SeqNumber)}
@@ -243,7 +243,7 @@ func TestPlainClient(t *testing.T) {
 func TestReplay(t *testing.T) {
 	now := time.Now()
 	server := listen(t, func() time.Time { return now }, zk, present)
-	_, request := ask(t, issue(t, alice, zk, present, nil), 0)
+	_, request := initialToken(t, issue(t, alice, zk, present, nil), 0)
 	for _, test := range []struct {
 		at   time.Duration
 		want string
@@ -290,7 +290,7 @@ func TestNewServerNamesWhatIsMissing(t *testing.T) {
 // FuzzServer sends arbitrary tokens to a server. They must neither authenticate nor cause a panic.
 func FuzzServer(f *testing.F) {
 	server := listen(f, nil, zk, present)
-	_, request := ask(f, issue(f, alice, zk, present, nil), 0)
+	_, request := initialToken(f, issue(f, alice, zk, present, nil), 0)
 	f.Add(request, []byte{})
 	f.Add([]byte{0x60, 0}, []byte{5, 4})
 	f.Fuzz(func(t *testing.T, first, second []byte) {

@@ -12,21 +12,21 @@ import (
 // write creates files in a temporary directory. %s in their contents is replaced by that directory.
 func write(t *testing.T, files map[string]string) string {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for name, text := range files {
-		path := filepath.Join(folder, name)
+		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(strings.ReplaceAll(text, "%s", folder)), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(strings.ReplaceAll(text, "%s", dir)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
 func TestReadConf(t *testing.T) {
-	folder := write(t, map[string]string{
+	dir := write(t, map[string]string{
 		"krb5.conf": `includedir %s/krb5.conf.d/
 includedir %s/not-there
 [logging]
@@ -50,7 +50,7 @@ include %s/more
 		"loop":                    "include %s/loop\n",
 		"broken":                  "[libdefaults]\nclockskew = soon\n",
 	})
-	t.Setenv("KRB5_CONFIG", filepath.Join(folder, "krb5.conf"))
+	t.Setenv("KRB5_CONFIG", filepath.Join(dir, "krb5.conf"))
 	conf, err := ReadConf(ConfSource{})
 	if err != nil {
 		t.Fatal(err)
@@ -78,21 +78,21 @@ include %s/more
 	for file, want := range map[string]string{
 		"none": "no such file", "loop": "include each other", "broken": "broken: error processing libdefaults",
 	} {
-		if _, err := ReadConf(ConfSource{File: filepath.Join(folder, file)}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadConf(ConfSource{File: filepath.Join(dir, file)}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", file, err, want)
 		}
 	}
 }
 
 func TestCachePath(t *testing.T) {
-	folder := write(t, map[string]string{"dir/primary": "tkt1\n", "empty/x": ""})
+	dir := write(t, map[string]string{"dir/primary": "tkt1\n", "empty/x": ""})
 	for name, want := range map[string]string{
-		"/tmp/a:b":                 "/tmp/a:b",
-		"FILE:/tmp/a:b":            "/tmp/a:b",
-		"DIR:" + folder + "/dir":   folder + "/dir/tkt1",
-		"DIR:" + folder + "/empty": folder + "/empty/tkt",
-		"DIR::/tmp/x/tkt2":         "/tmp/x/tkt2",
-		"KEYRING:persistent:0":     "credential cache KEYRING:persistent:0 can't be read: only those in files can",
+		"/tmp/a:b":              "/tmp/a:b",
+		"FILE:/tmp/a:b":         "/tmp/a:b",
+		"DIR:" + dir + "/dir":   dir + "/dir/tkt1",
+		"DIR:" + dir + "/empty": dir + "/empty/tkt",
+		"DIR::/tmp/x/tkt2":      "/tmp/x/tkt2",
+		"KEYRING:persistent:0":  "credential cache KEYRING:persistent:0 can't be read: only those in files can",
 	} {
 		t.Setenv("KRB5CCNAME", name)
 		got, err := cachePath("")
@@ -106,15 +106,15 @@ func TestCachePath(t *testing.T) {
 }
 
 func TestClientWithoutTickets(t *testing.T) {
-	folder := write(t, map[string]string{"broken": "\x05", "krb5.conf": ""})
-	conf, err := ReadConf(ConfSource{File: folder + "/krb5.conf"})
+	dir := write(t, map[string]string{"broken": "\x05", "krb5.conf": ""})
+	conf, err := ReadConf(ConfSource{File: dir + "/krb5.conf"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for cache, want := range map[string]string{
 		"none": "no Kerberos ticket for zookeeper/one: there is no credential cache", "broken": "is no credential cache: run kinit again",
 	} {
-		c, err := NewClient(ClientOptions{Conf: conf, Cache: filepath.Join(folder, cache), ExactHost: true})
+		c, err := NewClient(ClientOptions{Conf: conf, Cache: filepath.Join(dir, cache), ExactHost: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -123,14 +123,14 @@ func holding(t testing.TB, held *ticket) *Client {
 }
 
 // initialToken creates the first token of a client that does not send a subkey.
-func ask(t testing.TB, held *ticket, wishes byte) (types.Authenticator, []byte) {
+func initialToken(t testing.TB, held *ticket, ctxFlags byte) (types.Authenticator, []byte) {
 	t.Helper()
 	a, err := types.NewAuthenticator(held.client.realm, held.client.name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	sum := make([]byte, 24)
-	sum[20] = wishes
+	sum[20] = ctxFlags
 	a.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
 	request, err := messages.NewAPReq(held.value, held.key, a)
 	if err != nil {

@@ -127,7 +127,7 @@ func (s confSections) read(file string, depth int) error {
 		}
 		included := []string{words[1]}
 		if words[0] == "includedir" {
-			if included, err = confFolder(words[1]); err != nil {
+			if included, err = includedFiles(words[1]); err != nil {
 				return err
 			}
 		}
@@ -142,14 +142,14 @@ func (s confSections) read(file string, depth int) error {
 
 // includedFiles returns the files of an included directory. A missing directory is treated as empty, because OS packages include
 // directories that other packages populate.
-func confFolder(folder string) (files []string, err error) {
-	entries, err := os.ReadDir(folder)
+func includedFiles(dir string) (files []string, err error) {
+	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("Kerberos configuration: %w", err)
 	}
 	for _, entry := range entries {
 		if includedName.MatchString(entry.Name()) && !entry.IsDir() {
-			files = append(files, filepath.Join(folder, entry.Name()))
+			files = append(files, filepath.Join(dir, entry.Name()))
 		}
 	}
 	return files, nil

@@ -8,7 +8,7 @@ import (
 
 // replayCache remembers accepted authenticators for as long as their timestamps would still be accepted. Only clients with a valid
 // ticket add entries, so unauthenticated clients cannot fill it.
-type replays struct {
+type replayCache struct {
 	life time.Duration // length of the window in which an authenticator is accepted
 
 	mu       sync.Mutex
@@ -17,7 +17,7 @@ type replays struct {
 }
 
 // first records an encrypted authenticator and reports whether it has not been seen before.
-func (r *replays) first(authenticator []byte, at time.Time) bool {
+func (r *replayCache) first(authenticator []byte, at time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if age := at.Sub(r.since); age >= r.life || r.now == nil {

@@ -22,19 +22,19 @@ type ServerOptions struct {
 
 // Server is the server side of GSSAPI.
 type Server struct {
-	self  principal
-	any   bool // accept every principal in the keytab
-	keys  *keyFile
-	skew  time.Duration // maximum clock skew relative to a client or the KDC
-	taken replays
-	now   func() time.Time
+	self    principal
+	any     bool // accept every principal in the keytab
+	keys    *keyFile
+	skew    time.Duration // maximum clock skew relative to a client or the KDC
+	replays replayCache
+	now     func() time.Time
 }
 
 // NewServer reads the keytab and creates a Server. An error states which key is missing.
 func NewServer(options ServerOptions) (*Server, error) {
 	defaults := options.Conf.values.LibDefaults
 	s := &Server{any: options.Principal == "*", skew: defaults.Clockskew, now: options.Now}
-	s.taken.life = 2 * s.skew
+	s.replays.life = 2 * s.skew
 	if s.now == nil {
 		s.now = time.Now
 	}
@@ -121,7 +121,7 @@ func (e *serverExchange) ticket(token []byte) ([]byte, bool, error) {
 		return e.offer(nil)
 	}
 	e.next = e.offer
-	proof, err := request.proof(e.context.sequence)
+	proof, err := request.apRep(e.context.sequence)
 	return proof, false, err
 }
 

@@ -23,7 +23,7 @@ type ticket struct {
 }
 
 // minTicketLifetime is the remaining lifetime that a ticket needs so that it does not expire in transit.
-const spare = time.Minute
+const minTicketLifetime = time.Minute
 
 // tickets obtains tickets and caches them until they expire. It is safe for concurrent use; only one goroutine at a time contacts the
 // KDC.
@@ -34,8 +34,8 @@ type tickets struct {
 	keys  *keyFile  // nil if the credential cache is used
 	cache string
 
-	mu   sync.Mutex
-	kept map[[2]string]*ticket // keyed by client and service
+	mu            sync.Mutex
+	cachedTickets map[[2]string]*ticket // keyed by client and service
 }
 
 func newTickets(options ClientOptions) (*tickets, error) {
@@ -45,7 +45,7 @@ func newTickets(options ClientOptions) (*tickets, error) {
 	for i, realm := range conf.Realms {
 		conf.Realms[i].KDC = slices.Clone(realm.KDC)
 	}
-	t := &tickets{conf: &conf, file: options.Conf.file, cache: options.Cache, kept: map[[2]string]*ticket{}}
+	t := &tickets{conf: &conf, file: options.Conf.file, cache: options.Cache, cachedTickets: map[[2]string]*ticket{}}
 	var err error
 	if options.Principal != "" {
 		if t.self, err = parsePrincipal(options.Principal, conf.LibDefaults.DefaultRealm); err != nil {
@@ -97,7 +97,7 @@ func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, erro
 	if realm == "" {
 		realm = owner.realm
 	}
-	if found := t.known(owner, principal{service, realm}); found != nil {
+	if found := t.cached(owner, principal{service, realm}); found != nil {
 		return found, nil
 	}
 	var kdc *client.Client
@@ -109,36 +109,36 @@ func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, erro
 	defer kdc.Destroy()
 	grant, err := t.login(kdc, owner)
 	if err == nil && realm != owner.realm {
-		grant, err = t.ask(kdc, grant, grantOf(realm, owner.realm))
+		grant, err = t.request(kdc, grant, tgsPrincipal(realm, owner.realm))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return t.ask(kdc, grant, principal{service, realm})
+	return t.request(kdc, grant, principal{service, realm})
 }
 
 // tgsPrincipal returns the ticket-granting service of realm for users of the realm home.
-func grantOf(realm, home string) principal {
+func tgsPrincipal(realm, home string) principal {
 	return principal{types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: []string{"krbtgt", realm}}, home}
 }
 
 // cached returns a cached ticket that is still valid, or nil.
-func (t *tickets) known(owner, service principal) *ticket {
-	if found := t.kept[[2]string{owner.String(), service.String()}]; found != nil && time.Until(found.end) > spare {
+func (t *tickets) cached(owner, service principal) *ticket {
+	if found := t.cachedTickets[[2]string{owner.String(), service.String()}]; found != nil && time.Until(found.end) > minTicketLifetime {
 		return found
 	}
 	return nil
 }
 
 func (t *tickets) keep(service principal, k *ticket) *ticket {
-	t.kept[[2]string{k.client.String(), service.String()}] = k
+	t.cachedTickets[[2]string{k.client.String(), service.String()}] = k
 	return k
 }
 
 // login returns the TGT for the client's own realm.
 func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
-	service := grantOf(owner.realm, owner.realm)
-	if found := t.known(owner, service); found != nil {
+	service := tgsPrincipal(owner.realm, owner.realm)
+	if found := t.cached(owner, service); found != nil {
 		return found, nil
 	}
 	if t.keys == nil {
@@ -156,8 +156,8 @@ func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 }
 
 // request obtains a service ticket from the KDC, using the TGT grant.
-func (t *tickets) ask(kdc *client.Client, grant *ticket, service principal) (*ticket, error) {
-	if found := t.known(grant.client, service); found != nil {
+func (t *tickets) request(kdc *client.Client, grant *ticket, service principal) (*ticket, error) {
+	if found := t.cached(grant.client, service); found != nil {
 		return found, nil
 	}
 	_, reply, err := kdc.TGSREQGenerateAndExchange(service.name, service.realm, grant.value, grant.key, false)

@@ -77,19 +77,19 @@ func (c *Contents) addJKSKey(store keystore.KeyStore, alias string, secret []byt
 // hashtableOrder sorts aliases into Java's iteration order. Java keeps them in a java.util.Hashtable, which starts with 11 buckets,
 // grows to 2n+1 buckets when it is three quarters full, and is iterated from the last bucket.
 func hashtableOrder(aliases []string) []string {
-	places := 11
-	for len(aliases) > places*3/4 {
-		places = 2*places + 1
+	buckets := 11
+	for len(aliases) > buckets*3/4 {
+		buckets = 2*buckets + 1
 	}
-	place := func(alias string) int {
+	bucket := func(alias string) int {
 		var hash int32
 		for _, unit := range utf16Of(strings.ToLower(alias)) {
 			hash = 31*hash + int32(unit)
 		}
-		return int(hash&0x7fffffff) % places
+		return int(hash&0x7fffffff) % buckets
 	}
 	slices.SortFunc(aliases, func(a, b string) int {
-		if pa, pb := place(a), place(b); pa != pb {
+		if pa, pb := bucket(a), bucket(b); pa != pb {
 			return pb - pa
 		}
 		return strings.Compare(a, b)

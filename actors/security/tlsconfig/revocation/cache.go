@@ -8,46 +8,46 @@ import (
 )
 
 const (
-	maxAge     = time.Hour        // age at which an entry is refreshed; the old one is used meanwhile
-	retryAfter = 10 * time.Second // delay after a failed fetch
-	fetchTime  = 15 * time.Second // limit for one fetch, as in Java
-	patience   = 3 * time.Second  // how long a handshake waits; a late result serves the next one
+	maxAge        = time.Hour        // age at which an entry is refreshed; the old one is used meanwhile
+	retryAfter    = 10 * time.Second // delay after a failed fetch
+	fetchTimeout  = 15 * time.Second // limit for one fetch, as in Java
+	handshakeWait = 3 * time.Second  // how long a handshake waits; a late result serves the next one
 )
 
-var errLate = errors.New("timed out waiting for the response; the next connection attempt will use it if it arrives")
+var errFetchTimeout = errors.New("timed out waiting for the response; the next connection attempt will use it if it arrives")
 
 // cache stores fetched results by key. At most one goroutine at a time fetches each key.
 type cache[T any] struct {
-	most int // maximum number of entries
-	now  func() time.Time
+	capacity int // maximum number of entries
+	now      func() time.Time
 
 	mu    sync.Mutex
 	slots map[string]*slot[T]
 }
 
 type slot[T any] struct {
-	answer T
-	until  time.Time // when the result expires
-	again  time.Time // earliest time of the next fetch
-	err    error     // error of the last fetch
-	asked  chan struct{}
+	answer    T
+	expires   time.Time // when the result expires
+	nextFetch time.Time // earliest time of the next fetch
+	err       error     // error of the last fetch
+	fetching  chan struct{}
 }
 
 // fetchFunc fetches a result and returns its expiry time.
-type question[T any] func(context.Context) (answer T, until time.Time, err error)
+type fetchFunc[T any] func(context.Context) (answer T, until time.Time, err error)
 
-func newCache[T any](most int, now func() time.Time) *cache[T] {
-	return &cache[T]{most: most, now: now, slots: map[string]*slot[T]{}}
+func newCache[T any](capacity int, now func() time.Time) *cache[T] {
+	return &cache[T]{capacity: capacity, now: now, slots: map[string]*slot[T]{}}
 }
 
-func (c *cache[T]) get(ctx context.Context, key string, ask question[T]) (answer T, err error) {
+func (c *cache[T]) get(ctx context.Context, key string, fetch fetchFunc[T]) (answer T, err error) {
 	c.mu.Lock()
 	s := c.slot(key)
-	if s.asked == nil && !c.now().Before(s.again) {
-		s.asked = make(chan struct{})
-		go c.fetch(s, ask)
+	if s.fetching == nil && !c.now().Before(s.nextFetch) {
+		s.fetching = make(chan struct{})
+		go c.fetch(s, fetch)
 	}
-	answer, err, good, asked := s.answer, s.err, c.now().Before(s.until), s.asked
+	answer, err, good, asked := s.answer, s.err, c.now().Before(s.expires), s.fetching
 	c.mu.Unlock()
 	if good {
 		return answer, nil
@@ -55,12 +55,12 @@ func (c *cache[T]) get(ctx context.Context, key string, ask question[T]) (answer
 	if asked == nil {
 		return answer, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, handshakeWait)
 	defer cancel()
 	select {
 	case <-asked:
 	case <-ctx.Done():
-		return answer, errLate
+		return answer, errFetchTimeout
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,7 +73,7 @@ func (c *cache[T]) slot(key string) *slot[T] {
 		return s
 	}
 	for other := range c.slots {
-		if len(c.slots) < c.most {
+		if len(c.slots) < c.capacity {
 			break
 		}
 		delete(c.slots, other)
@@ -83,24 +83,24 @@ func (c *cache[T]) slot(key string) *slot[T] {
 	return s
 }
 
-func (c *cache[T]) fetch(s *slot[T], ask question[T]) {
-	ctx, cancel := context.WithTimeout(context.Background(), fetchTime)
+func (c *cache[T]) fetch(s *slot[T], ask fetchFunc[T]) {
+	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
 	answer, until, err := ask(ctx)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.now()
 	if s.err = err; err == nil {
-		s.answer, s.until, s.again = answer, until, now.Add(maxAge)
-		if until.Before(s.again) {
-			s.again = until
+		s.answer, s.expires, s.nextFetch = answer, until, now.Add(maxAge)
+		if until.Before(s.nextFetch) {
+			s.nextFetch = until
 		}
-		if soonest := now.Add(retryAfter); s.again.Before(soonest) {
-			s.again = soonest
+		if soonest := now.Add(retryAfter); s.nextFetch.Before(soonest) {
+			s.nextFetch = soonest
 		}
 	} else {
-		s.again = now.Add(retryAfter)
+		s.nextFetch = now.Add(retryAfter)
 	}
-	close(s.asked)
-	s.asked = nil
+	close(s.fetching)
+	s.fetching = nil
 }

@@ -43,18 +43,18 @@ func New(o Options) *Checker {
 // Check accepts a certificate if at least one of its chains contains no revoked certificate. Each chain must be verified and lead from
 // the certificate to a trusted CA, which is not itself checked. The local CRLs are consulted first, and certificates that they do not
 // cover are checked online.
-func (c *Checker) Check(ctx context.Context, ways [][]*x509.Certificate, local []*List) (err error) {
-	for _, way := range ways {
-		if err = c.checkWay(ctx, way, local); err == nil {
+func (c *Checker) Check(ctx context.Context, chains [][]*x509.Certificate, local []*List) (err error) {
+	for _, chain := range chains {
+		if err = c.checkChain(ctx, chain, local); err == nil {
 			return nil
 		}
 	}
 	return err
 }
 
-func (c *Checker) checkWay(ctx context.Context, way []*x509.Certificate, local []*List) error {
-	for i, cert := range way[:len(way)-1] {
-		if err := c.checkOne(ctx, cert, way[i+1], local); err != nil {
+func (c *Checker) checkChain(ctx context.Context, chain []*x509.Certificate, local []*List) error {
+	for i, cert := range chain[:len(chain)-1] {
+		if err := c.checkOne(ctx, cert, chain[i+1], local); err != nil {
 			return fmt.Errorf("the certificate of %s %w", cert.Subject, err)
 		}
 	}
@@ -64,16 +64,16 @@ func (c *Checker) checkWay(ctx context.Context, way []*x509.Certificate, local [
 func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, local []*List) error {
 	why := errors.New("the CRL files contain no CRL from its CA")
 	for _, l := range local {
-		if err := l.about(cert, issuer, c.o.Now()); err == nil {
-			return l.verdict(cert)
+		if err := l.covers(cert, issuer, c.o.Now()); err == nil {
+			return l.status(cert)
 		} else if l.isFrom(cert) {
 			why = err
 		}
 	}
 	if c.o.Responders {
-		revoked, err := c.responders.ask(ctx, cert, issuer)
+		revoked, err := c.responders.query(ctx, cert, issuer)
 		if err == nil {
-			return verdict(revoked)
+			return status(revoked)
 		}
 		why = err
 	}
@@ -89,10 +89,10 @@ func (c *Checker) checkLists(ctx context.Context, cert, issuer *x509.Certificate
 	for _, at := range cert.CRLDistributionPoints {
 		l, err := c.lists.get(ctx, at, func(ctx context.Context) (*List, time.Time, error) { return fetchList(ctx, at, c.o.Now) })
 		if err == nil {
-			err = l.about(cert, issuer, c.o.Now())
+			err = l.covers(cert, issuer, c.o.Now())
 		}
 		if err == nil {
-			return l.verdict(cert)
+			return l.status(cert)
 		}
 		why = fmt.Errorf("%s: %w", at, err)
 	}
@@ -106,9 +106,9 @@ func (l *List) isFrom(cert *x509.Certificate) bool {
 	return bytes.Equal(l.signed.Body.Issuer.FullBytes, cert.RawIssuer)
 }
 
-func (l *List) verdict(cert *x509.Certificate) error { return verdict(l.has(cert)) }
+func (l *List) status(cert *x509.Certificate) error { return status(l.has(cert)) }
 
-func verdict(revoked bool) error {
+func status(revoked bool) error {
 	if revoked {
 		return ErrRevoked
 	}

@@ -259,10 +259,10 @@ func TestSlowAnswerServesTheNext(t *testing.T) {
 	template.CRLDistributionPoints = []string{at}
 	cert, _ := root.Issue(template)
 	c := revocation.New(revocation.Options{Lists: true})
-	ways := []chain{{cert, root.Certificate}}
+	chains := []chain{{cert, root.Certificate}}
 	ctx, hangUp := context.WithCancel(t.Context())
 	go func() {
-		if err := c.Check(ctx, ways, nil); !errors.Is(err, revocation.ErrUnknown) {
+		if err := c.Check(ctx, chains, nil); !errors.Is(err, revocation.ErrUnknown) {
 			t.Error(err)
 		}
 		close(gone)
@@ -271,7 +271,7 @@ func TestSlowAnswerServesTheNext(t *testing.T) {
 	hangUp()
 	<-gone
 	close(gate)
-	if err := c.Check(t.Context(), ways, nil); err != nil || asked.Load() != 1 {
+	if err := c.Check(t.Context(), chains, nil); err != nil || asked.Load() != 1 {
 		t.Error(err, asked.Load())
 	}
 }

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	maxLists    = 64        // maximum number of cached CRLs
-	maxListSize = 16 << 20  // maximum size of a CRL in bytes
-	maxAnswer   = 64 << 10  // maximum size of an OCSP response in bytes
-	noNext      = time.Hour // validity of a CRL or OCSP response without nextUpdate
+	maxLists        = 64        // maximum number of cached CRLs
+	maxListSize     = 16 << 20  // maximum size of a CRL in bytes
+	maxResponseSize = 64 << 10  // maximum size of an OCSP response in bytes
+	defaultValidity = time.Hour // validity of a CRL or OCSP response without nextUpdate
 )
 
 // client follows a few redirects, does not keep connections open, and takes its timeout from the request's context.
@@ -42,7 +42,7 @@ func fetchList(ctx context.Context, at string, now func() time.Time) (*List, tim
 	}
 	until := lists[0].Until()
 	if until.IsZero() {
-		until = now().Add(noNext)
+		until = now().Add(defaultValidity)
 	}
 	return lists[0], until, nil
 }
@@ -78,10 +78,10 @@ func post(ctx context.Context, at string, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	request.Header.Set("Content-Type", "application/ocsp-request")
-	return send(request, maxAnswer)
+	return send(request, maxResponseSize)
 }
 
-func send(request *http.Request, most int64) ([]byte, error) {
+func send(request *http.Request, limit int64) ([]byte, error) {
 	answer, err := client.Do(request)
 	if err != nil {
 		return nil, err
@@ -90,9 +90,9 @@ func send(request *http.Request, most int64) ([]byte, error) {
 	if answer.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("unexpected HTTP status %s", answer.Status)
 	}
-	body, err := io.ReadAll(io.LimitReader(answer.Body, most+1))
-	if err == nil && int64(len(body)) > most {
-		err = fmt.Errorf("the response is larger than %d bytes", most)
+	body, err := io.ReadAll(io.LimitReader(answer.Body, limit+1))
+	if err == nil && int64(len(body)) > limit {
+		err = fmt.Errorf("the response is larger than %d bytes", limit)
 	}
 	return body, err
 }

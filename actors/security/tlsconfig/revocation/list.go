@@ -126,11 +126,11 @@ func (l *List) Authority() string { return string(l.signed.Body.Issuer.FullBytes
 func (l *List) Until() time.Time { return l.signed.Body.NextUpdate }
 
 // covers returns nil if the CRL is valid and determines the status of c. Otherwise it returns the reason why not.
-func (l *List) about(c, issuer *x509.Certificate, now time.Time) error {
+func (l *List) covers(c, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case !l.isFrom(c) || l.scope.Indirect:
 		return errors.New("the CRL was issued by a different CA")
-	case l.scope.OnlyAttributes, l.scope.OnlyUsers && c.IsCA, l.scope.OnlyCAs && !c.IsCA, !l.scope.Point.isOf(c):
+	case l.scope.OnlyAttributes, l.scope.OnlyUsers && c.IsCA, l.scope.OnlyCAs && !c.IsCA, !l.scope.Point.matches(c):
 		return errors.New("the CRL does not cover this certificate")
 	case !l.Until().IsZero() && now.After(l.Until()):
 		return fmt.Errorf("the CRL expired at %s", l.Until().Format(time.DateTime))
@@ -154,7 +154,7 @@ func (l *List) has(c *x509.Certificate) bool { return l.revoked[c.SerialNumber.S
 
 // matches reports whether the CRL's distribution point is one that the certificate names. A CA that partitions its certificates among
 // several CRLs signs all of them with one key, so an attacker on the network could otherwise substitute the wrong CRL.
-func (p pointName) isOf(c *x509.Certificate) bool {
+func (p pointName) matches(c *x509.Certificate) bool {
 	if len(p.Full)+len(p.Relative) == 0 {
 		return true
 	}

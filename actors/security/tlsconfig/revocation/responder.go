@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	maxAnswers  = 4096             // maximum number of cached OCSP responses
-	maxClockOff = 15 * time.Minute // how far a responder's clock may be ahead, as in Java
+	maxCachedResponses = 4096             // maximum number of cached OCSP responses
+	maxClockSkew       = 15 * time.Minute // how far a responder's clock may be ahead, as in Java
 )
 
 // responders queries the OCSP responders that certificates name (RFC 6960).
@@ -25,11 +25,11 @@ type responders struct {
 }
 
 func newResponders(now func() time.Time) *responders {
-	return &responders{now: now, answers: newCache[bool](maxAnswers, now)}
+	return &responders{now: now, answers: newCache[bool](maxCachedResponses, now)}
 }
 
 // query reports whether a certificate has been revoked.
-func (r *responders) ask(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, err error) {
+func (r *responders) query(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, err error) {
 	key := sha256.Sum256(append(bytes.Clone(cert.Raw), issuer.Raw...))
 	return r.answers.get(ctx, string(key[:]), func(ctx context.Context) (bool, time.Time, error) { return r.fetch(ctx, cert, issuer) })
 }
@@ -62,10 +62,10 @@ func (r *responders) read(answer []byte, cert, issuer *x509.Certificate) (revoke
 		return false, until, fmt.Errorf("the OCSP response is not signed by an authorized responder: %w", err)
 	}
 	if until = a.NextUpdate; until.IsZero() {
-		until = now.Add(noNext)
+		until = now.Add(defaultValidity)
 	}
 	switch {
-	case a.ThisUpdate.After(now.Add(maxClockOff)), now.After(until):
+	case a.ThisUpdate.After(now.Add(maxClockSkew)), now.After(until):
 		return false, until, fmt.Errorf("the OCSP response is valid only from %s to "+
 			"%s", a.ThisUpdate.Format(time.DateTime), until.Format(time.DateTime))
 	case a.Status == ocsp.Unknown:
