@@ -9,33 +9,35 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// DeleteTreeOptions say how DeleteTree goes about it.
+// DeleteTreeOptions configures DeleteTree.
 type DeleteTreeOptions struct {
-	// Batch is how many nodes one request deletes, all or none of them; 0: DefaultBatch. Others wait for the server as long as it takes for
-	// one batch.
+	// Batch is the number of nodes that one request deletes atomically. Zero means DefaultBatch. Other clients wait while the server
+	// processes a batch.
 	Batch int
-	// Progress hears now and then how many nodes have been deleted; may be nil.
+	// Progress, if not nil, is called periodically with the number of nodes deleted so far.
 	Progress func(deleted int)
 }
 
-// DefaultBatch is how many nodes a request of DeleteTree deletes.
+// DefaultBatch is the default number of nodes that DeleteTree deletes per request.
 const DefaultBatch = 100
 
 const (
-	// batchBytes keeps a batch of long paths below the limit that servers have for a request by default, 1 MiB.
+	// batchBytes keeps a batch of long paths below the servers' default request size limit of 1 MiB.
 	batchBytes = 512 << 10
-	// batchesAhead and nodesAhead are how many batches and nodes may be on their way, unless one batch has more. Other clients' requests
-	// wait for all of them: some 10 microseconds for each node.
+	// batchesAhead and nodesAhead limit the batches and nodes in flight, although a single batch may exceed nodesAhead. Other clients'
+	// requests wait for all of them, about 10 microseconds per node.
 	batchesAhead = 16
 	nodesAhead   = 300
-	// deleteRounds is how often DeleteTree looks for nodes that were created while it was deleting.
+	// deleteRounds is the maximum number of passes that DeleteTree makes to catch nodes created during the deletion.
 	deleteRounds = 3
 )
 
-// DeleteTree deletes a node with all below it, children before their parents, and returns how many nodes it has deleted, with an error,
-// too. Of the root all but itself and /zookeeper is deleted. As with Delete, the user needs the right to delete in each parent: the first
-// node that can't be deleted ends it. Nodes that others delete meanwhile do no harm. Nodes that come meanwhile are deleted, too; if they
-// come again and again, the error is messages.ErrNotEmpty.
+// DeleteTree deletes a node and its descendants, children before parents. It returns the number of nodes deleted, even on error. For
+// the root, it deletes everything except the root itself and /zookeeper.
+//
+// As with Delete, the user needs DELETE permission on each parent, and the first node that cannot be deleted stops the operation. Nodes
+// that other clients delete concurrently are ignored. Nodes that they create concurrently are deleted too; if new nodes keep appearing,
+// the error is messages.ErrNotEmpty.
 func (c *Client) DeleteTree(ctx context.Context, path string, o DeleteTreeOptions) (deleted int, err error) {
 	if messages.IsBuiltIn(c.serverPath(path)) && path != messages.RootPath {
 		return 0, &Error{Op: messages.OpDelete, Path: path, Err: messages.ErrBadArguments}
@@ -45,7 +47,7 @@ func (c *Client) DeleteTree(ctx context.Context, path string, o DeleteTreeOption
 		d.notEmpty = nil
 		err := d.run(ctx)
 		if errors.Is(err, messages.ErrNoNode) && round > 1 {
-			return d.deleted, nil // somebody else has deleted the rest
+			return d.deleted, nil // another client has deleted the rest
 		}
 		if err != nil || d.notEmpty == nil {
 			return d.deleted, err
@@ -56,22 +58,22 @@ func (c *Client) DeleteTree(ctx context.Context, path string, o DeleteTreeOption
 	}
 }
 
-// treeDeletion deletes while it walks. A node goes when the walk has left what is below it.
+// treeDeletion deletes nodes during a walk. A node is deleted once the walk has left its subtree.
 type treeDeletion struct {
 	c        *Client
 	o        DeleteTreeOptions
 	root     string
-	open     []string        // the node that was visited last, and those above it
+	open     []string        // the most recently visited node and its ancestors
 	denied   map[string]bool // nodes that the user may not read
 	batch    deleteBatch
-	sent     []deleteBatch // without reply, oldest first
-	ahead    int           // nodes of those
+	sent     []deleteBatch // batches in flight, oldest first
+	ahead    int           // number of nodes in those batches
 	deleted  int
-	failed   error // the first error that ends it
-	notEmpty error // of a node that has got new children
+	failed   error // first fatal error
+	notEmpty error // error of a node that has gained children
 }
 
-// deleteBatch is what one request deletes, in that order.
+// deleteBatch holds the paths that one request deletes, in order.
 type deleteBatch struct {
 	paths []string
 	bytes int
@@ -91,7 +93,7 @@ func (d *treeDeletion) run(ctx context.Context) error {
 		d.leave(ctx, "")
 		d.send(ctx)
 	}
-	for len(d.sent) > 0 { // also after an error: what is on its way is counted
+	for len(d.sent) > 0 { // even after an error, so that batches in flight are counted
 		d.finish(ctx)
 	}
 	d.open, d.batch = nil, deleteBatch{}
@@ -103,7 +105,7 @@ func (d *treeDeletion) visit(ctx context.Context, path string) {
 	d.open = append(d.open, path)
 }
 
-// leave deletes the open nodes that aren't above next.
+// leave deletes the open nodes that are not ancestors of next.
 func (d *treeDeletion) leave(ctx context.Context, next string) {
 	for len(d.open) > 0 && d.failed == nil {
 		last := d.open[len(d.open)-1]
@@ -129,7 +131,7 @@ func (d *treeDeletion) delete(ctx context.Context, path string) {
 	}
 }
 
-// send puts the batch on its way.
+// send sends the current batch.
 func (d *treeDeletion) send(ctx context.Context) {
 	for len(d.sent) >= batchesAhead || len(d.sent) > 0 && d.ahead+len(d.batch.paths) > nodesAhead {
 		d.finish(ctx)
@@ -146,8 +148,8 @@ func (d *treeDeletion) send(ctx context.Context) {
 	d.batch = deleteBatch{}
 }
 
-// finish waits for the oldest batch. If that failed because of one node, the others are deleted one by one. Later batches have failed then,
-// too, if they have a parent of one of these.
+// finish waits for the oldest batch. If a single node made it fail, the nodes are deleted one by one. Later batches that contain a
+// parent of one of these nodes will have failed as well.
 func (d *treeDeletion) finish(ctx context.Context) {
 	b := d.sent[0]
 	d.sent, d.ahead = d.sent[1:], d.ahead-len(b.paths)
@@ -174,7 +176,8 @@ func (d *treeDeletion) finish(ctx context.Context) {
 	}
 }
 
-// oneByOne deletes what is there. unsure says that a batch may have deleted these nodes, but its reply was lost.
+// oneByOne deletes each of the paths that still exists. unsure means that a batch may already have deleted them, but its reply was
+// lost.
 func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool) {
 	calls := make([]*Call, len(paths))
 	for i, path := range paths {
@@ -190,7 +193,7 @@ func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool
 		case err == nil, unsure && errors.Is(err, messages.ErrNoNode):
 			d.deleted++
 		case errors.Is(err, messages.ErrNoNode):
-		case errors.Is(err, messages.ErrNotEmpty) && d.denied[paths[i]]: // its children can't be listed
+		case errors.Is(err, messages.ErrNotEmpty) && d.denied[paths[i]]: // its children cannot be listed
 			d.failed = cmp.Or(d.failed, error(&Error{Op: messages.OpGetChildren2, Path: paths[i], Err: messages.ErrNoAuth}))
 		case errors.Is(err, messages.ErrNotEmpty):
 			d.notEmpty = cmp.Or(d.notEmpty, err)

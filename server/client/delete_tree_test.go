@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestDeleteTreeLeavesRoomForOthers: few nodes are on their way at a time, as the server makes everybody else wait for them.
+// TestDeleteTreeLeavesRoomForOthers checks that few deletions are in flight at a time, because all other clients wait for them.
 func TestDeleteTreeLeavesRoomForOthers(t *testing.T) {
 	const batches, ahead = 9, 3
 	s := newFakeServer(t)
-	var sent atomic.Int64 // without reply
+	var sent atomic.Int64 // batches in flight
 	c, conn := open(t, s, client.Options{BeforeWrite: func(messages.OpCode) error {
 		if n := sent.Add(1); n > ahead {
 			t.Errorf("%d batches are on their way", n)

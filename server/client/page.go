@@ -12,46 +12,46 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// PageOptions say which children ChildrenPage reads.
+// PageOptions selects the children that ChildrenPage returns.
 type PageOptions struct {
-	Prefix string // of their names
-	After  string // only names behind this one: the last of the page before. There needn't be such a child any more
-	Before string // only names before this one, and of those the last ones: the page before the one that begins with it
-	Limit  int    // 0: DefaultPage; at most MostPage
-	// Now takes what there is: of a node with very many children the first page may be incomplete and in no order while the server sorts
-	// them, see Page.Sorted. Otherwise ChildrenPage waits for the order.
+	Prefix string // only names with this prefix
+	After  string // only names after this one, usually the last of the previous page; it need not exist
+	Before string // only the last names before this one, for paging backward
+	Limit  int    // 0 means DefaultPage; capped at MostPage
+	// Now returns immediately instead of waiting for the server to sort the children. For a node with very many children, the first page
+	// may then be incomplete and unordered; see Page.Sorted.
 	Now bool
 }
 
-// How many children a page has.
+// The default and the maximum number of children per page.
 const (
 	DefaultPage = 200
 	MostPage    = 1000
 )
 
-// sortPause is the time between two looks whether the children are in order.
+// sortPollInterval is the time between checks of whether the server has finished sorting the children.
 const sortPause = 20 * time.Millisecond
 
-// Page is some of a node's children, by name.
+// Page is a range of a node's children, ordered by name.
 type Page struct {
-	Parent   messages.Stat // its NumChildren counts all, whatever their names
+	Parent   messages.Stat // its NumChildren counts all children, regardless of the prefix
 	Children []Child
-	More     bool    // there are others behind the last one
-	Sorted   float64 // how much of the children is in order: 1 but for a page that was read with Now
-	First    int     // how many children with the prefix come before the first one here; -1 as long as Sorted is below 1
-	Matching int     // how many children have the prefix; -1 likewise
+	More     bool    // more children follow the last one
+	Sorted   float64 // fraction of the children sorted so far; below 1 only with PageOptions.Now
+	First    int     // number of matching children before this page; -1 while Sorted is below 1
+	Matching int     // number of children with the prefix; -1 while Sorted is below 1
 }
 
-// Child is one of them.
+// Child is one entry of a Page.
 type Child struct {
 	Name   string
-	Denied bool // the user may not read it, and the rest is empty
+	Denied bool // the user may not read the node; the remaining fields are empty
 	Stat   messages.Stat
-	Owner  messages.Owner // tells containers and TTL nodes; of ephemerals alone where the server doesn't tell
+	Owner  messages.Owner // identifies container and TTL nodes; with older servers, only ephemeral nodes
 }
 
-// ChildrenPage reads some of a node's children, in the order of their names, with what a list of them shows. It costs the server little
-// also where there are millions.
+// ChildrenPage returns a page of a node's children in name order, with the metadata needed for a listing. It is cheap for the server
+// even if the node has millions of children.
 func (c *Client) ChildrenPage(ctx context.Context, path string, o PageOptions) (*Page, error) {
 	if o.Limit <= 0 {
 		o.Limit = DefaultPage
@@ -99,7 +99,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// plainPage does it with requests that every server knows.
+// plainPage implements ChildrenPage with standard ZooKeeper requests.
 func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Page, error) {
 	var names []string
 	var stat messages.Stat
@@ -133,7 +133,7 @@ func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Pa
 	return p, err
 }
 
-// stats asks for all of these children at once.
+// stats fetches the Stat of each named child, with all requests pipelined.
 func (c *Client) stats(ctx context.Context, parent string, names []string) ([]Child, error) {
 	calls := make([]*Call, len(names))
 	for i, name := range names {

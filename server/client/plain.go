@@ -6,14 +6,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ZooKeeper and earlier releases of Troupe don't know the operations for large trees: they answer ErrUnimplemented and close the
-// connection. The client remembers which servers do, and does the same with requests that every server knows.
+// ZooKeeper and earlier Troupe releases do not support the operations for large trees: they reply with ErrUnimplemented and close the
+// connection. The client remembers such "plain" servers and falls back to standard ZooKeeper requests for them.
 
 const (
-	// lossesMost is how often in a row a request is repeated whose connection was lost.
+	// maxLossRetries is the maximum number of consecutive retries of a request after a connection loss.
 	lossesMost = 3
-	// roundsMost is how often in a row it is repeated when no server takes the session, as while a new leader is elected. The pauses between
-	// the rounds make that some ten seconds.
+	// maxRoundRetries is the maximum number of consecutive retries while no server accepts the session, as during a leader election. With
+	// the backoff between rounds, this amounts to about ten seconds.
 	roundsMost = 15
 )
 
@@ -24,7 +24,8 @@ func (c *Client) isPlain() bool {
 	return c.plain[c.server]
 }
 
-// learn notes what a reply to call tells about the server. The mutex is held.
+// notePlain marks the server as plain if its reply to call shows that it lacks the operations for large trees. The caller must hold
+// c.mu.
 func (c *Client) learn(call *Call, code messages.ErrCode) {
 	if code != messages.ErrUnimplemented || call.Op != messages.OpChildrenPage && call.Op != messages.OpWalk {
 		return
@@ -35,10 +36,10 @@ func (c *Client) learn(call *Call, code messages.ErrCode) {
 	c.plain[c.server] = true
 }
 
-// losses counts how often in a row a request has lost its connection.
+// losses counts a request's consecutive connection losses.
 type losses struct{ connections, rounds int }
 
-// again tells whether a request that ended with err is worth another try.
+// shouldRetry reports whether a request that failed with err should be retried.
 func (l *losses) again(err error) bool {
 	switch {
 	case !errors.Is(err, ErrConnectionLoss):
@@ -51,7 +52,7 @@ func (l *losses) again(err error) bool {
 	return l.connections <= lossesMost
 }
 
-// repeat repeats a read whose connection was lost.
+// retry runs read and retries it after a connection loss.
 func (c *Client) repeat(read func() error) error {
 	err := read()
 	for l := (losses{}); l.again(err); {

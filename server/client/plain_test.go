@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// oldServer answers reads of some nodes, each with its path as value, until its connection ends. It doesn't know the operations for large
-// trees; a node whose name is "hidden" may not be read.
+// oldServer serves reads of the given nodes until its connection closes. Each node's value is its path, and a node named "hidden" is
+// not readable. The server does not support the operations for large trees.
 func oldServer(c *fakeConn, paths []string) {
 	for {
 		frame, err := c.tryFrame()
@@ -57,7 +57,8 @@ func oldServer(c *fakeConn, paths []string) {
 
 var oldPaths = []string{"/", "/a", "/a/1", "/a/1/x", "/a/2", "/a/hidden", "/ab"}
 
-// openOld connects to such a server. It is expected to end one connection: the client finds out once.
+// openOld connects to an oldServer. The server is expected to close exactly one connection, because the client remembers that it is
+// plain.
 func openOld(t *testing.T) *client.Client {
 	t.Helper()
 	s := newFakeServer(t)
@@ -107,7 +108,7 @@ func TestPageWithoutTheOperation(t *testing.T) {
 	}
 }
 
-// walkReply is what a server that knows walks answers.
+// walkReply builds the reply of a server that supports walks.
 func walkReply(end jute.WalkReply, paths ...string) []byte {
 	reply := jute.AppendInt(nil, int32(len(paths)))
 	for _, p := range paths {
@@ -117,7 +118,7 @@ func walkReply(end jute.WalkReply, paths ...string) []byte {
 	return jute.AppendWalkEnd(reply, &end)
 }
 
-// TestWalkGoesOnElsewhere moves a session to another server in the middle of a walk: to one that knows walks, then to one that doesn't.
+// TestWalkGoesOnElsewhere moves a session during a walk, first to a server that supports walks and then to one that does not.
 func TestWalkGoesOnElsewhere(t *testing.T) {
 	s := newFakeServer(t)
 	c, conn := open(t, s, client.Options{})
@@ -155,8 +156,8 @@ func TestWalkGoesOnElsewhere(t *testing.T) {
 	}
 }
 
-// TestWalkWaitsForAServer loses all servers for some rounds in the middle of a walk, as while a new leader is elected: the walk goes on,
-// and tells of no node twice.
+// TestWalkWaitsForAServer makes all servers unavailable for several rounds during a walk, as in a leader election. The walk must resume
+// and report no node twice.
 func TestWalkWaitsForAServer(t *testing.T) {
 	s := newFakeServer(t)
 	c, conn := open(t, s, client.Options{})
@@ -171,7 +172,7 @@ func TestWalkWaitsForAServer(t *testing.T) {
 	conn.reply(h.Xid, 1, messages.ErrOK, walkReply(jute.WalkReply{Cursor: 5, Seen: 2}, "/a", "/a/1"))
 	conn.expect(messages.OpWalk)
 	conn.Close()
-	for range 4 { // it takes no session
+	for range 4 { // the server accepts no session
 		s.accept().Close()
 	}
 	conn = s.accept()

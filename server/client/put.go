@@ -9,12 +9,14 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// ErrNoPut tells of a server, or of a leader behind it, that doesn't know Put: it is ZooKeeper, or of an earlier release. Nothing was done.
+// ErrNoPut means that the server or its leader does not support Put, because it is ZooKeeper or an earlier Troupe release. Nothing was
+// changed.
 var ErrNoPut = errors.New("the leader can't set counters and times, as it runs an earlier release or isn't Troupe: " +
 	"let a member of this release lead (troupe cli move-leader)")
 
-// Put makes or changes a node with the counters and times that it had at another time or elsewhere, and returns its Stat. It is for
-// those who may do everything. Where a connection is lost meanwhile, the same put with PutChange completes what may have begun.
+// Put creates or updates a node with explicit version counters and timestamps, such as those from a backup or another ensemble, and
+// returns its Stat. It requires full administrative rights. After a connection loss, repeating the put with PutChange completes any
+// partial work.
 func (c *Client) Put(ctx context.Context, r jute.PutRequest) (messages.Stat, error) {
 	var s messages.Stat
 	path := r.Path
@@ -26,8 +28,8 @@ func (c *Client) Put(ctx context.Context, r jute.PutRequest) (messages.Stat, err
 	return s, err
 }
 
-// SupportsGuards reports whether the present leader knows jute.Guard and jute.PutCreates, and keeps the counters of a put from going back.
-// ZooKeeper closes the connection over the request.
+// SupportsGuards reports whether the current leader supports jute.Guard and jute.PutCreates, and prevents a put from decreasing
+// counters. ZooKeeper closes the connection when it receives this request.
 func (c *Client) SupportsGuards(ctx context.Context) (bool, error) {
 	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath, Mode: jute.PutCreates}).Wait(ctx)
 	if errors.As(err, new(messages.ErrCode)) {
@@ -36,5 +38,5 @@ func (c *Client) SupportsGuards(ctx context.Context) (bool, error) {
 	return false, err
 }
 
-// ServerPath is what the server calls a path of this client: the chroot stands in front. Send needs such paths.
+// ServerPath returns path with the chroot prepended, which is the form that Send requires.
 func (c *Client) ServerPath(path string) string { return c.serverPath(path) }

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// saslStepsMax ends an exchange that a server would go on with for ever. Kerberos, the longest, takes four.
+// maxSASLSteps ends an exchange that a server would otherwise continue forever. Kerberos, the longest, takes four steps.
 const saslStepsMax = 16
 
 // tokenRecord is the body of a SASL request.
@@ -20,9 +20,9 @@ type tokenRecord []byte
 
 func (r tokenRecord) Append(dst []byte) []byte { return jute.AppendBuffer(dst, r) }
 
-// Prove tells a server by SASL who the client is, over a connection on which a session has just been opened; limit is how long each answer
-// may take. It is for programs that speak the rest of the protocol themselves: a Client does it by Options.SASL. Nothing else may be sent
-// meanwhile, as the server may refuse it.
+// Prove authenticates with SASL on a connection on which a session has just been established. limit is the timeout for each reply. It
+// is meant for programs that implement the rest of the protocol themselves; a Client uses Options.SASL instead. The caller must send
+// nothing else in the meantime, because the server may reject it.
 func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, limit time.Duration) error {
 	x := saslClient{mechanism: m, server: addr, conn: conn}
 	if err := x.start(ctx); err != nil {
@@ -38,9 +38,9 @@ func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, li
 			return nil
 		}
 		if step.reply == nil {
-			step.reply = []byte{} // servers hang up on a null token
+			step.reply = []byte{} // servers close the connection on a null token
 		}
-		conn.SetDeadline(time.Now().Add(limit)) // not before the step, which may have asked a third party
+		conn.SetDeadline(time.Now().Add(limit)) // set after the step, which may have contacted a KDC
 		if token, err = x.send(int32(n+1), step.reply); err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ type saslClient struct {
 	exchange  sasl.Exchange
 }
 
-// send sends a token and gives the server's, nil for a null one.
+// send sends a token and returns the server's, which is nil for a null token.
 func (x *saslClient) send(xid int32, token []byte) ([]byte, error) {
 	h := jute.RequestHeader{Xid: xid, Op: messages.OpSASL}
 	if _, err := x.conn.Write(appendRequest(nil, h, tokenRecord(token))); err != nil {
@@ -70,7 +70,7 @@ func (x *saslClient) send(xid int32, token []byte) ([]byte, error) {
 	}
 	frame, err := readFrame(x.conn, DefaultMaxReply)
 	if err != nil && hungUp(err) {
-		// What ZooKeeper does up to 3.5 when it refuses a credential.
+		// ZooKeeper up to 3.5 closes the connection when it rejects credentials.
 		return nil, x.refused(ErrClosedByServer)
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func (x *saslClient) start(ctx context.Context) (err error) {
 	return x.explain(ctx, err)
 }
 
-// saslStep is what a step gives.
+// saslStep is the result of one step.
 type saslStep struct {
 	reply []byte
 	done  bool
@@ -116,7 +116,8 @@ func (x *saslClient) step(ctx context.Context, token []byte) (saslStep, error) {
 	return s, x.explain(ctx, err)
 }
 
-// patiently runs f, which may wait for others such as a Kerberos server. The end of ctx leaves it alone with its exchange.
+// runCancelable runs f, which may block on another service such as a KDC. If ctx is done first, it returns and abandons f and its
+// exchange.
 func patiently[T any](ctx context.Context, m sasl.Mechanism, f func() (T, error)) (T, error) {
 	if !m.Slow() {
 		return f()
@@ -139,7 +140,7 @@ func patiently[T any](ctx context.Context, m sasl.Mechanism, f func() (T, error)
 	}
 }
 
-// explain tells a server that can't prove itself from what is wrong on this side, as a ticket that has run out.
+// explain distinguishes a server that failed to authenticate itself from a local problem such as an expired ticket.
 func (x *saslClient) explain(ctx context.Context, err error) error {
 	switch {
 	case err == nil || ctx.Err() != nil:

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// echoing is a mechanism of the test: the client answers the server's question with the question, and wants to hear "fine".
+// echoing is a test mechanism. The client echoes the server's challenge and then expects "fine".
 type echoing struct {
 	slow    bool
 	ownFail error
@@ -43,7 +43,7 @@ func (e *echoExchange) Step(token []byte) ([]byte, bool, error) {
 	return nil, true, nil
 }
 
-// token expects one of the client's and answers it.
+// token expects a token from the client and replies to it.
 func (c *fakeConn) token(want string, code messages.ErrCode, answer []byte) {
 	c.t.Helper()
 	h, body := c.expect(messages.OpSASL)
@@ -69,7 +69,7 @@ func connectBySASL(t *testing.T, s *fakeServer, m sasl.Mechanism) (*fakeConn, <-
 	return conn, done, func() *client.Client { return c }
 }
 
-// TestSASLComesFirst: on each connection nothing is sent before the exchange has ended.
+// TestSASLComesFirst checks that, on every connection, nothing else is sent until the exchange is complete.
 func TestSASLComesFirst(t *testing.T) {
 	for _, slow := range []bool{false, true} {
 		s := newFakeServer(t)
@@ -98,7 +98,7 @@ func TestSASLComesFirst(t *testing.T) {
 	}
 }
 
-// TestSASLErrors: who was refused, by whom and why can be told apart.
+// TestSASLErrors checks that errors identify the user, the server and the cause.
 func TestSASLErrors(t *testing.T) {
 	broken := errors.New("the ticket has expired")
 	for name, c := range map[string]struct {

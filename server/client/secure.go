@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// unusable is a server that answers, but not this client as it is set up: waiting doesn't help, another setting does. A round in
-// which all servers are so ends Connect.
+// unusable is the error for a server that responds but is incompatible with the client's settings, so retrying does not help. Connect
+// fails if all servers in a round are unusable.
 type unusable struct {
 	server string
 	err    error
@@ -22,10 +22,10 @@ type unusable struct {
 func (e *unusable) Error() string { return e.server + ": " + e.err.Error() }
 func (e *unusable) Unwrap() error { return e.err }
 
-// Is lets it be found without the words of these errors, which would add nothing.
+// Is matches ErrNoServer and ErrUnfit without adding their text to the message.
 func (e *unusable) Is(target error) bool { return target == ErrNoServer || target == ErrUnfit }
 
-// open dials a server and, where TLS is wanted, shakes hands.
+// open dials a server and performs the TLS handshake if TLS is configured.
 func (o *Options) open(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := o.Dial(ctx, addr)
 	if err != nil || o.TLS == nil {
@@ -34,8 +34,9 @@ func (o *Options) open(ctx context.Context, addr string) (net.Conn, error) {
 	return Secure(ctx, conn, addr, o.TLS(hostOf(addr)))
 }
 
-// Secure shakes hands for TLS over a connection to a server, which is closed if that fails. It is for programs that speak the rest of the
-// protocol themselves: a Client does it by Options.TLS. Without a ServerName in the settings the certificate has to be the host's.
+// Secure performs the TLS handshake on a connection to a server, and closes the connection on failure. It is meant for programs that
+// implement the rest of the protocol themselves; a Client uses Options.TLS instead. If settings has no ServerName, the certificate must
+// match the host in addr.
 func Secure(ctx context.Context, conn net.Conn, addr string, settings *tls.Config) (net.Conn, error) {
 	if settings == nil {
 		settings = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -68,7 +69,7 @@ func hostOf(addr string) string {
 	return host
 }
 
-// explainTLS tells apart why a TLS connection isn't to be had.
+// explainTLS classifies the error of a failed TLS handshake.
 func explainTLS(addr string, err error) error {
 	var certificate *tls.CertificateVerificationError
 	var record tls.RecordHeaderError
@@ -85,10 +86,10 @@ func explainTLS(addr string, err error) error {
 	return explainAlert(addr, fmt.Errorf("TLS handshake: %w", err))
 }
 
-// explainAlert finds the server's own reason among the errors of a TLS connection.
+// explainAlert converts a TLS alert from the server into a specific error.
 func explainAlert(addr string, err error) error {
 	var alert *net.OpError
-	if !errors.As(err, &alert) || alert.Op != "remote error" { // the library has no type for it
+	if !errors.As(err, &alert) || alert.Op != "remote error" { // crypto/tls has no error type for alerts
 		return err
 	}
 	if strings.Contains(alert.Err.Error(), "certificate") {
@@ -97,7 +98,7 @@ func explainAlert(addr string, err error) error {
 	return &unusable{addr, fmt.Errorf("the server ends the TLS handshake: %w", alert.Err)}
 }
 
-// earlyEnd is the end of a connection whose first bytes a server has not answered.
+// earlyEnd is the error for a connection that the server closed without answering its first bytes.
 type earlyEnd struct {
 	server string
 	err    error
@@ -106,18 +107,18 @@ type earlyEnd struct {
 func (e *earlyEnd) Error() string { return e.err.Error() }
 func (e *earlyEnd) Unwrap() error { return e.err }
 
-// hungUp tells of a server that has closed the connection without a word.
+// hungUp reports whether err means that the server closed the connection without a reply.
 func hungUp(err error) bool {
 	return errors.Is(err, ErrClosedByServer) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
 }
 
-// probePatience is how long a server may take to show what its port speaks.
+// probeTimeout limits the probe that detects a port's protocol.
 const probePatience = 2 * time.Second
 
-// otherProtocol finds out whether a server that hung up speaks TLS where the client doesn't, or the other way round; nil means that
-// this isn't the reason. Both kinds of servers close a connection that begins with what they don't understand, as one does that has
-// no leader.
+// otherProtocol probes a server that closed the connection, to detect a TLS client on a plaintext port or the reverse. It returns nil
+// if that is not the cause. The probe is needed because both kinds of port close connections that they cannot parse, just as a server
+// without a leader does.
 func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
@@ -130,14 +131,14 @@ func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	defer stop()
 	answer := &firstByte{Conn: conn}
 	if o.TLS == nil {
-		// What the handshake comes to doesn't matter: nothing is sent over this connection.
+		// The result of the handshake does not matter, because nothing is sent over this connection.
 		_ = tls.Client(answer, &tls.Config{ServerName: hostOf(addr), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
 		if answer.isTLS() {
 			return &unusable{addr, ErrTLSNeeded}
 		}
 		return nil
 	}
-	if _, err := io.WriteString(answer, "ruok"); err != nil { // answered also by a server that doesn't allow the word
+	if _, err := io.WriteString(answer, "ruok"); err != nil { // a server replies even if the word is not whitelisted
 		return nil
 	}
 	if n, _ := answer.Read(make([]byte, 1)); n > 0 && !answer.isTLS() {
@@ -146,7 +147,7 @@ func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	return nil
 }
 
-// firstByte remembers what a connection has brought first.
+// firstByte records the first byte received on a connection.
 type firstByte struct {
 	net.Conn
 	seen bool
@@ -161,7 +162,7 @@ func (f *firstByte) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// isTLS knows the two types of record that answer a handshake.
+// isTLS reports whether the first byte is one of the two TLS record types that can answer a ClientHello.
 func (f *firstByte) isTLS() bool {
 	const alert, handshake = 21, 22
 	return f.seen && (f.b == alert || f.b == handshake)

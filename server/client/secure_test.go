@@ -14,12 +14,12 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// overTLS makes the fake server speak TLS.
+// overTLS makes the fake server use TLS.
 func (s *fakeServer) overTLS(config *tls.Config) {
 	s.wrap = func(conn net.Conn) net.Conn { return tls.Server(conn, config) }
 }
 
-// trusting are the settings of a client that trusts the authority.
+// trusting returns the TLS settings of a client that trusts the CA.
 func trusting(a *certtest.Authority, own ...tls.Certificate) func(string) *tls.Config {
 	return func(string) *tls.Config { return &tls.Config{RootCAs: a.Pool(), Certificates: own} }
 }
@@ -36,11 +36,10 @@ func TestTLS(t *testing.T) {
 		t.Fatalf("the server saw the certificates %v", peer)
 	}
 	c.DropConnection()
-	s.accept().welcome(7, patience) // the next connection is as the first
+	s.accept().welcome(7, patience) // the next connection also uses TLS
 }
 
-// TestTLSErrors: each way in which the two sides don't fit has an error of its own, which names the server. It ends Connect also with
-// Wait.
+// TestTLSErrors checks that each kind of TLS mismatch has its own error, which names the server and makes Connect fail even with Wait.
 func TestTLSErrors(t *testing.T) {
 	ca, other := certtest.New(t, "authority"), certtest.New(t, "authority")
 	good := &tls.Config{Certificates: []tls.Certificate{ca.TLS(certtest.Named("server", "127.0.0.1"))}}
@@ -86,7 +85,7 @@ func TestTLSErrors(t *testing.T) {
 	}
 }
 
-// plaintextServer hangs up on what is no frame, unless it is a word.
+// plaintextServer answers ruok and closes the connection on any other input.
 func plaintextServer(conn net.Conn) {
 	var first [4]byte
 	if _, err := io.ReadFull(conn, first[:]); err == nil && string(first[:]) == "ruok" {
@@ -94,7 +93,7 @@ func plaintextServer(conn net.Conn) {
 	}
 }
 
-// listen serves each connection with f, and closes it then.
+// listen serves each connection with f and then closes it.
 func listen(t *testing.T, f func(net.Conn)) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -117,7 +116,7 @@ func listen(t *testing.T, f func(net.Conn)) string {
 	return ln.Addr().String()
 }
 
-// TestServerWithoutALeaderIsNoTLSPort: a server that hangs up on everybody is not said to speak something else.
+// TestServerWithoutALeaderIsNoTLSPort checks that a server that closes every connection is not reported as a protocol mismatch.
 func TestServerWithoutALeaderIsNoTLSPort(t *testing.T) {
 	addr := listen(t, func(net.Conn) {})
 	for _, settings := range []func(string) *tls.Config{nil, trusting(certtest.New(t, "authority"))} {

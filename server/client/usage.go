@@ -10,27 +10,28 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Usage is what a node and all below it take.
+// Usage is the size of a subtree.
 type Usage = messages.Usage
 
-// UsageOptions say which subtrees Usage lists.
+// UsageOptions selects the subtrees that Usage lists.
 type UsageOptions struct {
-	Depth    int // how far below the node they may begin; 0: any depth
-	Most     int // how many of each list; 0: DefaultUsage; at most MostUsage
+	Depth    int // maximum depth of a listed subtree's root below the node; 0 means unlimited
+	Most     int // maximum length of each list; 0 means DefaultUsage; capped at MostUsage
 	Progress func(seen int)
 }
 
-// How many subtrees a list of UsageReport has.
+// The default and the maximum length of each list in a UsageReport.
 const (
 	DefaultUsage = 20
 	MostUsage    = 1000
 )
 
-// UsageReport is where a subtree's nodes and bytes are.
+// UsageReport shows how a subtree's nodes and bytes are distributed.
 type UsageReport = messages.UsageReport
 
-// Usage counts a subtree on the server, in small steps, between which it serves others. What the user may not read isn't counted. If ctx
-// ends before, there is a report of what has been counted with the error, unless the server doesn't answer.
+// Usage measures a subtree on the server, which works in small steps and serves other clients in between. Nodes that the user may not
+// read are not counted. If ctx is done early, Usage returns a partial report together with the error, unless the server does not
+// respond.
 func (c *Client) Usage(ctx context.Context, path string, o UsageOptions) (*UsageReport, error) {
 	most := min(cmp.Or(o.Most, DefaultUsage), MostUsage)
 	var report *UsageReport
@@ -51,7 +52,7 @@ func (c *Client) Usage(ctx context.Context, path string, o UsageOptions) (*Usage
 		err = w.run(ctx, path)
 		return counter.Report(), err
 	}
-	if err == nil && report == nil { // the node has gone meanwhile
+	if err == nil && report == nil { // the node was deleted in the meantime
 		err = &Error{Op: messages.OpWalk, Path: path, Err: messages.ErrNoNode}
 	}
 	if report == nil {

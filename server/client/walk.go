@@ -10,37 +10,37 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// WalkOptions say what Walk tells of a subtree.
+// WalkOptions selects the nodes and fields that Walk reports.
 type WalkOptions struct {
-	Find Find // which nodes; the zero value means all
-	Data bool // with their values
-	ACL  bool // with their ACLs
-	// Denied hears of nodes that the user may not read. What is below them isn't visited, as its names can't be read either. nil: nobody
-	// does.
+	Find Find // node filter; the zero value matches all nodes
+	Data bool // include the nodes' data
+	ACL  bool // include the nodes' ACLs
+	// Denied, if not nil, is called for each node that the user may not read. Its descendants are not visited, because their names cannot
+	// be read either.
 	Denied func(path string)
-	// Progress hears now and then how many nodes have been looked at; may be nil.
+	// Progress, if not nil, is called periodically with the number of nodes examined so far.
 	Progress func(seen int)
 }
 
-// Find chooses nodes. A node has to fit all fields that are not zero.
+// Find is a node filter. A node must match all nonzero fields.
 type Find = messages.Find
 
-// Walked is a node that Walk has met.
+// Walked is a node that Walk has visited.
 type Walked struct {
 	Path  string
 	Stat  messages.Stat
-	Owner messages.Owner // tells containers and TTL nodes; the session of an ephemeral; 0 where the server doesn't tell
-	// Creates counts the children that were ever made: the next sequential one gets that number. -1 where the server doesn't tell.
+	Owner messages.Owner // container or TTL marker, or an ephemeral node's session; 0 if the server does not report it
+	// Creates is the number of children ever created, which is also the next sequence number. It is -1 if the server does not report it.
 	Creates int32
-	Data    []byte         // with WalkOptions.Data
-	ACL     []messages.ACL // with WalkOptions.ACL
+	Data    []byte         // set with WalkOptions.Data
+	ACL     []messages.ACL // set with WalkOptions.ACL
 }
 
-// Walk visits a node and all below it that the user may read until f gives an error, which it returns: each node, then one child after the
-// other with all that is below it. Nodes that come or go meanwhile may be there or not. The server does it in small steps, between which it
-// serves others.
+// Walk calls f for a node and all of its descendants that the user may read, depth first with parents before children. It stops at the
+// first error from f and returns that error. Nodes that are created or deleted during the walk may or may not be visited. The server
+// works in small steps and serves other clients in between.
 //
-// If the session comes to another server meanwhile, the walk begins anew there, and f hears of no node twice.
+// If the session moves to another server, the walk restarts there, but f is never called twice for the same node.
 func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*Walked) error) error {
 	w := told{seed: maphash.MakeSeed()}
 	q := jute.WalkRequest{Find: o.Find, Data: o.Data, ACL: o.ACL}
@@ -79,11 +79,11 @@ func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*W
 	return plain.run(ctx, root)
 }
 
-// told knows which nodes a walk has told of, in 8 bytes each. It is asked only if the walk begins anew.
+// visitedSet remembers the nodes that a walk has reported, using 8 bytes per node. It is consulted only after the walk restarts.
 type told struct {
 	seed   maphash.Seed
 	hashes []uint64
-	before map[uint64]struct{} // those of the walks before this one
+	before map[uint64]struct{} // nodes reported before the last restart
 }
 
 func (t *told) remember() {
@@ -96,7 +96,7 @@ func (t *told) remember() {
 	t.hashes = nil
 }
 
-// first notes a path, and tells whether no walk before this one has told of it.
+// first records path and reports whether it was not already reported before a restart.
 func (t *told) first(path string) bool {
 	h := maphash.String(t.seed, path)
 	if _, again := t.before[h]; again {
@@ -106,14 +106,15 @@ func (t *told) first(path string) bool {
 	return true
 }
 
-// errPlain tells that the server doesn't know walks.
+// errPlain means that the server does not support walks.
 var errPlain = errors.New("the server doesn't know this operation")
 
-// restartsMost is how often a walk begins anew before it goes on with plain requests: the session has more walks than a server keeps.
+// maxRestarts is the number of restarts after which a walk falls back to standard requests. Restarts occur when the session has more
+// walks than the server keeps.
 const restartsMost = 10
 
-// steps sends a walk's steps, one ahead, and calls f with each reply. anew is true for the first reply after the walk has begun again. It
-// gives errPlain where the server doesn't know walks.
+// steps sends the requests of a walk, keeping one in flight ahead of the caller, and calls f with each reply. restarted is true for the
+// first reply after a restart. steps returns errPlain if the server does not support walks.
 func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f func(anew bool, r *jute.WalkReply) error) error {
 	q.Path = c.serverPath(root)
 	var next *Call
@@ -138,7 +139,7 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 			}
 			q.Cursor = 0
 			continue
-		case anew && errors.Is(err, messages.ErrNoNode): // it has gone meanwhile
+		case anew && errors.Is(err, messages.ErrNoNode): // the root was deleted in the meantime
 			return nil
 		case err == nil && r.Lost:
 			restarts++
@@ -163,10 +164,10 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 	return errPlain
 }
 
-// endPatience is how long a usage that isn't complete may take to come.
+// partialUsageTimeout is the time to wait for a partial usage report.
 const endPatience = 2 * time.Second
 
-// endSteps ends a walk before its end, and gives f the usage so far.
+// endSteps ends a walk early and passes the partial usage report to f.
 func (c *Client) endSteps(ctx context.Context, root string, q *jute.WalkRequest, f func(bool, *jute.WalkReply) error) {
 	q.End = true
 	call := c.Send(messages.OpWalk, q)
@@ -177,6 +178,6 @@ func (c *Client) endSteps(ctx context.Context, root string, q *jute.WalkRequest,
 	defer cancel()
 	var r jute.WalkReply
 	if c.await(ctx, call, root, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }) == nil {
-		_ = f(false, &r) // the reason for the end is known
+		_ = f(false, &r) // the caller already has the error that ended the walk
 	}
 }

@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// ahead is how many nodes a plain walk asks for before it needs them.
+	// prefetch is the number of nodes that a plain walk requests in advance.
 	ahead = 128
-	// progressEvery is after how many nodes Progress hears of them.
+	// progressEvery is the number of nodes between calls to Progress.
 	progressEvery = 100
 )
 
-// plainWalk visits a subtree with requests that every server knows: a node, then one child after the other with all that is below it.
+// plainWalk visits a subtree with standard ZooKeeper requests, depth first with parents before children.
 type plainWalk struct {
 	c     *Client
 	o     WalkOptions
 	f     func(*Walked) error
-	told  *told // nil: nothing yet
+	told  *told // nil if no nodes were reported before the fallback
 	seen  int
-	nodes []*unvisited // what is known and not visited, the next one last
+	nodes []*unvisited // stack of discovered nodes that have not been visited
 }
 
-// unvisited is a node whose name is known. The calls are nil until it is asked for.
+// unvisited is a discovered node. Its calls are nil until the node has been requested.
 type unvisited struct {
 	path                string
 	children, data, acl *Call
@@ -59,7 +59,7 @@ func (w *plainWalk) run(ctx context.Context, root string) error {
 	return nil
 }
 
-// ask puts the requests for a node on their way.
+// request sends the requests for a node.
 func (w *plainWalk) ask(n *unvisited) {
 	path := w.c.serverPath(n.path)
 	read := jute.PathWatch{Path: []byte(path)}
@@ -72,7 +72,7 @@ func (w *plainWalk) ask(n *unvisited) {
 	n.children = w.c.Send(messages.OpGetChildren2, &read)
 }
 
-// visit waits for a node and tells of it if it fits. It returns the names of its children.
+// visit waits for a node's replies and reports the node if it matches. It returns the names of the node's children.
 func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]string, error) {
 	found, names, err := w.wait(ctx, n)
 	for l := (losses{}); l.again(err); {
@@ -105,7 +105,7 @@ func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]stri
 	return names, w.f(found)
 }
 
-// wait takes the answers for a node.
+// wait collects the replies for a node.
 func (w *plainWalk) wait(ctx context.Context, n *unvisited) (*Walked, []string, error) {
 	found := &Walked{Path: n.path, Creates: -1}
 	if n.data != nil {

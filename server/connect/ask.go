@@ -9,11 +9,11 @@ import (
 	"golang.org/x/term"
 )
 
-// ErrInterrupted tells that the person at the terminal has pressed Ctrl-C instead of answering.
+// ErrInterrupted means that the user pressed Ctrl-C at a prompt.
 var ErrInterrupted = errors.New("interrupted")
 
-// AskAtTerminal returns what asks the person at the process's terminal for a password, which isn't shown; nil if there is no terminal.
-// Standard input stays free for data.
+// AskAtTerminal returns a function that prompts for a password on the controlling terminal, without echo. It returns nil if there is no
+// terminal. Standard input is not used, so it remains available for data.
 func AskAtTerminal() func(question string) (string, error) {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
@@ -51,7 +51,7 @@ func ask(question string) (string, error) {
 	case a := <-answered:
 		fmt.Fprintln(tty)
 		return string(a.text), a.err
-	case <-interrupted: // the terminal would stay without an echo
+	case <-interrupted: // restore echo, which would otherwise stay off
 		_ = term.Restore(fd, before)
 		fmt.Fprintln(tty)
 		return "", ErrInterrupted

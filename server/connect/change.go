@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// AddSettings gives a command that changes contexts the flags of Add, and one for each other key that isn't a password.
+// AddSettings registers the flags for a command that edits contexts: those of Add, plus one for every other key that is not a password.
 func AddSettings(set *pflag.FlagSet) *Flags {
 	set.String(server, "", "servers and chroot: host:port[,host:port…][/chroot]")
 	set.String(admin, "", "HTTP port of a server: [https://]host:port; without it port 8080 of the servers")
@@ -29,7 +29,8 @@ func AddSettings(set *pflag.FlagSet) *Flags {
 	return f
 }
 
-// Change changes the file of contexts, unless the change fails or makes mistakes. Comments and order stay.
+// Change applies change to the contexts file, preserving comments and order. The file is not written if change fails or the result is
+// invalid.
 func (f *Flags) Change(change func(*profile.Text) error) error {
 	if f.path() == "" {
 		return errors.New("there is no place for contexts: neither $XDG_CONFIG_HOME nor $HOME is set")
@@ -48,7 +49,7 @@ func (f *Flags) Change(change func(*profile.Text) error) error {
 	return t.Write(f.path())
 }
 
-// Check finds the mistakes in a text for the file of contexts.
+// Check validates t as the contents of the contexts file.
 func (f *Flags) Check(t *profile.Text) error {
 	profiles, err := profile.Parse(f.path(), t.Bytes(), keys())
 	for _, p := range profiles {
@@ -58,8 +59,8 @@ func (f *Flags) Check(t *profile.Text) error {
 	return err
 }
 
-// Save gives a context the settings that the flags have, and takes away those that unset names. Paths are relative to the folder that the
-// command runs in. The notes are for the person, as those of a Connection.
+// Save stores the flags' settings in a context and removes the settings listed in unset. Relative paths are resolved against the
+// working directory. The notes are warnings for the user, like those of a Connection.
 func (f *Flags) Save(name string, unset []string) (notes []string, err error) {
 	err = f.Change(func(t *profile.Text) error {
 		if err := t.Add(name); err != nil {
@@ -98,7 +99,7 @@ func (f *Flags) Save(name string, unset []string) (notes []string, err error) {
 	return notes, err
 }
 
-// Remove forgets a context.
+// Remove deletes a context.
 func (f *Flags) Remove(name string) error {
 	file, err := f.File()
 	if err != nil {
@@ -122,7 +123,7 @@ func (f *Flags) Remove(name string) error {
 	})
 }
 
-// Shown is a setting's value as others may see it.
+// Shown returns a setting's value for display, with secrets redacted.
 func Shown(s profile.Setting) string {
 	if !isSecret(s.Key) || s.Value == "" {
 		return s.Value
@@ -141,7 +142,7 @@ func Shown(s profile.Setting) string {
 	return scheme + ":" + hidden
 }
 
-// Context tells what a context of the file says about its ensemble.
+// Context returns the named context from file.
 func (f *Flags) Context(file *profile.File, name string) (Context, error) {
 	p, err := file.Find(name)
 	if err != nil {

@@ -11,29 +11,29 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// Context is an ensemble that a person has given a name, with what the person wants to be reminded of there.
+// Context is a named ensemble, together with the safeguards that the user has configured for it.
 type Context struct {
-	Name      string // "" for an ensemble without one
-	Current   bool   // nothing in this call names an ensemble: the person has chosen this one before
-	Protected bool   // who deletes nodes there, or changes many, has to type its name
-	ReadOnly  bool   // nothing is changed there
-	Color     string // of the name, one of Colors; "": none is set
+	Name      string // empty if no context is in use
+	Current   bool   // used because it is the current context, not because this command named it
+	Protected bool   // deletions and bulk changes require typing the name
+	ReadOnly  bool   // all writes are rejected
+	Color     string // color of the name, one of Colors; empty if not set
 }
 
-// Colors are those that a context may have.
+// Colors lists the valid colors of a context.
 var Colors = []string{"red", "green", "yellow", "blue", "magenta", "cyan", "white"}
 
-// The keys that only contexts have.
+// Keys that exist only in contexts.
 const (
 	protected = "protected"
 	readOnly  = "readonly"
 	color     = "color"
 )
 
-// keys lists all that a context may have.
+// keys lists all keys that a context may contain.
 func keys() []string { return append(names(), protected, readOnly, color) }
 
-// newContext reads what a profile says about the ensemble itself.
+// newContext builds a Context from a profile.
 func newContext(file string, p *profile.Profile) (c Context, err error) {
 	c.Name = p.Name
 	for _, s := range p.Settings {
@@ -55,11 +55,11 @@ func newContext(file string, p *profile.Profile) (c Context, err error) {
 	return c, nil
 }
 
-// ErrUnchanged is the error of a change that the person's settings for a context don't allow, or that the person doesn't want.
+// ErrUnchanged is the error for a change that the context's settings forbid or that the user has not confirmed.
 var ErrUnchanged = errors.New("nothing was changed")
 
-// Consent makes sure that a change is meant, if the context is protected: a person has to type its name, and a script has to name it
-// beforehand, in sure. question says what is about to happen. answer lets the person type a line; nil if nobody is there.
+// Consent requires confirmation of a change if the context is protected. A user must type the context's name, and a script must list it
+// in sure. question describes the change. answer prompts for a line of input; it is nil if there is no terminal.
 func (c Context) Consent(question string, sure []string, answer func(question string) string) error {
 	switch {
 	case !c.Protected || slices.Contains(sure, c.Name):
@@ -73,7 +73,7 @@ func (c Context) Consent(question string, sure []string, answer func(question st
 	return nil
 }
 
-// BeforeWrite fits client.Options: it fails where nothing is to be changed.
+// BeforeWrite is a hook for client.Options. It returns an error if the context is read-only.
 func (c Context) BeforeWrite(messages.OpCode) error {
 	if c.ReadOnly {
 		return fmt.Errorf("%w: the context %s is for reading only (%s = true)", ErrUnchanged, c.Name, readOnly)
@@ -81,8 +81,8 @@ func (c Context) BeforeWrite(messages.OpCode) error {
 	return nil
 }
 
-// Guard makes of a client for servers' HTTP ports one that heeds the context. consent is called before something is changed, unless it is
-// only asked what would be; nil: nobody is asked.
+// Guard wraps an admin HTTP client so that it enforces the context's safeguards. consent, if not nil, is called before every modifying
+// request that is not a dry run.
 func (c Context) Guard(h *http.Client, consent func() error) *http.Client {
 	guarded := *h
 	guarded.Transport = guardedTransport{h.Transport, c, consent}

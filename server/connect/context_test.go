@@ -15,7 +15,8 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// TestCurrentContext counts only where nothing says which ensemble is meant: credentials must not go to another one.
+// TestCurrentContext checks that the current context applies only if nothing else selects an ensemble, so that its credentials are
+// never sent to a different one.
 func TestCurrentContext(t *testing.T) {
 	profiles := "[prod]\nserver=prod\nauth=digest:a:1\nprotected=true\n[test]\nserver=test\n"
 	for name, c := range map[string]struct {
@@ -58,7 +59,7 @@ func TestCurrentContext(t *testing.T) {
 	}
 }
 
-// TestOtherContext: flags and variables that say which ensemble is meant are not for another one.
+// TestOtherContext checks that flags and variables for the main ensemble do not apply to another context.
 func TestOtherContext(t *testing.T) {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f := Add(set, nil)
@@ -79,7 +80,7 @@ func TestOtherContext(t *testing.T) {
 	}
 }
 
-// TestGuard: what changes something passes neither where nothing is to be changed, nor without consent.
+// TestGuard checks that modifying requests are rejected in a read-only context and without consent.
 func TestGuard(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "done") }))
 	defer server.Close()
@@ -107,7 +108,8 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// TestSavedContext is what flags say, with a path that holds from every folder; a mistake changes nothing.
+// TestSavedContext checks that a saved context holds the flags' values, with absolute paths, and that an error leaves the file
+// unchanged.
 func TestSavedContext(t *testing.T) {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f := AddSettings(set)

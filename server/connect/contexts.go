@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// contextFlag names the context that a command is for.
+// contextFlag is the flag that selects a command's context.
 const contextFlag = "context"
 
 func (f *Flags) getenv() func(string) string {
@@ -27,17 +27,17 @@ func (f *Flags) getenv() func(string) string {
 
 func (f *Flags) path() string { return cmp.Or(f.Profiles, profile.DefaultPath()) }
 
-// File reads the contexts, each of which is a profile in it.
+// File reads the contexts file. Each context is one profile in it.
 func (f *Flags) File() (*profile.File, error) { return profile.Read(f.path(), keys()) }
 
-// Complete lets the shells that people type in propose the names of contexts.
+// Complete registers shell completion for context names.
 func (f *Flags) Complete(c *cobra.Command) {
 	if err := c.RegisterFlagCompletionFunc(contextFlag, f.CompleteProfile); err != nil {
-		panic(err) // the command has the flag, once
+		panic(err) // cannot happen: the flag exists and is registered once
 	}
 }
 
-// CompleteProfile proposes the names of contexts, in the form that the library wants.
+// CompleteProfile is a cobra completion function that returns the names of the contexts.
 func (f *Flags) CompleteProfile(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	file, err := f.File()
 	if err != nil {
@@ -46,10 +46,11 @@ func (f *Flags) CompleteProfile(*cobra.Command, []string, string) ([]string, cob
 	return file.Names(), cobra.ShellCompDirectiveNoFileComp
 }
 
-// currentFile has the name of the current context. It lies beside the contexts, which a person may keep under version control or share.
+// currentFile returns the path of the file that stores the name of the current context. It is separate from the contexts file, which
+// users may share or keep under version control.
 func (f *Flags) currentFile() string { return filepath.Join(filepath.Dir(f.path()), "current-context") }
 
-// Current is the name of the context that counts if nothing else names an ensemble; "" if there is none.
+// Current returns the name of the context that is used if nothing else selects an ensemble, or "" if there is none.
 func (f *Flags) Current() (string, error) {
 	if f.path() == "" {
 		return "", nil
@@ -61,7 +62,7 @@ func (f *Flags) Current() (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-// Use makes a context the current one; with "" there is none.
+// Use sets the current context. An empty name clears it.
 func (f *Flags) Use(name string) error {
 	if name == "" {
 		if err := os.Remove(f.currentFile()); !errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +80,8 @@ func (f *Flags) Use(name string) error {
 	return os.WriteFile(f.currentFile(), []byte(name+"\n"), 0o600)
 }
 
-// addUnnamed adds the context of a variable, or else the current one, unless something says which ensemble is meant.
+// addUnnamed adds the context named by an environment variable. Failing that, it adds the current context, unless another setting
+// already selects an ensemble.
 func (r *resolver) addUnnamed(getenv func(string) string) error {
 	for _, variable := range []string{"TROUPE_CONTEXT", "TROUPE_PROFILE"} {
 		if name := getenv(variable); name != "" {
@@ -124,7 +126,7 @@ func (r *resolver) addContext(name string) error {
 	return nil
 }
 
-// HoldsSecrets tells whether other users shouldn't read the contexts.
+// HoldsSecrets reports whether the contexts file contains secrets and should therefore not be readable by other users.
 func HoldsSecrets(file *profile.File) bool {
 	for _, p := range file.Profiles {
 		for _, s := range p.Settings {
@@ -136,7 +138,7 @@ func HoldsSecrets(file *profile.File) bool {
 	return false
 }
 
-// Other finds out how to reach another context than the one that the flags lead to. The flags don't count there, as they are for theirs.
+// Other resolves the connection settings of a context other than the one that the flags select. The flags do not apply to it.
 func (f *Flags) Other(name string) (*Connection, error) {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	servers, port := set.String(server, "", ""), set.String(admin, "", "")

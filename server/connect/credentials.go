@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// credentials collects those of all places. Errors don't show them.
+// credentials collects the credentials from all sources. Errors never contain them.
 func (r *resolver) credentials() error {
 	var errs []error
 	for i, s := range r.sources {
@@ -47,7 +47,7 @@ func (r *resolver) credentialFile(path string) error {
 	return errors.Join(errs...)
 }
 
-// credential takes scheme:credential. shown tells that it stands on the command line.
+// credential parses scheme:credential. shown is true if it was given on the command line.
 func (r *resolver) credential(v value, shown bool) error {
 	scheme, proof, ok := strings.Cut(v.text, ":")
 	if !ok || scheme == "" || proof == "" {
@@ -68,19 +68,19 @@ func (r *resolver) credential(v value, shown bool) error {
 
 const digestScheme = messages.SchemeDigest
 
-// HoldsPassword tells whether a credential has something that nobody else should know.
+// HoldsPassword reports whether a credential contains a secret.
 func HoldsPassword(scheme, proof string) bool {
 	switch scheme {
 	case digestScheme:
 		_, password, _ := strings.Cut(proof, ":")
 		return password != ""
-	case "ip", "world", "troupe": // who presents these proves nothing by them
+	case "ip", "world", "troupe": // these schemes carry no secret
 		return false
 	}
 	return true
 }
 
-// CommandLineNote warns of a password on the command line.
+// CommandLineNote returns the warning for a password on the command line.
 func CommandLineNote(where string) string {
 	return where + ": other users of this machine can read the password in the list of processes; $TROUPE_AUTH and --auth-file keep it " +
 		"from them, and --auth digest:USER asks for it"

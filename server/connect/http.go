@@ -11,10 +11,12 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// NewHTTP makes a client for servers' HTTP ports. https is spoken with the settings for the servers' other ports; nil: those that any
-// program has. A port that asks who is there gets the first user and password among the credentials, but not in plaintext over the network
-// if there are settings for TLS: who has them doesn't want passwords to be read on the way. It goes to no other server than the one that
-// was asked.
+// NewHTTP creates a client for the servers' HTTP ports. HTTPS uses the same TLS settings as the client port, or the system defaults if
+// settings is nil.
+//
+// If a server demands authentication, the client sends the first digest credential. If TLS settings exist, it never sends the password
+// in plaintext to another machine, because a user who configures TLS expects passwords to be encrypted. The client does not follow
+// redirects, so the password reaches only the requested server.
 func NewHTTP(settings func(host string) *tls.Config, credentials func() []client.Auth) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -38,11 +40,11 @@ func NewHTTP(settings func(host string) *tls.Config, credentials func() []client
 	}
 }
 
-// provingTransport repeats a request with a credential if the server asks for one.
+// authTransport retries a request with credentials if the server demands them.
 type provingTransport struct {
 	http.RoundTripper
 	credentials func() []client.Auth
-	encrypted   bool // no password may be sent in plaintext
+	encrypted   bool // never send a password in plaintext
 }
 
 // RoundTrip implements http.RoundTripper.

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// guarded answers only to one user, and counts requests.
+// guarded is a handler that accepts only one user and counts requests.
 type guarded struct{ asked int }
 
 func (g *guarded) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +60,7 @@ func TestHTTPWithCredentials(t *testing.T) {
 	}
 }
 
-// pretended is a network on which every name is a guarded server.
+// fakeNetwork is a transport on which every host is a guarded server.
 type pretended struct{ guarded }
 
 func (p *pretended) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -69,7 +69,7 @@ func (p *pretended) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// TestPasswordsStayOffTheNetwork: who encrypts doesn't send a password in plaintext, except within the machine.
+// TestPasswordsStayOffTheNetwork checks that a client with TLS settings sends a password in plaintext only to loopback.
 func TestPasswordsStayOffTheNetwork(t *testing.T) {
 	for _, c := range []struct {
 		url       string

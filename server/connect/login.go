@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// login finds the way to log in by SASL. The first place that names one decides; two in one place contradict each other.
+// login selects the SASL mechanism. The first source that specifies one wins, and two in the same source are an error.
 func (r *resolver) login() error {
 	for _, s := range r.sources {
 		if off := s.java["zookeeper.sasl.client"]; strings.EqualFold(off.text, "false") {
@@ -38,7 +38,7 @@ func (r *resolver) login() error {
 		}
 		m, err := mechanism(found[0])
 		if s.foreign && err != nil {
-			// ZooKeeper's shell connects all the same: the options may be those of a server, too.
+			// zkCli connects anyway in this case, because the JVM options may be meant for a server.
 			if !errors.Is(err, login.ErrNoSection) {
 				r.note("no login by SASL: %v", err)
 			}
@@ -50,7 +50,7 @@ func (r *resolver) login() error {
 	return nil
 }
 
-// digest logs in with a name and a password, which is never sent.
+// digest creates a DIGEST-MD5 mechanism, which authenticates without sending the password.
 func (r *resolver) digest(user value) (sasl.Mechanism, error) {
 	password, err := r.saslPassword(user)
 	if err != nil {
@@ -79,7 +79,7 @@ func (r *resolver) saslPassword(user value) (string, error) {
 	return r.Ask("Password of " + user.text + ": ")
 }
 
-// kerberos logs in with the tickets that kinit has got.
+// kerberos creates a GSSAPI mechanism that uses the tickets from kinit.
 func (r *resolver) kerberos(v value) (sasl.Mechanism, error) {
 	on, err := yes(v)
 	if err != nil || !on {
@@ -93,7 +93,7 @@ func (r *resolver) kerberos(v value) (sasl.Mechanism, error) {
 	return gssapi.NewClient(gssapi.ClientOptions{Conf: conf, Server: k.Servers, ExactHost: k.ExactHost})
 }
 
-// kerberosOptions are those that ZooKeeper's shell has as properties.
+// kerberosOptions returns the Kerberos settings from the Java properties that zkCli uses.
 func (r *resolver) kerberosOptions() login.Kerberos {
 	text := func(property string) string {
 		v, _ := r.java(property)
@@ -112,7 +112,7 @@ func (r *resolver) kerberosOptions() login.Kerberos {
 	return k
 }
 
-// jaas logs in as Java's configuration says.
+// jaas creates the mechanism that a JAAS file describes.
 func (r *resolver) jaas(file value) (sasl.Mechanism, error) {
 	in, _ := r.first(section)
 	m, err := login.Client(login.Options{
@@ -124,7 +124,7 @@ func (r *resolver) jaas(file value) (sasl.Mechanism, error) {
 	return m, nil
 }
 
-// property gives Java's properties, for ${name} in its configuration.
+// property resolves Java properties for ${name} in a JAAS file.
 func (r *resolver) property(name string) (string, bool) {
 	if v, ok := r.java(name); ok {
 		return v.text, true

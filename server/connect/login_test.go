@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 )
 
-// meets logs in at a server that knows the user ann, and returns who that has met.
+// authenticatedUser logs in to a server that knows the user ann, and returns the user that the server authenticated.
 func meets(t *testing.T, m sasl.Mechanism) string {
 	t.Helper()
 	if m == nil {

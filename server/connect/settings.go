@@ -19,43 +19,44 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Flags are those by which a command is told how to connect.
+// Flags holds a command's connection flags.
 type Flags struct {
-	// Getenv gives the variables; nil: those of the process.
+	// Getenv looks up environment variables. If it is nil, os.Getenv is used.
 	Getenv func(string) string
-	// Profiles is the file of contexts; "": profile.DefaultPath.
+	// Profiles is the path of the contexts file. Empty means profile.DefaultPath.
 	Profiles string
-	// Named leaves the servers to the flags and a context that a flag names: a program that loads servers must not find its way to those
-	// that a variable happens to name, or to the current context.
+	// Named allows servers to be selected only by flags or by a context named in a flag. A load generator must not connect by accident to
+	// servers from an environment variable or the current context.
 	Named bool
-	// Ask asks the person at the terminal for a password; nil where there is nobody.
+	// Ask prompts the user for a password. It is nil if there is no terminal.
 	Ask func(question string) (string, error)
 
 	set           *pflag.FlagSet
-	own           map[string]string // names of a command's own flags, by those of the settings
+	own           map[string]string // the command's own flag names, keyed by setting name
 	context       string
-	configuration string // file of -client-configuration
+	configuration string // path given with -client-configuration
 }
 
-// Connection is how to reach an ensemble, and as whom.
+// Connection holds the resolved settings and credentials for connecting to an ensemble.
 type Connection struct {
 	Auth []client.Auth
-	TLS  func(host string) *tls.Config // nil: plaintext
-	SASL sasl.Mechanism                // nil: none
-	// Context is the ensemble's, if it was found by its name.
+	TLS  func(host string) *tls.Config // nil means plaintext
+	SASL sasl.Mechanism                // nil means no SASL
+	// Context is the context in use, if any.
 	Context Context
-	// Other sets these, which else belong to the command: host:port[,host:port…][/chroot], and where the servers' HTTP commands are.
+	// Servers (host:port[,host:port…][/chroot]) and Admin (the address of the admin port) are set only by Other. Otherwise the command's
+	// own flags hold them.
 	Servers, Admin string
-	// Notes are for the person: what shows a secret to others, with the way to mend it.
+	// Notes are warnings for the user, such as a secret that other users can read, together with the remedy.
 	Notes []string
 }
 
-// Add gives a command the flags. own names flags that the command has for server, admin and timeout, if it calls them otherwise; they get
-// the values that variables and profiles have for them.
+// Add registers the connection flags. If the command has its own, differently named flags for server, admin or timeout, own maps those
+// settings to the flag names. These flags then receive the values from environment variables and profiles.
 func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 	f := &Flags{set: set, own: own}
 	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-		if name == "profile" { // as the flag was called before there was a current context
+		if name == "profile" { // former name of the flag
 			name = contextFlag
 		}
 		return pflag.NormalizedName(name)
@@ -77,7 +78,7 @@ func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 	return f
 }
 
-// visit calls f with each flag that is the package's own.
+// visit calls with for each flag that this package registered.
 func (f *Flags) visit(with func(*pflag.Flag)) {
 	for _, name := range append([]string{contextFlag, "client-configuration"}, names()...) {
 		if flag := f.set.Lookup(name); flag != nil && f.own[name] == "" {
@@ -86,10 +87,11 @@ func (f *Flags) visit(with func(*pflag.Flag)) {
 	}
 }
 
-// Hide keeps the flags out of the help of a command that has no use for them.
+// Hide hides the flags from the help of a command that does not use them.
 func (f *Flags) Hide() { f.visit(func(flag *pflag.Flag) { flag.Hidden = true }) }
 
-// Repeat is what another command line needs to connect in the same way, but for passwords: each flag with a blank in front.
+// Repeat returns the flags that another command line needs to connect in the same way, without passwords. Each flag is preceded by a
+// space.
 func (f *Flags) Repeat() string {
 	var b strings.Builder
 	f.visit(func(flag *pflag.Flag) {
@@ -100,7 +102,7 @@ func (f *Flags) Repeat() string {
 	return b.String()
 }
 
-// Connection puts together what the flags, which have been parsed, and all other places say.
+// Connection resolves the settings from the flags, which must have been parsed, and from all other sources.
 func (f *Flags) Connection() (*Connection, error) {
 	r := &resolver{Flags: f, c: &Connection{}}
 	if err := r.findSources(); err != nil {
@@ -109,12 +111,12 @@ func (f *Flags) Connection() (*Connection, error) {
 	return r.c, errors.Join(r.commandsOwn(), r.credentials(), r.tls(), r.login())
 }
 
-// resolver is one call of Connection.
+// resolver holds the state of one call to Connection.
 type resolver struct {
 	*Flags
 	c       *Connection
-	sources []source // the one that counts most comes first
-	named   int      // how many of them the command line names
+	sources []source // in order of precedence, highest first
+	named   int      // number of sources given on the command line
 }
 
 func (r *resolver) note(format string, args ...any) {
@@ -130,7 +132,7 @@ func (r *resolver) findSources() error {
 		if err := r.addContext(r.context); err != nil {
 			return fmt.Errorf("--%s: %w", contextFlag, err)
 		}
-		r.sources[1].alone = true // $TROUPE_AUTH may be for another ensemble
+		r.sources[1].alone = true // $TROUPE_AUTH may be meant for another ensemble
 	}
 	if r.configuration != "" {
 		all, err := clientConfiguration(r.configuration)
@@ -150,7 +152,7 @@ func (r *resolver) findSources() error {
 	return nil
 }
 
-// checkReaders warns of a file with passwords that other users can read.
+// checkReaders warns if a file that contains passwords is readable by other users.
 func (r *resolver) checkReaders(path string, mode fs.FileMode) {
 	const others = 0o044
 	if runtime.GOOS != "windows" && mode.Perm()&others != 0 {
@@ -158,7 +160,7 @@ func (r *resolver) checkReaders(path string, mode fs.FileMode) {
 	}
 }
 
-// first gives a setting from the first place that has it.
+// first returns a setting from the first source that has it.
 func (r *resolver) first(name string) (value, bool) { return firstOf(r.sources, name) }
 
 func firstOf(sources []source, name string) (value, bool) {
@@ -170,7 +172,7 @@ func firstOf(sources []source, name string) (value, bool) {
 	return value{}, false
 }
 
-// java gives a property of Java's that is no setting of its own.
+// java returns a Java property that has no corresponding setting.
 func (r *resolver) java(property string) (value, bool) {
 	for _, s := range r.sources {
 		if v, ok := s.java[property]; ok {
@@ -180,7 +182,7 @@ func (r *resolver) java(property string) (value, bool) {
 	return value{}, false
 }
 
-// commandsOwn gives the command's own flags the values that others have for them.
+// applyToOwnFlags sets the command's own flags from the other sources, unless the user has set them.
 func (r *resolver) commandsOwn() error {
 	sources := r.sources
 	if r.Named {
@@ -239,12 +241,13 @@ func (r *resolver) tls() error {
 	return nil
 }
 
-// words cuts a list as ZooKeeper does.
+// splitList splits a list as ZooKeeper does.
 func words(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-// tlsOn asks the first place that says anything about TLS. Whoever names a store wants it, except for ZooKeeper's shell.
+// tlsOn reports whether TLS is enabled, according to the first source that mentions TLS. Setting a keystore or truststore implies TLS,
+// except in zkCli's configuration.
 func (r *resolver) tlsOn() (bool, error) {
 	for _, s := range r.sources {
 		if values := s.get(tlsOn); len(values) > 0 {
@@ -286,7 +289,7 @@ func (r *resolver) store(name string) tlsconfig.Store {
 	return store
 }
 
-// checkFile is checkReaders for a file that something else reads, and complains about.
+// checkFile is like checkReaders for a file that other code reads. It leaves read errors to that code.
 func (r *resolver) checkFile(path string) {
 	if info, err := os.Stat(path); err == nil {
 		r.checkReaders(path, info.Mode())

@@ -14,15 +14,15 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// given is what a person has set, on the command line and elsewhere.
+// given holds the user's input from the command line and other sources.
 type given struct {
 	args      string
 	variables map[string]string
 	profiles  string
-	answer    string // to the question for a password
+	answer    string // answer to the password prompt
 }
 
-// connect finds the connection and shows it in a line: the command's own flags, whether TLS is on, the credentials.
+// connect resolves the connection and summarizes it in one line: the command's own flags, whether TLS is on, and the credentials.
 func (g given) connect(t *testing.T) (string, *Connection, error) {
 	t.Helper()
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -113,7 +113,7 @@ func TestErrorsNameThePlace(t *testing.T) {
 	}
 }
 
-// TestPasswordsThatOthersSee: they work, with a note on how to keep them.
+// TestPasswordsThatOthersSee checks that exposed passwords work but produce a warning with the remedy.
 func TestPasswordsThatOthersSee(t *testing.T) {
 	credentials := write(t, "auth", "digest:a:geheim")
 	if err := os.Chmod(credentials, 0o644); err != nil {
@@ -153,7 +153,7 @@ func TestNobodyAnswers(t *testing.T) {
 	}
 }
 
-// TestServerKeepsQuiet: a server that finds these variables takes none for a misspelt key of its own.
+// TestServerKeepsQuiet checks that a server does not mistake these environment variables for misspelled configuration keys.
 func TestServerKeepsQuiet(t *testing.T) {
 	var env []string
 	for _, name := range names() {

@@ -14,15 +14,15 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// source is one place that settings come from.
+// source is one source of settings, such as the flags or a context.
 type source struct {
-	// get gives the values of a setting, with the place of each for errors; nothing if it isn't set there.
+	// get returns the values of a setting, each with its location for error messages. It returns nil if the setting is not set.
 	get func(name string) []value
-	// java has the properties of Java's that are no settings of their own; nil where there are none.
+	// java holds the source's Java properties, including those without a corresponding setting. It is nil for other kinds of source.
 	java map[string]value
-	// foreign is what ZooKeeper's shell is configured by: only one setting of it switches TLS on.
+	// foreign marks zkCli's configuration, in which only one specific property enables TLS.
 	foreign bool
-	// alone means that its credentials aren't joined by those of the places behind it.
+	// exclusive means that this source's credentials are not combined with those of later sources.
 	alone bool
 }
 
@@ -31,7 +31,7 @@ type value struct {
 	place string
 }
 
-// fromFlags has what the command line sets. A command may have its own name for a flag.
+// fromFlags returns the source for the command line. own maps settings to a command's differently named flags.
 func fromFlags(set *pflag.FlagSet, own map[string]string) source {
 	return source{get: func(name string) []value {
 		if other, ok := own[name]; ok {
@@ -62,7 +62,7 @@ func fromVariables(getenv func(string) string) source {
 	}}
 }
 
-// fromProfile has the settings of a profile. Its paths are relative to the file.
+// fromProfile returns the source for a profile. Its paths are relative to the profiles file.
 func fromProfile(file string, p *profile.Profile) source {
 	return source{get: func(name string) (values []value) {
 		for _, s := range p.Settings {
@@ -82,7 +82,7 @@ func fromProfile(file string, p *profile.Profile) source {
 	}}
 }
 
-// resolve completes a path that a file names.
+// resolve expands ~/ in name, or resolves a relative name against the directory of file.
 func resolve(file, name string) string {
 	if below, ok := strings.CutPrefix(name, "~/"); ok {
 		if home, err := os.UserHomeDir(); err == nil {
@@ -95,7 +95,7 @@ func resolve(file, name string) string {
 	return filepath.Join(filepath.Dir(file), name)
 }
 
-// fromProperties has the settings that Java's properties mean. place tells where a property stands.
+// fromProperties returns the source for a set of Java properties.
 func fromProperties(all map[string]value) source {
 	return source{foreign: true, java: all, get: func(name string) []value {
 		if v, ok := all[lookup(name).property]; ok && v.text != "" {
@@ -105,7 +105,7 @@ func fromProperties(all map[string]value) source {
 	}}
 }
 
-// clientConfiguration reads the file that zkCli's -client-configuration names.
+// clientConfiguration reads the file given with zkCli's -client-configuration option.
 func clientConfiguration(path string) (map[string]value, error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
@@ -122,12 +122,12 @@ func clientConfiguration(path string) (map[string]value, error) {
 	return all, nil
 }
 
-// jvmFlags finds the properties that ZooKeeper's shell would start with: in CLIENT_JVMFLAGS and JVMFLAGS, of which the second counts
-// more, as they are after java.env in the folder of its configuration has been read.
+// jvmFlags returns the properties that zkCli would start with. They come from CLIENT_JVMFLAGS and JVMFLAGS, which takes precedence, as
+// set after java.env in ZooKeeper's configuration directory has been read.
 func jvmFlags(getenv func(string) string) map[string]value {
 	var set map[string]string
 	if folder := getenv("ZOOCFGDIR"); folder != "" {
-		if file, err := os.ReadFile(filepath.Join(folder, "java.env")); err == nil { // it may be missing
+		if file, err := os.ReadFile(filepath.Join(folder, "java.env")); err == nil { // the file is optional
 			set = shellfile.Read(string(messages.DecodeText(file)), getenv).Variables
 		}
 	}
@@ -137,7 +137,7 @@ func jvmFlags(getenv func(string) string) map[string]value {
 		if !ok {
 			flags = getenv(name)
 		}
-		for _, word := range strings.Fields(flags) { // as the shell cuts it
+		for _, word := range strings.Fields(flags) { // split as the shell does
 			if property, ok := strings.CutPrefix(word, "-D"); ok {
 				key, text, _ := strings.Cut(property, "=")
 				all[key] = value{text, name + ": " + key}

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// row is one setting. Its name is that of the flag and that of the key in a profile.
+// row describes one setting. Its name is both the flag name and the key in a profile.
 type row struct {
 	name     string
-	usage    string // of the flag; "" if there is none
-	takes    string // what the help calls its value
+	usage    string // help text of the flag; empty if the setting has no flag
+	takes    string // placeholder for the value in the help
 	kind     kind
-	secret   bool   // it holds a password
-	property string // of Java, by which ZooKeeper's shell is configured
+	secret   bool   // the value contains a password
+	property string // equivalent Java property in zkCli's configuration
 }
 
 type kind uint8
@@ -20,11 +20,11 @@ type kind uint8
 const (
 	word kind = iota
 	yesNo
-	path // relative to the file that it stands in
+	path // relative to the file that contains it
 	list // may be set several times
 )
 
-// The names that others than the table use.
+// Names of the settings that are used outside the table.
 const (
 	server     = "server"
 	admin      = "admin"
@@ -36,18 +36,18 @@ const (
 	key        = "tls-key-store"
 	checkHost  = "tls-check-host"
 	saslUser   = "sasl-user"
-	saslPrefix = "sasl" // withPassword and withPasswordFile follow
+	saslPrefix = "sasl" // followed by withPassword or withPasswordFile
 	kerberos   = "kerberos"
 	jaas       = "jaas"
 	section    = "jaas-section"
 
-	// What is put behind the name of a store.
+	// Suffixes for the name of a keystore or truststore setting.
 	withPassword     = "-password"
 	withPasswordFile = "-password-file"
 	withType         = "-type"
 )
 
-// table has the settings in the order of the help. The first three have flags of the commands' own.
+// table lists the settings in the order of the help. Each command defines its own flags for the first three.
 var table = []row{
 	{name: server},
 	{name: admin},
@@ -88,12 +88,12 @@ func lookup(name string) *row {
 	return &table[i]
 }
 
-// isSecret tells of a key whose value nobody else should see.
+// isSecret reports whether the value of key must be kept secret.
 func isSecret(key string) bool {
 	return slices.ContainsFunc(table, func(r row) bool { return r.name == key && r.secret })
 }
 
-// names lists the settings.
+// names returns the names of all settings.
 func names() []string {
 	all := make([]string, len(table))
 	for i, r := range table {
@@ -102,7 +102,7 @@ func names() []string {
 	return all
 }
 
-// variable is the environment's name of a setting.
+// variable returns the name of a setting's environment variable.
 func variable(name string) string {
 	return "TROUPE_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
 }

@@ -2,7 +2,7 @@ package connect
 
 import "strings"
 
-// The values of flags, with a name for each in the help.
+// These types implement pflag.Value with a custom placeholder for the value in the help.
 
 type text struct {
 	to   *string
@@ -26,7 +26,7 @@ func (t *text) Set(s string) error {
 // Type implements pflag.Value.
 func (t *text) Type() string { return t.name }
 
-// texts is a flag that may come several times.
+// texts is a repeatable flag.
 type texts struct {
 	list []string
 	name string

@@ -28,7 +28,7 @@ func port(t *testing.T, h http.HandlerFunc) *adminport.Port {
 	return p
 }
 
-// TestBodyIsSentToWhoKnowsTheCaller sends a body to a server that first asks for a credential.
+// TestBodyIsSentToWhoKnowsTheCaller sends a request body to a server that first demands credentials.
 func TestBodyIsSentToWhoKnowsTheCaller(t *testing.T) {
 	p := port(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "digest ann:secret" {

@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	mostJSON  = 64 << 20 // bytes of a document
-	mostError = 4 << 10  // bytes of what a server says instead of an answer
+	mostJSON  = 64 << 20 // maximum size of a JSON response in bytes
+	mostError = 4 << 10  // maximum size of an error response in bytes
 )
 
-// Error is an answer that isn't the one that was asked for.
+// Error is an error response from the admin server.
 type Error struct {
-	Status int // of HTTP
+	Status int // HTTP status code
 	Text   string
 	Port   string
 }
@@ -27,8 +27,8 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Port, e.Text) }
 
-// Do sends a request and returns the answer, whose body must be closed. Any status but 2xx is an *Error. A body is sent
-// when the server has said that it wants it.
+// Do sends a request and returns the response, whose body the caller must close. Any status other than 2xx results in an *Error. A
+// request body is sent only after the server has answered with 100 Continue.
 func (p *Port) Do(ctx context.Context, method, path string, query url.Values, body io.Reader) (*http.Response, error) {
 	target := p.base + path
 	if len(query) > 0 {
@@ -45,7 +45,7 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 	}
 	answer, err := p.http.Do(r)
 	if err != nil {
-		var inner *url.Error // it repeats the address
+		var inner *url.Error // unwrapped because it repeats the address
 		if errors.As(err, &inner) {
 			err = inner.Err
 		}
@@ -59,7 +59,8 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 	return nil, &Error{Status: answer.StatusCode, Text: errorText(answer, text), Port: p.String()}
 }
 
-// once is a body that can be sent again as long as nobody has begun to read it: the server has asked for a credential first.
+// retryableBody is a request body that can be sent again as long as none of it has been read, as when the server demands credentials
+// first.
 type once struct {
 	io.Reader
 	begun atomic.Bool
@@ -71,7 +72,7 @@ func (b *once) Read(p []byte) (int, error) {
 	return b.Reader.Read(p)
 }
 
-// Close leaves the body to its owner.
+// Close does nothing, because the caller owns the body.
 func (b *once) Close() error { return nil }
 
 func (b *once) again() (io.ReadCloser, error) {
@@ -81,7 +82,7 @@ func (b *once) again() (io.ReadCloser, error) {
 	return b, nil
 }
 
-// errorText is what a person should read of an answer.
+// errorText extracts a human-readable message from an error response.
 func errorText(answer *http.Response, body []byte) string {
 	var document struct{ Error string }
 	if json.Unmarshal(body, &document) == nil && document.Error != "" {
@@ -96,12 +97,12 @@ func errorText(answer *http.Response, body []byte) string {
 	return answer.Status
 }
 
-// Get asks for a JSON document.
+// Get sends a GET request and decodes the JSON response into document.
 func (p *Port) Get(ctx context.Context, path string, query url.Values, document any) error {
 	return p.document(ctx, http.MethodGet, path, query, document)
 }
 
-// Post asks for something to be done, which is told in a JSON document; nil: it isn't read.
+// Post sends a POST request and decodes the JSON response into document, unless document is nil.
 func (p *Port) Post(ctx context.Context, path string, query url.Values, document any) error {
 	return p.document(ctx, http.MethodPost, path, query, document)
 }

@@ -1,3 +1,3 @@
-// Package adminport finds the HTTP port of a member of an ensemble, and asks it for what operators want. Each member answers for all, so
-// any of them will do.
+// Package adminport locates the admin port of an ensemble member and sends requests to it. Any member will do, because each one answers
+// for the whole ensemble.
 package adminport

@@ -15,22 +15,22 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// DefaultPort is the one that servers take unless their configuration says otherwise.
+// DefaultPort is the default admin port.
 const DefaultPort = "8080"
 
-// findPatience is how long the members may take to answer.
+// findTimeout is how long Find waits for the members to respond.
 const findPatience = 3 * time.Second
 
-// Options say which ensemble is meant, and how to ask.
+// Options identifies an ensemble and the HTTP client to reach it with.
 type Options struct {
-	// Servers are addresses for clients, host:port[,host:port…]: the HTTP port is looked for at the same hosts.
+	// Servers lists client addresses as host:port[,host:port…]. Find searches for the admin port on the same hosts.
 	Servers string
-	// Admin is the port itself: [https://]host:port. "": it is looked for.
+	// Admin is the address of the admin port, as [https://]host:port. If it is empty, Find searches for it.
 	Admin string
 	HTTP  *http.Client // see connect.NewHTTP
 }
 
-// Check finds what can't be meant, before anybody is asked.
+// Check validates the addresses without contacting any server.
 func (o Options) Check() error {
 	if o.Admin != "" {
 		_, err := baseURL(o.Admin)
@@ -50,9 +50,9 @@ func isPort(text string) bool {
 	return err == nil && n > 0
 }
 
-// NotFoundError is that of Find.
+// NotFoundError is returned by Find when no admin port is found.
 type NotFoundError struct {
-	Tried error // what the ports said that were tried
+	Tried error // errors from the ports that were tried
 }
 
 // Error implements error.
@@ -60,19 +60,19 @@ func (e *NotFoundError) Error() string {
 	return fmt.Sprintf("no member's HTTP port was found; --admin HOST:PORT names one: %v", e.Tried)
 }
 
-// Unwrap lets the causes be found.
+// Unwrap returns the errors from the ports that were tried.
 func (e *NotFoundError) Unwrap() error { return e.Tried }
 
-// Port is the HTTP port of a member.
+// Port is the admin port of a member.
 type Port struct {
 	base string // scheme://host:port
 	http *http.Client
 }
 
-// String is the port's address.
+// String returns the port's base URL.
 func (p *Port) String() string { return p.base }
 
-// Find returns the port of a member of the ensemble. At DefaultPort of a host there may be another ensemble's: that one isn't taken.
+// Find returns the admin port of a member of the ensemble. It skips a host whose DefaultPort belongs to a different ensemble.
 func Find(ctx context.Context, o Options) (*Port, error) {
 	if o.Admin != "" {
 		base, err := baseURL(o.Admin)
@@ -105,7 +105,7 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	return nil, &NotFoundError{joined(errs)}
 }
 
-// joined is errors.Join without what is said twice, as several members may share a host.
+// joinUnique is like errors.Join but drops duplicates, which occur when several members share a host.
 func joined(errs []error) error {
 	var once []error
 	for _, err := range errs {
@@ -116,7 +116,7 @@ func joined(errs []error) error {
 	return errors.Join(once...)
 }
 
-// at looks for the port of the ensemble that has a server with that address for clients.
+// probe checks that the default admin port on server's host belongs to the ensemble that has server as a client address.
 func at(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -140,7 +140,7 @@ func at(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	return p, nil
 }
 
-// baseURL completes [https://]host:port; a path, which is that of the commands for others, is left out.
+// baseURL converts [https://]host:port to a base URL. It drops any path, which other commands accept as the admin command URL.
 func baseURL(text string) (string, error) {
 	scheme, rest := "http://", strings.TrimPrefix(text, "http://")
 	if secure, ok := strings.CutPrefix(text, "https://"); ok {

@@ -1,5 +1,5 @@
-// Package profile reads the file in which a person gives ensembles names, with all that it takes to reach them.
+// Package profile reads and edits the contexts file, in which a user names ensembles and stores their connection settings.
 //
-// What comes in: the file's text and the keys that there are. What goes out: each profile's settings with their lines. What must always
-// hold: an error names the file and the line, and shows no value, which may be a password.
+// The parser returns each profile's settings with their line numbers. An error names the file and the line but never quotes a value,
+// which may be a password.
 package profile

@@ -11,13 +11,13 @@ import (
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
-// Text is the text of a file of profiles, whose comments and order stay as they are when it is changed.
+// Text is the editable text of a profiles file. Edits preserve comments and order.
 type Text struct {
 	lines []string
-	end   string // of each line
+	end   string // line terminator
 }
 
-// ParseText takes a file's text.
+// ParseText splits the contents of a file into an editable Text.
 func ParseText(text []byte) *Text {
 	whole := string(messages.DecodeText(text))
 	t := &Text{end: "\n"}
@@ -33,7 +33,7 @@ func ParseText(text []byte) *Text {
 	return t
 }
 
-// Bytes is the text for the file.
+// Bytes returns the contents of the file.
 func (t *Text) Bytes() []byte {
 	if len(t.lines) == 0 {
 		return nil
@@ -41,7 +41,7 @@ func (t *Text) Bytes() []byte {
 	return []byte(strings.Join(t.lines, t.end) + t.end)
 }
 
-// section finds the entries of a profile: its name, and its settings. There are none if it isn't there.
+// section returns a profile's header entry followed by its settings, or nil if the profile does not exist.
 func (t *Text) section(name string) []properties.Entry {
 	entries, _ := properties.Parse([]byte(strings.Join(t.lines, "\n")))
 	isName := func(e properties.Entry) bool { return strings.HasPrefix(e.Key, "[") }
@@ -55,7 +55,7 @@ func (t *Text) section(name string) []properties.Entry {
 	return entries[from:]
 }
 
-// Add makes a profile at the end, unless it is there. Its name has to fit into the file, and in front of a path, as in prod:/app.
+// Add appends a profile unless it already exists. The name must be valid both in the file and as a path prefix, as in prod:/app.
 func (t *Text) Add(name string) error {
 	if t.section(name) != nil {
 		return nil
@@ -70,14 +70,14 @@ func (t *Text) Add(name string) error {
 	return nil
 }
 
-// Set gives a setting of a profile these values, of which there is more than one only for keys that may come several times; without any
-// the setting goes. A profile that isn't there comes at the end.
+// Set replaces the values of a profile's setting. Only repeatable keys may have more than one value, and passing none removes the
+// setting. Set does nothing if the profile does not exist.
 func (t *Text) Set(name, key string, values ...string) {
 	found := t.section(name)
 	if found == nil {
 		return
 	}
-	at := found[len(found)-1].Last // lines in front of the new ones
+	at := found[len(found)-1].Last // number of lines before the new ones
 	for _, e := range slices.Backward(found[1:]) {
 		if e.Key == key {
 			t.lines = slices.Delete(t.lines, e.First-1, e.Last)
@@ -91,7 +91,7 @@ func (t *Text) Set(name, key string, values ...string) {
 	t.lines = slices.Insert(t.lines, at, added...)
 }
 
-// Remove takes a profile out. Comments above it stay: they may be about others.
+// Remove deletes a profile. Comments above it are kept, because they may refer to other profiles.
 func (t *Text) Remove(name string) {
 	found := t.section(name)
 	if found == nil {
@@ -106,7 +106,7 @@ func (t *Text) Remove(name string) {
 	t.lines = slices.Delete(t.lines, from, to)
 }
 
-// Write replaces a file by one that only its owner can read. A link stays one.
+// Write atomically replaces the file with one that only its owner can read. A symbolic link is followed and preserved.
 func (t *Text) Write(path string) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target

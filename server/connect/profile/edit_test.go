@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestChangesKeepTheRest: comments, order and the way that other lines are written stay.
+// TestChangesKeepTheRest checks that edits preserve comments, order and the formatting of other lines.
 func TestChangesKeepTheRest(t *testing.T) {
 	addB := func(text *Text) {
 		if err := text.Add("b"); err != nil {
@@ -40,7 +40,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	}
 }
 
-// TestWriteKeepsLinksAndSecrets: a file that is a link to one elsewhere stays one, and nobody else may read it.
+// TestWriteKeepsLinksAndSecrets checks that a symbolic link is preserved and that only the owner can read the file.
 func TestWriteKeepsLinksAndSecrets(t *testing.T) {
 	folder := t.TempDir()
 	target, link := filepath.Join(folder, "ours"), filepath.Join(folder, "profiles")

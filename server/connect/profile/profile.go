@@ -12,30 +12,31 @@ import (
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
-// File is what a person has written: lines `key = value` in the syntax of Java properties files, below lines `[name]`.
+// File is a parsed profiles file: `[name]` headers, each followed by `key = value` lines in Java properties syntax.
 type File struct {
 	Path     string
 	Mode     fs.FileMode
 	Profiles []Profile
 }
 
-// Profile is one ensemble.
+// Profile holds the settings for one ensemble.
 type Profile struct {
 	Name     string
 	Line     int
 	Settings []Setting
 }
 
-// Setting is one line.
+// Setting is one key = value line.
 type Setting struct {
 	Key, Value string
 	Line       int
 }
 
-// DefaultPath is where the file belongs: troupe/profiles in $XDG_CONFIG_HOME, or in ~/.config. It is "" for a user without a home.
+// DefaultPath returns the default location of the file: troupe/profiles in $XDG_CONFIG_HOME or ~/.config. It returns "" if the user has
+// no home directory.
 func DefaultPath() string {
 	folder := os.Getenv("XDG_CONFIG_HOME")
-	if !filepath.IsAbs(folder) { // as the standard has it
+	if !filepath.IsAbs(folder) { // the XDG specification ignores relative paths
 		home, err := os.UserHomeDir()
 		if err != nil {
 			return ""
@@ -45,8 +46,8 @@ func DefaultPath() string {
 	return filepath.Join(folder, "troupe", "profiles")
 }
 
-// Read reads a file. keys are those that a profile may have; the last element of one that may come several times is repeated by its
-// user. A file that doesn't exist has no profiles.
+// Read reads a profiles file. keys lists the valid keys. A repeated key yields one Setting per line, and the caller decides which to
+// use. A file that does not exist has no profiles.
 func Read(path string, keys []string) (*File, error) {
 	f := &File{Path: path}
 	info, err := os.Stat(path)
@@ -65,7 +66,7 @@ func Read(path string, keys []string) (*File, error) {
 	return f, err
 }
 
-// Parse takes the profiles from the text of a file. path is for errors.
+// Parse parses the contents of a profiles file. path is used in error messages.
 func Parse(path string, text []byte, keys []string) (profiles []Profile, err error) {
 	var errs []error
 	fail := func(line int, format string, args ...any) {
@@ -101,7 +102,7 @@ func Parse(path string, text []byte, keys []string) (profiles []Profile, err err
 	return profiles, errors.Join(errs...)
 }
 
-// Find gives a profile by its name.
+// Find returns the profile with the given name.
 func (f *File) Find(name string) (*Profile, error) {
 	i := slices.IndexFunc(f.Profiles, func(p Profile) bool { return p.Name == name })
 	if i >= 0 {
@@ -113,7 +114,7 @@ func (f *File) Find(name string) (*Profile, error) {
 	return nil, fmt.Errorf("there is no context %q in %s; there are %s", name, f.Path, strings.Join(f.Names(), ", "))
 }
 
-// Names lists the profiles in the file's order.
+// Names returns the names of the profiles in file order.
 func (f *File) Names() []string {
 	names := make([]string, len(f.Profiles))
 	for i, p := range f.Profiles {
