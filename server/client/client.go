@@ -166,7 +166,7 @@ func (c *Client) CloseSession(ctx context.Context) error {
 	}
 	c.Abandon()
 	if err != nil {
-		return &Error{Op: messages.OpCloseSession, Err: fmt.Errorf("session %v ends only with its timeout: %w", c.session, err)}
+		return &Error{Op: messages.OpCloseSession, Err: fmt.Errorf("session %v stays open until it times out: %w", c.session, err)}
 	}
 	return nil
 }

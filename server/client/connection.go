@@ -348,7 +348,7 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrProtocol, n)
 	}
 	if int(n) > limit {
-		return nil, fmt.Errorf("%w: %d bytes, the limit MaxReply is %d", errTooLarge, n, limit)
+		return nil, fmt.Errorf("%w: %d bytes, but MaxReply is %d", errTooLarge, n, limit)
 	}
 	buf := make([]byte, n)
 	_, err := io.ReadFull(r, buf)

@@ -11,26 +11,26 @@ import (
 var (
 	ErrConnectionLoss = errors.New("connection lost")                  // a write may or may not have been carried out
 	ErrClosed         = errors.New("the client is closed")             // by Close or Abandon
-	ErrNoServer       = errors.New("no server answers")                // all were tried
-	ErrProtocol       = errors.New("not the protocol")                 // the peer sent what a server never sends
+	ErrNoServer       = errors.New("no server is reachable")           // all were tried
+	ErrProtocol       = errors.New("protocol error")                   // the peer sent what a server never sends
 	ErrSessionExpired = error(messages.ErrSessionExpired)              // the server has given the session up
 	ErrAuthFailed     = error(messages.ErrAuthFailed)                  // a credential was refused
 	ErrClosedByServer = errors.New("the server closed the connection") // in a handshake: it has no leader, or no room
-	ErrHTTP           = errors.New("this port speaks HTTP")            // it is the server's for its commands, or somebody else's
-	errTooLarge       = errors.New("reply above the limit")            // see Options.MaxReply
+	ErrHTTP           = errors.New("this port serves HTTP")            // it is the server's for its commands, or somebody else's
+	errTooLarge       = errors.New("reply too large")                  // see Options.MaxReply
 )
 
 // ErrUnfit tells of a server that answers, but not to this client as it is set up. The errors below, ErrHTTP and what keeps this side from
 // logging in are its reasons; it is one of ErrNoServer.
-var ErrUnfit = errors.New("the server doesn't fit the client's settings")
+var ErrUnfit = errors.New("the server is incompatible with the client's settings")
 
 // Reasons of ErrUnfit.
 var (
-	ErrNoTLS             = errors.New("this port doesn't speak TLS")
-	ErrTLSNeeded         = errors.New("this port speaks TLS")                               // and Options.TLS is nil
-	ErrCertificate       = errors.New("the server's certificate isn't accepted")            // as that of another host
-	ErrClientCertificate = errors.New("the server doesn't accept the client's certificate") // or misses one
-	ErrNoSASL            = errors.New("the server has no SASL")                             // and Options.SASL isn't nil
+	ErrNoTLS             = errors.New("this port does not use TLS")
+	ErrTLSNeeded         = errors.New("this port requires TLS")                       // and Options.TLS is nil
+	ErrCertificate       = errors.New("the server's certificate was rejected")        // as that of another host
+	ErrClientCertificate = errors.New("the server rejected the client's certificate") // or misses one
+	ErrNoSASL            = errors.New("the server does not support SASL")             // and Options.SASL isn't nil
 )
 
 // Error tells which operation on which node failed. Unwrap gives the reason: a messages.ErrCode, one of the errors
@@ -62,7 +62,7 @@ type SASLError struct {
 
 // Error implements error.
 func (e *SASLError) Error() string {
-	return fmt.Sprintf("SASL %s of %q with %s: %v", e.Mechanism, e.User, e.Server, e.Err)
+	return fmt.Sprintf("SASL %s authentication of %q with %s failed: %v", e.Mechanism, e.User, e.Server, e.Err)
 }
 
 // Unwrap gives the reason.

@@ -45,7 +45,7 @@ type FeedChange struct {
 }
 
 // ErrFeedGone tells that no server has the changes behind the zxid any more: the nodes have to be read anew.
-var ErrFeedGone = errors.New("the changes after that zxid are not to be had any more")
+var ErrFeedGone = errors.New("the changes after that zxid are no longer available")
 
 // feedPause is how long Feed waits when all servers have been tried in vain.
 const feedPause = 100 * time.Millisecond
@@ -54,7 +54,7 @@ const feedPause = 100 * time.Millisecond
 // which it returns. When a connection or a server is lost it goes on at another one.
 func Feed(ctx context.Context, o FeedOptions, f func(*FeedEvent) error) error {
 	if len(o.Servers) == 0 {
-		return errors.New("no servers are given")
+		return errors.New("no servers specified")
 	}
 	if o.Client == nil {
 		o.Client = &http.Client{}
@@ -151,7 +151,7 @@ func (r *feedReader) follow(ctx context.Context, server string) error {
 func (r *feedReader) event(id, data string) error {
 	n, err := strconv.ParseUint(strings.TrimPrefix(id, "0x"), 16, 64)
 	if err != nil {
-		return fmt.Errorf("an event with id %q, which is not a zxid", id)
+		return fmt.Errorf("invalid event id %q: not a zxid", id)
 	}
 	zxid := messages.Zxid(n)
 	if data != "" && (!r.o.Resume || zxid > r.o.After) {

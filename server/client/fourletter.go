@@ -15,7 +15,7 @@ const fourLetterLimit = 64 << 20
 // in ctx it waits ten seconds.
 func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
 	if len(word) != 4 {
-		return "", fmt.Errorf("word %q: it must have four letters", word)
+		return "", fmt.Errorf("invalid four-letter word %q: it must have four letters", word)
 	}
 	addr, err := withPort(addr)
 	if err != nil {
@@ -25,7 +25,7 @@ func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return "", fmt.Errorf("word %s: %w", word, err)
+		return "", fmt.Errorf("four-letter word %s: %w", word, err)
 	}
 	defer conn.Close()
 	deadline, _ := ctx.Deadline()
@@ -33,11 +33,11 @@ func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	if _, err := io.WriteString(conn, word); err != nil {
-		return "", fmt.Errorf("word %s at %s: %w", word, addr, err)
+		return "", fmt.Errorf("four-letter word %s at %s: %w", word, addr, err)
 	}
 	answer, err := io.ReadAll(io.LimitReader(conn, fourLetterLimit))
 	if err != nil {
-		return "", fmt.Errorf("word %s at %s: %w", word, addr, err)
+		return "", fmt.Errorf("four-letter word %s at %s: %w", word, addr, err)
 	}
 	return string(answer), nil
 }

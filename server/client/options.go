@@ -71,7 +71,7 @@ func ParseServers(s string) (servers []string, chroot string, err error) {
 		if chroot == "/" {
 			chroot = ""
 		} else if !messages.ValidPath(chroot) {
-			return nil, "", fmt.Errorf("chroot %q is not a valid path: it must start with / and not end with it", chroot)
+			return nil, "", fmt.Errorf("invalid chroot %q: it must be a valid path that starts with / and does not end with /", chroot)
 		}
 	}
 	for part := range strings.SplitSeq(s, ",") {
@@ -101,7 +101,7 @@ func withPort(addr string) (string, error) {
 	host := strings.TrimSuffix(strings.TrimPrefix(addr, "["), "]")
 	joined := net.JoinHostPort(host, DefaultPort)
 	if _, _, err := net.SplitHostPort(joined); err != nil || (strings.Contains(host, ":") && net.ParseIP(host) == nil) {
-		return "", fmt.Errorf("server address %q is not host:port", addr)
+		return "", fmt.Errorf("invalid server address %q: expected host:port", addr)
 	}
 	return joined, nil
 }
@@ -109,7 +109,7 @@ func withPort(addr string) (string, error) {
 // complete checks the options and fills in what was left out.
 func (o Options) complete() (Options, error) {
 	if len(o.Servers) == 0 {
-		return o, errors.New("options: Servers is empty; name at least one host:port")
+		return o, errors.New("options: Servers is empty; specify at least one host:port")
 	}
 	servers := make([]string, len(o.Servers))
 	for i, s := range o.Servers {
@@ -147,7 +147,7 @@ func (o Options) complete() (Options, error) {
 		o.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return dialer.DialContext(ctx, "tcp", addr) }
 	}
 	if o.Session != 0 && len(o.Password) != messages.PasswordLength {
-		return o, fmt.Errorf("options: Password has %d bytes, a session's has %d", len(o.Password), messages.PasswordLength)
+		return o, fmt.Errorf("options: Password has %d bytes, but a session password has %d", len(o.Password), messages.PasswordLength)
 	}
 	return o, nil
 }

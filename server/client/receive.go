@@ -23,7 +23,7 @@ func (c *Client) receive(frame []byte) error {
 		return c.authReply(h)
 	case messages.XidSetWatches:
 		if h.Err != messages.ErrOK {
-			return fmt.Errorf("setting the watches anew: %w", h.Err)
+			return fmt.Errorf("restoring watches: %w", h.Err)
 		}
 		return nil
 	}
@@ -54,7 +54,7 @@ func (c *Client) authReply(h jute.ReplyHeader) error {
 	c.mu.Lock()
 	if len(c.authing) == 0 {
 		c.mu.Unlock()
-		return fmt.Errorf("%w: a reply to a credential that was not sent", ErrProtocol)
+		return fmt.Errorf("%w: unexpected auth reply", ErrProtocol)
 	}
 	call := c.authing[0]
 	call.Header = h
@@ -62,9 +62,9 @@ func (c *Client) authReply(h jute.ReplyHeader) error {
 		call.refused = h.Err
 		c.mu.Unlock()
 		if call.replay {
-			return fmt.Errorf("the %s credential: %w", call.auth.Scheme, ErrAuthFailed)
+			return fmt.Errorf("%s credentials: %w", call.auth.Scheme, ErrAuthFailed)
 		}
-		return fmt.Errorf("the %s credential was refused", call.auth.Scheme)
+		return fmt.Errorf("the %s credentials were rejected", call.auth.Scheme)
 	}
 	c.authing = c.authing[1:]
 	if !call.replay {
@@ -80,7 +80,7 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte) error {
 	c.mu.Lock()
 	if len(c.pending) == 0 || c.pending[0].Header.Xid != h.Xid {
 		c.mu.Unlock()
-		return fmt.Errorf("%w: a reply to request %d, which is not the oldest without one", ErrProtocol, h.Xid)
+		return fmt.Errorf("%w: out-of-order reply to request %d", ErrProtocol, h.Xid)
 	}
 	call := c.pending[0]
 	c.pending[0] = nil

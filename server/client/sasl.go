@@ -51,7 +51,7 @@ func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, li
 			return &unusable{addr, ErrNoSASL}
 		}
 	}
-	return fmt.Errorf("%s: %w: SASL goes on after %d steps", addr, ErrProtocol, saslStepsMax)
+	return fmt.Errorf("%s: %w: SASL exchange not complete after %d steps", addr, ErrProtocol, saslStepsMax)
 }
 
 // saslClient is one exchange with one server.
@@ -80,7 +80,7 @@ func (x *saslClient) send(xid int32, token []byte) ([]byte, error) {
 	reply := jute.DecodeReplyHeader(&d)
 	switch {
 	case d.Err() != nil || reply.Xid != xid:
-		return nil, fmt.Errorf("%w: the answer to a SASL token is none", ErrProtocol)
+		return nil, fmt.Errorf("%w: invalid reply to a SASL token", ErrProtocol)
 	case reply.Err == messages.ErrAuthFailed:
 		return nil, x.refused(ErrAuthFailed)
 	case reply.Err != messages.ErrOK:

@@ -95,7 +95,7 @@ func explainAlert(addr string, err error) error {
 	if strings.Contains(alert.Err.Error(), "certificate") {
 		return &unusable{addr, fmt.Errorf("%w: %w", ErrClientCertificate, alert.Err)}
 	}
-	return &unusable{addr, fmt.Errorf("the server ends the TLS handshake: %w", alert.Err)}
+	return &unusable{addr, fmt.Errorf("the server aborted the TLS handshake: %w", alert.Err)}
 }
 
 // earlyEnd is the error for a connection that the server closed without answering its first bytes.

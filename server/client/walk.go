@@ -107,7 +107,7 @@ func (t *told) first(path string) bool {
 }
 
 // errPlain means that the server does not support walks.
-var errPlain = errors.New("the server doesn't know this operation")
+var errPlain = errors.New("the server does not support this operation")
 
 // maxRestarts is the number of restarts after which a walk falls back to standard requests. Restarts occur when the session has more
 // walks than the server keeps.

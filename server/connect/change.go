@@ -17,11 +17,11 @@ import (
 // AddSettings registers the flags for a command that edits contexts: those of Add, plus one for every other key that is not a password.
 func AddSettings(set *pflag.FlagSet) *Flags {
 	set.String(server, "", "servers and chroot: host:port[,host:port…][/chroot]")
-	set.String(admin, "", "HTTP port of a server: [https://]host:port; without it port 8080 of the servers")
-	set.String(timeout, "", "session timeout, as 10s")
-	set.Bool(protected, false, "ask for the name before something is deleted there, or many nodes are changed")
-	set.Bool(readOnly, false, "change nothing there")
-	set.String(color, "", "of the name in the prompt: "+strings.Join(Colors, ", ")+"; protected ones are red without it")
+	set.String(admin, "", "admin port of a server: [https://]host:port (default: port 8080 on the servers)")
+	set.String(timeout, "", "session timeout, for example 10s")
+	set.Bool(protected, false, "require typing the context's name before deletions and bulk changes")
+	set.Bool(readOnly, false, "reject all writes in this context")
+	set.String(color, "", "color of the context's name in the prompt: "+strings.Join(Colors, ", ")+" (default for protected contexts: red)")
 	f := Add(set, nil)
 	for _, name := range []string{contextFlag, "client-configuration"} {
 		set.Lookup(name).Hidden = true
@@ -33,7 +33,7 @@ func AddSettings(set *pflag.FlagSet) *Flags {
 // invalid.
 func (f *Flags) Change(change func(*profile.Text) error) error {
 	if f.path() == "" {
-		return errors.New("there is no place for contexts: neither $XDG_CONFIG_HOME nor $HOME is set")
+		return errors.New("cannot locate the contexts file: neither $XDG_CONFIG_HOME nor $HOME is set")
 	}
 	text, err := os.ReadFile(f.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -68,7 +68,7 @@ func (f *Flags) Save(name string, unset []string) (notes []string, err error) {
 		}
 		for _, key := range unset {
 			if !slices.Contains(keys(), key) {
-				return fmt.Errorf("--unset: no setting has the name %q; there are %s", key, strings.Join(keys(), ", "))
+				return fmt.Errorf("--unset: unknown setting %q; valid settings: %s", key, strings.Join(keys(), ", "))
 			}
 			t.Set(name, key)
 		}

@@ -45,7 +45,7 @@ func newContext(file string, p *profile.Profile) (c Context, err error) {
 			c.ReadOnly, err = yes(v)
 		case color:
 			if c.Color = s.Value; !slices.Contains(Colors, s.Value) {
-				err = fmt.Errorf("%s: %q is none of %s", v.place, s.Value, strings.Join(Colors, ", "))
+				err = fmt.Errorf("%s: invalid color %q; allowed: %s", v.place, s.Value, strings.Join(Colors, ", "))
 			}
 		}
 		if err != nil {
@@ -65,10 +65,10 @@ func (c Context) Consent(question string, sure []string, answer func(question st
 	case !c.Protected || slices.Contains(sure, c.Name):
 		return nil
 	case answer == nil:
-		return fmt.Errorf("%w: the context %s is protected, and nobody is there to type its name; --confirm %s does it for a script",
+		return fmt.Errorf("%w: context %s is protected and there is no terminal to confirm on; in a script, pass --confirm %s",
 			ErrUnchanged, c.Name, c.Name)
-	case strings.TrimSpace(answer(fmt.Sprintf("%s\n%s is protected. To go on type its name: ", question, c.Name))) != c.Name:
-		return fmt.Errorf("%w: that isn't the name %s", ErrUnchanged, c.Name)
+	case strings.TrimSpace(answer(fmt.Sprintf("%s\n%s is protected. Type its name to continue: ", question, c.Name))) != c.Name:
+		return fmt.Errorf("%w: the input does not match the context name %s", ErrUnchanged, c.Name)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (c Context) Consent(question string, sure []string, answer func(question st
 // BeforeWrite is a hook for client.Options. It returns an error if the context is read-only.
 func (c Context) BeforeWrite(messages.OpCode) error {
 	if c.ReadOnly {
-		return fmt.Errorf("%w: the context %s is for reading only (%s = true)", ErrUnchanged, c.Name, readOnly)
+		return fmt.Errorf("%w: context %s is read-only (%s = true)", ErrUnchanged, c.Name, readOnly)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func (r *resolver) addUnnamed(getenv func(string) string) error {
 		return err
 	}
 	if err := r.addContext(name); err != nil {
-		return fmt.Errorf("the current context: %w; troupe context use NAME chooses another one", err)
+		return fmt.Errorf("current context: %w; select another one with troupe context use NAME", err)
 	}
 	r.c.Context.Current = true
 	return nil
@@ -149,7 +149,7 @@ func (f *Flags) Other(name string) (*Connection, error) {
 		return nil, err
 	}
 	if to.Servers, to.Admin = *servers, *port; to.Servers == "" {
-		return nil, fmt.Errorf("the context %s names no server", name)
+		return nil, fmt.Errorf("context %s has no server setting", name)
 	}
 	return to, nil
 }

@@ -54,7 +54,7 @@ func (r *resolver) credential(v value, shown bool) error {
 		return fmt.Errorf("%s: expected scheme:credential, for example digest:user:password", v.place)
 	}
 	if scheme == digestScheme && !strings.Contains(proof, ":") && r.Ask != nil {
-		password, err := r.Ask("Password of " + proof + ": ")
+		password, err := r.Ask("Password for " + proof + ": ")
 		if err != nil {
 			return fmt.Errorf("%s: %w", v.place, err)
 		}
@@ -82,6 +82,6 @@ func HoldsPassword(scheme, proof string) bool {
 
 // CommandLineNote returns the warning for a password on the command line.
 func CommandLineNote(where string) string {
-	return where + ": other users of this machine can read the password in the list of processes; $TROUPE_AUTH and --auth-file keep it " +
-		"from them, and --auth digest:USER asks for it"
+	return where + ": other users of this machine can see the password in the process list; use $TROUPE_AUTH or --auth-file instead, " +
+		"or --auth digest:USER to be prompted"
 }

@@ -32,7 +32,7 @@ func (r *resolver) login() error {
 		}
 		switch {
 		case len(found) > 1:
-			return fmt.Errorf("%s and %s are two ways to log in: choose one", found[0].place, found[1].place)
+			return fmt.Errorf("%s and %s are mutually exclusive login methods: choose one", found[0].place, found[1].place)
 		case len(found) == 0:
 			continue
 		}
@@ -40,7 +40,7 @@ func (r *resolver) login() error {
 		if s.foreign && err != nil {
 			// zkCli connects anyway in this case, because the JVM options may be meant for a server.
 			if !errors.Is(err, login.ErrNoSection) {
-				r.note("no login by SASL: %v", err)
+				r.note("continuing without SASL authentication: %v", err)
 			}
 			return nil
 		}
@@ -74,9 +74,9 @@ func (r *resolver) saslPassword(user value) (string, error) {
 		}
 	}
 	if r.Ask == nil {
-		return "", fmt.Errorf("%s: there is no password of %s: $TROUPE_SASL_PASSWORD or --sasl-password-file gives it", user.place, user.text)
+		return "", fmt.Errorf("%s: no password for %s: set $TROUPE_SASL_PASSWORD or pass --sasl-password-file", user.place, user.text)
 	}
-	return r.Ask("Password of " + user.text + ": ")
+	return r.Ask("Password for " + user.text + ": ")
 }
 
 // kerberos creates a GSSAPI mechanism that uses the tickets from kinit.

@@ -61,7 +61,7 @@ func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 		}
 		return pflag.NormalizedName(name)
 	})
-	set.Var(&text{to: &f.context, name: "NAME"}, contextFlag, "ensemble by its name, see troupe context; also $TROUPE_CONTEXT")
+	set.Var(&text{to: &f.context, name: "NAME"}, contextFlag, "name of the context to use (see troupe context); also $TROUPE_CONTEXT")
 	for _, r := range table {
 		switch {
 		case r.usage == "":
@@ -74,7 +74,7 @@ func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 		}
 	}
 	set.Var(&text{to: &f.configuration, name: "FILE"}, "client-configuration",
-		"file of Java properties, as zkCli takes it: zookeeper.client.secure, zookeeper.ssl.…")
+		"zkCli client configuration file with Java properties such as zookeeper.client.secure and zookeeper.ssl.*")
 	return f
 }
 
@@ -156,7 +156,7 @@ func (r *resolver) findSources() error {
 func (r *resolver) checkReaders(path string, mode fs.FileMode) {
 	const others = 0o044
 	if runtime.GOOS != "windows" && mode.Perm()&others != 0 {
-		r.note("other users can read the passwords in %s; this keeps them out: chmod 600 %s", path, path)
+		r.note("other users can read the passwords in %s; restrict access with: chmod 600 %s", path, path)
 	}
 }
 
@@ -265,7 +265,7 @@ func (r *resolver) tlsOn() (bool, error) {
 func yes(v value) (bool, error) {
 	on, err := strconv.ParseBool(v.text)
 	if err != nil {
-		return false, fmt.Errorf("%s: %q is neither true nor false", v.place, v.text)
+		return false, fmt.Errorf("%s: invalid value %q: expected true or false", v.place, v.text)
 	}
 	return on, nil
 }

@@ -52,38 +52,39 @@ var table = []row{
 	{name: server},
 	{name: admin},
 	{name: timeout},
-	{name: auth, kind: list, secret: true, takes: "CREDENTIAL", usage: "scheme:credential; digest:USER asks for the password; " +
-		"$TROUPE_AUTH keeps one from the command line"},
-	{name: authFile, kind: path, takes: "FILE", usage: "file with credentials, one a line"},
-	{name: tlsOn, kind: yesNo, property: "zookeeper.client.secure", usage: "connect over TLS; the flags that begin so imply it"},
+	{name: auth, kind: list, secret: true, takes: "CREDENTIAL", usage: "credentials as scheme:credential; digest:USER prompts for the " +
+		"password; use $TROUPE_AUTH to keep it off the command line"},
+	{name: authFile, kind: path, takes: "FILE", usage: "file with credentials, one per line"},
+	{name: tlsOn, kind: yesNo, property: "zookeeper.client.secure", usage: "connect over TLS (implied by --tls-trust-store, --tls-key-store " +
+		"and --tls-check-host)"},
 	{name: trust, kind: path, property: "zookeeper.ssl.trustStore.location",
-		takes: "FILE", usage: "file with the authorities of servers' certificates (PEM, PKCS12, JKS); without it those of the machine"},
+		takes: "FILE", usage: "truststore with the CAs that issue server certificates (PEM, PKCS12, JKS); defaults to the system's CAs"},
 	{name: trust + withPasswordFile, kind: path, property: "zookeeper.ssl.trustStore.passwordPath",
-		takes: "FILE", usage: "file with its password; also $TROUPE_TLS_TRUST_STORE_PASSWORD"},
+		takes: "FILE", usage: "file with the truststore password; also $TROUPE_TLS_TRUST_STORE_PASSWORD"},
 	{name: trust + withPassword, secret: true, property: "zookeeper.ssl.trustStore.password"},
 	{name: trust + withType, property: "zookeeper.ssl.trustStore.type"},
 	{name: key, kind: path, property: "zookeeper.ssl.keyStore.location",
-		takes: "FILE", usage: "file with your certificate and its private key (PEM, PKCS12, JKS)"},
+		takes: "FILE", usage: "keystore with your client certificate and private key (PEM, PKCS12, JKS)"},
 	{name: key + withPasswordFile, kind: path, property: "zookeeper.ssl.keyStore.passwordPath",
-		takes: "FILE", usage: "file with its password; also $TROUPE_TLS_KEY_STORE_PASSWORD"},
+		takes: "FILE", usage: "file with the keystore password; also $TROUPE_TLS_KEY_STORE_PASSWORD"},
 	{name: key + withPassword, secret: true, property: "zookeeper.ssl.keyStore.password"},
 	{name: key + withType, property: "zookeeper.ssl.keyStore.type"},
 	{name: checkHost, kind: yesNo, property: "zookeeper.ssl.hostnameVerification",
-		usage: "accept only certificates of the host that is connected to"},
-	{name: saslUser, takes: "USER", usage: "log in by SASL DIGEST-MD5; the password is asked for, if nothing else has it"},
+		usage: "verify that the server's certificate matches its host name"},
+	{name: saslUser, takes: "USER", usage: "authenticate as this user with SASL DIGEST-MD5; prompts for the password if none is configured"},
 	{name: saslPrefix + withPasswordFile, kind: path, takes: "FILE",
-		usage: "file with the password of --sasl-user; also $TROUPE_SASL_PASSWORD"},
+		usage: "file with the password for --sasl-user; also $TROUPE_SASL_PASSWORD"},
 	{name: saslPrefix + withPassword, secret: true},
-	{name: kerberos, kind: yesNo, usage: "log in by Kerberos, as whom kinit has made you"},
+	{name: kerberos, kind: yesNo, usage: "authenticate with Kerberos, using the tickets from kinit"},
 	{name: jaas, kind: path, property: "java.security.auth.login.config",
-		takes: "FILE", usage: "file of Java's login configuration, by which the Java client logs in"},
-	{name: section, property: "zookeeper.sasl.clientconfig", takes: "NAME", usage: "section of the file for --jaas instead of Client"},
+		takes: "FILE", usage: "JAAS configuration file to authenticate with, as the Java client does"},
+	{name: section, property: "zookeeper.sasl.clientconfig", takes: "NAME", usage: "section of the --jaas file to use instead of Client"},
 }
 
 func lookup(name string) *row {
 	i := slices.IndexFunc(table, func(r row) bool { return r.name == name })
 	if i < 0 {
-		panic("no setting " + name)
+		panic("unknown setting " + name)
 	}
 	return &table[i]
 }

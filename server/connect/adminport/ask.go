@@ -77,7 +77,7 @@ func (b *once) Close() error { return nil }
 
 func (b *once) again() (io.ReadCloser, error) {
 	if b.begun.Load() {
-		return nil, errors.New("the server has asked for a credential when a part had been sent already; try again")
+		return nil, errors.New("the server requested credentials after part of the request body was sent; try again")
 	}
 	return b, nil
 }
@@ -90,7 +90,7 @@ func errorText(answer *http.Response, body []byte) string {
 	}
 	switch text := strings.TrimSpace(string(body)); {
 	case answer.StatusCode == http.StatusNotFound && text == "404 page not found":
-		return "this server doesn't know " + answer.Request.URL.Path + ": it is no member of this release"
+		return "this server does not support " + answer.Request.URL.Path + ": it is not running this release of Troupe"
 	case text != "":
 		return text
 	}
@@ -117,7 +117,7 @@ func (p *Port) document(ctx context.Context, method, path string, query url.Valu
 		return nil
 	}
 	if err := json.NewDecoder(io.LimitReader(answer.Body, mostJSON)).Decode(document); err != nil {
-		return fmt.Errorf("%s%s: the answer can't be read: %w", p, path, err)
+		return fmt.Errorf("%s%s: cannot decode the response: %w", p, path, err)
 	}
 	return nil
 }

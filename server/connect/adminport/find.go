@@ -57,7 +57,7 @@ type NotFoundError struct {
 
 // Error implements error.
 func (e *NotFoundError) Error() string {
-	return fmt.Sprintf("no member's HTTP port was found; --admin HOST:PORT names one: %v", e.Tried)
+	return fmt.Sprintf("no admin port found on any member; specify one with --admin HOST:PORT: %v", e.Tried)
 }
 
 // Unwrap returns the errors from the ports that were tried.
@@ -134,7 +134,7 @@ func at(ctx context.Context, c *http.Client, server string) (*Port, error) {
 		found.Clients = append(found.Clients, m.Client)
 	}
 	if !slices.ContainsFunc(found.Clients, func(a string) bool { return strings.HasSuffix(a, ":"+port) }) {
-		return nil, fmt.Errorf("%s belongs to other servers: their clients connect to %s, not to port %s",
+		return nil, fmt.Errorf("%s belongs to a different ensemble: its clients connect to %s, not to port %s",
 			p, strings.Join(found.Clients, ", "), port)
 	}
 	return p, nil

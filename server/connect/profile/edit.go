@@ -61,7 +61,7 @@ func (t *Text) Add(name string) error {
 		return nil
 	}
 	if name == "" || strings.ContainsAny(name, " []=:/\\@") || name != messages.Printable(name) {
-		return fmt.Errorf("%q can't be a name: it is empty, or has blanks or one of []=:/\\@", name)
+		return fmt.Errorf("invalid context name %q: it must not be empty or contain spaces or any of []=:/\\@", name)
 	}
 	if len(t.lines) > 0 {
 		t.lines = append(t.lines, "")

@@ -81,19 +81,19 @@ func Parse(path string, text []byte, keys []string) (profiles []Profile, err err
 			name, closed := strings.CutSuffix(strings.TrimPrefix(e.Key, "["), "]")
 			switch {
 			case !closed || e.Value != "" || name == "":
-				fail(e.First, "expected the name of a context as [name], without blanks")
+				fail(e.First, "expected a context name as [name], without spaces")
 			case slices.ContainsFunc(profiles, func(p Profile) bool { return p.Name == name }):
-				fail(e.First, "the context %s is there twice", name)
+				fail(e.First, "duplicate context %s", name)
 			}
 			profiles = append(profiles, Profile{Name: name, Line: e.First})
 			continue
 		}
 		switch {
 		case len(profiles) == 0:
-			fail(e.First, "%s stands before the first context, which begins with a line [name]", e.Key)
+			fail(e.First, "%s appears before the first context; start a context with a [name] line", e.Key)
 			continue
 		case !slices.Contains(keys, e.Key):
-			fail(e.First, "no setting has the name %q; there are %s", e.Key, strings.Join(keys, ", "))
+			fail(e.First, "unknown setting %q; valid settings: %s", e.Key, strings.Join(keys, ", "))
 			continue
 		}
 		p := &profiles[len(profiles)-1]
@@ -109,9 +109,9 @@ func (f *File) Find(name string) (*Profile, error) {
 		return &f.Profiles[i], nil
 	}
 	if len(f.Profiles) == 0 {
-		return nil, fmt.Errorf("there is no context %q: %s has none; one begins with a line [%s]", name, f.Path, name)
+		return nil, fmt.Errorf("context %q not found: %s defines no contexts; start one with a [%s] line", name, f.Path, name)
 	}
-	return nil, fmt.Errorf("there is no context %q in %s; there are %s", name, f.Path, strings.Join(f.Names(), ", "))
+	return nil, fmt.Errorf("context %q not found in %s; available contexts: %s", name, f.Path, strings.Join(f.Names(), ", "))
 }
 
 // Names returns the names of the profiles in file order.
