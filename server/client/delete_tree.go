@@ -185,7 +185,7 @@ func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool
 	}
 	for i, call := range calls {
 		err := d.c.await(ctx, call, paths[i], nil)
-		for l := (losses{}); l.again(err); {
+		for l := (losses{}); l.shouldRetry(err); {
 			unsure = true
 			err = d.c.await(ctx, d.c.Send(messages.OpDelete, &jute.PathVersion{Path: d.c.serverPath(paths[i]), Version: -1}), paths[i], nil)
 		}

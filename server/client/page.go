@@ -30,7 +30,7 @@ const (
 )
 
 // sortPollInterval is the time between checks of whether the server has finished sorting the children.
-const sortPause = 20 * time.Millisecond
+const sortPollInterval = 20 * time.Millisecond
 
 // Page is a range of a node's children, ordered by name.
 type Page struct {
@@ -71,7 +71,7 @@ func (c *Client) ChildrenPage(ctx context.Context, path string, o PageOptions) (
 		case o.Now || r.Matching >= 0:
 			return newPage(&r), nil
 		}
-		if err := sleep(ctx, sortPause); err != nil {
+		if err := sleep(ctx, sortPollInterval); err != nil {
 			return nil, &Error{Op: messages.OpChildrenPage, Path: path, Err: err}
 		}
 	}
@@ -103,7 +103,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Page, error) {
 	var names []string
 	var stat messages.Stat
-	err := c.repeat(func() (err error) {
+	err := c.retry(func() (err error) {
 		names, stat, err = c.Children(ctx, path)
 		return err
 	})
@@ -126,7 +126,7 @@ func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Pa
 	if p.First >= to {
 		return p, nil
 	}
-	err = c.repeat(func() (err error) {
+	err = c.retry(func() (err error) {
 		p.Children, err = c.stats(ctx, path, names[p.First:to])
 		return err
 	})

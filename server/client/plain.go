@@ -11,10 +11,10 @@ import (
 
 const (
 	// maxLossRetries is the maximum number of consecutive retries of a request after a connection loss.
-	lossesMost = 3
+	maxLossRetries = 3
 	// maxRoundRetries is the maximum number of consecutive retries while no server accepts the session, as during a leader election. With
 	// the backoff between rounds, this amounts to about ten seconds.
-	roundsMost = 15
+	maxRoundRetries = 15
 )
 
 // isPlain tells whether the server is known to lack the operations for large trees.
@@ -26,7 +26,7 @@ func (c *Client) isPlain() bool {
 
 // notePlain marks the server as plain if its reply to call shows that it lacks the operations for large trees. The caller must hold
 // c.mu.
-func (c *Client) learn(call *Call, code messages.ErrCode) {
+func (c *Client) notePlain(call *Call, code messages.ErrCode) {
 	if code != messages.ErrUnimplemented || call.Op != messages.OpChildrenPage && call.Op != messages.OpWalk {
 		return
 	}
@@ -40,22 +40,22 @@ func (c *Client) learn(call *Call, code messages.ErrCode) {
 type losses struct{ connections, rounds int }
 
 // shouldRetry reports whether a request that failed with err should be retried.
-func (l *losses) again(err error) bool {
+func (l *losses) shouldRetry(err error) bool {
 	switch {
 	case !errors.Is(err, ErrConnectionLoss):
 		return false
 	case errors.Is(err, ErrNoServer):
 		l.rounds++
-		return l.rounds <= roundsMost
+		return l.rounds <= maxRoundRetries
 	}
 	l.connections++
-	return l.connections <= lossesMost
+	return l.connections <= maxLossRetries
 }
 
 // retry runs read and retries it after a connection loss.
-func (c *Client) repeat(read func() error) error {
+func (c *Client) retry(read func() error) error {
 	err := read()
-	for l := (losses{}); l.again(err); {
+	for l := (losses{}); l.shouldRetry(err); {
 		err = read()
 	}
 	return err

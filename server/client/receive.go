@@ -85,7 +85,7 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte) error {
 	call := c.pending[0]
 	c.pending[0] = nil
 	c.pending = c.pending[1:]
-	c.learn(call, h.Err)
+	c.notePlain(call, h.Err)
 	if int64(h.Zxid) > 0 {
 		c.last = max(c.last, h.Zxid)
 	}

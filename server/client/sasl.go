@@ -13,7 +13,7 @@ import (
 )
 
 // maxSASLSteps ends an exchange that a server would otherwise continue forever. Kerberos, the longest, takes four steps.
-const saslStepsMax = 16
+const maxSASLSteps = 16
 
 // tokenRecord is the body of a SASL request.
 type tokenRecord []byte
@@ -29,7 +29,7 @@ func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, li
 		return err
 	}
 	var token []byte
-	for n := range saslStepsMax {
+	for n := range maxSASLSteps {
 		step, err := x.step(ctx, token)
 		if err != nil {
 			return err
@@ -51,7 +51,7 @@ func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, li
 			return &unusable{addr, ErrNoSASL}
 		}
 	}
-	return fmt.Errorf("%s: %w: SASL exchange not complete after %d steps", addr, ErrProtocol, saslStepsMax)
+	return fmt.Errorf("%s: %w: SASL exchange not complete after %d steps", addr, ErrProtocol, maxSASLSteps)
 }
 
 // saslClient is one exchange with one server.
@@ -98,7 +98,7 @@ func (x *saslClient) refused(err error) error {
 }
 
 func (x *saslClient) start(ctx context.Context) (err error) {
-	x.exchange, err = patiently(ctx, x.mechanism, func() (sasl.Exchange, error) { return x.mechanism.Start(hostOf(x.server)) })
+	x.exchange, err = runCancelable(ctx, x.mechanism, func() (sasl.Exchange, error) { return x.mechanism.Start(hostOf(x.server)) })
 	return x.explain(ctx, err)
 }
 
@@ -109,7 +109,7 @@ type saslStep struct {
 }
 
 func (x *saslClient) step(ctx context.Context, token []byte) (saslStep, error) {
-	s, err := patiently(ctx, x.mechanism, func() (s saslStep, err error) {
+	s, err := runCancelable(ctx, x.mechanism, func() (s saslStep, err error) {
 		s.reply, s.done, err = x.exchange.Step(token)
 		return s, err
 	})
@@ -118,7 +118,7 @@ func (x *saslClient) step(ctx context.Context, token []byte) (saslStep, error) {
 
 // runCancelable runs f, which may block on another service such as a KDC. If ctx is done first, it returns and abandons f and its
 // exchange.
-func patiently[T any](ctx context.Context, m sasl.Mechanism, f func() (T, error)) (T, error) {
+func runCancelable[T any](ctx context.Context, m sasl.Mechanism, f func() (T, error)) (T, error) {
 	if !m.Slow() {
 		return f()
 	}

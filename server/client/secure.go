@@ -114,13 +114,13 @@ func hungUp(err error) bool {
 }
 
 // probeTimeout limits the probe that detects a port's protocol.
-const probePatience = 2 * time.Second
+const probeTimeout = 2 * time.Second
 
 // otherProtocol probes a server that closed the connection, to detect a TLS client on a plaintext port or the reverse. It returns nil
 // if that is not the cause. The probe is needed because both kinds of port close connections that they cannot parse, just as a server
 // without a leader does.
 func (o *Options) otherProtocol(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, probePatience)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	conn, err := o.Dial(ctx, addr)
 	if err != nil {

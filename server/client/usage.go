@@ -33,9 +33,9 @@ type UsageReport = messages.UsageReport
 // read are not counted. If ctx is done early, Usage returns a partial report together with the error, unless the server does not
 // respond.
 func (c *Client) Usage(ctx context.Context, path string, o UsageOptions) (*UsageReport, error) {
-	most := min(cmp.Or(o.Most, DefaultUsage), MostUsage)
+	limit := min(cmp.Or(o.Most, DefaultUsage), MostUsage)
 	var report *UsageReport
-	q := jute.WalkRequest{Usage: true, Depth: int32(o.Depth), Most: int32(most)}
+	q := jute.WalkRequest{Usage: true, Depth: int32(o.Depth), Most: int32(limit)}
 	err := c.steps(ctx, path, &q, func(_ bool, r *jute.WalkReply) error {
 		if o.Progress != nil {
 			o.Progress(int(r.Seen))
@@ -44,7 +44,7 @@ func (c *Client) Usage(ctx context.Context, path string, o UsageOptions) (*Usage
 		return nil
 	})
 	if errors.Is(err, errPlain) {
-		counter := messages.NewUsageCounter(o.Depth, most)
+		counter := messages.NewUsageCounter(o.Depth, limit)
 		w := plainWalk{c: c, o: WalkOptions{Progress: o.Progress, Denied: func(string) { counter.Deny() }}, f: func(n *Walked) error {
 			counter.Add([]byte(strings.TrimSuffix(n.Path, messages.RootPath)), &n.Stat)
 			return nil

@@ -42,10 +42,10 @@ type Walked struct {
 //
 // If the session moves to another server, the walk restarts there, but f is never called twice for the same node.
 func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*Walked) error) error {
-	w := told{seed: maphash.MakeSeed()}
+	w := visitedSet{seed: maphash.MakeSeed()}
 	q := jute.WalkRequest{Find: o.Find, Data: o.Data, ACL: o.ACL}
-	err := c.steps(ctx, root, &q, func(anew bool, r *jute.WalkReply) error {
-		if anew {
+	err := c.steps(ctx, root, &q, func(restarted bool, r *jute.WalkReply) error {
+		if restarted {
 			w.remember()
 		}
 		for i := range r.Nodes {
@@ -74,19 +74,19 @@ func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*W
 	}
 	plain := plainWalk{c: c, o: o, f: f}
 	if w.remember(); w.before != nil {
-		plain.told = &w
+		plain.visited = &w
 	}
 	return plain.run(ctx, root)
 }
 
 // visitedSet remembers the nodes that a walk has reported, using 8 bytes per node. It is consulted only after the walk restarts.
-type told struct {
+type visitedSet struct {
 	seed   maphash.Seed
 	hashes []uint64
 	before map[uint64]struct{} // nodes reported before the last restart
 }
 
-func (t *told) remember() {
+func (t *visitedSet) remember() {
 	if t.before == nil && len(t.hashes) > 0 {
 		t.before = make(map[uint64]struct{}, len(t.hashes))
 	}
@@ -97,7 +97,7 @@ func (t *told) remember() {
 }
 
 // first records path and reports whether it was not already reported before a restart.
-func (t *told) first(path string) bool {
+func (t *visitedSet) first(path string) bool {
 	h := maphash.String(t.seed, path)
 	if _, again := t.before[h]; again {
 		return false
@@ -111,19 +111,19 @@ var errPlain = errors.New("the server does not support this operation")
 
 // maxRestarts is the number of restarts after which a walk falls back to standard requests. Restarts occur when the session has more
 // walks than the server keeps.
-const restartsMost = 10
+const maxRestarts = 10
 
 // steps sends the requests of a walk, keeping one in flight ahead of the caller, and calls f with each reply. restarted is true for the
 // first reply after a restart. steps returns errPlain if the server does not support walks.
-func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f func(anew bool, r *jute.WalkReply) error) error {
+func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f func(restarted bool, r *jute.WalkReply) error) error {
 	q.Path = c.serverPath(root)
 	var next *Call
 	l, begun := losses{}, false
-	for restarts := 0; restarts <= restartsMost; {
+	for restarts := 0; restarts <= maxRestarts; {
 		if c.isPlain() {
 			return errPlain
 		}
-		anew := begun && q.Cursor == 0
+		restarted := begun && q.Cursor == 0
 		call := next
 		if next = nil; call == nil {
 			call = c.Send(messages.OpWalk, q)
@@ -133,13 +133,13 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 		switch {
 		case errors.Is(err, messages.ErrUnimplemented):
 			return errPlain
-		case l.again(err):
+		case l.shouldRetry(err):
 			if !errors.Is(err, ErrNoServer) {
 				restarts++
 			}
 			q.Cursor = 0
 			continue
-		case anew && errors.Is(err, messages.ErrNoNode): // the root was deleted in the meantime
+		case restarted && errors.Is(err, messages.ErrNoNode): // the root was deleted in the meantime
 			return nil
 		case err == nil && r.Lost:
 			restarts++
@@ -151,7 +151,7 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 			if q.Cursor = r.Cursor; q.Cursor != 0 {
 				next = c.Send(messages.OpWalk, q)
 			}
-			err = f(anew, &r)
+			err = f(restarted, &r)
 		}
 		if err == nil && q.Cursor != 0 {
 			continue
@@ -165,7 +165,7 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 }
 
 // partialUsageTimeout is the time to wait for a partial usage report.
-const endPatience = 2 * time.Second
+const partialUsageTimeout = 2 * time.Second
 
 // endSteps ends a walk early and passes the partial usage report to f.
 func (c *Client) endSteps(ctx context.Context, root string, q *jute.WalkRequest, f func(bool, *jute.WalkReply) error) {
@@ -174,7 +174,7 @@ func (c *Client) endSteps(ctx context.Context, root string, q *jute.WalkRequest,
 	if !q.Usage {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endPatience)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partialUsageTimeout)
 	defer cancel()
 	var r jute.WalkReply
 	if c.await(ctx, call, root, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }) == nil {

@@ -12,19 +12,19 @@ import (
 
 const (
 	// prefetch is the number of nodes that a plain walk requests in advance.
-	ahead = 128
+	prefetch = 128
 	// progressEvery is the number of nodes between calls to Progress.
 	progressEvery = 100
 )
 
 // plainWalk visits a subtree with standard ZooKeeper requests, depth first with parents before children.
 type plainWalk struct {
-	c     *Client
-	o     WalkOptions
-	f     func(*Walked) error
-	told  *told // nil if no nodes were reported before the fallback
-	seen  int
-	nodes []*unvisited // stack of discovered nodes that have not been visited
+	c       *Client
+	o       WalkOptions
+	f       func(*Walked) error
+	visited *visitedSet // nil if no nodes were reported before the fallback
+	seen    int
+	nodes   []*unvisited // stack of discovered nodes that have not been visited
 }
 
 // unvisited is a discovered node. Its calls are nil until the node has been requested.
@@ -36,9 +36,9 @@ type unvisited struct {
 func (w *plainWalk) run(ctx context.Context, root string) error {
 	w.nodes = []*unvisited{{path: root}}
 	for len(w.nodes) > 0 {
-		for i := len(w.nodes) - 1; i >= max(0, len(w.nodes)-ahead); i-- {
+		for i := len(w.nodes) - 1; i >= max(0, len(w.nodes)-prefetch); i-- {
 			if w.nodes[i].children == nil {
-				w.ask(w.nodes[i])
+				w.request(w.nodes[i])
 			}
 		}
 		n := w.nodes[len(w.nodes)-1]
@@ -60,7 +60,7 @@ func (w *plainWalk) run(ctx context.Context, root string) error {
 }
 
 // request sends the requests for a node.
-func (w *plainWalk) ask(n *unvisited) {
+func (w *plainWalk) request(n *unvisited) {
 	path := w.c.serverPath(n.path)
 	read := jute.PathWatch{Path: []byte(path)}
 	if w.o.Data || len(w.o.Find.Value) > 0 {
@@ -75,9 +75,9 @@ func (w *plainWalk) ask(n *unvisited) {
 // visit waits for a node's replies and reports the node if it matches. It returns the names of the node's children.
 func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]string, error) {
 	found, names, err := w.wait(ctx, n)
-	for l := (losses{}); l.again(err); {
+	for l := (losses{}); l.shouldRetry(err); {
 		n.data, n.acl = nil, nil
-		w.ask(n)
+		w.request(n)
 		found, names, err = w.wait(ctx, n)
 	}
 	switch {
@@ -87,7 +87,7 @@ func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]stri
 		return nil, nil
 	case errors.Is(err, messages.ErrNoAuth):
 		found = nil
-		if w.o.Denied != nil && (w.told == nil || w.told.first(n.path)) {
+		if w.o.Denied != nil && (w.visited == nil || w.visited.first(n.path)) {
 			w.o.Denied(n.path)
 		}
 	case err != nil:
@@ -96,7 +96,7 @@ func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]stri
 	if w.seen++; w.o.Progress != nil && w.seen%progressEvery == 0 {
 		w.o.Progress(w.seen)
 	}
-	if found == nil || !w.fits(found) {
+	if found == nil || !w.matches(found) {
 		return names, nil
 	}
 	if !w.o.Data {
@@ -126,8 +126,8 @@ func (w *plainWalk) wait(ctx context.Context, n *unvisited) (*Walked, []string, 
 	return found, r.Children, err
 }
 
-func (w *plainWalk) fits(n *Walked) bool {
+func (w *plainWalk) matches(n *Walked) bool {
 	find := &w.o.Find
 	return find.FitsStat(&n.Stat) && (find.Name == "" || find.FitsName(messages.BaseName(n.Path))) &&
-		(len(find.Value) == 0 || bytes.Contains(n.Data, find.Value)) && (w.told == nil || w.told.first(n.Path))
+		(len(find.Value) == 0 || bytes.Contains(n.Data, find.Value)) && (w.visited == nil || w.visited.first(n.Path))
 }

@@ -20,10 +20,10 @@ func AskAtTerminal() func(question string) (string, error) {
 		return nil
 	}
 	tty.Close()
-	return ask
+	return promptPassword
 }
 
-func ask(question string) (string, error) {
+func promptPassword(question string) (string, error) {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
 		return "", err

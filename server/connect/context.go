@@ -40,9 +40,9 @@ func newContext(file string, p *profile.Profile) (c Context, err error) {
 		v := value{s.Value, fmt.Sprintf("%s:%d: %s", file, s.Line, s.Key)}
 		switch s.Key {
 		case protected:
-			c.Protected, err = yes(v)
+			c.Protected, err = parseBool(v)
 		case readOnly:
-			c.ReadOnly, err = yes(v)
+			c.ReadOnly, err = parseBool(v)
 		case color:
 			if c.Color = s.Value; !slices.Contains(Colors, s.Value) {
 				err = fmt.Errorf("%s: invalid color %q; allowed: %s", v.place, s.Value, strings.Join(Colors, ", "))

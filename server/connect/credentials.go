@@ -23,7 +23,7 @@ func (r *resolver) credentials() error {
 		for _, v := range s.get(authFile) {
 			errs = append(errs, r.credentialFile(v.text))
 		}
-		if s.alone && len(s.get(auth))+len(s.get(authFile)) > 0 {
+		if s.exclusive && len(s.get(auth))+len(s.get(authFile)) > 0 {
 			break
 		}
 	}

@@ -35,30 +35,30 @@ func NewHTTP(settings func(host string) *tls.Config, credentials func() []client
 		return client.Secure(ctx, conn, address, config)
 	}
 	return &http.Client{
-		Transport:     &provingTransport{transport, credentials, settings != nil},
+		Transport:     &authTransport{transport, credentials, settings != nil},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
 // authTransport retries a request with credentials if the server demands them.
-type provingTransport struct {
+type authTransport struct {
 	http.RoundTripper
 	credentials func() []client.Auth
 	encrypted   bool // never send a password in plaintext
 }
 
 // RoundTrip implements http.RoundTripper.
-func (t *provingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := t.RoundTripper.RoundTrip(r)
-	if err != nil || answer.StatusCode != http.StatusUnauthorized || r.Body != nil && r.GetBody == nil || r.Header.Get("Authorization") != "" {
-		return answer, err
+func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.RoundTripper.RoundTrip(r)
+	if err != nil || resp.StatusCode != http.StatusUnauthorized || r.Body != nil && r.GetBody == nil || r.Header.Get("Authorization") != "" {
+		return resp, err
 	}
 	if t.encrypted && r.URL.Scheme != "https" && !isLoopback(r.URL.Hostname()) {
-		return answer, nil
+		return resp, nil
 	}
 	for _, a := range t.credentials() {
 		if a.Scheme == messages.SchemeDigest {
-			answer.Body.Close()
+			resp.Body.Close()
 			again := r.Clone(r.Context())
 			if r.GetBody != nil {
 				if again.Body, err = r.GetBody(); err != nil {
@@ -69,7 +69,7 @@ func (t *provingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 			return t.RoundTripper.RoundTrip(again)
 		}
 	}
-	return answer, nil
+	return resp, nil
 }
 
 func isLoopback(host string) bool {

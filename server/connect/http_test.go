@@ -61,9 +61,9 @@ func TestHTTPWithCredentials(t *testing.T) {
 }
 
 // fakeNetwork is a transport on which every host is a guarded server.
-type pretended struct{ guarded }
+type fakeNetwork struct{ guarded }
 
-func (p *pretended) RoundTrip(r *http.Request) (*http.Response, error) {
+func (p *fakeNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	p.ServeHTTP(w, r)
 	return w.Result(), nil
@@ -78,10 +78,10 @@ func TestPasswordsStayOffTheNetwork(t *testing.T) {
 	}{
 		{"http://zk1:8080/", true, 1}, {"https://zk1:8080/", true, 2}, {"http://zk1:8080/", false, 2}, {"http://[::1]:8080/", true, 2},
 	} {
-		network := &pretended{}
+		network := &fakeNetwork{}
 		request := httptest.NewRequest(http.MethodGet, strings.TrimSuffix(c.url, "/"), nil)
 		request.Body = nil
-		answer, err := (&provingTransport{network, annsCredentials, c.encrypted}).RoundTrip(request)
+		answer, err := (&authTransport{network, annsCredentials, c.encrypted}).RoundTrip(request)
 		if err != nil || network.asked != c.asked {
 			t.Errorf("%+v: asked %d times, %v", c, network.asked, err)
 		}

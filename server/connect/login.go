@@ -81,7 +81,7 @@ func (r *resolver) saslPassword(user value) (string, error) {
 
 // kerberos creates a GSSAPI mechanism that uses the tickets from kinit.
 func (r *resolver) kerberos(v value) (sasl.Mechanism, error) {
-	on, err := yes(v)
+	on, err := parseBool(v)
 	if err != nil || !on {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // authenticatedUser logs in to a server that knows the user ann, and returns the user that the server authenticated.
-func meets(t *testing.T, m sasl.Mechanism) string {
+func authenticatedUser(t *testing.T, m sasl.Mechanism) string {
 	t.Helper()
 	if m == nil {
 		return "nobody"
@@ -73,7 +73,7 @@ func TestWaysToLogIn(t *testing.T) {
 		_, to, err := given{args: c.args, variables: c.variables, profiles: profiles, answer: "geheim"}.connect(t)
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = meets(t, to.SASL)
+			got = authenticatedUser(t, to.SASL)
 		}
 		if !strings.Contains(got, c.want) || strings.Contains(got, "geheim") {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

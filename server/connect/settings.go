@@ -108,7 +108,7 @@ func (f *Flags) Connection() (*Connection, error) {
 	if err := r.findSources(); err != nil {
 		return nil, err
 	}
-	return r.c, errors.Join(r.commandsOwn(), r.credentials(), r.tls(), r.login())
+	return r.c, errors.Join(r.applyToOwnFlags(), r.credentials(), r.tls(), r.login())
 }
 
 // resolver holds the state of one call to Connection.
@@ -132,7 +132,7 @@ func (r *resolver) findSources() error {
 		if err := r.addContext(r.context); err != nil {
 			return fmt.Errorf("--%s: %w", contextFlag, err)
 		}
-		r.sources[1].alone = true // $TROUPE_AUTH may be meant for another ensemble
+		r.sources[1].exclusive = true // $TROUPE_AUTH may be meant for another ensemble
 	}
 	if r.configuration != "" {
 		all, err := clientConfiguration(r.configuration)
@@ -183,7 +183,7 @@ func (r *resolver) java(property string) (value, bool) {
 }
 
 // applyToOwnFlags sets the command's own flags from the other sources, unless the user has set them.
-func (r *resolver) commandsOwn() error {
+func (r *resolver) applyToOwnFlags() error {
 	sources := r.sources
 	if r.Named {
 		sources = sources[:r.named]
@@ -210,7 +210,7 @@ func (r *resolver) tls() error {
 	}
 	o := tlsconfig.Options{Key: r.store(key), Trust: r.store(trust)}
 	if v, ok := r.first(checkHost); ok {
-		check, err := yes(v)
+		check, err := parseBool(v)
 		if err != nil {
 			return err
 		}
@@ -218,17 +218,17 @@ func (r *resolver) tls() error {
 	}
 	protocol, _ := r.java("zookeeper.ssl.protocol")
 	enabled, _ := r.java("zookeeper.ssl.enabledProtocols")
-	if o.MinVersion, o.MaxVersion, err = tlsconfig.Versions(protocol.text, words(enabled.text)); err != nil {
+	if o.MinVersion, o.MaxVersion, err = tlsconfig.Versions(protocol.text, splitList(enabled.text)); err != nil {
 		return fmt.Errorf("%s: %w", cmp.Or(enabled.place, protocol.place), err)
 	}
 	suites, _ := r.java("zookeeper.ssl.ciphersuites")
-	if o.CipherSuites, err = tlsconfig.CipherSuites(words(suites.text)); err != nil {
+	if o.CipherSuites, err = tlsconfig.CipherSuites(splitList(suites.text)); err != nil {
 		return fmt.Errorf("%s: %w", suites.place, err)
 	}
 	o.Reload = true // a session may outlive its certificate
 	for property, on := range map[string]*bool{"zookeeper.ssl.crl": &o.CRL, "zookeeper.ssl.ocsp": &o.OCSP} {
 		if v, ok := r.java(property); ok {
-			if *on, err = yes(v); err != nil {
+			if *on, err = parseBool(v); err != nil {
 				return err
 			}
 		}
@@ -242,7 +242,7 @@ func (r *resolver) tls() error {
 }
 
 // splitList splits a list as ZooKeeper does.
-func words(list string) []string {
+func splitList(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
@@ -251,7 +251,7 @@ func words(list string) []string {
 func (r *resolver) tlsOn() (bool, error) {
 	for _, s := range r.sources {
 		if values := s.get(tlsOn); len(values) > 0 {
-			return yes(values[0])
+			return parseBool(values[0])
 		}
 		for _, name := range []string{trust, key, checkHost} {
 			if !s.foreign && len(s.get(name)) > 0 {
@@ -262,7 +262,7 @@ func (r *resolver) tlsOn() (bool, error) {
 	return false, nil
 }
 
-func yes(v value) (bool, error) {
+func parseBool(v value) (bool, error) {
 	on, err := strconv.ParseBool(v.text)
 	if err != nil {
 		return false, fmt.Errorf("%s: invalid value %q: expected true or false", v.place, v.text)

@@ -23,7 +23,7 @@ type source struct {
 	// foreign marks zkCli's configuration, in which only one specific property enables TLS.
 	foreign bool
 	// exclusive means that this source's credentials are not combined with those of later sources.
-	alone bool
+	exclusive bool
 }
 
 type value struct {
@@ -126,8 +126,8 @@ func clientConfiguration(path string) (map[string]value, error) {
 // set after java.env in ZooKeeper's configuration directory has been read.
 func jvmFlags(getenv func(string) string) map[string]value {
 	var set map[string]string
-	if folder := getenv("ZOOCFGDIR"); folder != "" {
-		if file, err := os.ReadFile(filepath.Join(folder, "java.env")); err == nil { // the file is optional
+	if dir := getenv("ZOOCFGDIR"); dir != "" {
+		if file, err := os.ReadFile(filepath.Join(dir, "java.env")); err == nil { // the file is optional
 			set = shellfile.Read(string(messages.DecodeText(file)), getenv).Variables
 		}
 	}

@@ -38,12 +38,12 @@ func TestBodyIsSentToWhoKnowsTheCaller(t *testing.T) {
 		_, _ = io.Copy(w, r.Body)
 	})
 	data := strings.Repeat("x", 1<<20)
-	answer, err := p.Do(t.Context(), http.MethodPost, "/restore", nil, io.MultiReader(strings.NewReader(data)))
+	resp, err := p.Do(t.Context(), http.MethodPost, "/restore", nil, io.MultiReader(strings.NewReader(data)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close()
-	if got, err := io.ReadAll(answer.Body); err != nil || string(got) != data {
+	defer resp.Body.Close()
+	if got, err := io.ReadAll(resp.Body); err != nil || string(got) != data {
 		t.Errorf("%d of %d bytes arrived: %v", len(got), len(data), err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	mostJSON  = 64 << 20 // maximum size of a JSON response in bytes
-	mostError = 4 << 10  // maximum size of an error response in bytes
+	maxJSONSize  = 64 << 20 // maximum size of a JSON response in bytes
+	maxErrorSize = 4 << 10  // maximum size of an error response in bytes
 )
 
 // Error is an error response from the admin server.
@@ -39,11 +39,11 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 		return nil, err
 	}
 	if body != nil {
-		sent := &once{Reader: body}
+		sent := &retryableBody{Reader: body}
 		r.Body, r.GetBody = sent, sent.again
 		r.Header.Set("Expect", "100-continue")
 	}
-	answer, err := p.http.Do(r)
+	resp, err := p.http.Do(r)
 	if err != nil {
 		var inner *url.Error // unwrapped because it repeats the address
 		if errors.As(err, &inner) {
@@ -51,31 +51,31 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 		}
 		return nil, fmt.Errorf("%s: %w", p, err)
 	}
-	if answer.StatusCode/100 == 2 {
-		return answer, nil
+	if resp.StatusCode/100 == 2 {
+		return resp, nil
 	}
-	defer answer.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, mostError))
-	return nil, &Error{Status: answer.StatusCode, Text: errorText(answer, text), Port: p.String()}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorSize))
+	return nil, &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
 }
 
 // retryableBody is a request body that can be sent again as long as none of it has been read, as when the server demands credentials
 // first.
-type once struct {
+type retryableBody struct {
 	io.Reader
 	begun atomic.Bool
 }
 
 // Read implements io.Reader.
-func (b *once) Read(p []byte) (int, error) {
+func (b *retryableBody) Read(p []byte) (int, error) {
 	b.begun.Store(true)
 	return b.Reader.Read(p)
 }
 
 // Close does nothing, because the caller owns the body.
-func (b *once) Close() error { return nil }
+func (b *retryableBody) Close() error { return nil }
 
-func (b *once) again() (io.ReadCloser, error) {
+func (b *retryableBody) again() (io.ReadCloser, error) {
 	if b.begun.Load() {
 		return nil, errors.New("the server requested credentials after part of the request body was sent; try again")
 	}
@@ -83,18 +83,18 @@ func (b *once) again() (io.ReadCloser, error) {
 }
 
 // errorText extracts a human-readable message from an error response.
-func errorText(answer *http.Response, body []byte) string {
+func errorText(resp *http.Response, body []byte) string {
 	var document struct{ Error string }
 	if json.Unmarshal(body, &document) == nil && document.Error != "" {
 		return document.Error
 	}
 	switch text := strings.TrimSpace(string(body)); {
-	case answer.StatusCode == http.StatusNotFound && text == "404 page not found":
-		return "this server does not support " + answer.Request.URL.Path + ": it is not running this release of Troupe"
+	case resp.StatusCode == http.StatusNotFound && text == "404 page not found":
+		return "this server does not support " + resp.Request.URL.Path + ": it is not running this release of Troupe"
 	case text != "":
 		return text
 	}
-	return answer.Status
+	return resp.Status
 }
 
 // Get sends a GET request and decodes the JSON response into document.
@@ -108,15 +108,15 @@ func (p *Port) Post(ctx context.Context, path string, query url.Values, document
 }
 
 func (p *Port) document(ctx context.Context, method, path string, query url.Values, document any) error {
-	answer, err := p.Do(ctx, method, path, query, nil)
+	resp, err := p.Do(ctx, method, path, query, nil)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer resp.Body.Close()
 	if document == nil {
 		return nil
 	}
-	if err := json.NewDecoder(io.LimitReader(answer.Body, mostJSON)).Decode(document); err != nil {
+	if err := json.NewDecoder(io.LimitReader(resp.Body, maxJSONSize)).Decode(document); err != nil {
 		return fmt.Errorf("%s%s: cannot decode the response: %w", p, path, err)
 	}
 	return nil

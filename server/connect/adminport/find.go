@@ -19,7 +19,7 @@ import (
 const DefaultPort = "8080"
 
 // findTimeout is how long Find waits for the members to respond.
-const findPatience = 3 * time.Second
+const findTimeout = 3 * time.Second
 
 // Options identifies an ensemble and the HTTP client to reach it with.
 type Options struct {
@@ -82,14 +82,14 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, findPatience)
+	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
 	errs := make([]error, len(servers))
 	found := make(chan *Port, len(servers))
 	var all sync.WaitGroup
 	for i, server := range servers {
 		all.Go(func() {
-			p, err := at(ctx, o.HTTP, server)
+			p, err := probe(ctx, o.HTTP, server)
 			if errs[i] = err; err == nil {
 				found <- p
 			}
@@ -102,11 +102,11 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	if p := <-found; p != nil {
 		return p, nil
 	}
-	return nil, &NotFoundError{joined(errs)}
+	return nil, &NotFoundError{joinUnique(errs)}
 }
 
 // joinUnique is like errors.Join but drops duplicates, which occur when several members share a host.
-func joined(errs []error) error {
+func joinUnique(errs []error) error {
 	var once []error
 	for _, err := range errs {
 		if !slices.ContainsFunc(once, func(o error) bool { return o.Error() == err.Error() }) {
@@ -117,7 +117,7 @@ func joined(errs []error) error {
 }
 
 // probe checks that the default admin port on server's host belongs to the ensemble that has server as a client address.
-func at(ctx context.Context, c *http.Client, server string) (*Port, error) {
+func probe(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
 		return nil, err

@@ -42,8 +42,8 @@ func TestChangesKeepTheRest(t *testing.T) {
 
 // TestWriteKeepsLinksAndSecrets checks that a symbolic link is preserved and that only the owner can read the file.
 func TestWriteKeepsLinksAndSecrets(t *testing.T) {
-	folder := t.TempDir()
-	target, link := filepath.Join(folder, "ours"), filepath.Join(folder, "profiles")
+	dir := t.TempDir()
+	target, link := filepath.Join(dir, "ours"), filepath.Join(dir, "profiles")
 	if err := os.WriteFile(target, []byte("[a]\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -35,15 +35,15 @@ type Setting struct {
 // DefaultPath returns the default location of the file: troupe/profiles in $XDG_CONFIG_HOME or ~/.config. It returns "" if the user has
 // no home directory.
 func DefaultPath() string {
-	folder := os.Getenv("XDG_CONFIG_HOME")
-	if !filepath.IsAbs(folder) { // the XDG specification ignores relative paths
+	dir := os.Getenv("XDG_CONFIG_HOME")
+	if !filepath.IsAbs(dir) { // the XDG specification ignores relative paths
 		home, err := os.UserHomeDir()
 		if err != nil {
 			return ""
 		}
-		folder = filepath.Join(home, ".config")
+		dir = filepath.Join(home, ".config")
 	}
-	return filepath.Join(folder, "troupe", "profiles")
+	return filepath.Join(dir, "troupe", "profiles")
 }
 
 // Read reads a profiles file. keys lists the valid keys. A repeated key yields one Setting per line, and the caller decides which to
