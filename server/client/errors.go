@@ -11,7 +11,7 @@ import (
 var (
 	ErrConnectionLoss = errors.New("connection lost")                  // a write may or may not have been carried out
 	ErrClosed         = errors.New("the client is closed")             // by Close or Abandon
-	ErrNoServer       = errors.New("no server is reachable")           // all were tried
+	ErrNoServer       = errors.New("no server is available")           // all were tried
 	ErrProtocol       = errors.New("protocol error")                   // the peer sent what a server never sends
 	ErrSessionExpired = error(messages.ErrSessionExpired)              // the server has given the session up
 	ErrAuthFailed     = error(messages.ErrAuthFailed)                  // a credential was refused
@@ -62,7 +62,7 @@ type SASLError struct {
 
 // Error implements error.
 func (e *SASLError) Error() string {
-	return fmt.Sprintf("SASL %s authentication of %q with %s failed: %v", e.Mechanism, e.User, e.Server, e.Err)
+	return fmt.Sprintf("SASL %s login as %q to %s: %v", e.Mechanism, e.User, e.Server, e.Err)
 }
 
 // Unwrap gives the reason.

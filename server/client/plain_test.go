@@ -118,8 +118,8 @@ func walkReply(end jute.WalkReply, paths ...string) []byte {
 	return jute.AppendWalkEnd(reply, &end)
 }
 
-// TestWalkGoesOnElsewhere moves a session during a walk, first to a server that supports walks and then to one that does not.
-func TestWalkGoesOnElsewhere(t *testing.T) {
+// TestWalkResumesOnAnotherServer moves a session during a walk, first to a server that supports walks and then to one that does not.
+func TestWalkResumesOnAnotherServer(t *testing.T) {
 	s := newFakeServer(t)
 	c, conn := open(t, s, client.Options{})
 	var got []string

@@ -110,7 +110,7 @@ func TestSASLErrors(t *testing.T) {
 		"wrong credential": {func(c *fakeConn) {
 			c.token("", messages.ErrOK, []byte("who?"))
 			c.token("who?", messages.ErrAuthFailed, nil)
-		}, echoing{}, []error{client.ErrAuthFailed}, `SASL ECHO of "ann" with`},
+		}, echoing{}, []error{client.ErrAuthFailed}, `SASL ECHO login as "ann" to`},
 		"required": {func(c *fakeConn) {
 			c.token("", messages.ErrOK, []byte("who?"))
 			c.token("who?", messages.ErrSessionClosedNeedsAuth, nil)

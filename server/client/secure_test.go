@@ -127,7 +127,7 @@ func TestServerWithoutALeaderIsNoTLSPort(t *testing.T) {
 	}
 }
 
-func TestUnusableServerIsPassedOver(t *testing.T) {
+func TestUnusableServerIsSkipped(t *testing.T) {
 	ca := certtest.New(t, "authority")
 	s := newFakeServer(t)
 	s.overTLS(&tls.Config{Certificates: []tls.Certificate{ca.TLS(certtest.Named("server", "127.0.0.1"))}})

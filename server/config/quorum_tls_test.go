@@ -16,13 +16,13 @@ func TestQuorumTLSReadsItsFiles(t *testing.T) {
 	}
 	for want, change := range map[string]func(*config.QuorumTLS){
 		"": func(*config.QuorumTLS) {},
-		"ssl.quorum.keyStore.location: this side's certificate: ":      func(t *config.QuorumTLS) { t.KeyStore = "/no/such" },
-		"(see keyStore.password and keyStore.passwordPath)":            func(t *config.QuorumTLS) { t.KeyStorePassword = "" },
-		"(see trustStore.password and trustStore.passwordPath)":        func(t *config.QuorumTLS) { t.TrustStorePassword = "hush" },
-		"ssl.quorum.trustStore.location is not set":                    func(t *config.QuorumTLS) { t.TrustStore = "" },
-		"ssl.quorum.crl.location: the lists of revoked certificates: ": func(t *config.QuorumTLS) { t.CRLFile = "/no/such" },
-		"keytool -importkeystore -srckeystore server.bcfks":            func(t *config.QuorumTLS) { t.KeyStore = "server.bcfks" },
-		"ssl.quorum.ciphersuites: \"NONE\" is no cipher suite":         func(t *config.QuorumTLS) { t.CipherSuites = []string{"NONE"} },
+		"ssl.quorum.keyStore.location: keystore: ":               func(t *config.QuorumTLS) { t.KeyStore = "/no/such" },
+		"(see keyStore.password and keyStore.passwordPath)":      func(t *config.QuorumTLS) { t.KeyStorePassword = "" },
+		"(see trustStore.password and trustStore.passwordPath)":  func(t *config.QuorumTLS) { t.TrustStorePassword = "hush" },
+		"ssl.quorum.trustStore.location is not set":              func(t *config.QuorumTLS) { t.TrustStore = "" },
+		"ssl.quorum.crl.location: CRL file: ":                    func(t *config.QuorumTLS) { t.CRLFile = "/no/such" },
+		"keytool -importkeystore -srckeystore server.bcfks":      func(t *config.QuorumTLS) { t.KeyStore = "server.bcfks" },
+		"ssl.quorum.ciphersuites: unknown cipher suite \"NONE\"": func(t *config.QuorumTLS) { t.CipherSuites = []string{"NONE"} },
 	} {
 		c := good
 		change(&c)

@@ -75,7 +75,7 @@ func TestOtherContext(t *testing.T) {
 	if to.Servers != "prod/app" || to.Admin != "prod:80" || len(to.Auth) != 1 || string(to.Auth[0].Auth) != "a:1" {
 		t.Errorf("%+v", to)
 	}
-	if _, err := f.Other("none"); err == nil || !strings.Contains(err.Error(), "names no server") {
+	if _, err := f.Other("none"); err == nil || !strings.Contains(err.Error(), "has no server setting") {
 		t.Errorf("a context without a server: %v", err)
 	}
 }

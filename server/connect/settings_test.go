@@ -98,9 +98,9 @@ func TestErrorsNameThePlace(t *testing.T) {
 		want string
 	}{
 		"credential":         {given{args: "--auth geheim"}, "--auth: expected scheme:credential"},
-		"variable":           {given{variables: map[string]string{"TROUPE_TLS": "maybe"}}, `TROUPE_TLS: "maybe"`},
-		"profile":            {given{args: "--profile prod", profiles: "[prod]\ntls=maybe"}, `profiles:2: tls: "maybe"`},
-		"unknown profile":    {given{variables: map[string]string{"TROUPE_PROFILE": "prod"}}, "TROUPE_PROFILE: there is no context"},
+		"variable":           {given{variables: map[string]string{"TROUPE_TLS": "maybe"}}, `TROUPE_TLS: invalid value "maybe"`},
+		"profile":            {given{args: "--profile prod", profiles: "[prod]\ntls=maybe"}, `profiles:2: tls: invalid value "maybe"`},
+		"unknown profile":    {given{variables: map[string]string{"TROUPE_PROFILE": "prod"}}, `TROUPE_PROFILE: context "prod" not found`},
 		"store":              {given{args: "--profile prod", profiles: "[prod]\ntls-trust-store=ca.pem"}, "/ca.pem"},
 		"configuration":      {given{args: "--client-configuration /none"}, "/none"},
 		"line of that":       {given{args: "--client-configuration " + write(t, "c", "a=b\n\\u1")}, "/c:2: malformed"},
@@ -140,7 +140,7 @@ func TestPasswordsThatOthersSee(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswers(t *testing.T) {
+func TestNoTerminalForPrompt(t *testing.T) {
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f := Add(set, nil)
 	f.Getenv = func(string) string { return "" }

@@ -70,20 +70,20 @@ func TestParseSavedByWindows(t *testing.T) {
 
 func TestErrorsNameThePlace(t *testing.T) {
 	for text, want := range map[string]string{
-		"{":                                      `f:1: expected the name of a section, found "{"`,
-		"A":                                      "f:1: expected { after the name of a section, but the file ends",
+		"{":                                      `f:1: expected a context name of a section, found "{"`,
+		"A":                                      "f:1: expected { after the name of a section, found end of file",
 		"A {\r\n m\r\n secret;\r\n};":            "f:3: expected a flag after the class of a login module: required,",
 		"A { m required\n/*\n*/\nsecret; };":     `f:4: expected = after the name of an option, found ";"`,
 		"A { m required password=two secret; };": `f:1: expected = after the name of an option, found ";"`,
 		"A { m required password=secret\n n=x\n};": `f:3: expected the name of an option, or ; after the last one, found "}"`,
 		"A { m required password=1secret; };":      `f:1: expected the value of an option, found a number: put text that`,
 		"A { m required k=/etc/secret\n; };":       `f:2: expected the value of an option, found ";"`,
-		"A { m required; }":                        "f:1: expected ; after the } of a section, but the file ends",
+		"A { m required; }":                        "f:1: expected ; after the } of a section, found end of file",
 		"A { m required; }\nsecret { };":           "f:2: expected ; after the } of a section",
-		"A { m required\n a=\"secret;\n};\nB { };": `f:2: expected a closing " in this line`,
-		"A { };\nA { };":                           "f:2: the section A is there twice: remove one",
-		"A { m required a=\"secret${secret}\"; };": "f:1: the value of an option has a ${…} that names no known system property",
-		"A { m required a=\"\xe4secret\"; };":      "f:1: the value of an option is not in UTF-8: save the file as UTF-8",
+		"A { m required\n a=\"secret;\n};\nB { };": `f:2: expected a closing " on this line`,
+		"A { };\nA { };":                           "f:2: duplicate section A: remove one of them",
+		"A { m required a=\"secret${secret}\"; };": "f:1: the value of an option refers to an undefined system property",
+		"A { m required a=\"\xe4secret\"; };":      "f:1: the value of an option is not valid UTF-8: save the file as UTF-8",
 	} {
 		_, err := Parse("f", []byte(text), nil)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "secret") {

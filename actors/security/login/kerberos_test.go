@@ -50,8 +50,8 @@ func TestKerberos(t *testing.T) {
 		{"Realmless", Server, ""},
 		{"Kinit", Client, ""},
 		{"Kinit", Server, `:9: section Kinit: expected useKeyTab=true, keyTab="<path>" and principal=`},
-		{"Asks", Client, "or useTicketCache=true for the tickets of kinit"},
-		{"Stranger", Server, "has no key of zk/two@A with AES, it has keys of zk/one@A"},
+		{"Asks", Client, "or useTicketCache=true to use tickets from kinit"},
+		{"Stranger", Server, "has no AES key for zk/two@A (it has keys for zk/one@A)"},
 		{"NoFile", Server, "section NoFile: keytab: stat " + dir + "/none: no such file"},
 	} {
 		o.Section = test.section

@@ -98,9 +98,9 @@ func TestMistakesAreNamed(t *testing.T) {
 		is    error
 		words string
 	}{
-		{Server, Options{Path: path, Section: "Zookeeper"}, ErrNoSection, "it has Server, Client"},
+		{Server, Options{Path: path, Section: "Zookeeper"}, ErrNoSection, "the file has Server, Client"},
 		{Server, Options{Path: path, Section: "Empty"}, ErrNoSection, "Empty"},
-		{Server, Options{Path: path, Section: "NoUsers"}, nil, ":17: section NoUsers: expected users"},
+		{Server, Options{Path: path, Section: "NoUsers"}, nil, ":17: section NoUsers: expected at least one user_"},
 		{Client, Options{Path: path, Section: "NoUsers"}, nil, "username="},
 		{Client, Options{Path: path, Section: "Half"}, nil, "password="},
 		{Client, Options{Path: path, Section: "Other"}, nil, "unknown login module"},

@@ -96,7 +96,7 @@ func allNames(c *x509.Certificate) string {
 		all = append(all, c.Subject.CommonName)
 	}
 	if len(all) == 0 {
-		return "nobody"
+		return "no host"
 	}
 	return strings.Join(all, ", ")
 }

@@ -14,7 +14,7 @@ func fits(err error, want string) bool {
 	return err == nil && want == "" || err != nil && want != "" && strings.Contains(err.Error(), want)
 }
 
-func TestServerMustBeOfItsHost(t *testing.T) {
+func TestServerHostnameVerification(t *testing.T) {
 	ours, theirs := newIssuer(t, "ours"), newIssuer(t, "theirs")
 	for name, c := range map[string]struct {
 		store tlsconfig.Store
@@ -28,7 +28,7 @@ func TestServerMustBeOfItsHost(t *testing.T) {
 		"IPv6":                     {store: ours.store("d", "::1"), host: "[::1]"},
 		"common name":              {store: ours.store("zk.example"), host: "ZK.example"},
 		"wildcard as common name":  {store: ours.store("*.example"), host: "zk.example"},
-		"common name doesn't help": {store: ours.store("zk.example", "other.example"), host: "zk.example", wrong: "it names other.example"},
+		"common name doesn't help": {store: ours.store("zk.example", "other.example"), host: "zk.example", wrong: "is issued for other.example"},
 		"other name":               {store: ours.store("e", "other.example"), host: "zk.example", wrong: "not for zk.example"},
 		"other name, not checked":  {store: ours.store("f", "other.example"), host: "zk.example", skip: true},
 		"strange":                  {store: theirs.store("g", "zk.example"), host: "zk.example", wrong: "unknown authority"},
@@ -42,7 +42,7 @@ func TestServerMustBeOfItsHost(t *testing.T) {
 	}
 }
 
-func TestClientMustBeOfWhereItComesFrom(t *testing.T) {
+func TestClientHostnameVerification(t *testing.T) {
 	// same name: a client offers only certificates from CAs that the server lists
 	ours, theirs := newIssuer(t, "authority"), newIssuer(t, "authority")
 	key, trust := ours.store("server", "127.0.0.1"), ours.trust()

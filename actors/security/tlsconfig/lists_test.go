@@ -44,7 +44,7 @@ func TestRevokedCertificatesAreRefused(t *testing.T) {
 		t.Error(changes, "changes")
 	}
 	online := newSource(t, tlsconfig.Options{Trust: trust, CRL: true})
-	if _, dials, _ = connect(t, plain.Server(), online.Client("127.0.0.1")); !fits(dials, "names no address of a list") {
+	if _, dials, _ = connect(t, plain.Server(), online.Client("127.0.0.1")); !fits(dials, "has no CRL distribution point") {
 		t.Error(dials)
 	}
 }
@@ -53,7 +53,7 @@ func TestListsNameWhatIsWrong(t *testing.T) {
 	ours := newIssuer(t, "ours")
 	dir := t.TempDir()
 	for path, want := range map[string]string{
-		"/no/such": "/no/such", ours.Trust(): "no list of revoked", dir: "there is no file in it",
+		"/no/such": "/no/such", ours.Trust(): "contains no CRL", dir: "the directory contains no files",
 		ours.Write("broken.crl", certtest.PEM("X509 CRL", []byte("half"))): "broken.crl",
 	} {
 		_, err := tlsconfig.New(tlsconfig.Options{CRLFile: path})

@@ -20,7 +20,7 @@ func TestVersions(t *testing.T) {
 		{"", "", v2, v3, ""}, {"TLS", "", v2, v3, ""}, {"TLSv1.3", "", v2, v3, ""}, {"TLSv1.2", "", v2, v2, ""},
 		{"TLSv1.1", "", 0, 0, "allowed: TLSv1.2, TLSv1.3"},
 		{"TLSv1.2", "TLSv1.3", v3, v3, ""}, {"", "TLSv1.3, TLSv1.2", v2, v3, ""}, {"", "TLSv1.1,TLSv1.2,SSLv3", v2, v2, ""},
-		{"", "TLSv1.1,TLSv1", 0, 0, "not safe"}, {"", "TLSv1.3,TLS1.2", 0, 0, `"TLS1.2"`},
+		{"", "TLSv1.1,TLSv1", 0, 0, "insecure"}, {"", "TLSv1.3,TLS1.2", 0, 0, `"TLS1.2"`},
 	} {
 		var enabled []string
 		if c.enabled != "" {
@@ -44,9 +44,9 @@ func TestCipherSuites(t *testing.T) {
 		// ZooKeeper's default list contains these suites, and many configurations name suites that only Java implements.
 		{"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256, TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,SSL_RSA_WITH_3DES_EDE_CBC_SHA",
 			[]uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256}, ""},
-		{"TLS_DHE_RSA_WITH_AES_256_GCM_SHA384", nil, "none of them is supported; allowed: "},
-		{"TLS_RSA_WITH_RC4_128_SHA", nil, "none of them is supported"},
-		{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA265", nil, "no cipher suite; allowed: "},
+		{"TLS_DHE_RSA_WITH_AES_256_GCM_SHA384", nil, "none of these cipher suites is supported; allowed: "},
+		{"TLS_RSA_WITH_RC4_128_SHA", nil, "none of these cipher suites is supported"},
+		{"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA265", nil, `unknown cipher suite "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA265"; allowed: `},
 	} {
 		got, err := tlsconfig.CipherSuites(strings.Split(c.names, ","))
 		if !slices.Equal(got, c.want) || (err != nil) != (c.wrong != "") || err != nil && !strings.Contains(err.Error(), c.wrong) {

@@ -16,7 +16,7 @@ func renewed(t *testing.T, place, by tlsconfig.Store) {
 	}
 }
 
-func TestChangedFilesAreTakenUp(t *testing.T) {
+func TestChangedFilesAreReloaded(t *testing.T) {
 	ours, theirs := newIssuer(t, "ours"), newIssuer(t, "theirs")
 	key, trust := ours.store("server", "first.example"), ours.trust()
 	var told []error
@@ -72,7 +72,7 @@ func TestChangedFilesAreTakenUp(t *testing.T) {
 }
 
 // A change is detected even if the file keeps its size and its modification time.
-func TestChangeThatTheClockDoesNotShow(t *testing.T) {
+func TestChangeWithSameModTime(t *testing.T) {
 	ours := newIssuer(t, "ours")
 	key, changes := ours.store("server", "a.example"), 0
 	info, err1 := os.Stat(key.Path)

@@ -49,13 +49,13 @@ func TestStoreNamesWhatIsWrong(t *testing.T) {
 		words      []string
 	}{
 		{key: tlsconfig.Store{Path: stores + "java.p12"}, words: []string{"java.p12", "none is set"}},
-		{key: tlsconfig.Store{Path: stores + "java.p12", Password: "hush"}, words: []string{"java.p12", "password does not open it"}},
+		{key: tlsconfig.Store{Path: stores + "java.p12", Password: "hush"}, words: []string{"java.p12", "wrong or missing password"}},
 		{key: tlsconfig.Store{Path: stores + "java.p12", PasswordPath: "/no/such"}, words: []string{"java.p12", "/no/such"}},
 		{key: tlsconfig.Store{Path: stores + "java-trust.p12", Password: password}, words: []string{"no private key"}},
 		{key: tlsconfig.Store{Path: stores + "ca.pem"}, words: []string{"ca.pem", "no private key"}},
-		{key: tlsconfig.Store{Path: stores + "ca.pem", Type: "JKS"}, words: []string{"no JKS file", "set its type"}},
-		{key: tlsconfig.Store{Path: stores + "java.p12", Type: "PEM"}, words: []string{"set its type to PKCS12"}},
-		{key: tlsconfig.Store{Path: stores + "java.p12", Type: "DKS"}, words: []string{`"DKS"`, "PEM, PKCS12 and JKS"}},
+		{key: tlsconfig.Store{Path: stores + "ca.pem", Type: "JKS"}, words: []string{"not a JKS file", "set the type"}},
+		{key: tlsconfig.Store{Path: stores + "java.p12", Type: "PEM"}, words: []string{"set the type to PKCS12"}},
+		{key: tlsconfig.Store{Path: stores + "java.p12", Type: "DKS"}, words: []string{`"DKS"`, "PEM, PKCS12 or JKS"}},
 		{key: tlsconfig.Store{Path: "server.bcfks"}, words: []string{"keytool -importkeystore -srckeystore server.bcfks", "server.p12"}},
 		{key: tlsconfig.Store{Path: "server.store", Type: "BCFKS"}, words: []string{"keytool -importkeystore"}},
 		{trust: tlsconfig.Store{Path: stores + "openssl.p12", Password: password}, words: []string{"openssl.p12", "keytool -importcert"}},

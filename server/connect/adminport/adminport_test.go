@@ -28,8 +28,8 @@ func port(t *testing.T, h http.HandlerFunc) *adminport.Port {
 	return p
 }
 
-// TestBodyIsSentToWhoKnowsTheCaller sends a request body to a server that first demands credentials.
-func TestBodyIsSentToWhoKnowsTheCaller(t *testing.T) {
+// TestBodyIsSentAfterAuthentication sends a request body to a server that first demands credentials.
+func TestBodyIsSentAfterAuthentication(t *testing.T) {
 	p := port(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "digest ann:secret" {
 			w.WriteHeader(http.StatusUnauthorized)
@@ -61,7 +61,7 @@ func TestErrorsSayWhatTheServerSays(t *testing.T) {
 		}
 	})
 	for path, want := range map[string]string{
-		"/text": "the disk is full", "/json": "a restore is under way", "/new": "no member of this release",
+		"/text": "the disk is full", "/json": "a restore is under way", "/new": "not running this release",
 	} {
 		err := p.Get(t.Context(), path, nil, nil)
 		var e *adminport.Error

@@ -50,14 +50,14 @@ func TestNoFileHasNoProfiles(t *testing.T) {
 
 func TestMistakesHaveTheirLine(t *testing.T) {
 	for text, want := range map[string]string{
-		"server=a\n[prod]\n":                  ":1: server stands before",
-		"[prod]\npasswort=geheim\n":           `:2: no setting has the name "passwort"`,
-		"[prod]\n[prod]\n":                    ":2: the context prod is there twice",
-		"[my prod]\n":                         ":1: expected the name",
-		"[prod\n":                             ":1: expected the name",
-		"[]\n":                                ":1: expected the name",
+		"server=a\n[prod]\n":                  ":1: server appears before",
+		"[prod]\npasswort=geheim\n":           `:2: unknown setting "passwort"`,
+		"[prod]\n[prod]\n":                    ":2: duplicate context prod",
+		"[my prod]\n":                         ":1: expected a context name",
+		"[prod\n":                             ":1: expected a context name",
+		"[]\n":                                ":1: expected a context name",
 		"[prod]\nserver=\\u12 geheim\n":       ":2: malformed escape",
-		"[a]\nx=geheim\n[b]\ny=auch geheim\n": ":4: no setting",
+		"[a]\nx=geheim\n[b]\ny=auch geheim\n": ":4: unknown setting",
 	} {
 		path := write(t, text)
 		_, err := Read(path, []string{"server"})

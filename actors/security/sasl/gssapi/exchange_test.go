@@ -98,7 +98,7 @@ func TestTicketsThatPass(t *testing.T) {
 	}
 }
 
-func TestTicketsThatDoNot(t *testing.T) {
+func TestInvalidTickets(t *testing.T) {
 	later := func(d time.Duration) func() time.Time { return func() time.Time { return time.Now().Add(d) } }
 	for _, test := range []struct {
 		name    string
@@ -108,20 +108,20 @@ func TestTicketsThatDoNot(t *testing.T) {
 		change  func(*messages.EncTicketPart)
 		want    string
 	}{
-		{"a fast clock", later(-10 * time.Minute), zk, present, nil, "10m0s ahead of this server's, more than clockskew=5m0s"},
+		{"a fast clock", later(-10 * time.Minute), zk, present, nil, "10m0s ahead of this server's, but krb5.conf allows clockskew=5m0s"},
 		{"a slow clock", later(time.Hour), zk, present, nil, "1h0m0s behind this server's"},
-		{"expired", nil, zk, present, func(p *messages.EncTicketPart) { p.EndTime = p.EndTime.Add(-2 * time.Hour) }, "has expired at"},
+		{"expired", nil, zk, present, func(p *messages.EncTicketPart) { p.EndTime = p.EndTime.Add(-2 * time.Hour) }, "expired at"},
 		{"not valid yet", nil, zk, present, func(p *messages.EncTicketPart) { p.StartTime = p.EndTime }, "is not valid before"},
-		{"another key of that version", nil, zk, fileKey{zk, aes256, 2, "other"}, nil, "version 2 of the key of " + zk + " doesn't open"},
-		{"a newer key", nil, zk, fileKey{zk, aes256, 3, "new"}, nil, "which was made with version 3"},
+		{"another key of that version", nil, zk, fileKey{zk, aes256, 2, "other"}, nil, "key version 2 of " + zk + " cannot decrypt"},
+		{"a newer key", nil, zk, fileKey{zk, aes256, 3, "new"}, nil, "which was issued for version 3"},
 		{
 			"a key of another type", nil, zk, fileKey{zk, aes128, 2, "server"}, nil,
-			"with aes128-cts-hmac-sha1-96, version 2 of the key: keytab ",
+			"uses aes128-cts-hmac-sha1-96 and key version 2, but keytab ",
 		},
 		{"another service", nil, "HTTP/one@EXAMPLE.COM", fileKey{"HTTP/one@EXAMPLE.COM", aes256, 2, "x"}, nil, "but this server is " + zk},
-		{"another realm", nil, "zookeeper/one.example.com@OTHER.ORG", present, nil, "of another realm than this server"},
-		{"somebody else's", nil, zk, present, func(p *messages.EncTicketPart) { p.CName = named("bob").name }, `a ticket of "bob@EXAMPLE.COM"`},
-		{"another realm's user", nil, zk, present, func(p *messages.EncTicketPart) { p.CRealm = "OTHER.ORG" }, `a ticket of "alice@OTHER.ORG"`},
+		{"another realm", nil, "zookeeper/one.example.com@OTHER.ORG", present, nil, "not in the realm of this server"},
+		{"somebody else's", nil, zk, present, func(p *messages.EncTicketPart) { p.CName = named("bob").name }, `belongs to "bob@EXAMPLE.COM"`},
+		{"another realm's user", nil, zk, present, func(p *messages.EncTicketPart) { p.CRealm = "OTHER.ORG" }, `belongs to "alice@OTHER.ORG"`},
 		{
 			"bound to addresses", nil, zk, present,
 			func(p *messages.EncTicketPart) {
@@ -160,16 +160,16 @@ func TestClientRefuses(t *testing.T) {
 		spoil  func(step int, answer []byte) []byte
 		want   string
 	}{
-		"an old session key": {func(p *messages.EncTicketPart) { p.Key.KeyType = etypeID.RC4_HMAC }, nil, "a key has encryption type 23"},
+		"an old session key": {func(p *messages.EncTicketPart) { p.Key.KeyType = etypeID.RC4_HMAC }, nil, "unsupported key (encryption type 23)"},
 		"a short session key": {
 			func(p *messages.EncTicketPart) { p.Key.KeyValue = p.Key.KeyValue[:16] }, nil, "has 16 bytes instead of 32",
 		},
 		"a server without the key": {nil, func(_ int, answer []byte) []byte {
 			answer[len(answer)-1]++
 			return answer
-		}, "sent a wrong proof of itself"},
-		"a wrong offer": {nil, func(step int, answer []byte) []byte { answer[len(answer)-1] += byte(step); return answer }, "wrong signature"},
-		"nothing":       {nil, func(int, []byte) []byte { return nil }, "no token of GSSAPI"},
+		}, "invalid AP-REP"},
+		"a wrong offer": {nil, func(step int, answer []byte) []byte { answer[len(answer)-1] += byte(step); return answer }, "invalid token signature"},
+		"nothing":       {nil, func(int, []byte) []byte { return nil }, "not a GSSAPI token"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, _ := holding(t, issue(t, alice, zk, present, test.change)).Start("")
@@ -206,9 +206,9 @@ func TestPlainClient(t *testing.T) {
 	}{
 		{"no layer", []byte{1, 0, 0, 0}, nil, ""},
 		{"the name of another", []byte("\x01\x00\x00\x00super"), nil, ""},
-		{"a layer", []byte{2, 0, 1, 0}, nil, "security layer 2, which wasn't offered"},
-		{"half a choice", []byte{1}, nil, "security layers take 4 bytes, not 1"},
-		{"another key", []byte{1, 0, 0, 0}, func(c *securityContext) { c.key = newKey(aes256) }, "wrong signature"},
+		{"a layer", []byte{2, 0, 1, 0}, nil, "security layer 2, which was not offered"},
+		{"half a choice", []byte{1}, nil, "must have 4 bytes, not 1"},
+		{"another key", []byte{1, 0, 0, 0}, func(c *securityContext) { c.key = newKey(aes256) }, "invalid token signature"},
 		{"the server's own words", []byte{1, 0, 0, 0}, func(c *securityContext) { c.acceptor = true }, "unexpected acceptor flag"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -247,7 +247,7 @@ func TestReplay(t *testing.T) {
 	for _, test := range []struct {
 		at   time.Duration
 		want string
-	}{{0, ""}, {0, "came twice"}, {4 * time.Minute, "came twice"}, {20 * time.Minute, "behind this server's"}} {
+	}{{0, ""}, {0, "replayed token"}, {4 * time.Minute, "replayed token"}, {20 * time.Minute, "behind this server's"}} {
 		now = now.Add(test.at)
 		e, _ := server.Start("")
 		if _, _, err := e.Step(request); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
@@ -275,10 +275,10 @@ func TestNewServerNamesWhatIsMissing(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "zk.keytab")
 	writeKeytab(t, file, fileKey{"HTTP/one@EXAMPLE.COM", aes256, 1, "x"})
 	for _, test := range []struct{ keytab, self, want string }{
-		{file, zk, "has no key of " + zk + " with AES, it has keys of HTTP/one@EXAMPLE.COM"},
+		{file, zk, "has no AES key for " + zk + " (it has keys for HTTP/one@EXAMPLE.COM"},
 		{file, "zookeeper/one", `principal "zookeeper/one" has no realm`},
 		{file + "x", zk, "no such file"},
-		{"FILE:/dev/null", zk, "/dev/null is no keytab"},
+		{"FILE:/dev/null", zk, "/dev/null is not a keytab"},
 	} {
 		_, err := NewServer(ServerOptions{Conf: emptyConf(t), Principal: test.self, Keytab: test.keytab})
 		if err == nil || !strings.Contains(err.Error(), test.want) {

@@ -76,7 +76,7 @@ include %s/more
 	}
 
 	for file, want := range map[string]string{
-		"none": "no such file", "loop": "include each other", "broken": "broken: error processing libdefaults",
+		"none": "no such file", "loop": "includes are cyclic", "broken": "broken: error processing libdefaults",
 	} {
 		if _, err := ReadConf(ConfSource{File: filepath.Join(dir, file)}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %q", file, err, want)
@@ -92,7 +92,7 @@ func TestCachePath(t *testing.T) {
 		"DIR:" + dir + "/dir":   dir + "/dir/tkt1",
 		"DIR:" + dir + "/empty": dir + "/empty/tkt",
 		"DIR::/tmp/x/tkt2":      "/tmp/x/tkt2",
-		"KEYRING:persistent:0":  "credential cache KEYRING:persistent:0 can't be read: only those in files can",
+		"KEYRING:persistent:0":  "cannot read credential cache KEYRING:persistent:0: only file-based caches are supported",
 	} {
 		t.Setenv("KRB5CCNAME", name)
 		got, err := cachePath("")
@@ -112,7 +112,8 @@ func TestClientWithoutTickets(t *testing.T) {
 		t.Fatal(err)
 	}
 	for cache, want := range map[string]string{
-		"none": "no Kerberos ticket for zookeeper/one: there is no credential cache", "broken": "is no credential cache: run kinit again",
+		"none":   "Kerberos ticket for zookeeper/one: credential cache " + filepath.Join(dir, "none") + " not found",
+		"broken": "is not a valid credential cache: run kinit again",
 	} {
 		c, err := NewClient(ClientOptions{Conf: conf, Cache: filepath.Join(dir, cache), ExactHost: true})
 		if err != nil {

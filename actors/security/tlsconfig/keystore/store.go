@@ -22,12 +22,12 @@ type Contents struct {
 
 // Errors of Parse wrap one of these.
 var (
-	ErrPassword = errors.New("incorrect password")
+	ErrPassword = errors.New("wrong or missing password")
 	ErrDamaged  = errors.New("the file is corrupt or is not a keystore")
 )
 
 // errNoPassword is the most common cause of ErrPassword.
-var errNoPassword = fmt.Errorf("%w: a password is required, but none is set", ErrPassword)
+var errNoPassword = fmt.Errorf("%w: the file is protected, but no password is set", ErrPassword)
 
 // wrongPassword returns the error for a password that failed to open the file.
 func wrongPassword(password string) error {

@@ -58,23 +58,23 @@ func TestLocalLists(t *testing.T) {
 	between := root.Under(certtest.Named("between"))
 	good, _ := between.Issue(certtest.Named("good"))
 	bad, _ := between.Issue(certtest.Named("bad"))
-	goodWay, badWay := chain{good, between.Certificate, root.Certificate}, chain{bad, between.Certificate, root.Certificate}
+	goodChain, badChain := chain{good, between.Certificate, root.Certificate}, chain{bad, between.Certificate, root.Certificate}
 	ofRoot, ofBetween := root.Revoke(&x509.RevocationList{}), between.Revoke(&x509.RevocationList{}, bad)
 	both := parse(t, []byte("Lists:\r\n"+certtest.PEM("X509 CRL", ofRoot)+certtest.PEM("X509 CRL", ofBetween)))
 	c := revocation.New(revocation.Options{})
 
-	check(t, c, both, nil, "", goodWay)
-	check(t, c, both, revocation.ErrRevoked, "CN=bad", badWay)
-	check(t, c, parse(t, ofBetween), revocation.ErrUnknown, "CN=between", goodWay) // the root's CRL is missing
-	check(t, c, nil, revocation.ErrUnknown, "no list of its authority", goodWay)
+	check(t, c, both, nil, "", goodChain)
+	check(t, c, both, revocation.ErrRevoked, "CN=bad", badChain)
+	check(t, c, parse(t, ofBetween), revocation.ErrUnknown, "CN=between", goodChain) // the root's CRL is missing
+	check(t, c, nil, revocation.ErrUnknown, "no CRL from its CA", goodChain)
 	check(t, c, nil, nil, "", chain{good}) // the certificate is itself a trust anchor
 	noBetween := parse(t, root.Revoke(&x509.RevocationList{}, between.Certificate))
-	check(t, c, append(noBetween, both[1]), revocation.ErrRevoked, "CN=between", goodWay)
+	check(t, c, append(noBetween, both[1]), revocation.ErrRevoked, "CN=between", goodChain)
 	late := between.Revoke(&x509.RevocationList{NextUpdate: time.Now().Add(-time.Minute)})
-	check(t, c, append(parse(t, late), both[0]), revocation.ErrUnknown, "has ended", goodWay)
+	check(t, c, append(parse(t, late), both[0]), revocation.ErrUnknown, "the CRL expired", goodChain)
 	forged := certtest.New(t, "between").Revoke(&x509.RevocationList{})
-	check(t, c, append(parse(t, forged), both[0]), revocation.ErrUnknown, "not signed by the authority", badWay)
-	if err := c.Check(t.Context(), []chain{badWay, goodWay}, both); err != nil {
+	check(t, c, append(parse(t, forged), both[0]), revocation.ErrUnknown, "not signed by the CA", badChain)
+	if err := c.Check(t.Context(), []chain{badChain, goodChain}, both); err != nil {
 		t.Error("another way is good:", err)
 	}
 }
@@ -147,10 +147,10 @@ func TestListsAtAddresses(t *testing.T) {
 	now = now.Add(30 * time.Minute)
 	check(t, c, nil, revocation.ErrRevoked, "", way)
 
-	check(t, c, nil, revocation.ErrUnknown, "names no address of a list", named())
+	check(t, c, nil, revocation.ErrUnknown, "has no CRL distribution point", named())
 	check(t, c, nil, revocation.ErrUnknown, "only http", named("ldap://127.0.0.1/list"))
 	check(t, c, nil, nil, "", named("file://"+root.Write("list.crl", string(bad))))
-	check(t, c, nil, revocation.ErrUnknown, "no file of up to", named("file:///dev/zero"))
+	check(t, c, nil, revocation.ErrUnknown, "not a regular file of at most", named("file:///dev/zero"))
 }
 
 // A CA that partitions its certificates among several CRLs signs all of them. A CRL must not be accepted for a certificate of another
@@ -178,7 +178,7 @@ func TestListOfOtherCertificates(t *testing.T) {
 	cert, _ := root.Issue(template)
 	c := revocation.New(revocation.Options{})
 	check(t, c, parse(t, of("http://127.0.0.1/1")), nil, "", chain{cert, root.Certificate})
-	check(t, c, parse(t, of("http://127.0.0.1/2")), revocation.ErrUnknown, "about other certificates", chain{cert, root.Certificate})
+	check(t, c, parse(t, of("http://127.0.0.1/2")), revocation.ErrUnknown, "does not cover this certificate", chain{cert, root.Certificate})
 }
 
 func TestResponders(t *testing.T) {
@@ -228,7 +228,8 @@ func TestResponders(t *testing.T) {
 	}{
 		{at + "/good", "", nil, ""}, {at + "/delegate", "", nil, ""}, {at + "/revoked", list, revocation.ErrRevoked, ""},
 		{at + "/unknown", "", revocation.ErrUnknown, "does not know"}, {at + "/unknown", list, nil, ""},
-		{at + "/other", "", revocation.ErrUnknown, "not signed by who may"}, {at + "/old", "", revocation.ErrUnknown, "is for"},
+		{at + "/other", "", revocation.ErrUnknown, "not signed by an authorized responder"},
+		{at + "/old", "", revocation.ErrUnknown, "is valid only from"},
 		{at + "/down", "", revocation.ErrUnknown, "503"}, {at + "/down", list, nil, ""}, {"", list, nil, ""},
 	} {
 		template := certtest.Named("server")
@@ -279,8 +280,8 @@ func TestSlowAnswerServesTheNext(t *testing.T) {
 func TestParseListsNamesWhatIsWrong(t *testing.T) {
 	root := certtest.New(t, "root")
 	for text, want := range map[string]string{
-		"": "no list", certtest.PEM("CERTIFICATE", root.Certificate.Raw): "no list", "0\x82": "can be read",
-		certtest.PEM("X509 CRL", []byte("half")): "can be read",
+		"": "no CRL", certtest.PEM("CERTIFICATE", root.Certificate.Raw): "no CRL", "0\x82": "cannot parse the CRL",
+		certtest.PEM("X509 CRL", []byte("half")): "cannot parse the CRL",
 	} {
 		if _, err := revocation.ParseLists([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
