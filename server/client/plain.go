@@ -17,7 +17,7 @@ const (
 	maxRoundRetries = 15
 )
 
-// isPlain tells whether the server is known to lack the operations for large trees.
+// isPlain reports whether the server is known to lack the operations for large trees.
 func (c *Client) isPlain() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
