@@ -10,10 +10,10 @@ import (
 
 func main() { os.Exit(server.Main(os.Args[1:], frozen)) }
 
-// frozen lets nobody write at and below a path.
+// frozen rejects all writes at and below a path.
 var frozen = custom.Spec{
 	ID: "frozen", Place: custom.BeforePrep, Policy: custom.Refuse,
-	Keys: []custom.Key{{Name: "path", Kind: custom.KeyPath, Default: "/frozen", Help: "Where nobody writes."}},
+	Keys: []custom.Key{{Name: "path", Kind: custom.KeyPath, Default: "/frozen", Help: "Root of the read-only subtree."}},
 	New: func(env *custom.Env) (custom.Stage, error) {
 		path := env.Settings.Text("path")
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {

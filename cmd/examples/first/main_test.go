@@ -14,7 +14,7 @@ func TestStage(t *testing.T) {
 
 // The guide shows this program as it is.
 func TestGuideShowsTheProgram(t *testing.T) {
-	page, err := os.ReadFile("../../troupe/manual/stages.md")
+	page, err := os.ReadFile("../../troupe/manual/custom-actors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,6 +23,6 @@ func TestGuideShowsTheProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "```go\n"+string(program)+"```") {
-		t.Error("the manual's page stages doesn't show cmd/examples/first/main.go as it is")
+		t.Error("the manual page custom-actors does not contain the current cmd/examples/first/main.go")
 	}
 }
