@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Clients that ask for a session when the bucket is empty are sent away before the pipeline hears of them, and find one later.
+// Clients that request a session while the token bucket is empty are rejected before they reach the pipeline, and succeed later.
 func TestSessionsAreThrottled(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) {
 		o.Conn.Throttle = stage.ConnThrottle{
@@ -41,7 +41,8 @@ func TestSessionsAreThrottled(t *testing.T) {
 	}
 }
 
-// A large request that doesn't fit costs its connection, whether all of it has come or its length only; small ones pass.
+// A large request that exceeds the budget closes its connection, whether the whole request or only its length has arrived. Small
+// requests pass.
 func TestLargeRequestsAreLimited(t *testing.T) {
 	hold, stalled := false, []func(){}
 	wrap := func(name string, inner actor.Actor) actor.Actor {
@@ -68,12 +69,12 @@ func TestLargeRequestsAreLimited(t *testing.T) {
 		from.ask(messages.OpSetData, setRequest("/", strings.Repeat("x", size), -1))
 		p.settle()
 	}
-	set(c[0], 4000) // answered: counts no more
+	set(c[0], 4000) // already answered, so it no longer counts
 	hold = true
 	set(c[0], 4000)
 	set(c[1], 900) // small
 	set(c[2], 1100)
-	c[3].peer.Send([]byte{0, 0, 0x10, 0, 1, 2, 3}) // the length of 4096 bytes
+	c[3].peer.Send([]byte{0, 0, 0x10, 0, 1, 2, 3}) // only the length prefix of a 4096-byte frame
 	p.settle()
 	if c[0].peer.Closed() || c[1].peer.Closed() || !c[2].peer.Closed() || !c[3].peer.Closed() {
 		t.Errorf("closed: %v %v %v %v", c[0].peer.Closed(), c[1].peer.Closed(), c[2].peer.Closed(), c[3].peer.Closed())

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// The log gets the first writes of busy clients while prep still works on the others.
+// Under load, the log receives the first writes while prep is still processing the rest.
 func TestManyWritesGoOnEarly(t *testing.T) {
 	var sizes []int
 	p := newPipeline(t, pipelineOptions{wrap: func(name string, inner actor.Actor) actor.Actor {
@@ -42,7 +42,8 @@ func TestManyWritesGoOnEarly(t *testing.T) {
 	}
 }
 
-// In a large tree the stages look for the nodes of a batch ahead. Each request still meets its own node, as the ones before have left it.
+// In a large tree, the stages look up the nodes of a batch in advance. Each request must still see its own node, in the state left by
+// the preceding requests.
 func TestBatchesInALargeTree(t *testing.T) {
 	const nodes = 5000
 	p := newPipeline(t, pipelineOptions{})
@@ -59,13 +60,13 @@ func TestBatchesInALargeTree(t *testing.T) {
 		c.ask(op, body)
 		want = append(want, fmt.Sprint(outcome))
 	}
-	for i := range 100 { // these are answered by the connection
+	for i := range 100 { // the connection answers these itself
 		ask(messages.OpGetData, getRequest(path(i), false), path(i))
 	}
 	for i := range 100 {
 		gone, other := path(i), path(nodes+i)
 		ask(messages.OpDelete, (&jute.PathVersion{Path: gone, Version: 1}).Append(nil), messages.ErrOK)
-		ask(messages.OpCreate, createRequest(other, 0), messages.ErrOK) // where the deleted node was
+		ask(messages.OpCreate, createRequest(other, 0), messages.ErrOK) // reuses the deleted node's slot
 		ask(messages.OpGetData, getRequest(gone, false), messages.ErrNoNode)
 		ask(messages.OpSetData, setRequest(gone, "lost", -1), messages.ErrNoNode)
 		ask(messages.OpCreate, createRequest(gone, 0), messages.ErrOK)

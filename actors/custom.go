@@ -7,12 +7,12 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// This file puts custom stages into the pipeline. Each has a wrapper, which is a stage like all others. Wrappers at the
-// places BeforeRequest, AfterCommit and BeforeReply outlive a change of roles, as their neighbours do; if their stage has no
-// work on a server of the new role, they let everything pass. Those at BeforePrep and BeforeProposal come and go with prep.
-// Without custom stages nothing of this exists.
+// This file inserts custom stages into the pipeline. Each has a wrapper, which is an ordinary stage. Like their neighbors, the wrappers
+// at the hook points BeforeRequest, AfterCommit and BeforeReply survive a role change; if their stage does not run in the new role,
+// they pass everything through. The wrappers at BeforePrep and BeforeProposal start and stop with prep. Without custom stages, none of
+// this is created.
 
-// customName is the name of a stage's wrapper.
+// customName returns the actor name of a stage's wrapper.
 func customName(s stage.Custom) string { return "stage-" + s.StageID() }
 
 func customNames(stages []stage.Custom) []string {
@@ -23,7 +23,7 @@ func customNames(stages []stage.Custom) []string {
 	return names
 }
 
-// customStages lists the wrappers of a place.
+// customStages returns the wrappers at one hook point.
 func customStages(env *stage.Env, place stage.Place) (list []stage.Spec) {
 	for _, s := range env.Options.Stages {
 		stays := place == stage.BeforeRequest || place == stage.AfterCommit || place == stage.BeforeReply
@@ -34,7 +34,7 @@ func customStages(env *stage.Env, place stage.Place) (list []stage.Spec) {
 	return list
 }
 
-// withCustom puts the wrappers among a role's stages, so that each stage is spawned before those that send to it.
+// withCustom inserts the wrappers among a role's stages, so that each stage is spawned before the stages that send to it.
 func withCustom(stages []stage.Spec, env *stage.Env) []stage.Spec {
 	if len(env.Options.Stages) == 0 {
 		return stages
@@ -50,7 +50,7 @@ func withCustom(stages []stage.Spec, env *stage.Env) []stage.Spec {
 	return all
 }
 
-// linkCustom fills in the addresses of the wrappers. Writes then go to the first one before prep.
+// linkCustom fills in the addresses of the wrappers and routes writes to the first wrapper before prep.
 func (p *Pipeline) linkCustom(ctx actor.Context, base *stage.Env) {
 	base.Links.Custom = nil
 	if len(base.Options.Stages) == 0 {

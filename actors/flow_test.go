@@ -15,7 +15,7 @@ import (
 
 const megabyte = 1_000_000
 
-// seeOutput shows f all that connections get from final.
+// seeOutput calls f with all output that connections receive from final.
 func seeOutput(f func(*messages.Output)) func(string, actor.Actor) actor.Actor {
 	return func(name string, inner actor.Actor) actor.Actor {
 		if name != "connection" {
@@ -30,7 +30,8 @@ func seeOutput(f func(*messages.Output)) func(string, actor.Actor) actor.Actor {
 	}
 }
 
-// A client that asks for much and reads nothing gets a few answers prepared. The rest waits until it reads, others don't.
+// For a client that requests a lot of data and reads nothing, only a few replies are prepared. The rest wait until it reads, and other
+// clients are not delayed.
 func TestAnswersWaitForTheirReader(t *testing.T) {
 	const asked = 60
 	for name, r := range map[string]struct {
@@ -75,7 +76,7 @@ func TestAnswersWaitForTheirReader(t *testing.T) {
 	}
 }
 
-// fillLarge makes a node of a megabyte, one with many children, and a small one.
+// fillLarge creates a node with a megabyte of data, a node with many children, and a small node.
 func (c *client) fillLarge() {
 	c.p.t.Helper()
 	c.call(messages.OpCreate, createRequest("/big", 0))
@@ -99,8 +100,8 @@ func multiRead(op messages.OpCode, path string, n int) []byte {
 	return jute.AppendMulti(nil, ops)
 }
 
-// However slowly a client reads, its requests happen in its order: a read doesn't see the client's own later writes, and
-// what it sees is one state of the node, with the stat that belongs to it.
+// However slowly a client reads, its requests take effect in order. A read does not see the client's own later writes, and returns one
+// consistent version of the node with the matching stat.
 func TestSlowReadersSeeTheirRequestsInOrder(t *testing.T) {
 	for seed := range seeds(10) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -110,7 +111,7 @@ func TestSlowReadersSeeTheirRequestsInOrder(t *testing.T) {
 			c.call(messages.OpCreate, createRequest(fmt.Sprintf("/n%d", i), 0))
 			c.peer.Window = 0
 		}
-		want := make([][]int32, len(clients)) // by client: the version that each read of its own node has to see
+		want := make([][]int32, len(clients)) // per client, the version that each read of its own node must see
 		version := make([]int32, len(clients))
 		for range 200 {
 			i := r.IntN(len(clients))
@@ -150,7 +151,7 @@ func TestSlowReadersSeeTheirRequestsInOrder(t *testing.T) {
 	}
 }
 
-// content is data that tells which version it is.
+// content returns data from which its version can be recognized.
 func content(version int32, size int) string {
 	return string(bytes.Repeat([]byte{byte(version)}, size))
 }
@@ -159,7 +160,7 @@ func consistent(data []byte, stat messages.Stat) bool {
 	return int(stat.DataLength) == len(data) && (stat.Version == 0 || len(bytes.Trim(data, string([]byte{byte(stat.Version)}))) == 0)
 }
 
-// Output that waits shares one budget. When it is used up, the client with most of it loses its connection, and no other.
+// Pending output shares one budget. When it is exhausted, only the client that holds the most is disconnected.
 func TestOutputHasOneBudget(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.OutputBudget = 3 << 20 }})
 	writer := p.connect(nil)
@@ -192,7 +193,7 @@ func watchRequest(path string) []byte {
 	return jute.AppendInt(jute.AppendString(nil, path), int32(messages.WatchPersistent))
 }
 
-// A connection at its limit of watches is told so, keeps those that it has, and may set others when one has fired.
+// A connection at its watch limit gets an error, keeps its existing watches, and can set new ones after one has fired.
 func TestWatchesOfAConnectionAreLimited(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = 3 }})
 	writer, c := p.connect(nil), p.connect(nil)

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Writes wait for others to share an fsync with: until none has come for a while, until the delay is over, or until there are enough.
+// Writes wait to share an fsync until no write has arrived for the idle time, the delay has passed, or the batch is full.
 func TestWritesWaitForAnFsync(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) {
 		o.Flush = stage.FlushOptions{Delay: 100 * time.Millisecond, Idle: 40 * time.Millisecond, Batch: 5}
@@ -24,7 +24,7 @@ func TestWritesWaitForAnFsync(t *testing.T) {
 	}
 	fsyncs := func() int64 { return p.rt.Metrics.FsyncTime.Values().Count }
 	for _, step := range []struct {
-		pass                    time.Duration // before the writes
+		pass                    time.Duration // time that passes before the writes
 		writes, answers, fsyncs int
 	}{
 		{pass: time.Second, writes: 1, answers: 1, fsyncs: 1}, // the last fsync was long ago
@@ -32,11 +32,11 @@ func TestWritesWaitForAnFsync(t *testing.T) {
 		{pass: 39 * time.Millisecond, writes: 1},
 		{pass: 39 * time.Millisecond, writes: 1},
 		{pass: 21 * time.Millisecond},
-		{pass: time.Millisecond, answers: 3, fsyncs: 1}, // the delay is over
+		{pass: time.Millisecond, answers: 3, fsyncs: 1}, // the delay has passed
 		{writes: 2},
 		{pass: 39 * time.Millisecond},
-		{pass: time.Millisecond, answers: 2, fsyncs: 1}, // nothing came for the idle time
-		{writes: 6, answers: 6, fsyncs: 1},              // enough
+		{pass: time.Millisecond, answers: 2, fsyncs: 1}, // no write arrived during the idle time
+		{writes: 6, answers: 6, fsyncs: 1},              // the batch is full
 	} {
 		before := fsyncs()
 		if step.pass > 0 {

@@ -7,8 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A client may close its direction behind its requests, as nc does: it gets all answers, then the server closes. The
-// session lives on until its timeout, as after any lost connection.
+// A client may half-close its connection after sending its requests, as nc does. It receives all replies, and then the server closes
+// the connection. The session stays alive until it times out, as after any lost connection.
 func TestClientThatHasHungUpIsAnswered(t *testing.T) {
 	for seed := range seeds(20) {
 		p := newPipeline(t, pipelineOptions{seed: seed + 1})
@@ -60,7 +60,7 @@ func TestClientThatHangsUpWithNothingToHear(t *testing.T) {
 	}
 }
 
-// A client that has hung up may read as slowly as it likes, but not stop.
+// A client that has half-closed its connection may read arbitrarily slowly, but must not stop reading.
 func TestClientThatHasHungUpReadsSlowly(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{})
 	p.connect(nil).fillLarge()

@@ -11,10 +11,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// shortTransactions is a server whose transactions are so short that the end of a session with some ephemerals takes several.
+// shortTransactions limits the transaction size so much that closing a session with a few ephemerals takes several transactions.
 func shortTransactions(o *stage.Options) { o.Prep.MaxTxn = 1000 }
 
-// longSession opens a session with 40 ephemerals that has names for several transactions. watcher watches them.
+// longSession opens a session with 40 ephemerals whose paths fill several transactions. watcher watches them.
 func (p *pipeline) longSession(watcher *client) *client {
 	p.t.Helper()
 	c := p.connect(nil)
@@ -29,7 +29,7 @@ func (p *pipeline) longSession(watcher *client) *client {
 			p.t.Fatal(f)
 		}
 	}
-	for i := range 40 { // the creates have used the watches up
+	for i := range 40 { // the creates have triggered the watches
 		watcher.ask(messages.OpExists, getRequest(fmt.Sprintf("/e%02d%s", i, strings.Repeat("n", 100)), true))
 	}
 	p.settle()
@@ -37,7 +37,7 @@ func (p *pipeline) longSession(watcher *client) *client {
 	return c
 }
 
-// gone checks that the ephemerals are, and that the watcher has heard of each, in several transactions.
+// gone checks that the ephemerals were deleted in several transactions and that the watcher received an event for each.
 func (p *pipeline) gone(watcher *client) (last messages.Zxid) {
 	p.t.Helper()
 	zxids := map[messages.Zxid]bool{}
@@ -56,7 +56,7 @@ func (p *pipeline) gone(watcher *client) (last messages.Zxid) {
 	return last
 }
 
-// A client that ends its session is answered when all of its ephemerals are gone, however many transactions that takes.
+// closeSession is answered only after all ephemerals of the session are deleted, however many transactions that takes.
 func TestLongSessionIsClosed(t *testing.T) {
 	for seed := range uint64(20) {
 		p := newPipeline(t, pipelineOptions{seed: seed + 1, set: shortTransactions})
@@ -69,7 +69,7 @@ func TestLongSessionIsClosed(t *testing.T) {
 	}
 }
 
-// A session expires whole although its server fails in the middle: what is left goes when there is a pipeline again.
+// A session expires completely even if prep fails halfway. The next pipeline deletes the remaining ephemerals.
 func TestLongSessionExpiresThoughPrepFails(t *testing.T) {
 	for seed := range uint64(20) {
 		applied, expiring := 0, false

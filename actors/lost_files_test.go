@@ -13,7 +13,7 @@ import (
 
 const firstSegment = "data/troupe/log/log.0000000000000001"
 
-// losses are what a cleaner or an operator may do to the files of a running server.
+// losses lists the damage that a cleanup job or an operator may do to the files of a running server.
 var losses = map[string]func(t *testing.T, m *disk.MemFS){
 	"log deleted": func(t *testing.T, m *disk.MemFS) { disktest.RemoveAll(t, m, firstSegment) },
 	"log replaced": func(t *testing.T, m *disk.MemFS) {
@@ -36,7 +36,7 @@ func (c *client) mustCreate(path string) {
 	}
 }
 
-// mustSurvive starts a server on the disk as a power cut would leave it, and checks that it has the nodes.
+// mustSurvive starts a server on the disk as a power failure would leave it, and checks that the nodes exist.
 func mustSurvive(t *testing.T, m *disk.MemFS, paths ...string) {
 	t.Helper()
 	c := newPipeline(t, pipelineOptions{disk: m.CrashClone(nil)}).connect(nil)

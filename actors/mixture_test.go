@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// made is how many bytes had to be made for an output.
+// allocatedBytes returns the number of bytes that were produced for an output, excluding referenced data.
 func made(o *messages.Output) int {
 	n := len(o.Frames)
 	for _, p := range o.Pieces {
@@ -23,15 +23,15 @@ func made(o *messages.Output) int {
 	return n
 }
 
-// Whatever valid requests clients send, in any mixture, and whether they read the answers or not: no actor panics, the server
-// keeps little for them, another client is served in between, and everything can be read from the disk again.
+// For any mix of valid requests, and whether or not clients read the replies, no actor panics, the server holds little memory for the
+// clients, another client is still served, and the state can be recovered from disk.
 func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 	const (
 		clients  = 4
 		requests = 1500
 		longest  = 200_000
-		// Another client waits for at most a window of output for each of the others, with an answer that goes beyond, and for
-		// what the others' writes can't wait for.
+		// Another client waits for at most one window of output per busy client, plus one reply beyond each window, plus the overdraft for
+		// the busy clients' writes.
 		between = clients*3<<20 + 70<<20
 	)
 	for seed := range seeds(6) {
@@ -53,7 +53,7 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 			}
 			op, body := source.Next()
 			frame := frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: int32(i), Op: op}), body...))
-			for range 1 + r.IntN(40)/39*200 { // now and then a client asks for the same over and over
+			for range 1 + r.IntN(40)/39*200 { // occasionally a client repeats the same request many times
 				c.peer.Send(frame)
 			}
 			if r.IntN(3) == 0 {
@@ -82,7 +82,7 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 	}
 }
 
-// wantLittleKept checks what waits for clients that don't read.
+// wantLittleKept checks that the output held for clients that are not reading stays within the budget.
 func wantLittleKept(t *testing.T, p *pipeline) {
 	t.Helper()
 	kept := int64(0)
@@ -94,7 +94,7 @@ func wantLittleKept(t *testing.T, p *pipeline) {
 	}
 }
 
-// wantRestart checks that the server starts with the tree that it had.
+// wantRestart checks that the server has the same tree after a restart.
 func wantRestart(t *testing.T, p *pipeline) {
 	t.Helper()
 	before := p.digest()

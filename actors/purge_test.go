@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// oldFiles is a server that has written some snapshots and purges once an hour.
+// oldFiles returns a server that has written several snapshots and purges once an hour.
 func oldFiles(t *testing.T, fs *disk.MemFS) (*pipeline, *client) {
 	p := newPipeline(t, pipelineOptions{disk: fs, set: func(o *stage.Options) { o.SnapCount, o.PurgeInterval = 20, time.Hour }})
 	c := p.connect(nil)
@@ -54,7 +54,7 @@ func TestOldFilesArePurgedInIntervals(t *testing.T) {
 	wantSnapshots(t, fs, "after a start", 3, 3)
 }
 
-// A full disk doesn't wait for the next purge.
+// A full disk triggers a purge without waiting for the interval.
 func TestOldFilesMakeRoomOnAFullDisk(t *testing.T) {
 	fs := disk.NewMemFS()
 	p, c := oldFiles(t, fs)

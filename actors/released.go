@@ -6,15 +6,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The names in this file are for programs outside of this repository, whose custom stages are written with them. Each is another name
-// for one in package custom or engine, so both can be mixed in one program.
+// This file keeps the names that custom stages outside this repository were written against. Each is an alias of a name in package
+// custom or engine, so a program can mix both.
 
 // CustomStage describes a custom stage.
 //
 // Deprecated: use custom.Spec.
 type CustomStage = custom.Spec
 
-// CustomEnv is what a custom stage is built from.
+// CustomEnv is the environment that a custom stage is created with.
 //
 // Deprecated: use custom.Env.
 type CustomEnv = custom.Env
@@ -39,17 +39,17 @@ type StageFunc = custom.StageFunc
 // Deprecated: use custom.Closer.
 type StageCloser = custom.Closer
 
-// StageResumer is a stage that knows where it has to continue.
+// StageResumer is a stage that knows the zxid from which to resume.
 //
 // Deprecated: use custom.Resumer.
 type StageResumer = custom.Resumer
 
-// StageGapper is a stage that wants to know which transactions it can't be shown.
+// StageGapper is a stage that is notified of transactions that it has missed.
 //
 // Deprecated: use custom.Gapper.
 type StageGapper = custom.Gapper
 
-// RegisterStage makes a stage known to all servers of this program.
+// RegisterStage makes a stage available to all servers in this process.
 //
 // Deprecated: use custom.Register.
 func RegisterStage(s CustomStage) { custom.Register(s) }
@@ -59,12 +59,12 @@ func RegisterStage(s CustomStage) { custom.Register(s) }
 // Deprecated: use custom.Registered.
 func RegisteredStages() []CustomStage { return custom.Registered() }
 
-// Item is what a stage is shown.
+// Item is a request, transaction or reply that a stage receives.
 //
 // Deprecated: use custom.Item.
 type Item = custom.Item
 
-// Change is one node that a write is about.
+// Change describes one node that a write affects.
 //
 // Deprecated: use custom.Change.
 type Change = custom.Change
@@ -79,7 +79,7 @@ type Answer = custom.Answer
 // Deprecated: use custom.TxnChanges.
 func TxnChanges(p *messages.Proposal) []Change { return custom.TxnChanges(p) }
 
-// RequestChanges lists what the request of an item asks for.
+// RequestChanges lists the changes that an item's request asks for.
 //
 // Deprecated: use custom.RequestChanges.
 func RequestChanges(i *Item) []Change { return custom.RequestChanges(i) }
@@ -111,17 +111,17 @@ const (
 // Deprecated: use custom.Settings.
 type StageSettings = custom.Settings
 
-// SettingError reports a wrong value, or a key that the stage doesn't have.
+// SettingError reports an invalid value or an unknown key.
 //
 // Deprecated: use custom.SettingError.
 type SettingError = custom.SettingError
 
-// Place says where in the pipeline a custom stage stands.
+// Place is a hook point: the position of a custom stage in the pipeline.
 //
 // Deprecated: use custom.Place.
 type Place = custom.Place
 
-// The places.
+// The hook points.
 //
 // Deprecated: use the constants of the same names in package custom.
 const (
@@ -132,7 +132,7 @@ const (
 	BeforeReply    = custom.BeforeReply
 )
 
-// Role is what a server is to its ensemble.
+// Role is a server's role in its ensemble.
 //
 // Deprecated: use custom.Role.
 type Role = custom.Role
@@ -148,7 +148,7 @@ const (
 	RoleReadOnly   = custom.RoleReadOnly
 )
 
-// FailurePolicy says what happens to items that a stage can't handle.
+// FailurePolicy determines what happens to items while a stage cannot handle them.
 //
 // Deprecated: use custom.FailurePolicy.
 type FailurePolicy = custom.FailurePolicy
@@ -161,7 +161,7 @@ const (
 	PassOn = custom.PassOn
 )
 
-// FailureClass says what happens when a stage fails.
+// FailureClass determines what happens when a stage fails.
 //
 // Deprecated: use custom.Class.
 type FailureClass = custom.Class
@@ -186,17 +186,17 @@ type Clock = engine.Clock
 // Deprecated: use engine.Timer.
 type Timer = engine.Timer
 
-// Counter is a number that a stage counts.
+// Counter is a metric that a stage increments.
 //
 // Deprecated: use engine.Counter.
 type Counter = engine.Counter
 
-// StageBoard has the status of all custom stages of a server.
+// StageBoard holds the status of all custom stages of a server.
 //
 // Deprecated: use custom.Board.
 type StageBoard = custom.Board
 
-// StageStats is what is known of one stage on one server.
+// StageStats holds the statistics of one stage on one server.
 //
 // Deprecated: use custom.Stats.
 type StageStats = custom.Stats

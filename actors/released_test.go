@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A program that knows custom stages by their names in this package goes on working.
+// A program that uses this package's deprecated names for custom stages still works.
 func TestReleasedNames(t *testing.T) {
 	frozen := actors.CustomStage{
 		ID: "frozen", Place: actors.BeforePrep, Policy: actors.Refuse, Roles: []actors.Role{actors.RoleStandalone, actors.RoleLeader},

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// slowMechanism is one whose steps an actor doesn't wait for. With a nil Server a step panics.
+// slowMechanism is a mechanism whose steps run in a separate actor. With a nil Server, a step panics.
 type slowMechanism struct{ *digestmd5.Server }
 
 func (slowMechanism) Slow() bool { return true }
@@ -34,7 +34,7 @@ func annsACL() []byte {
 	return r.Append(nil, messages.OpCreate)
 }
 
-// token sends one and gives the server's.
+// token sends a SASL token and returns the server's token.
 func (c *client) token(token []byte) ([]byte, messages.ErrCode) {
 	c.p.t.Helper()
 	f := c.call(messages.OpSASL, jute.AppendBuffer(nil, token))
@@ -58,7 +58,7 @@ func TestSlowSASL(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// What comes behind the last token waits for who the client is.
+		// Requests that follow the last token wait until the client is authenticated.
 		c.ask(messages.OpSASL, jute.AppendBuffer(nil, response))
 		c.ask(messages.OpGetData, getRequest("/ann", false))
 		c.ask(messages.OpPing, nil)
@@ -85,7 +85,7 @@ func TestSlowSASLThatFails(t *testing.T) {
 	}
 }
 
-// deaf never starts.
+// neverStarted is an actor that ignores its Started message.
 type deaf struct{ actor.Actor }
 
 func (d deaf) Receive(ctx actor.Context) {

@@ -10,19 +10,20 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// ReplaceState asks the role of a server that leads or runs alone to replace all state by that of a backup. Clients' sessions end with it.
-// Done is called once: without an error when the replacement is served, by a quorum in an ensemble. was is the state that it has replaced,
-// which is the caller's then; nil: nothing was replaced. ErrRestoreLost says that another server leads with the state before.
+// ReplaceState asks the role actor of a leader or standalone server to replace all state with a backup. This closes all client
+// sessions. Done is called exactly once. On success it is called when the restored state is being served (in an ensemble, by a quorum).
+// was is the replaced state, which the caller then owns, or nil if nothing was replaced. ErrRestoreLost means that another server
+// became leader with the previous state.
 type ReplaceState struct {
 	With *persistence.Replacement
 	Done func(was *tree.Tree, err error)
 }
 
-// ErrRestoreLost says that a restore has come to nothing though this server had carried it out.
+// ErrRestoreLost means that a restore had no effect, even though this server had applied it.
 var ErrRestoreLost = errors.New("another server was elected with the state before the restore, which goes on; nothing is lost, and the " +
 	"restore can be tried again")
 
-// replaceState ends the pipeline; the next one is built with the backup's state.
+// replaceState stops the pipeline. The next one is built from the backup's state.
 func (a *standaloneActor) replaceState(ctx actor.Context, m ReplaceState) {
 	if a.pipeline == nil {
 		m.Done(nil, errors.New("nothing was restored: the server doesn't serve at the moment"))
@@ -40,7 +41,8 @@ func (a *standaloneActor) restoreInterrupted() {
 	}
 }
 
-// recover reads the state from disk. A restore that was asked for replaces it; done tells its outcome when the server serves again.
+// recover reads the state from disk and replaces it if a restore is pending. done reports the outcome of the restore, and is to be
+// called once the server is serving again.
 func (a *standaloneActor) recover() (r *persistence.Recovered, done func(), err error) {
 	m, kept := a.restore, a.tree
 	a.restore, a.tree = nil, nil

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A server that runs alone takes a backup's state over: sessions end, zxids go on above all that clients have seen, and a restart finds the
-// same.
+// When a standalone server restores a backup, sessions are closed, zxids continue above all that clients have seen, and the restored
+// state survives a restart.
 func TestRestoreOfAServerThatRunsAlone(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{})
 	c := p.connect(nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// crowd counts the requests between the request processor and the final stage.
+// inFlightCounter counts the requests between the request processor and the final stage.
 type crowd struct{ now, most int }
 
 func (c *crowd) watch(name string, inner actor.Actor) actor.Actor {
@@ -34,8 +34,8 @@ func (c *crowd) watch(name string, inner actor.Actor) actor.Actor {
 	})
 }
 
-// However many clients ask at once, only so many requests are in the pipeline, and each is answered once and in order, which
-// client.take checks.
+// However many clients send requests concurrently, the number in the pipeline stays within the limit. Each request is answered once and
+// in order, which client.take checks.
 func TestRequestsInThePipelineAreLimited(t *testing.T) {
 	for seed := range seeds(20) {
 		c := &crowd{}
@@ -71,7 +71,7 @@ func TestRequestsInThePipelineAreLimited(t *testing.T) {
 	}
 }
 
-// Neither a full pipeline nor writes that wait for an fsync may change what clients can rely on; see TestRandomRuns.
+// Neither a full pipeline nor a flush delay may weaken the guarantees that clients rely on; see TestRandomRuns.
 func TestRandomRunsWithAFullPipeline(t *testing.T) {
 	for seed := range seeds(60) {
 		if t.Failed() {

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The way of a write says in which part of the pipeline it has waited: here for others to share an fsync with.
+// The latency breakdown of a write shows where in the pipeline it waited. Here it waits for other writes to share an fsync.
 func TestWayOfAWrite(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) {
 		o.Flush = stage.FlushOptions{Delay: 100 * time.Millisecond, Idle: 40 * time.Millisecond, Batch: 5}

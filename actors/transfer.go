@@ -6,12 +6,12 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// A transfer of leadership closes no connection, and loses or repeats no request. First prep is held, until everything that
-// it has validated is finished on all servers. The requests that wait at the commit processors then are requests that no
-// prep processor has validated. Each server keeps the stages that its clients depend on, gets a new leader, and sends the
-// waiting requests to the new leader's prep in the order in which they came.
+// A leadership transfer closes no connections and neither loses nor repeats requests. First, prep is held until everything that it has
+// validated has completed on all servers. At that point, no prep has validated any of the requests still waiting in the commit
+// processors. Each server keeps the stages that its clients depend on, connects to the new leader, and sends the waiting requests to
+// the new leader's prep in arrival order.
 
-// Leave stops the stages that belong to the present role alone and returns them. Their work must be done by then.
+// Leave stops and returns the stages that belong only to the current role. They must have finished their work.
 func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
 	stopped := p.roleOnly
 	p.roleOnly = nil
@@ -22,8 +22,8 @@ func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
 	return stopped
 }
 
-// Switch starts the stages of base.Role that are missing after Leave, and tells the permanent ones their new neighbours:
-// downstream first and the request processor last, so that whatever the request processor lets in finds the others ready.
+// Switch starts the stages of base.Role that are missing after Leave, and sends the permanent stages their new neighbors. It relinks
+// downstream stages first and the request processor last, so that all stages are ready before new requests enter.
 func (p *Pipeline) Switch(ctx actor.Context, base stage.Env, generation int) error {
 	p.Generation = generation
 	if err := p.spawn(ctx, base); err != nil {

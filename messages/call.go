@@ -1,23 +1,23 @@
 package messages
 
-// Members call each other for what has no place in the protocol by which they agree: figures, files, orders of operators. A call has a
-// link of its own. Each side sends parts, and takes them as fast as the other one gets credit.
+// Members use calls for everything outside the consensus protocol, such as metrics, files and operator commands. Each call has its own
+// link. Both sides send their data in parts, with credit-based flow control.
 
-// Call is the caller's first message. Name says what is asked, Arguments are JSON, or nothing.
+// Call is the caller's first message. Name identifies the operation. Arguments is JSON or empty.
 type Call struct {
 	Name      string
 	Arguments []byte
 }
 
-// CallPart is a part of what either side has to say: the caller's body, the answer. Last ends it; Failure, which only a last part has,
-// says why it isn't whole.
+// CallPart is one part of the request body or the response. Last marks the final part. Failure, which only a final part may have,
+// explains why the data is incomplete.
 type CallPart struct {
 	Bytes   []byte
 	Last    bool
 	Failure string
 }
 
-// CallCredit lets the other side send so many more parts.
+// CallCredit allows the other side to send Parts more parts.
 type CallCredit struct {
 	Parts uint32
 }

@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// Find chooses nodes. A node has to fit all fields that are not zero.
+// Find is a filter for nodes. A node must match all nonzero fields.
 type Find struct {
-	Name          string    // pattern of path.Match for the last part of the path, or a part of it if it has none of *?[\
-	Value         []byte    // a part of the value
-	Owner         SessionID // of ephemerals
+	Name          string    // path.Match pattern for the node name, or a substring if it has none of *?[\
+	Value         []byte    // substring of the node's data
+	Owner         SessionID // session that owns the ephemeral node
 	Ephemeral     bool
-	LeastBytes    int   // of the value
-	MostBytes     int   // of the value; 0: any number; negative: none, so that empty values are found
-	ChangedAfter  int64 // milliseconds since 1970: the value was written then or later
-	ChangedBefore int64 // it was written earlier
+	LeastBytes    int   // minimum data size
+	MostBytes     int   // maximum data size; 0 means no limit, and a negative value matches only empty data
+	ChangedAfter  int64 // data modified at or after this time, in Unix milliseconds
+	ChangedBefore int64 // data modified before this time
 }
 
-// FitsStat tells whether a node fits by what its Stat says.
+// FitsStat reports whether a node's Stat matches the filter.
 func (f *Find) FitsStat(s *Stat) bool {
 	size := int(s.DataLength)
 	return (f.Owner == 0 || s.EphemeralOwner == int64(f.Owner)) && (!f.Ephemeral || s.EphemeralOwner != 0) &&
@@ -25,7 +25,7 @@ func (f *Find) FitsStat(s *Stat) bool {
 		(f.ChangedAfter == 0 || s.Mtime >= f.ChangedAfter) && (f.ChangedBefore == 0 || s.Mtime < f.ChangedBefore)
 }
 
-// FitsName tells whether a node fits by the last part of its path.
+// FitsName reports whether a node's name, the last element of its path, matches the filter.
 func (f *Find) FitsName(name string) bool {
 	if !strings.ContainsAny(f.Name, `*?[\`) {
 		return strings.Contains(name, f.Name)

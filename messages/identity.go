@@ -46,8 +46,8 @@ func unmarshalHex(data []byte, id *uint64) error {
 // Roster is the identity of an ensemble and of its members' data directories. It is a value: the slice is never modified.
 type Roster struct {
 	Ensemble  EnsembleID `json:"ensemble"`
-	CreatedMs int64      `json:"created_ms"` // when the id was created, in milliseconds since 1970
-	// Epoch is that of the last leader that proposed the id; 0 if a standalone server created it.
+	CreatedMs int64      `json:"created_ms"` // when the id was created, in Unix milliseconds
+	// Epoch is the epoch of the last leader that proposed the id, or 0 if a standalone server created it.
 	Epoch uint32 `json:"epoch"`
 	// Confirmed is true once a quorum has stored the id. Until then a later leader may choose another one.
 	Confirmed bool          `json:"confirmed"`
@@ -57,26 +57,26 @@ type Roster struct {
 // RosterEntry records which data directory votes under a server id.
 type RosterEntry struct {
 	Server    ServerID    `json:"server"`
-	Address   string      `json:"address"`   // the first one in its server.N line; empty if the server was never a member
+	Address   string      `json:"address"`   // the first address in its server.N line; empty if it was never a member
 	Directory DirectoryID `json:"directory"` // 0 if the server has not presented one yet
-	// Admitted is false while Directory is replacing another one: neither of them votes.
+	// Admitted is false while Directory is replacing another directory. Neither of them votes during that time.
 	Admitted bool `json:"admitted"`
-	// Version orders the entries for one server id. Its epoch is that of the leader that wrote the entry.
+	// Version orders the entries for one server id. It has the epoch of the leader that wrote the entry.
 	Version Zxid `json:"version"`
 }
 
-// Credentials are what a server presents in the handshake of a link for elections or learning.
+// Credentials are the data that a server presents in the handshake of an election or learner link.
 type Credentials struct {
 	Server    ServerID
 	Directory DirectoryID
-	Roster    Roster // the newest that the server knows
+	Roster    Roster // the newest roster that the server knows
 	Admitted  bool   // the directory has been admitted under this server id at some time
 	Member    bool   // the directory has belonged to an ensemble under this server id, possibly one without an id
 	Empty     bool   // the directory holds no transaction
-	Trusted   bool   // the directory may vote before it is admitted, for example because of the file initialize
+	Trusted   bool   // the directory may vote before it is admitted, for example because it has an "initialize" file
 }
 
-// RosterUpdate carries the leader's roster to a learner that presented Credentials. Serial increases within a term of leadership.
+// RosterUpdate carries the leader's roster to a learner that presented Credentials. Serial increases during a leader's term.
 type RosterUpdate struct {
 	Serial uint64
 	Roster Roster
@@ -87,11 +87,11 @@ type RosterAck struct {
 	Serial uint64
 }
 
-// DigestQuery makes a learner take the digest of its tree after the transactions that were committed before this message.
+// DigestQuery asks a learner to compute the digest of its tree after the transactions that were committed before this message.
 type DigestQuery struct{}
 
-// TreeDigest is the digest of a tree at a zxid. The leader sends its own to learners that presented Credentials, during
-// synchronisation and after a DigestQuery.
+// TreeDigest is the digest of a tree at a zxid. The leader sends its own digest to learners that presented Credentials, during
+// synchronization and after a DigestQuery.
 type TreeDigest struct {
 	Zxid Zxid
 	Sum  uint64

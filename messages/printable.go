@@ -8,27 +8,27 @@ import (
 	"unicode/utf8"
 )
 
-// Text that clients or strangers chose (paths, data, names in certificates) can hold characters that a terminal obeys, that begin
-// a new line, or that turn the order of what stands beside them. The functions here write such characters as escapes. Other text
-// comes back as it is, a backslash too.
+// Text chosen by clients or unknown peers (paths, data, names in certificates) can contain terminal control sequences, line breaks, or
+// characters that reverse the direction of the surrounding text. The functions in this file escape such characters. All other text,
+// including backslashes, is returned unchanged.
 
-// Printable is text for one line of an answer, a log or a terminal: control characters, line ends, marks of the writing direction and
-// bytes that are not UTF-8 become \n, \x1b, \u202e and the like.
+// Printable makes text safe for one line of a response, log or terminal. Control characters, line breaks, bidirectional marks and
+// invalid UTF-8 bytes become escapes such as \n, \x1b and \u202e.
 func Printable(text string) string { return escape(text, isUnprintable) }
 
-// PrintableLines is text of several lines for a terminal: as Printable, but line ends and tabs stay.
+// PrintableLines is like Printable, but keeps newlines and tabs.
 func PrintableLines(text string) string {
 	return escape(text, func(r rune) bool { return r != '\n' && r != '\t' && isUnprintable(r) })
 }
 
-// OneLine is text for programs that read a line at a time: only what some of them take for the end of a line becomes an escape.
+// OneLine makes text safe for programs that read line by line. It escapes only the characters that some of them treat as line breaks.
 func OneLine(text string) string { return escape(text, endsLine) }
 
-// isUnprintable tells of controls, formats and separators of lines. The two joiners are formats that words of some languages, and
-// emoji, are written with.
+// isUnprintable reports whether r is a control character, a format character or a line or paragraph separator. The two zero-width
+// joiners are exempt, because some languages and emoji need them.
 func isUnprintable(r rune) bool {
 	const nonJoiner, joiner = '\u200c', '\u200d'
-	if r < 0x7f { // notText too
+	if r < 0x7f { // includes notText
 		return r < ' '
 	}
 	return r != nonJoiner && r != joiner && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp)
@@ -42,10 +42,10 @@ func endsLine(r rune) bool {
 	return false
 }
 
-// notText stands for a byte that is not UTF-8. Unlike utf8.RuneError, it can't be in a text.
+// notText represents a byte that is not valid UTF-8. Unlike utf8.RuneError, it cannot occur in valid text.
 const notText rune = -1
 
-// escape writes the characters that special tells of as escapes.
+// escape escapes the characters for which special returns true.
 func escape(text string, special func(rune) bool) string {
 	i := 0
 	for i < len(text) {
@@ -84,7 +84,7 @@ func decode(text string) (r rune, size int) {
 	return r, size
 }
 
-// appendEscape writes a character above 0x7e as JSON does, so that JSON stays JSON.
+// appendEscape appends the escape for r. Characters above 0x7e use JSON's syntax, so that escaped JSON is still valid.
 func appendEscape(b []byte, r rune) []byte {
 	switch {
 	case r == '\n':

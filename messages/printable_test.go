@@ -26,7 +26,7 @@ func TestPrintable(t *testing.T) {
 	}
 }
 
-// TestPrintableJSON: JSON means the same afterwards, so that an answer for programs can be made fit for terminals.
+// Escaping does not change the meaning of JSON, so a machine-readable response can be made safe for terminals.
 func TestPrintableJSON(t *testing.T) {
 	text := "\x00\x1b\x7f\u009b\u202e\u2028\U000e0041 ä"
 	object, err := json.Marshal(text)

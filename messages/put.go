@@ -1,6 +1,7 @@
 package messages
 
-// Made is when the transaction was proposed, in milliseconds since 1970; 0: that of a put isn't known.
+// Made returns when the transaction was proposed, in Unix milliseconds. It returns 0 for a put, whose header holds the node's
+// timestamp.
 func (h *TxnHeader) Made() int64 {
 	if h.Op == OpPut {
 		return 0
@@ -8,17 +9,17 @@ func (h *TxnHeader) Made() int64 {
 	return h.Time
 }
 
-// PutOps are the operations of a put's multi on the node that is meant. The others let a child come and go, which sets the node's count of
-// creates and means nothing else.
+// PutOps returns the operations in a put's multi that affect the target node. The others create and delete a temporary child, only to
+// set the node's create count.
 func PutOps(m *MultiTxn) []MultiOp {
 	if len(m.Ops) == 0 {
 		return nil
 	}
 	meant := TxnPath(m.Ops[0].Body)
-	if gone, ok := m.Ops[len(m.Ops)-1].Body.(*DeleteTxn); ok && gone.Path == meant { // nothing but the count is set
+	if gone, ok := m.Ops[len(m.Ops)-1].Body.(*DeleteTxn); ok && gone.Path == meant { // the put sets only the count
 		return nil
 	}
-	if set, ok := m.Ops[len(m.Ops)-1].Body.(*SetDataTxn); ok { // a node that exists: its count comes first
+	if set, ok := m.Ops[len(m.Ops)-1].Body.(*SetDataTxn); ok { // for an existing node, the count is set first
 		meant = set.Path
 	}
 	ops := make([]MultiOp, 0, len(m.Ops))

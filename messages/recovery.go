@@ -6,40 +6,42 @@ import (
 	"slices"
 )
 
-// An ensemble that has lost the majority of its servers for good goes on with the survivors when an operator orders it (troupe recover).
-// The mark of that is a node, which every server copies with the rest of the data: it tells a leader who belongs to the time before.
+// An ensemble that has permanently lost a majority of its servers can continue with the survivors if an operator runs troupe recover.
+// The recovery is recorded in a znode, the recovery mark, which every server replicates with the rest of the data. A leader uses it to
+// recognize servers whose state predates the recovery.
 
-// RecoveryPath is the node of the last such recovery. It stands below ConfigPath, where nobody but a superuser writes.
+// RecoveryPath is the znode that records the last recovery. It is under ConfigPath, where only a superuser can write.
 const RecoveryPath = ConfigPath + "/recovery"
 
-// RecoveryGap is by how many epochs at least a recovered ensemble begins above all that a survivor knows of: the lost servers may have
-// promised a few more. Elections come nowhere near so many, so a gap of this size means a recovery.
+// RecoveryGap is the minimum distance between the first epoch of a recovered ensemble and the highest epoch known to any survivor,
+// since the lost servers may have accepted a few more. Elections never come close to using this many epochs, so such a gap implies a
+// recovery.
 const RecoveryGap = 1 << 16
 
-// RecoveryEpoch is the lowest epoch with which an ensemble may be recovered when the survivors know of epochs up to highest. A recovery
-// adds an offset that distinguishes it from other recoveries.
+// RecoveryEpoch returns the lowest epoch at which an ensemble may be recovered if the survivors know epochs up to highest. Each
+// recovery adds an offset that distinguishes it from other recoveries.
 func RecoveryEpoch(highest uint32) uint32 { return (highest/RecoveryGap + 2) * RecoveryGap }
 
-// RecoveryMark is the data of RecoveryPath.
+// RecoveryMark is the data of the znode at RecoveryPath.
 type RecoveryMark struct {
-	Epoch     uint32 `json:"epoch"`   // the first one of the recovered ensemble
-	TimeMs    int64  `json:"time_ms"` // since 1970
-	Server    int    `json:"server"`  // whose data the ensemble went on with,
+	Epoch     uint32 `json:"epoch"`   // first epoch of the recovered ensemble
+	TimeMs    int64  `json:"time_ms"` // Unix milliseconds
+	Server    int    `json:"server"`  // the server whose data the ensemble continued with
 	LastEpoch uint32 `json:"last_epoch"`
-	LastZxid  Zxid   `json:"last_zxid"` // and where that ended
+	LastZxid  Zxid   `json:"last_zxid"` // the end of that server's history
 	Survivors []int  `json:"survivors"`
-	// Lost are the lines of the members that were given up and haven't come back with a new data folder: server.N=…
+	// Lost holds the server.N lines of the members that were given up and have not returned with a new data directory.
 	Lost []string `json:"lost"`
-	// GivenUp are the lines of the members that this recovery and earlier ones gave up, newest first. Unlike Lost it keeps a line when
-	// the id returns, because the new member may be another machine.
+	// GivenUp holds the lines of the members that this and earlier recoveries gave up, newest first. Unlike Lost, it keeps a line when the
+	// id returns, because the new member may be a different machine.
 	GivenUp []string `json:"given_up,omitempty"`
-	// Earlier are the earlier recoveries in this history, oldest first.
+	// Earlier lists the previous recoveries in this history, oldest first.
 	Earlier []RecoveryFork `json:"earlier,omitempty"`
 }
 
-// RecoveryFork is the point at which a recovery left the history that lost members may have continued.
+// RecoveryFork is the point at which a recovery diverged from the history that the lost members may have continued.
 type RecoveryFork struct {
-	Epoch     uint32 `json:"epoch"` // the first one of the recovered ensemble
+	Epoch     uint32 `json:"epoch"` // first epoch of the recovered ensemble
 	LastEpoch uint32 `json:"last_epoch"`
 	LastZxid  Zxid   `json:"last_zxid"`
 }
@@ -52,8 +54,8 @@ func (m *RecoveryMark) Forks() []RecoveryFork {
 	return append(slices.Clone(m.Earlier), RecoveryFork{m.Epoch, m.LastEpoch, m.LastZxid})
 }
 
-// ForkedFrom returns the recovery at which this history left another one, which has the current epoch current and ends at last. ok is
-// false if no recovery left any of its transactions behind.
+// ForkedFrom returns the recovery at which this history diverged from another one, whose current epoch is current and whose last zxid
+// is last. ok is false if no recovery abandoned any of the other history's transactions.
 func (m *RecoveryMark) ForkedFrom(current uint32, last Zxid) (f RecoveryFork, ok bool) {
 	for _, f := range m.Forks() {
 		if current >= f.Epoch || last.Epoch() >= f.Epoch {
@@ -79,16 +81,16 @@ func (m *RecoveryMark) Continues(other *RecoveryMark) bool {
 	return slices.ContainsFunc(m.Forks(), func(f RecoveryFork) bool { return f.Epoch == other.Epoch })
 }
 
-// Encode is the data of the node.
+// Encode returns the data of the znode.
 func (m *RecoveryMark) Encode() []byte {
 	text, err := json.Marshal(m)
 	if err != nil {
-		panic("recovery mark: " + err.Error()) // it has numbers and strings only
+		panic("recovery mark: " + err.Error()) // unreachable: it has only numbers and strings
 	}
 	return text
 }
 
-// ParseRecoveryMark reads the data of the node.
+// ParseRecoveryMark parses the data of the znode.
 func ParseRecoveryMark(data []byte) (*RecoveryMark, error) {
 	m := &RecoveryMark{}
 	if err := json.Unmarshal(data, m); err != nil {
@@ -97,5 +99,5 @@ func ParseRecoveryMark(data []byte) (*RecoveryMark, error) {
 	return m, nil
 }
 
-// Survived tells whether a server was there when the ensemble was recovered.
+// Survived reports whether a server was one of the survivors of the recovery.
 func (m *RecoveryMark) Survived(id ServerID) bool { return slices.Contains(m.Survivors, int(id)) }

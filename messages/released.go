@@ -1,8 +1,8 @@
 package messages
 
-// The names in this file are for programs outside of this repository.
+// This file keeps deprecated names for programs outside this repository.
 
-// Refusal is the outcome of a request that becomes no transaction.
+// Refusal is the outcome of a request that produces no transaction.
 //
 // Deprecated: use Completion.
 type Refusal = Completion
@@ -22,12 +22,12 @@ type Words = RemoteCompletions
 // Deprecated: use SyncRequest.
 type SyncWish = SyncRequest
 
-// SyncWishes is a batch of them.
+// SyncWishes is a batch of syncs and linearizable reads.
 //
 // Deprecated: use SyncRequests.
 type SyncWishes = SyncRequests
 
-// HandOver is a leader's last message.
+// HandOver is a leader's last message in a leadership transfer.
 //
 // Deprecated: use TransferLeadership.
 type HandOver = TransferLeadership
@@ -37,14 +37,14 @@ type HandOver = TransferLeadership
 // Deprecated: use RequestID.
 type Ticket = RequestID
 
-// SessionHome tells which server a session's client is connected to.
+// SessionHome identifies the server that a session's client is connected to.
 //
 // Deprecated: use SessionOwnership.
 type SessionHome = SessionOwnership
 
-// Operations of the server's own under their former names.
+// Deprecated names of internal operations.
 const (
-	// OpTakeUp is a client that reattaches its session.
+	// OpTakeUp is a client's request to reattach its session.
 	//
 	// Deprecated: use OpReattach.
 	OpTakeUp = OpReattach
@@ -54,7 +54,7 @@ const (
 	OpRefused = OpRejected
 )
 
-// Slots under their former names.
+// Deprecated names of slots.
 const (
 	// SlotGate is the commit processor.
 	//
@@ -72,26 +72,26 @@ const (
 
 // BucketJoin puts a session into an expiry bucket.
 //
-// Deprecated: no server sends it. The session tracker keeps the account of its buckets.
+// Deprecated: no server sends it. The session tracker manages its buckets itself.
 type BucketJoin struct {
 	Session SessionID
 }
 
 // BucketLeave takes a session out of its expiry bucket.
 //
-// Deprecated: no server sends it. The session tracker keeps the account of its buckets.
+// Deprecated: no server sends it. The session tracker manages its buckets itself.
 type BucketLeave struct {
 	Session SessionID
 }
 
-// BucketDue tells an expiry bucket that its deadline has come.
+// BucketDue notifies an expiry bucket that its deadline has been reached.
 //
-// Deprecated: no server sends it. The session tracker keeps the account of its buckets.
+// Deprecated: no server sends it. The session tracker manages its buckets itself.
 type BucketDue struct{}
 
-// Durable tells that a server's log is durable up to Zxid.
+// Durable reports that a server's log is durable up to Zxid.
 //
-// Deprecated: no server sends it. The log processor tells the leader or the link to it by an Ack.
+// Deprecated: no server sends it. The sync stage sends an Ack to the leader or to the link to the leader instead.
 type Durable struct {
 	Zxid Zxid
 }

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Files that people write by hand (configuration, keys, scripts) come as editors and shells save them: in UTF-8, on Windows often with
-// a byte order mark, and there also in UTF-16. Whoever reads such a file passes it through one of these functions first.
+// Handwritten files (configuration, keys, scripts) arrive in whatever encoding an editor or shell saved them in: UTF-8, on Windows
+// often with a byte order mark, or UTF-16. Code that reads such a file passes it through one of these functions first.
 
-// DecodeText is a file's text in UTF-8, without a byte order mark. Other text than IsUTF16 tells of comes back as it is.
+// DecodeText returns a file's text as UTF-8 without a byte order mark. Text that IsUTF16 does not recognize is otherwise unchanged.
 func DecodeText(file []byte) []byte {
 	decoder := textDecoder()
 	if IsUTF16(file) && file[0] != 0xff && file[0] != 0xfe {
@@ -23,12 +23,12 @@ func DecodeText(file []byte) []byte {
 	}
 	text, _, err := transform.Bytes(decoder, file)
 	if err != nil {
-		return file // these decoders write U+FFFD for what is wrong, and don't fail
+		return file // unreachable: these decoders replace invalid input with U+FFFD
 	}
 	return text
 }
 
-// IsUTF16 recognises UTF-16 by its mark or, as text has no NUL, by that of its first character.
+// IsUTF16 recognizes UTF-16 by its byte order mark or by a NUL byte in its first character, since other text contains no NUL.
 func IsUTF16(file []byte) bool {
 	if len(file) < 2 {
 		return false
@@ -37,7 +37,7 @@ func IsUTF16(file []byte) bool {
 	return first^second == 0xff^0xfe && first >= 0xfe || first != second && (first == 0 || second == 0)
 }
 
-// NewTextReader reads a file as DecodeText does, but recognises UTF-16 by its mark alone.
+// NewTextReader decodes a file like DecodeText, but recognizes UTF-16 only by its byte order mark.
 func NewTextReader(r io.Reader) io.Reader { return transform.NewReader(r, textDecoder()) }
 
 func textDecoder() transform.Transformer { return unicode.BOMOverride(encoding.Nop.NewDecoder()) }

@@ -6,38 +6,39 @@ import (
 	"slices"
 )
 
-// Usage is what a node and all below it take.
+// Usage is the size of a node and all its descendants.
 type Usage struct {
 	Path     string
-	Nodes    int64 // with itself
-	Bytes    int64 // of their values
-	Children int   // of the node itself
+	Nodes    int64 // including the node itself
+	Bytes    int64 // total size of their data
+	Children int   // number of direct children
 }
 
-// UsageReport is where a subtree's nodes and bytes are.
+// UsageReport shows how the nodes and bytes of a subtree are distributed.
 type UsageReport struct {
 	Total   Usage
-	Largest []Usage // by bytes, the largest first; one lies below the other where both are large
+	Largest []Usage // by bytes, largest first; may list both a subtree and its descendants
 	Widest  []Usage // the nodes with the most children
-	Denied  int     // subtrees that the user may not read, and that aren't counted for that
+	Denied  int     // subtrees that were not counted because the user may not read them
 }
 
-// UsageCounter makes a UsageReport of nodes that come one after the other, each followed by all that is below it. It remembers the nodes
-// above the last one and the lists of the report, however many nodes there are.
+// UsageCounter builds a UsageReport from nodes visited in depth-first preorder. However many nodes there are, it stores only the
+// ancestors of the current node and the lists of the report.
 type UsageCounter struct {
 	depth, most int
-	path        []byte // of the last node
+	path        []byte // path of the last node
 	open        []openUsage
 	report      UsageReport
 }
 
-// openUsage is a node whose subtree isn't complete.
+// openUsage is a node whose subtree has not been completely counted yet.
 type openUsage struct {
-	end int // of its path in UsageCounter.path
+	end int // length of its path in UsageCounter.path
 	Usage
 }
 
-// NewUsageCounter lists up to most subtrees that begin up to depth levels below the first node; 0: any.
+// NewUsageCounter returns a counter that lists up to limit subtrees rooted at most depth levels below the first node. A depth of 0
+// means any depth.
 func NewUsageCounter(depth, most int) *UsageCounter { return &UsageCounter{depth: depth, most: most} }
 
 // Add counts a node. The path of the root is empty.
@@ -53,7 +54,7 @@ func (c *UsageCounter) Add(path []byte, s *Stat) {
 	c.open = append(c.open, openUsage{len(path), Usage{Nodes: 1, Bytes: int64(s.DataLength), Children: int(s.NumChildren)}})
 }
 
-// Deny notes a subtree that can't be counted.
+// Deny records a subtree that cannot be counted.
 func (c *UsageCounter) Deny() { c.report.Denied++ }
 
 // close completes the innermost node.
@@ -76,8 +77,8 @@ func (c *UsageCounter) close() {
 	}
 }
 
-// keepMost puts u into a list of the largest, the largest first, if it is one of them. Equal ones are by their paths; of those that
-// don't fit any more the first to come stay.
+// keepLargest inserts u into a list of the limit largest entries, sorted in descending order, if it qualifies. Ties are sorted by path.
+// When the list is full, an earlier entry wins over a later equal one.
 func keepMost(list []Usage, most int, u Usage, name func() string, by func(*Usage) int64) []Usage {
 	if len(list) == most && (most == 0 || by(&list[most-1]) >= by(&u)) {
 		return list
@@ -90,7 +91,7 @@ func keepMost(list []Usage, most int, u Usage, name func() string, by func(*Usag
 	return list
 }
 
-// Report completes the count.
+// Report finishes counting and returns the report.
 func (c *UsageCounter) Report() *UsageReport {
 	for len(c.open) > 0 {
 		c.close()

@@ -2,10 +2,11 @@ package actortest
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// Hearer is called with each message for an address while its sender sends it, so that it sees what the sender has done before.
+// Hearer is a process that is called synchronously with each message sent to its address, so a test can observe what the sender did
+// before sending.
 type Hearer func(msg any)
 
-// At gives it an address.
+// At registers h under the given name and returns its address.
 func (h Hearer) At(system *actor.ActorSystem, name string) *actor.PID {
 	pid, added := system.ProcessRegistry.Add(h, name)
 	if !added {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Auth returns a registry with the schemes ip and digest, and the super user super:admin.
+// Auth returns a registry with the ip and digest schemes and the superuser super:admin.
 func Auth(t testing.TB) *auth.Registry {
 	t.Helper()
 	d, err := auth.NewDigest("super:lK75jTNcA+U9vtVEw5vB51mj/w4=", "")
@@ -28,10 +28,10 @@ func CreateRequest(path string, acl []messages.ACL, flags int32) []byte {
 	return r.Append(nil, messages.OpCreate)
 }
 
-// OpenACL allows everybody everything.
+// OpenACL returns an ACL that grants all permissions to everyone.
 func OpenACL() []messages.ACL { return messages.WorldACL(messages.PermAll) }
 
-// Sent returns the messages of type M in an outbox that go to slot.
+// Sent returns the messages of type M in an outbox that are addressed to slot.
 func Sent[M any](out messages.Outbox, slot messages.Slot) (list []M) {
 	for _, s := range out {
 		if m, ok := s.Msg.(M); ok && s.Slot == slot {

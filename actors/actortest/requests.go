@@ -9,19 +9,19 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Requests makes valid requests of all kinds, in any mixture. Most are small and about the same few nodes, so that they meet.
-// Some are as large as a request may be.
+// Requests generates a random mix of valid requests of every kind. Most are small and target the same few nodes, so that they conflict.
+// Some reach the maximum request size.
 type Requests struct {
 	rand  *rand.Rand
 	limit int
 }
 
-// NewRequests makes a source of requests with bodies of at most limit bytes. The same seed gives the same requests.
+// NewRequests returns a generator of requests whose bodies have at most limit bytes. The same seed yields the same requests.
 func NewRequests(seed uint64, limit int) *Requests {
 	return &Requests{rand: rand.New(rand.NewPCG(seed, 3)), limit: limit}
 }
 
-// requestKinds are the operations that a client may ask for, each as often as it stands here.
+// requestKinds lists the client operations to generate. Repeating an entry makes it more frequent.
 var requestKinds = []messages.OpCode{
 	messages.OpCreate, messages.OpCreate, messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL,
 	messages.OpDelete, messages.OpSetData, messages.OpSetData, messages.OpSetACL, messages.OpMulti, messages.OpMulti, messages.OpReconfig,
@@ -44,7 +44,7 @@ func (g *Requests) Next() (messages.OpCode, []byte) {
 	}
 }
 
-// body makes a request with about size bytes where it can have that many.
+// body encodes a request of about size bytes, if the operation allows that size.
 func (g *Requests) body(op messages.OpCode, size int) []byte {
 	switch op {
 	case messages.OpMulti, messages.OpMultiRead:
@@ -84,7 +84,7 @@ func (g *Requests) body(op messages.OpCode, size int) []byte {
 	panic("no request for " + op.String())
 }
 
-// record makes the record of an operation that can be a part of a multi or multiRead, and of some others.
+// record builds the record of an operation that can be part of a multi or multiRead, or of a setACL or another read of a path.
 func (g *Requests) record(op messages.OpCode, size int) any {
 	switch op {
 	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
@@ -123,7 +123,7 @@ func (g *Requests) operations(op messages.OpCode, size int) []jute.MultiOp {
 	return ops
 }
 
-// path names one of a few nodes, which lie below each other, or another one with about size bytes.
+// path returns either one of a few nested paths or a new path of about size bytes.
 func (g *Requests) path(size int) string {
 	if size > 100 && g.rand.IntN(2) == 0 {
 		return "/" + g.text(size)
@@ -146,7 +146,7 @@ func (g *Requests) text(size int) string {
 	return strings.Repeat(string(rune('a'+g.rand.IntN(26))), size)
 }
 
-// acl makes a list that everybody may pass, and now and then one that lets nobody through but who is in it.
+// acl returns an ACL that usually includes world:anyone, and occasionally admits only a specific identity.
 func (g *Requests) acl(size int) []messages.ACL {
 	list := messages.WorldACL(messages.PermAll)
 	for left := size; left > 0; left -= 30 {

@@ -7,35 +7,36 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// SchemeEnsemble is the name of the scheme by which clients say which ensemble they mean.
+// SchemeEnsemble is the name of the scheme with which a client names the ensemble that it expects to reach.
 const SchemeEnsemble = "ensemble"
 
-// ErrOtherEnsemble means that a client wants another ensemble than this server's. It gets no answer: an error would end the
-// client, while a lost connection makes it try its next server.
+// ErrOtherEnsemble means that the client expects a different ensemble. The client gets no reply, because an error would be fatal to it,
+// whereas a lost connection makes it try its next server.
 var ErrOtherEnsemble = errors.New("the client wants another ensemble")
 
-// EnsembleClaim is what came of a client's wish for an ensemble.
+// EnsembleClaim is the result of checking the ensemble name that a client sent.
 type EnsembleClaim uint8
 
-// The client named this ensemble; it named another one; it named none, or this server's ensemble has no name.
+// The possible results: the client named this ensemble, it named a different one, or either the client or this server has no ensemble
+// name.
 const (
 	EnsembleMatched EnsembleClaim = iota
 	EnsembleMismatched
 	EnsembleUnnamed
 )
 
-// Ensemble is the scheme "ensemble": its credential is the name of the ensemble that a client wants. It proves no identity, and
-// no ACL can have it.
+// Ensemble implements the "ensemble" scheme, whose credential is the name of the ensemble that the client expects. It establishes no
+// identity and cannot be used in an ACL.
 type Ensemble struct {
-	Names []string // of this ensemble; none: any name is accepted
-	// Claimed hears of each claim; it may be nil, and is called by any goroutine.
+	Names []string // names of this ensemble; if empty, any name is accepted
+	// Claimed, if not nil, is called with the result of each check. It may be called from any goroutine.
 	Claimed func(peer Peer, name string, claim EnsembleClaim)
 }
 
-// Scheme is "ensemble".
+// Scheme returns "ensemble".
 func (*Ensemble) Scheme() string { return SchemeEnsemble }
 
-// Authenticate returns no identity. The error is ErrOtherEnsemble.
+// Authenticate never returns an identity. It returns ErrOtherEnsemble if the name does not match.
 func (e *Ensemble) Authenticate(peer Peer, credentials []byte) ([]messages.Identity, error) {
 	name, claim := string(credentials), EnsembleMismatched
 	switch {
@@ -53,11 +54,11 @@ func (e *Ensemble) Authenticate(peer Peer, credentials []byte) ([]messages.Ident
 	return nil, nil
 }
 
-// Matches is false: no client has an identity of this scheme.
+// Matches returns false, because no client has an identity in this scheme.
 func (*Ensemble) Matches(string, string) bool { return false }
 
-// ValidID is false.
+// ValidID returns false, because the scheme cannot be used in an ACL.
 func (*Ensemble) ValidID(string) bool { return false }
 
-// Proves is false.
+// Proves returns false, because the scheme establishes no identity.
 func (*Ensemble) Proves() bool { return false }

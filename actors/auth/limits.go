@@ -6,28 +6,28 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Limits are how much of what a client proves and grants a server keeps. A connection's identities travel with each of its
-// writes, and the scheme "auth" in an ACL becomes a copy of all of them: without limits a short request is a very long
-// transaction. 0 sets no limit.
+// Limits bounds the identities and ACLs that a server accepts from a client. A connection's identities are sent with each of its
+// writes, and an "auth" entry in an ACL expands to all of them, so without limits a short request could produce a huge transaction.
+// Zero means no limit.
 type Limits struct {
-	Identities    int // of a connection (maxIdentitiesPerConnection)
-	IdentityBytes int // of all of these together (maxIdentityBytesPerConnection)
-	ACLEntries    int // of a node (maxAclEntries), and …
-	ACLBytes      int // … their bytes (maxAclBytes), when "auth" has become identities
+	Identities    int // identities per connection (maxIdentitiesPerConnection)
+	IdentityBytes int // total size of a connection's identities (maxIdentityBytesPerConnection)
+	ACLEntries    int // ACL entries per node (maxAclEntries)
+	ACLBytes      int // size of a node's ACL after expanding "auth" entries (maxAclBytes)
 }
 
-// DefaultLimits are far above what clients are known to need.
+// DefaultLimits returns limits far above what clients are known to need.
 func DefaultLimits() Limits {
 	return Limits{Identities: 100, IdentityBytes: 16 << 10, ACLEntries: 1000, ACLBytes: 64 << 10}
 }
 
-// LimitError tells which limit a client has come to. Code is what the client is answered.
+// LimitError describes a limit that a client exceeded. Code is the error code sent to the client.
 type LimitError struct {
 	Code  messages.ErrCode
-	What  string // there would be too many of
-	Has   int64  // how many there would be
+	What  string // the quantity that is limited, as a plural noun
+	Has   int64  // the amount that the request would have resulted in
 	Limit int64
-	Key   string // of zoo.cfg; "": the limit is fixed
+	Key   string // the zoo.cfg key of the limit; empty if it is not configurable
 }
 
 // Error implements error.
@@ -39,10 +39,10 @@ func (e *LimitError) Error() string {
 	return text + " (" + e.Key + ")"
 }
 
-// Unwrap gives the code.
+// Unwrap returns the error code.
 func (e *LimitError) Unwrap() error { return e.Code }
 
-// Over gives the error for has if that is above the limit, and nil for a limit of 0.
+// Over returns a *LimitError if has exceeds limit, and nil otherwise. A limit of 0 means no limit.
 func Over(code messages.ErrCode, what, key string, has, limit int64) error {
 	if limit == 0 || has <= limit {
 		return nil
@@ -50,13 +50,13 @@ func Over(code messages.ErrCode, what, key string, has, limit int64) error {
 	return &LimitError{Code: code, What: what, Has: has, Limit: limit, Key: key}
 }
 
-// SetLimits replaces the default limits. reached hears of each client, ip:port, whose identities have come to one; it may be nil,
-// and is called by any goroutine. Call SetLimits before the server starts.
+// SetLimits replaces the default limits. If reached is not nil, it is called with the address (ip:port) of each client whose identities
+// exceed a limit, from any goroutine. Call SetLimits before the server starts.
 func (r *Registry) SetLimits(l Limits, reached func(client string, err error)) {
 	r.limits, r.reached = l, reached
 }
 
-// checkIdentities tells whether a connection may have these identities.
+// checkIdentities returns an error if these identities exceed the per-connection limits.
 func (r *Registry) checkIdentities(peer Peer, ids []messages.Identity) error {
 	bytes := 0
 	for i := range ids {
@@ -74,7 +74,7 @@ func (r *Registry) checkIdentities(peer Peer, ids []messages.Identity) error {
 	return err
 }
 
-// aclList is a list of entries that ends at the limits.
+// aclList collects ACL entries and enforces the ACL limits.
 type aclList struct {
 	entries []messages.ACL
 	bytes   int

@@ -2,8 +2,8 @@ package auth
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Listed tells whether a list names one of these identities, as the entries of an ACL would. The super user is on no list, and
-// skipACL puts nobody on one.
+// Listed reports whether list matches one of ids, using the same matching as ACL entries. Neither being the superuser nor skipACL
+// counts as a match.
 func (r *Registry) Listed(list, ids []messages.Identity) bool {
 	for i := range list {
 		if r.meant(&list[i], ids) {

@@ -12,41 +12,41 @@ import (
 // SchemeSASL is the name of the scheme whose clients authenticate by SASL.
 const SchemeSASL = "sasl"
 
-// SASL is the scheme "sasl". Its clients prove who they are by an exchange of tokens, and not by an auth packet; the id is the name that
-// the exchange ends with.
+// SASL implements the "sasl" scheme. Clients authenticate by exchanging tokens, not with an auth packet. The id is the name that the
+// exchange authenticates.
 type SASL struct {
-	// Mechanism is how clients authenticate; nil: none can, while ACLs may still have the scheme.
+	// Mechanism authenticates clients. If it is nil, no client can authenticate, but ACLs may still use the scheme.
 	Mechanism sasl.Mechanism
-	// Name is the user that a name from an exchange stands for, as principals of Kerberos have short names; nil: itself. An error refuses
-	// the client.
+	// Name maps an authenticated name to a user name, for example a Kerberos principal to its short name. If it is nil, the name is used
+	// as is. An error rejects the client.
 	Name   func(principal string) (string, error)
-	Supers []string // names that are super users (superUser)
-	// AnyUser is the id of ACL entries that stand for all clients with an identity of this scheme (letAnySaslUserDoX); "": none does.
+	Supers []string // names of the superusers (superUser)
+	// AnyUser is the ACL id that matches every client authenticated by this scheme (letAnySaslUserDoX). Empty disables this.
 	AnyUser string
-	// KeepFailed lets a client go on whose exchange has failed, as who it has proved to be so far (allowSaslFailedClients).
+	// KeepFailed keeps a client connected, with its existing identities, after its exchange fails (allowSaslFailedClients).
 	KeepFailed bool
 }
 
-// Scheme is "sasl".
+// Scheme returns "sasl".
 func (*SASL) Scheme() string { return SchemeSASL }
 
-// Authenticate refuses all: an auth packet is no exchange.
+// Authenticate always fails, because SASL does not use auth packets.
 func (*SASL) Authenticate(Peer, []byte) ([]messages.Identity, error) {
 	return nil, fmt.Errorf("%w: SASL isn't done by auth packets", ErrRefused)
 }
 
-// Matches compares the whole ids, but the user super has all of them.
+// Matches reports whether the ids are equal. The user "super" matches every ACL id, and AnyUser matches every user.
 func (s *SASL) Matches(id, aclID string) bool {
 	return id == messages.SchemeSuper || id == aclID || s.AnyUser != "" && aclID == s.AnyUser
 }
 
-// ValidID accepts what may be a principal of Kerberos, and any text without an @.
+// ValidID accepts any well-formed Kerberos principal and any text without an @.
 func (*SASL) ValidID(aclID string) bool { return kerberosname.Validate(aclID) == nil }
 
-// Proves is true.
+// Proves returns true.
 func (*SASL) Proves() bool { return true }
 
-// identities are those of a client whose exchange has ended with a name.
+// identities returns the identities of a client that has authenticated as user.
 func (s *SASL) identities(user string) ([]messages.Identity, error) {
 	if s.Name != nil {
 		var err error
@@ -61,14 +61,14 @@ func (s *SASL) identities(user string) ([]messages.Identity, error) {
 	return ids, nil
 }
 
-// SASL returns the provider of that scheme; nil: there is none of this package.
+// SASL returns the provider of the "sasl" scheme, or nil if there is none or it is not a *SASL.
 func (r *Registry) SASL() *SASL {
 	s, _ := r.providers[SchemeSASL].(*SASL)
 	return s
 }
 
-// Proved returns the identities of a client together with what the name stands for that its SASL exchange has ended with. The slice that
-// came in is not changed. The error wraps ErrRefused, or is a *LimitError.
+// Proved returns the client's existing identities plus those of the user that its SASL exchange authenticated. It does not modify have.
+// The error wraps ErrRefused or is a *LimitError.
 func (r *Registry) Proved(peer Peer, have []messages.Identity, user string) ([]messages.Identity, error) {
 	proven, err := r.SASL().identities(user)
 	if err != nil {

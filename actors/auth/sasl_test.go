@@ -57,7 +57,7 @@ func TestSASLIdentities(t *testing.T) {
 	}
 }
 
-// Data may hold ACLs of a scheme that the server no longer has: they keep out everybody but the super user.
+// Stored ACLs may use a scheme that is no longer enabled. Such entries match no client, so only the superuser has access.
 func TestSchemeThatIsOff(t *testing.T) {
 	r := testRegistry(t)
 	acl := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "sasl", ID: "bob"}}}

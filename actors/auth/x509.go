@@ -7,19 +7,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// SchemeX509 is the name of the scheme whose clients authenticate by the certificate that they show over TLS.
+// SchemeX509 is the name of the scheme that authenticates clients by their TLS certificate.
 const SchemeX509 = "x509"
 
-// X509 is the scheme "x509". The id is the subject of the client's certificate as Java writes it, see SubjectName.
+// X509 implements the "x509" scheme. The id is the subject of the client's certificate in Java's format; see SubjectName.
 type X509 struct {
-	Super string           // the id of the super user (X509AuthenticationProvider.superUser); "": none is
-	SAN   *AlternativeName // where the id comes from instead; nil: the subject
+	Super string           // id of the superuser (X509AuthenticationProvider.superUser); empty for none
+	SAN   *AlternativeName // if not nil, the id is taken from a subject alternative name
 }
 
-// Scheme is "x509".
+// Scheme returns "x509".
 func (*X509) Scheme() string { return SchemeX509 }
 
-// Authenticate gives the identities that the connection's certificate proves. Credentials say nothing.
+// Authenticate returns the identities that the connection's certificate establishes. It ignores the credentials.
 func (x *X509) Authenticate(peer Peer, _ []byte) ([]messages.Identity, error) {
 	if peer.Certificate == nil {
 		return nil, fmt.Errorf("%w: the client has shown no certificate over TLS", ErrRefused)
@@ -44,11 +44,11 @@ func (x *X509) id(cert *x509.Certificate) (string, error) {
 	return SubjectName(cert.RawSubject)
 }
 
-// Matches compares the whole ids, but the super user has all of them.
+// Matches reports whether the ids are equal. The superuser matches every ACL id.
 func (x *X509) Matches(id, aclID string) bool { return id == aclID || x.Super != "" && id == x.Super }
 
-// ValidID accepts what Java reads as a name.
+// ValidID accepts the distinguished names that Java can parse.
 func (*X509) ValidID(aclID string) bool { return validName(aclID) }
 
-// Proves is true.
+// Proves returns true.
 func (*X509) Proves() bool { return true }

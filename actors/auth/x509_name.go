@@ -7,24 +7,24 @@ import (
 	"strings"
 )
 
-// The names of certificates, written as Java's X500Principal.getName() does (RFC 2253), and read as its constructor does. ACLs hold such
-// names and are compared letter by letter, so each letter counts.
+// Distinguished names are formatted like Java's X500Principal.getName() (RFC 2253) and parsed like its constructor. ACLs store these
+// names and compare them as strings, so the format must match exactly.
 
 type (
-	relativeNameSET []attribute // asn1 tells a set by the end of the type's name
+	relativeNameSET []attribute // encoding/asn1 recognizes a SET by the suffix of the type name
 	attribute       struct {
 		Type  asn1.ObjectIdentifier
 		Value asn1.RawValue
 	}
 )
 
-// writtenTypes are the types that have a word; all others are written as numbers with a value in hexadecimal.
+// writtenTypes lists the attribute types that are formatted as a keyword. All others are formatted as an OID with a hexadecimal value.
 var writtenTypes = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
 
-// SubjectName writes a name of a certificate, which comes in DER, as its RawSubject.
+// SubjectName formats a DER-encoded distinguished name, such as a certificate's RawSubject.
 func SubjectName(der []byte) (string, error) {
 	var parts []relativeNameSET
 	if rest, err := asn1.Unmarshal(der, &parts); err != nil || len(rest) > 0 {
@@ -59,7 +59,7 @@ func (a *attribute) write(b *strings.Builder) {
 	b.WriteString(word + "=#" + hex.EncodeToString(a.Value.FullBytes))
 }
 
-// isText tells whether Java takes a value for text.
+// isText reports whether Java treats the value as a string.
 func isText(v asn1.RawValue) bool {
 	switch v.Tag {
 	case asn1.TagPrintableString, asn1.TagUTF8String, asn1.TagT61String, asn1.TagIA5String, asn1.TagGeneralString, asn1.TagBMPString:
@@ -84,14 +84,15 @@ func escapeValue(b *strings.Builder, text string) {
 	}
 }
 
-// readTypes are the words for types that Java reads.
+// readTypes lists the attribute keywords that Java accepts.
 var readTypes = map[string]bool{
 	"CN": true, "C": true, "L": true, "S": true, "ST": true, "O": true, "OU": true, "T": true, "IP": true, "STREET": true, "DC": true,
 	"DNQUALIFIER": true, "DNQ": true, "SURNAME": true, "GIVENNAME": true, "INITIALS": true, "GENERATION": true, "EMAIL": true,
 	"EMAILADDRESS": true, "UID": true, "SERIALNUMBER": true,
 }
 
-// validName tells whether Java reads a text as a name: type=value, separated by commas or semicolons, and by plus within a part.
+// validName reports whether Java can parse text as a distinguished name: type=value pairs separated by commas or semicolons, or by a
+// plus sign within one RDN.
 func validName(text string) bool {
 	for more := text != ""; more; {
 		word, rest, ok := strings.Cut(text, "=")
@@ -119,7 +120,7 @@ func validType(word string) bool {
 	return len(arcs) > 1 && len(first) == 1 && first <= "2" && (first == "2" || len(arcs[1]) == 1 || len(arcs[1]) == 2 && arcs[1] < "40")
 }
 
-// skipValue skips a value and the separator behind it; more tells that there was one.
+// skipValue skips a value and the separator after it. more reports whether there was a separator.
 func skipValue(text string) (rest string, more, ok bool) {
 	switch {
 	case strings.HasPrefix(text, "#"):
@@ -176,7 +177,8 @@ func skipQuoted(text string) (rest string, more, ok bool) {
 	return "", false, false
 }
 
-// escaped is how many bytes belong to the backslash before them: two digits, or a letter that has a meaning of its own; 0: it is wrong.
+// escaped returns the length of the escape sequence that follows a backslash: 2 for two hex digits, 1 for a special character, and 0 if
+// the sequence is invalid.
 func escaped(text string) int {
 	if len(text) >= 2 {
 		if _, err := hex.DecodeString(text[:2]); err == nil {

@@ -7,15 +7,16 @@ import (
 	"regexp"
 )
 
-// AlternativeName takes a client's id from its certificate's alternative names, as some builds of ZooKeeper do (ssl.x509.clientCertId*).
+// AlternativeName takes a client's id from the subject alternative names of its certificate, as some builds of ZooKeeper do
+// (ssl.x509.clientCertId*).
 type AlternativeName struct {
-	Kind    int            // of the names, by RFC 5280: 1 is an address of e-mail, 2 a host, 6 a URI, 7 an IP address, 8 a number
-	Match   *regexp.Regexp // is in one of them alone …
-	Extract *regexp.Regexp // … of which this part is the id, …
-	Group   int            // … or this group of it
+	Kind    int            // RFC 5280 name type: 1 email address, 2 DNS name, 6 URI, 7 IP address, 8 OID
+	Match   *regexp.Regexp // must match exactly one name
+	Extract *regexp.Regexp // extracts the id from that name
+	Group   int            // capture group of Extract that holds the id; 0 is the whole match
 }
 
-// of is the id; ok is false if not exactly one name matches, or nothing can be extracted.
+// of returns the id in cert. ok is false unless exactly one name matches and an id can be extracted from it.
 func (a *AlternativeName) of(cert *x509.Certificate) (id string, ok bool) {
 	var found []string
 	for _, name := range alternativeNames(cert, a.Kind) {
@@ -33,7 +34,7 @@ func (a *AlternativeName) of(cert *x509.Certificate) (id string, ok bool) {
 	return parts[a.Group], true
 }
 
-// alternativeNames are the names of one kind, as Java writes them.
+// alternativeNames returns the subject alternative names of one type, formatted as in Java.
 func alternativeNames(cert *x509.Certificate, kind int) (names []string) {
 	for _, e := range cert.Extensions {
 		var all []asn1.RawValue

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// part is a part of a name with one value, of any kind.
+// part returns an RDN with a single value of any ASN.1 type.
 func part(number asn1.ObjectIdentifier, tag int, value string) relativeNameSET {
 	return relativeNameSET{{number, asn1.RawValue{Tag: tag, Bytes: []byte(value)}}}
 }
@@ -21,7 +21,7 @@ var (
 	numberEmail                 = asn1.ObjectIdentifier{1, 2, 840, 113549, 1, 9, 1}
 )
 
-// The expected names are what Java's X500Principal.getName() writes.
+// The expected names are the output of Java's X500Principal.getName().
 func TestSubjectName(t *testing.T) {
 	const utf8, ia5 = asn1.TagUTF8String, asn1.TagIA5String
 	for want, name := range map[string][]relativeNameSET{
@@ -97,7 +97,7 @@ func TestX509Identities(t *testing.T) {
 	}
 }
 
-// An id may come from an alternative name, if exactly one matches; else it is the subject.
+// The id comes from a subject alternative name if exactly one matches, and from the subject otherwise.
 func TestX509AlternativeNames(t *testing.T) {
 	name := func(kind int, text string) asn1.RawValue {
 		return asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: kind, Bytes: []byte(text)}
@@ -111,7 +111,7 @@ func TestX509AlternativeNames(t *testing.T) {
 	}{
 		{6, "app", "app:(.*)", 1, "crm"},
 		{6, "app", ".*", 0, "urn:app:crm"},
-		{6, "urn", ".*", 0, "CN=amy"}, // two of them
+		{6, "urn", ".*", 0, "CN=amy"}, // two names match
 		{6, "app", "no", 0, "CN=amy"},
 		{6, "app", ".*", 1, "CN=amy"},
 		{2, ".*", ".*", 0, "a.example"},

@@ -9,14 +9,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// commitActor is the mailbox of the Processor.
+// commitActor is the actor that drives the Processor.
 type commitActor struct {
 	env   *stage.Env
 	core  *Processor
-	began int64 // when the batch in hand did, monotonic microseconds; 0: there is none
+	began int64 // start of the current batch, in monotonic microseconds; 0 between batches
 }
 
-// NewStage makes the commit stage: the Processor with its mailbox.
+// NewStage returns the actor of the commit stage.
 func NewStage(env *stage.Env) actor.Actor {
 	a := &commitActor{env: env, core: New(env.Tree.LastZxid())}
 	a.core.Measure(env.Metrics)
@@ -40,7 +40,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		a.came(0)
 		a.core.Completed(m.Items)
 	case *messages.Revalidate:
-		// The question is about the state behind everything that has been committed so far, so it takes the same way.
+		// Revalidation must see everything committed so far, so it follows the same path as the transactions.
 		a.flush(ctx)
 		ctx.Send(a.env.Final, m)
 	case stage.Quiesce, stage.DigestQuery:
@@ -58,7 +58,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 	}
 }
 
-// came notes the time, and when the message in hand was sent.
+// noteArrival records the current time and the time at which the current message was sent.
 func (a *commitActor) came(sent int64) (now int64) {
 	now = a.env.Clock.MonoUs()
 	if a.began == 0 {
@@ -68,7 +68,7 @@ func (a *commitActor) came(sent int64) (now int64) {
 	return now
 }
 
-// rest ends a batch.
+// endBatch reports the metrics of the current batch.
 func (a *commitActor) rest() {
 	if a.began != 0 {
 		a.core.Report()
@@ -77,7 +77,7 @@ func (a *commitActor) rest() {
 	}
 }
 
-// measure notes how old transactions are when this server hears that they are committed.
+// measure records the age of transactions at the time this server learns that they are committed.
 func (a *commitActor) measure(items []messages.Proposal) {
 	m, n := a.env.Metrics, int64(len(items))
 	m.Commits.Add(n)

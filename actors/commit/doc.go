@@ -1,11 +1,11 @@
-// Package commit is the commit processor, on every role: it brings requests together with their outcomes.
+// Package commit implements the commit processor, which runs in every role and matches requests with their outcomes.
 //
-// In come all requests of this server's clients in the order of their session, committed transactions in zxid order, and the outcomes
-// of requests that were completed without a transaction. Out goes one sequence of deliveries for the final stage.
+// It receives the requests of this server's clients in session order, committed transactions in zxid order, and the outcomes of
+// requests that completed without a transaction. It sends a single sequence of deliveries to the final stage.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Transactions pass in zxid order without a gap.
-//   - The requests of a session pass in their order, except pings.
-//   - A rejected write passes behind all transactions that were proposed before it.
+//   - Transactions are delivered in zxid order, without gaps.
+//   - A session's requests are delivered in order, except for pings.
+//   - A rejected write is delivered after all transactions that were proposed before it.
 package commit

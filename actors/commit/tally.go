@@ -2,30 +2,30 @@ package commit
 
 import "github.com/troupekeeper/troupe/actors/engine"
 
-// tally is what happens to requests in one batch. The processor counts in passing, and report observes all of it at once, when the batch
-// has ended. Times are monotonic microseconds.
+// tally collects the metrics of one batch. The processor updates it as it works, and report publishes it when the batch ends. Times are
+// in monotonic microseconds.
 type tally struct {
 	metrics *engine.Metrics
 
-	now   int64 // when the message in hand came
-	sent  int64 // when the stage before had passed it on
-	batch int64 // number of the batch
+	now   int64 // when the current message arrived
+	sent  int64 // when the previous stage sent it
+	batch int64 // sequence number of the batch
 
 	commits  int
-	reads    int // that wait behind a write of their session
-	passed   int // reads that had nothing to wait for
-	released int // reads that had waited, …
+	reads    int // reads queued behind a write of their session
+	passed   int // reads that did not have to wait
+	released int // reads that were released after waiting
 	behind   []int64
-	sessions int // … and the sessions that they and their writes belong to
-	outcomes int // requests that got their outcome
+	sessions int // sessions whose queues advanced in this batch
+	outcomes int // requests that received their outcome
 
-	waiting    []int64 // sessions with a request in flight, at each outcome
-	lengths    []int64 // of sessions' queues
+	waiting    []int64 // number of sessions with a request in flight, sampled at each outcome
+	lengths    []int64 // lengths of the session queues
 	readTimes  []int64
 	writeTimes []int64
 }
 
-// since is how long ago something was, or 0.
+// since returns the time elapsed since at, or 0 if at is not set.
 func (t *tally) since(at int64) int64 {
 	if at == 0 {
 		return 0
@@ -33,7 +33,7 @@ func (t *tally) since(at int64) int64 {
 	return max(t.now-at, 0)
 }
 
-// queued notes a request that has to wait.
+// queued records a request that has to wait.
 func (t *tally) queued(q *sessionQueue, read bool) {
 	t.lengths = append(t.lengths, int64(q.Len()))
 	if read {
@@ -41,7 +41,7 @@ func (t *tally) queued(q *sessionQueue, read bool) {
 	}
 }
 
-// drops notes that the first request of a queue passes, and so many reads behind it.
+// drops records that the first request of a queue is delivered, along with the reads queued behind it.
 func (t *tally) drops(sessions int, q *sessionQueue, reads []queuedRequest) {
 	t.outcomes++
 	t.waiting, t.lengths = append(t.waiting, int64(sessions)), append(t.lengths, int64(q.Len()))
@@ -58,7 +58,7 @@ func (t *tally) drops(sessions int, q *sessionQueue, reads []queuedRequest) {
 	}
 }
 
-// report ends the batch. waiting is how many requests still wait for their outcome.
+// report publishes the batch's metrics and resets the tally. waiting is the number of requests that still have no outcome.
 func (t *tally) report(waiting int) {
 	m := t.metrics
 	m.ReadsQueued.Observe(int64(t.passed+t.released+t.reads), 1)
@@ -80,7 +80,7 @@ func (t *tally) report(waiting int) {
 	}
 }
 
-// emptied keeps the memory of a list, unless it was a burst's.
+// emptied truncates a list for reuse, or returns nil if a burst has made it too large to keep.
 func emptied(list []int64) []int64 {
 	if cap(list) > maxIdleQueues*maxIdleRoom {
 		return nil
@@ -88,13 +88,13 @@ func emptied(list []int64) []int64 {
 	return list[:0]
 }
 
-// passes observes the reads of the message in hand that have nothing to wait for.
+// passes records the reads in the current message that do not have to wait.
 func (t *tally) passes(reads int) {
 	t.passed += reads
 	t.metrics.ReadCommitTime.Observe(t.since(t.sent), int64(reads))
 }
 
-// applies observes the transactions of the message in hand, so many of them of this server's clients.
+// applies records the transactions in the current message. local is how many of them came from this server's clients.
 func (t *tally) applies(transactions, local int) {
 	t.commits += transactions
 	waited := t.since(t.sent)

@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// flow stops or resumes reading. A client whose output waits, and whose requests final holds back for that, needn't send more.
+// flow pauses or resumes reading. There is no point in reading from a client whose output is backed up and whose requests the final
+// stage is therefore holding back.
 func (a *connActor) flow(ctx actor.Context) {
 	a.account(ctx)
 	pending := 0
@@ -31,25 +32,28 @@ func (a *connActor) flow(ctx actor.Context) {
 	a.transport.Pause(pause)
 }
 
-// budgets are the memory that all connections together may use.
+// budgets tracks the memory used by all connections together.
 type budgets struct {
-	requests atomic.Int64 // bytes of requests from largeRequest on that have no answer yet: beyond RequestBudget they are read later
-	limited  atomic.Int64 // bytes of requests above LargeRequest that have no answer yet: beyond LargeRequests they are rejected
-	// output is what waits because clients don't read. When it is too much, the connections that keep most of it are closed, but
-	// never the last one.
+	// requests is the total size of unanswered requests of at least largeRequest bytes. Above RequestBudget, reading is paused.
+	requests atomic.Int64
+	// limited is the total size of unanswered requests larger than LargeRequest. Above LargeRequests, such requests are rejected.
+	limited atomic.Int64
+	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
+	// closed, but never the last one.
 	output  atomic.Int64
-	ending  atomic.Int64 // the part of output whose connections were told to end
-	closing atomic.Bool  // somebody is telling them
+	ending  atomic.Int64 // the part of output held by connections that were ordered to close
+	closing atomic.Bool  // set while a connection is running closeLargest
 }
 
-// outputTooLarge tells a connection to end at once, without the rest of its output.
+// outputTooLarge orders a connection to close immediately and discard its remaining output.
 type outputTooLarge struct{}
 
 func budgetsOf(rt *engine.Runtime) *budgets {
 	return engine.Shared(rt, func() *budgets { return new(budgets) })
 }
 
-// account keeps the connection's shares up to date. Both are nothing as long as the client reads and sends small requests.
+// account updates the connection's shares of the budgets. They stay at zero while the client keeps reading and sends only small
+// requests.
 func (a *connActor) account(ctx actor.Context) {
 	if n := int64(a.core.input.bytes); n != a.large {
 		a.budgets.requests.Add(n - a.large)
@@ -76,7 +80,7 @@ func (a *connActor) account(ctx actor.Context) {
 	}
 }
 
-// leaveBudgets gives the connection's shares back when it ends. It has left the table of connections before.
+// leaveBudgets releases the connection's shares when it closes. The connection must already be removed from the connection table.
 func (a *connActor) leaveBudgets() {
 	a.budgets.requests.Add(-a.large)
 	a.budgets.limited.Add(-a.limited)
@@ -84,13 +88,13 @@ func (a *connActor) leaveBudgets() {
 	a.budgets.ending.Add(-a.stats.Ending.Swap(0))
 }
 
-// share is what one connection keeps.
+// share is the amount of output memory that one connection holds.
 type share struct {
 	engine.ConnEntry
 	bytes int64
 }
 
-// closeLargest closes the connections with most output until three quarters of the budget are in use.
+// closeLargest closes the connections with the most pending output until usage drops to three quarters of the budget.
 func (a *connActor) closeLargest(ctx actor.Context) {
 	var waiting []share
 	for _, e := range a.rt.Conns.All() {
@@ -105,7 +109,7 @@ func (a *connActor) closeLargest(ctx actor.Context) {
 		over -= s.bytes
 		s.Stats.Ending.Store(s.bytes)
 		a.budgets.ending.Add(s.bytes)
-		if a.rt.Conns.PID(s.ID) == nil { // it has ended meanwhile, and may not have seen the number
+		if a.rt.Conns.PID(s.ID) == nil { // it has closed in the meantime and may have missed the Ending value
 			a.budgets.ending.Add(-s.Stats.Ending.Swap(0))
 		}
 		ctx.Send(s.PID, outputTooLarge{})

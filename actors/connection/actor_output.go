@@ -7,10 +7,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// turnSize is how much a connection writes before it is others' turn: a value of the usual limit with one system call.
+// turnSize is how many bytes a connection writes before yielding to others. It lets a value of the default maximum size go out in one
+// system call.
 const turnSize = 1 << 20
 
-// write writes what the socket takes at once. The transport writes what it doesn't take.
+// write writes as much as the socket accepts without blocking and hands the rest to the transport.
 func (a *connActor) write(ctx actor.Context) {
 	if a.writing {
 		if a.stuck() && a.core.waiting() > a.core.opts.OutputLimit {
@@ -44,7 +45,7 @@ func (a *connActor) write(ctx actor.Context) {
 	}
 }
 
-// takeOutput tells whether there is something to write.
+// takeOutput fetches the next output if necessary and reports whether there is anything to write.
 func (a *connActor) takeOutput() bool {
 	if a.out.Bytes > 0 {
 		return true
@@ -62,7 +63,7 @@ func (a *connActor) takeOutput() bool {
 	return true
 }
 
-// writeSome asks the socket to take up to so many bytes, and tells how many it was asked for.
+// writeSome tries to write up to limit bytes. It returns how many bytes it offered to the socket and how many were written.
 func (a *connActor) writeSome(most int) (asked, n int, err error) {
 	if len(a.out.pieces) == 0 {
 		part := a.out.Next()
@@ -75,17 +76,18 @@ func (a *connActor) writeSome(most int) (asked, n int, err error) {
 	return asked, n, err
 }
 
-// yield lets others have their turn, if the transport knows of any. restWritten ends it.
+// yield lets other connections run, if the transport knows of any that are waiting. A restWritten message resumes writing.
 func (a *connActor) yield(ctx actor.Context) bool {
 	self, root := ctx.Self(), a.rt.System.Root
 	a.writing = engine.NextTurn(a.transport, func() { root.Send(self, restWritten{}) })
 	return a.writing
 }
 
-// stuck tells whether the client doesn't read as fast as the server writes. Otherwise output waits for its turn alone.
+// stuck reports whether the client reads more slowly than the server writes, as opposed to the connection merely waiting for its turn.
 func (a *connActor) stuck() bool { return a.writing && a.rest != nil }
 
-// restSize is how much the transport writes before it tells that the client reads. The socket is asked to take more then.
+// restSize is how many bytes the transport writes in the background before it reports progress. The connection then tries to write
+// directly again.
 const restSize = 64 << 10
 
 func (a *connActor) writeRest(ctx actor.Context) {

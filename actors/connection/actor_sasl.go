@@ -8,13 +8,13 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// saslStepTime is how long one step of an exchange may take. A session outlives it: the shortest lasts two ticks.
+// saslStepTimeout limits one step of a SASL exchange. A session outlasts it, since the minimum session timeout is two ticks.
 const saslStepTime = 3 * time.Second
 
-// saslLate tells that a step has taken too long.
+// saslTimedOut signals that a step has exceeded saslStepTimeout.
 type saslLate struct{ step *saslStep }
 
-// saslActor takes one slow step of an exchange, for which no loop of connections waits. The connection stops it.
+// saslActor runs one slow step of a SASL exchange, so that the step does not block a connection loop. The connection stops the actor.
 type saslActor struct{ step *saslStep }
 
 // Receive implements actor.Actor.
@@ -25,7 +25,7 @@ func (a *saslActor) Receive(ctx actor.Context) {
 	}
 }
 
-// runningStep is the step that a connection waits for; the zero value: none.
+// runningStep is the step that a connection is waiting for. The zero value means none.
 type runningStep struct {
 	step *saslStep
 	pid  *actor.PID

@@ -8,25 +8,25 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// Who has just connected is a stranger until the ConnectRequest, or a four-letter word, is there. Strangers are limited in number, in
-// bytes and in time, so that those who never ask for anything take nothing from others.
+// A new connection is sessionless until it has sent a ConnectRequest or a four-letter word. Sessionless connections are limited in
+// number, bytes and time, so that clients that never send a request cannot take resources from others.
 
-// stranger is a connection that has asked for nothing yet.
+// sessionlessConn is a connection that has not sent a request yet.
 type stranger struct {
 	pid   *actor.PID
-	all   *atomic.Int64 // how many there are
-	known atomic.Bool   // it has asked, or is gone
+	all   *atomic.Int64 // shared count of sessionless connections
+	known atomic.Bool   // set once the connection has sent a request or closed
 }
 
-// strangers are those of a listener. If there are too many, the one that has waited longest gives way to the next: so clients that come
-// all at once are let in, as each of them speaks at once.
+// sessionlessConns tracks the sessionless connections of a listener. Above the limit, the oldest one is evicted to make room for the
+// new one. A burst of real clients still gets in, because each of them sends its request immediately.
 type strangers struct {
-	most  int // 0: any number
+	most  int // 0 means no limit
 	queue engine.FIFO[*stranger]
-	count atomic.Int64 // how many in the queue are still strangers
+	count atomic.Int64 // connections in the queue that are still sessionless
 }
 
-// add takes in another one, and returns who has to give way; nil: nobody.
+// add registers a new connection and returns the connection to evict, or nil.
 func (s *strangers) add(next *stranger) (oldest *stranger) {
 	s.queue.Add(next)
 	for s.queue.Len() > 0 && (*s.queue.First()).known.Load() {
@@ -40,10 +40,10 @@ func (s *strangers) add(next *stranger) (oldest *stranger) {
 	return oldest
 }
 
-// crowded asks a stranger to give way.
+// evictSessionless asks a sessionless connection to close in favor of a newer one.
 type crowded struct{}
 
-// becomeKnown notes that the client has asked for something.
+// becomeKnown stops counting the connection as sessionless once the client has sent a request.
 func (a *connActor) becomeKnown() {
 	if !a.stranger.known.Load() && !a.core.isStranger() {
 		a.stranger.leave()
@@ -56,7 +56,7 @@ func (s *stranger) leave() {
 	}
 }
 
-// giveWay ends the connection if its client lets the server wait, and not the other way round.
+// evict closes the connection if the server is waiting for the client, but not if the client is waiting for the server.
 func (a *connActor) giveWay() {
 	if a.core.isStranger() && !engine.ComputesHandshake(a.transport) {
 		a.core.close("it has asked for nothing, and too many others do the same (maxSessionlessCnxns)", false)

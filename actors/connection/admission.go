@@ -8,10 +8,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// admission is the throttle for sessions, which all connections of a server share. The state is replaced and never changed.
+// admission holds the session throttle that all connections of a server share. The state is immutable and is replaced atomically.
 type admission struct{ state atomic.Pointer[throttle] }
 
-// admitSession tells whether a client may open a session, or reattach one.
+// admitSession reports whether a client may open or reattach a session.
 func (a *connActor) admitSession(reattached bool) bool {
 	o, now := a.core.opts.Throttle, engine.MonoMs(a.rt.Clock)
 	need, dice := o.Opened, a.dice()
@@ -33,7 +33,7 @@ func (a *connActor) admitSession(reattached bool) bool {
 	}
 }
 
-// dice draws a number in [0, 1).
+// randomFraction returns a random number in [0, 1).
 func (a *connActor) dice() float64 {
 	var b [8]byte
 	if _, err := io.ReadFull(a.rt.Random, b[:]); err != nil {
@@ -42,7 +42,7 @@ func (a *connActor) dice() float64 {
 	return float64(binary.BigEndian.Uint64(b[:])>>11) / (1 << 53)
 }
 
-// admitLarge tells whether a large request still fits among those that have no answer yet.
+// admitLarge reports whether a large request fits into the budget for unanswered large requests.
 func (a *connActor) admitLarge(size int, whole bool) bool {
 	used := &a.budgets.limited
 	switch {

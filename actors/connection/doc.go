@@ -1,15 +1,16 @@
-// Package connection accepts clients and speaks their protocol.
+// Package connection accepts clients and implements the client protocol.
 //
-// In come a client's bytes, and from other stages the session, frames of replies and events, and orders to close. Out go batches of
-// requests to the request processor (or the first custom stage), touches to the session tracker, and bytes to the socket.
+// A connection receives bytes from its client. From other stages it receives its session, frames with replies and events, and orders to
+// close. It sends batches of requests to the request processor (or the first custom stage), session touches to the session tracker, and
+// bytes to the socket.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Requests leave in the order in which the client has sent them, and frames reach the client in the order in which they come here.
-//     Authentication is answered here, and so overtakes earlier requests, as clients expect.
-//   - Reads are answered here, too, from the tree, while the client waits for nothing else (stage.Reads).
-//   - No actor blocks on a socket. A client that doesn't read its replies is no longer read from. All output that waits
-//     shares one budget of memory (actor_budget.go), and when that is used up the connections with most of it are closed.
-//   - What a client asks for is limited before the pipeline hears of it: new sessions (throttle.go) and large requests (input.go).
-//   - A connection leaves the table of connections before it reports its end.
+//   - Requests are forwarded in the order in which the client sent them, and frames reach the client in the order in which they arrive
+//     here. Authentication is answered here and therefore overtakes earlier requests, as clients expect.
+//   - Reads are also answered here, directly from the tree, if the client has no other request outstanding (stage.Reads).
+//   - No actor blocks on a socket. The server stops reading from a client that does not read its replies. All pending output shares one
+//     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed.
+//   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
+//   - A connection removes itself from the connection table before it reports that it has closed.
 package connection

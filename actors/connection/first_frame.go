@@ -7,13 +7,13 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// firstFrameMax is the longest first frame in bytes: a ConnectRequest has 45 with the password of a session.
+// firstFrameMax is the maximum size of the first frame, in bytes. A ConnectRequest with a session password has 45 bytes.
 const firstFrameMax = 4 << 10
 
-// isStranger tells whether the client has asked for nothing yet.
+// isSessionless reports whether the client has not sent a request yet.
 func (c *Conn) isStranger() bool { return c.phase == phaseFirstBytes || c.phase == phaseConnect }
 
-// checkFirstFrame looks at the first four bytes that come, which are no four-letter word.
+// checkFirstFrame validates the first four bytes of a connection, once they are known not to be a four-letter word.
 func (c *Conn) checkFirstFrame(first []byte) {
 	length := binary.BigEndian.Uint32(first)
 	switch {

@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// vouched is a transport from this process itself, which says who its client is.
+// trustedTransport is an in-process transport that supplies its client's identities.
 type vouched interface{ Identities() []messages.Identity }
 
-// vouch takes over who the client is, if the transport knows. Such a client need prove nothing. It may put back a node whose data only
-// just fitted into the request that made it: a put has some more fields.
+// adoptIdentities takes the client's identities from the transport, if it supplies them. Such a client does not have to authenticate.
+// It also gets a higher frame limit: a put has more fields than a create, and must be able to restore a node whose data only just fit.
 func (c *Conn) vouch(t any) {
 	if v, ok := t.(vouched); ok {
 		c.identities, c.opts.RequireScheme = v.Identities(), nil
@@ -22,7 +22,7 @@ func (c *Conn) vouch(t any) {
 	}
 }
 
-// allowed applies enforce.auth and sessionRequireClientSASLAuth. As in ZooKeeper a stranger may not even ping.
+// allowed applies enforce.auth and sessionRequireClientSASLAuth. As in ZooKeeper, an unauthenticated client may not even ping.
 func (c *Conn) allowed() bool {
 	if len(c.opts.RequireScheme) == 0 {
 		return true
@@ -30,7 +30,7 @@ func (c *Conn) allowed() bool {
 	return slices.ContainsFunc(c.identities, func(id messages.Identity) bool { return slices.Contains(c.opts.RequireScheme, id.Scheme) })
 }
 
-// shown notes the certificate that the client has shown over TLS, which says who it is; nil: none.
+// setCertificate records the client's TLS certificate and authenticates the client with it. cert is nil if the client presented none.
 func (c *Conn) shown(cert *x509.Certificate) {
 	if cert == nil || c.peer.Certificate != nil {
 		return
@@ -48,7 +48,7 @@ func (c *Conn) shown(cert *x509.Certificate) {
 	c.identities = ids
 }
 
-// authenticate is answered at once, before requests that came earlier, as clients expect.
+// authenticate handles an auth packet. It replies immediately, ahead of earlier requests, as clients expect.
 func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	p := jute.DecodeAuthPacket(d)
 	if d.Err() != nil {
@@ -61,7 +61,7 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	}
 	ids, err := c.auth.Authenticate(c.peer, c.identities, p.Scheme, p.Auth)
 	if limit := (*auth.LimitError)(nil); errors.As(err, &limit) {
-		c.reply(xid, limit.Code) // the client goes on as who it has proved to be so far
+		c.reply(xid, limit.Code) // the client keeps its existing identities
 		return nil
 	}
 	if errors.Is(err, auth.ErrOtherEnsemble) {

@@ -2,25 +2,25 @@ package connection
 
 import "fmt"
 
-// largeRequest is the length in bytes from which a request counts for the budget of requests that wait for answers.
+// largeRequest is the size, in bytes, from which a request counts toward the budget for unanswered requests.
 const largeRequest = 16 << 10
 
-// input keeps account of a connection's large requests that have no answer yet.
+// input tracks a connection's unanswered large requests.
 type input struct {
-	asked, answered int64 // requests ever
+	asked, answered int64 // total number of requests received and answered
 	large           []asked
-	bytes           int // of those in large from largeRequest on
-	limited         int // bytes of those that are large by the server's settings
+	bytes           int // total size of the requests in large that have at least largeRequest bytes
+	limited         int // total size of the requests that exceed the configured large-request threshold
 }
 
-// asked is a large request, by its number.
+// pendingRequest is an unanswered large request, identified by its sequence number.
 type asked struct {
 	number  int64
 	size    int
 	limited bool
 }
 
-// request notes a request. limited tells that it is large by the server's settings.
+// request records a request. limited indicates that it exceeds the configured large-request threshold.
 func (i *input) request(size int, limited bool) {
 	i.asked++
 	if size >= largeRequest || limited {
@@ -29,7 +29,7 @@ func (i *input) request(size int, limited bool) {
 	}
 }
 
-// replies notes n answers. They come in the order of the requests, but for pings, which doesn't matter here.
+// replies records n replies. Replies come in request order, except for pings, which make no difference here.
 func (i *input) replies(n int32) {
 	i.answered += int64(n)
 	for len(i.large) > 0 && i.large[0].number <= i.answered {
@@ -47,7 +47,7 @@ func (i *input) count(size int, limited bool) {
 	}
 }
 
-// isLarge tells whether a request of that length is large by the server's settings.
+// isLarge reports whether a request of this size exceeds the configured large-request threshold.
 func (c *Conn) isLarge(size int) bool { return c.opts.LargeRequest > 0 && size > c.opts.LargeRequest }
 
 func (c *Conn) closeLarge(size int) {

@@ -2,7 +2,7 @@ package connection
 
 import "testing"
 
-// Only large requests count, from the moment when they are read to their answer.
+// Only large requests count, from the time they are read until they are answered.
 func TestLargeRequestsCountUntilTheyAreAnswered(t *testing.T) {
 	var in input
 	for i, step := range []struct{ request, replies, want int }{

@@ -6,19 +6,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// OptionScheme is the authentication scheme with which a client sets a connection option. Every client library can send it
-// and repeats it on each new connection, so none needs a new call. It adds no identity. A ZooKeeper server rejects the
-// scheme, so no client believes to have an option that it doesn't have.
+// OptionScheme is the authentication scheme with which a client sets a connection option. Every client library can send credentials and
+// resends them on each new connection, so no new API is needed. The scheme adds no identity. A ZooKeeper server rejects it, so a client
+// can never wrongly assume that an option is in effect.
 const OptionScheme = "troupe"
 
-// The options for reads. The last one counts.
+// The read options. The one sent last applies.
 const (
-	OptionLinearizableReads = "reads=fresh" // reads are linearizable: they see every write acknowledged before, at any server
+	OptionLinearizableReads = "reads=fresh" // reads are linearizable: they see every write acknowledged earlier by any server
 	OptionLocalReads        = "reads=local" // reads see this server's state, as in ZooKeeper
 )
 
-// option answers as a credential is answered. An unknown option is rejected like a wrong password: otherwise the client
-// would believe that it is in effect.
+// option sets a connection option and replies as to an auth packet. An unknown option is rejected like a wrong password, because the
+// client would otherwise assume that it is in effect.
 func (c *Conn) option(xid int32, text string) {
 	switch text {
 	case OptionLinearizableReads:

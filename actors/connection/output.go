@@ -5,10 +5,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// enough is how many bytes of output stand together. What waits beyond that isn't copied again.
+// maxCoalesce is the size, in bytes, up to which output is merged into one buffer. A larger buffer is not copied again to make it grow.
 const enough = 32 << 10
 
-// Output takes frames that stages have made.
+// Output queues frames produced by the stages.
 func (c *Conn) Output(m *messages.Output) {
 	if len(c.out) >= enough && len(c.out)+len(m.Frames) > cap(c.out) {
 		c.full = append(c.full, c.newest())
@@ -17,7 +17,7 @@ func (c *Conn) Output(m *messages.Output) {
 		c.out, c.pieces = nil, nil
 	}
 	if len(c.out) == 0 {
-		c.out, c.pieces = m.Frames, m.Pieces // the usual case: nothing else waits, nothing is copied
+		c.out, c.pieces = m.Frames, m.Pieces // common case: nothing else is pending, so nothing is copied
 	} else {
 		before := len(c.out)
 		c.out = append(engine.ReserveBuffer(c.out, len(m.Frames)), m.Frames...)
@@ -35,7 +35,7 @@ func (c *Conn) Output(m *messages.Output) {
 	c.closeIfAnswered()
 }
 
-// TakeOutput returns the oldest part of what is to be written.
+// TakeOutput removes and returns the oldest part of the pending output.
 func (c *Conn) TakeOutput() (u Unwritten) {
 	if len(c.full) > 0 {
 		u, c.full[0] = c.full[0], u
@@ -57,7 +57,7 @@ func (c *Conn) newest() Unwritten {
 	return Unwritten{frames: c.out, pieces: c.pieces, Bytes: len(c.out) + dataLength(c.pieces)}
 }
 
-// waiting is how many bytes are to be written, keeps how many bytes of memory they take.
+// waiting returns the number of bytes to be written, and keeps returns the memory that they occupy.
 func (c *Conn) waiting() int { return c.fullBytes + len(c.out) + dataLength(c.pieces) }
 
 func (c *Conn) keeps() int { return c.fullMemory + memory(c.out, c.pieces) }
@@ -69,16 +69,16 @@ func dataLength(pieces []messages.Piece) (n int) {
 	return n
 }
 
-// Unwritten is output on its way to the socket.
+// Unwritten is output that has not been written to the socket yet.
 type Unwritten struct {
-	Bytes  int // to write
+	Bytes  int // bytes left to write
 	frames []byte
-	pieces []messages.Piece // those that aren't written whole
-	at     int              // so many bytes of frames are written …
-	in     int              // … and so many of the first piece
+	pieces []messages.Piece // pieces that are not completely written
+	at     int              // bytes of frames already written
+	in     int              // bytes of the first piece already written
 }
 
-// Next returns the next bytes that lie together.
+// Next returns the next contiguous run of bytes.
 func (u *Unwritten) Next() []byte {
 	switch {
 	case len(u.pieces) == 0:
@@ -89,10 +89,10 @@ func (u *Unwritten) Next() []byte {
 	return u.pieces[0].Data[u.in:]
 }
 
-// Wrote notes that all of Next is written.
+// Wrote records that all bytes returned by Next have been written.
 func (u *Unwritten) Wrote() { u.wrote(len(u.Next())) }
 
-// wrote notes that so many bytes are written.
+// wrote records that n bytes have been written.
 func (u *Unwritten) wrote(n int) {
 	u.Bytes -= n
 	for {
@@ -112,10 +112,10 @@ func (u *Unwritten) wrote(n int) {
 	}
 }
 
-// mostParts is how many pieces of memory one system call gets, with what lies between them.
+// maxParts is the maximum number of buffers passed to one system call, counting both pieces and the frame bytes between them.
 const mostParts = 32
 
-// parts returns what to write next, up to so many bytes, and their number.
+// parts returns the next buffers to write, up to limit bytes, and their total size.
 func (u *Unwritten) parts(most int) (parts [][]byte, size int) {
 	parts = make([][]byte, 0, min(2*len(u.pieces)+1, mostParts))
 	for next := *u; next.Bytes > 0 && size < most && len(parts) < mostParts; {
@@ -127,7 +127,7 @@ func (u *Unwritten) parts(most int) (parts [][]byte, size int) {
 	return parts, size
 }
 
-// memory is how many bytes are kept for this output alone.
+// memory returns the number of bytes that are kept alive only by this output.
 func memory(frames []byte, pieces []messages.Piece) int {
 	n := cap(frames)
 	for i := range pieces {

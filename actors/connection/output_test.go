@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestUnwrittenInAnySteps: however much a socket takes at a time, the client gets the bytes of Output.Join.
+// No matter how many bytes the socket accepts at a time, the client receives the same bytes as Output.Join returns.
 func TestUnwrittenInAnySteps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.SliceOfN(rapid.Byte(), 0, 40)

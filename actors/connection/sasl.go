@@ -12,16 +12,17 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// What a connection may send to authenticate. Kerberos needs four tokens, and the longest carries a ticket with the client's groups.
+// Limits on SASL authentication per connection. Kerberos needs four tokens, the longest of which carries a ticket with the client's
+// groups.
 const (
 	maxSASLTokens = 16
 	maxSASLToken  = 64 << 10 // bytes
 )
 
-// slotSASL is where slow steps go: to an actor of their own.
+// slotSASL is the destination of slow SASL steps, each of which runs in its own actor.
 const slotSASL messages.Slot = 101
 
-// saslStep is the way of one token through a client's exchange.
+// saslStep holds the input and the result of processing one token of a SASL exchange.
 type saslStep struct {
 	exchange sasl.Exchange
 	xid      int32
@@ -30,7 +31,7 @@ type saslStep struct {
 	reply []byte
 	done  bool
 	err   error
-	user  string // once done
+	user  string // set when done is true
 }
 
 func (s *saslStep) take() {
@@ -39,7 +40,7 @@ func (s *saslStep) take() {
 	}
 }
 
-// sasl takes a token. It is answered before requests that came earlier, as clients expect.
+// sasl handles a SASL token. It replies ahead of earlier requests, as clients expect.
 func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	token, ok := d.View()
 	if !ok {
@@ -48,7 +49,7 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	}
 	p := c.auth.SASL()
 	if p == nil || p.Mechanism == nil {
-		c.replyToken(xid, messages.ErrOK, nil) // which tells the client that there is no SASL here
+		c.replyToken(xid, messages.ErrOK, nil) // a null token signals that SASL is not enabled
 		return nil
 	}
 	if c.saslTokens++; c.saslTokens > maxSASLTokens || len(token) > maxSASLToken {
@@ -70,7 +71,7 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	return c.stepTaken(step)
 }
 
-// resumeSASL answers a token whose step has taken time, and continues with what has arrived meanwhile.
+// resumeSASL replies to a token after its slow step has finished, then processes the input that arrived in the meantime.
 func (c *Conn) resumeSASL(step *saslStep, nowUs int64) messages.Outbox {
 	if c.phase != phaseProving {
 		return nil

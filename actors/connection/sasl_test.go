@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// provingConn is a connection with a session at a server that knows ann.
+// saslConn returns a connection with a session, on a server that knows the user ann.
 func provingConn(t *testing.T, p *auth.SASL, require ...string) *Conn {
 	t.Helper()
 	c := serving(t)
@@ -24,7 +24,7 @@ func provingConn(t *testing.T, p *auth.SASL, require ...string) *Conn {
 	return c
 }
 
-// output takes what the connection has to write.
+// output removes and returns the connection's pending output.
 func output(c *Conn) (written []byte) {
 	for u := c.TakeOutput(); u.Bytes > 0; u.Wrote() {
 		written = append(written, u.Next()...)
@@ -32,23 +32,23 @@ func output(c *Conn) (written []byte) {
 	return written
 }
 
-// send sends a token and returns the frame that answers it.
+// send sends a token and returns the reply frame.
 func send(c *Conn, xid int32, token []byte) ([]byte, messages.Outbox) {
 	out := c.Bytes(requestFrame(xid, messages.OpSASL, jute.AppendBuffer(nil, token)...), 0)
 	return output(c), out
 }
 
-// answer is a reply to xid with a code and a token.
+// answer encodes a reply to xid with an error code and a token.
 func answer(xid int32, code messages.ErrCode, token []byte) []byte {
 	return frame(jute.AppendBuffer(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}), token))
 }
 
-// prove lets a client authenticate, and returns the answer to its last token.
+// authenticateClient runs a client's SASL exchange and returns the reply to its last token.
 func prove(t *testing.T, c *Conn, password string) ([]byte, messages.Outbox) {
 	t.Helper()
 	e, _ := digestmd5.NewClient(digestmd5.Clients, "ann", password).Start("")
 	challenge, _ := send(c, 1, []byte{})
-	const header = 4 + 16 + 4 // length of the frame, header of the reply, length of the token
+	const header = 4 + 16 + 4 // frame length, reply header, token length
 	response, _, err := e.Step(challenge[header:])
 	if err != nil {
 		t.Fatal(err)

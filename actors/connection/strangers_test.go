@@ -2,7 +2,7 @@ package connection
 
 import "testing"
 
-// Beyond the limit the one that has waited longest gives way, and never one that has asked for something.
+// Above the limit, the oldest sessionless connection is evicted. A connection that has sent a request never is.
 func TestStrangersGiveWayInTheirOrder(t *testing.T) {
 	s := strangers{most: 2}
 	come := func() (next, oldest *stranger) {
@@ -16,7 +16,7 @@ func TestStrangersGiveWayInTheirOrder(t *testing.T) {
 		t.Fatal("the third of two should replace the first")
 	}
 	a.leave()
-	a.leave() // once more does nothing
+	a.leave() // a second call has no effect
 	b.leave()
 	d, none := come()
 	if none != nil {

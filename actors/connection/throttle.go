@@ -2,24 +2,24 @@ package connection
 
 import "github.com/troupekeeper/troupe/actors/stage"
 
-// throttle limits how fast sessions are opened and reattached, as ZooKeeper's BlueThrottle does: with a bucket of tokens, and with random
-// drops before it. Without the drops, clients that always come late would never find a token. The probability of a drop follows the load as
-// in Feng, Kandlur, Saha and Shin, "BLUE: A New Class of Active Queue Management Algorithms" (1999), with the empty bucket in the role
-// of the full queue.
+// throttle limits the rate at which sessions are opened and reattached. Like ZooKeeper's BlueThrottle, it is a token bucket preceded by
+// random drops. Without the drops, clients that always arrive late would never get a token. The drop probability adapts to the load as
+// in Feng, Kandlur, Saha and Shin, "BLUE: A New Class of Active Queue Management Algorithms" (1999), with an empty bucket playing the
+// role of a full queue.
 type throttle struct {
 	o       stage.ConnThrottle
 	tokens  float64
-	filled  int64   // milliseconds
-	drop    float64 // probability
-	changed int64   // when drop did so last, milliseconds
+	filled  int64   // time of the last refill, in milliseconds
+	drop    float64 // drop probability
+	changed int64   // time of the last adjustment of drop, in milliseconds
 }
 
-// newThrottle makes one with a full bucket.
+// newThrottle returns a throttle with a full bucket.
 func newThrottle(o stage.ConnThrottle, nowMs int64) *throttle {
 	return &throttle{o: o, tokens: float64(o.Tokens), filled: nowMs, changed: nowMs}
 }
 
-// admit takes the tokens for a session, if it may be opened. random is a number in [0, 1).
+// admit reports whether a session may be opened and, if so, takes its tokens. random is a number in [0, 1).
 func (t *throttle) admit(need int, nowMs int64, random float64) bool {
 	most := float64(t.o.Tokens)
 	if past := nowMs - t.filled; past > t.o.FillTime.Milliseconds() {
@@ -52,5 +52,5 @@ func (t *throttle) adapt(nowMs int64) {
 	}
 }
 
-// deficit is how many tokens are missing in the bucket.
+// deficit returns the number of tokens missing from the bucket.
 func (t *throttle) deficit() int { return t.o.Tokens - int(t.tokens) }

@@ -22,7 +22,7 @@ func TestTokensLimitNewSessions(t *testing.T) {
 		need, asked, want int
 	}{
 		{now: 0, need: 1, asked: 7, want: 5},
-		{now: 1000, need: 1, asked: 3, want: 0}, // a filling comes when its time is over
+		{now: 1000, need: 1, asked: 3, want: 0}, // the bucket is refilled only after the fill time has passed
 		{now: 1500, need: 1, asked: 5, want: 3},
 		{now: 3000, need: 3, asked: 2, want: 1},
 		{now: 1_000_000_000_000, need: 3, asked: 3, want: 1},
@@ -41,7 +41,7 @@ func TestDropsFollowTheLoad(t *testing.T) {
 	for range 10 {
 		b.admit(1, 0, 0.99)
 	}
-	for now := range int64(5) { // nothing left: up to certainty
+	for now := range int64(5) { // no tokens left: the probability rises to 1
 		b.admit(1, 11*(now+1), 0.99)
 	}
 	if b.drop != 1 {

@@ -7,12 +7,12 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// proposalPlace is BeforeProposal: prep sends transactions and waits for them.
+// proposalPlace implements the BeforeProposal hook point, where prep sends transactions and waits for the results.
 type proposalPlace struct {
 	simplePlace
 	a     *wrapperActor
 	index int
-	round int // the speculation that prep waits for
+	round int // the speculation round that prep is waiting for
 }
 
 func (p *proposalPlace) take(_ actor.Context, msg any) bool {
@@ -23,7 +23,7 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 	p.round = m.Round
 	for i := range m.Items {
 		item := &m.Items[i]
-		if item.Code != messages.ErrOK { // the stage before has rejected it
+		if item.Code != messages.ErrOK { // an earlier stage rejected it
 			p.a.core.take(entry{msg: rejectedTxn{*item}})
 			continue
 		}
@@ -32,7 +32,7 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 	return true
 }
 
-// rejectedTxn keeps the place of a transaction that is no longer shown.
+// rejectedTxn is a placeholder for an already rejected transaction, which this stage does not receive.
 type rejectedTxn struct{ item stage.ValidationItem }
 
 func (p *proposalPlace) send(ctx actor.Context, out []entry) {

@@ -1,18 +1,18 @@
-// Package custom is for stages that users write. A custom stage looks at requests, transactions or replies on their way through the
-// server. It may reject them, keep them for a while, or follow what is committed.
+// Package custom is the API for user-written pipeline stages. A custom stage inspects requests, transactions or replies as they pass
+// through the server. It can reject them, delay them, or follow committed transactions.
 //
-// A program describes a stage by a Spec. It passes the Spec to server.Main or server.Options, or makes it known to all servers of the
-// program by Register. The Spec says where in the pipeline the stage stands:
+// An application describes a stage with a Spec. It either passes the Spec to server.Main or server.Options, or calls Register to make
+// it available to all servers in the process. The Spec selects the stage's hook point in the pipeline:
 //
 //	clients → connection → [BeforeRequest] → request ─┬→ [BeforePrep] → prep ⇄ [BeforeProposal], then log and quorum
 //	                                                  └→ commit → final ─┬→ [AfterCommit]
 //	clients ← connection ← [BeforeReply] ←───────────────────────────────┘
 //
-// This one lets nobody write below the path in its key stage.frozen.path:
+// This stage rejects all writes under the path configured as stage.frozen.path:
 //
 //	var frozen = custom.Spec{
 //		ID: "frozen", Place: custom.BeforePrep,
-//		Keys: []custom.Key{{Name: "path", Kind: custom.KeyPath, Default: "/frozen", Help: "Where nobody writes."}},
+//		Keys: []custom.Key{{Name: "path", Kind: custom.KeyPath, Default: "/frozen", Help: "The read-only subtree."}},
 //		New: func(env *custom.Env) (custom.Stage, error) {
 //			path := env.Settings.Text("path")
 //			return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -28,13 +28,13 @@
 //		},
 //	}
 //
-// A Stage gets batches of Items and returns those that go on. The comments of Stage say what it must do, those of Env what it may use.
-// Package stagetest tests a stage, and the folder cmd/examples has some to copy.
+// A Stage receives batches of Items and returns the ones that should continue. Stage documents the contract, and Env documents the
+// services that a stage may use. Package stagetest tests a stage, and cmd/examples contains stages to copy.
 //
-// What always holds, whatever a stage does: everything that passes it is complete, in order and unchanged, except that rejected items
-// are answered with an error. A stage that panics, blocks or breaks the order is restarted, and until it works its FailurePolicy
-// decides about the items.
+// Whatever a stage does, the items that pass it stay complete, in order and unchanged, except that rejected items are answered with an
+// error. A stage that panics, blocks or reorders items is restarted. Until it works again, its FailurePolicy decides what happens to
+// the items.
 //
-// The rest of the package is for the server: a wrapper (wrapper.go, actor.go) stands between the pipeline and each stage, and a runner
-// calls the stage.
+// The rest of the package is used by the server: a wrapper (wrapper.go, actor.go) sits between the pipeline and each stage, and a
+// runner calls the stage.
 package custom

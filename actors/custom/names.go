@@ -5,34 +5,34 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// Names that custom stages share with the server's own.
+// Types that custom stages share with the built-in stages.
 type (
-	// Place says where in the pipeline a stage stands.
+	// Place is a hook point: the position of a stage in the pipeline.
 	Place = stage.Place
-	// Role is what a server is to its ensemble.
+	// Role is a server's role in its ensemble.
 	Role = stage.Role
-	// Class says what happens when a stage fails.
+	// Class determines what happens when a stage fails.
 	Class = engine.FailureClass
 )
 
-// The places.
+// The hook points.
 //
 //	connection → [BeforeRequest] → request → … → [BeforePrep] → prep ⇄ [BeforeProposal] … → commit → final
 //	           ← [BeforeReply] ← final → [AfterCommit]
 const (
-	// BeforeRequest shows all requests of this server's clients except pings. The stage may reject or keep them.
+	// BeforeRequest receives all requests of this server's clients except pings. The stage may reject or delay them.
 	BeforeRequest = stage.BeforeRequest
-	// BeforePrep shows all writes of the ensemble, on the leader or on a server that runs alone. The stage may reject or
-	// keep them.
+	// BeforePrep receives all writes of the ensemble, on the leader or on a standalone server. The stage may reject or delay them.
 	BeforePrep = stage.BeforePrep
-	// BeforeProposal shows each transaction that prep has found valid, before any other server hears of it, on the leader or
-	// on a server that runs alone. The stage may reject it. Prep waits for the answer, and validates again what came
-	// together with a rejected transaction, so the stage may be shown transactions again, with other zxids.
+	// BeforeProposal receives each transaction that prep has validated, before it is sent to any other server. It runs on the leader or on
+	// a standalone server. The stage may reject the transaction. Prep waits for the result and revalidates the writes that were batched
+	// with a rejected transaction, so the stage may receive those again with different zxids.
 	BeforeProposal = stage.BeforeProposal
-	// AfterCommit shows each committed transaction in zxid order, once this server's tree has it. Nothing can be rejected.
+	// AfterCommit receives each committed transaction in zxid order, after it is applied to this server's tree. The stage cannot reject
+	// it.
 	AfterCommit = stage.AfterCommit
-	// BeforeReply shows all replies of this server except those to pings, with their requests. A client gets its reply when
-	// the stage has returned it. A rejected reply closes the connection.
+	// BeforeReply receives all replies of this server, with their requests, except replies to pings. The client gets its reply once the
+	// stage has returned it. Rejecting a reply closes the connection.
 	BeforeReply = stage.BeforeReply
 )
 
@@ -45,10 +45,10 @@ const (
 	RoleReadOnly   = stage.RoleReadOnly
 )
 
-// The classes that a stage may have.
+// The failure classes that a stage may have.
 const (
-	// Rebuildable stages are restarted alone after a failure.
+	// Rebuildable stages are restarted individually after a failure.
 	Rebuildable = engine.Rebuildable
-	// Ordered stages restart their whole pipeline.
+	// Ordered stages restart the whole pipeline when they fail.
 	Ordered = engine.Ordered
 )

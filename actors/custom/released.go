@@ -1,6 +1,6 @@
 package custom
 
-// CustomStage is a Spec under the name that the field of an Active has.
+// CustomStage is an alias of Spec that gives the embedded field of Active its name.
 //
 // Deprecated: use Spec.
 type CustomStage = Spec

@@ -7,29 +7,29 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// replyCode and replyZxid read a reply's frame, which begins with its length and its xid.
+// replyCode and replyZxid read fields of a reply frame, which starts with its length and its xid.
 func replyCode(frame []byte) messages.ErrCode {
 	return messages.ErrCode(int32(binary.BigEndian.Uint32(frame[16:])))
 }
 
 func replyZxid(frame []byte) messages.Zxid { return messages.Zxid(binary.BigEndian.Uint64(frame[8:])) }
 
-// Replies collects final's replies for the custom stages BeforeReply.
+// Replies collects the final stage's replies for the custom stages at BeforeReply.
 type Replies struct {
 	Conns *engine.ConnTable
-	Txn   *messages.Proposal // the transaction that is being answered; nil: none
+	Txn   *messages.Proposal // the transaction being answered, or nil
 	seen  []Item
-	facts []replySeen // room for the next replies, which are allocated replyPiece at a time
+	facts []replySeen // storage for upcoming replies, allocated replyPiece at a time
 	last  int         // size of the last batch
 }
 
-// replyPiece is how many replies are allocated at once.
+// replyPiece is the number of replies allocated together.
 const replyPiece = 64
 
-// replyHeaderSize is a frame's length, xid, zxid and code.
+// replyHeaderSize is the size of a frame's length, xid, zxid and error code.
 const replyHeaderSize = 4 + 4 + 8 + 4
 
-// See takes a reply. frame begins with its length.
+// See records a reply. frame includes the length prefix.
 func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	if r.Op == messages.OpPing || len(frame) < replyHeaderSize {
 		return
@@ -48,7 +48,7 @@ func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	w.seen = append(w.seen, Item{request: r, txn: w.Txn, conns: w.Conns, reply: &w.facts[len(w.facts)-1]})
 }
 
-// Flush puts the collected replies before the frames in out.
+// Flush inserts the collected replies ahead of the frames in out.
 func (w *Replies) Flush(out messages.Outbox) messages.Outbox {
 	if len(w.seen) == 0 {
 		return out

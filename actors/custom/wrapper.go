@@ -9,53 +9,52 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// wrapper stands between the pipeline and a custom stage. It keeps the original of everything that the stage is shown, and
-// gives the stage copies. What the stage returns only says which originals go on, and which of them are rejected. So whatever
-// a stage does, what passes is complete, in order and unchanged:
+// wrapper sits between the pipeline and a custom stage. It keeps the original of every item and gives the stage copies. The items that
+// the stage returns only determine which originals continue and which are rejected. So whatever a stage does, its output is complete,
+// in order and unchanged:
 //
-//   - The stage gets one batch at a time, and never has more than MostHeld items.
-//   - An item that it returns must be the oldest one with its ordering key: a session, a connection, or the same key
-//     for all, depending on the place. To return an item twice, out of order, or behind one that was left out is a
-//     fault.
-//   - A stage that keeps an item for longer than its limit is stuck, which is a fault as well.
-//   - After a fault everything that the stage had is settled by its policy, in order, and so is everything that comes
-//     until there is a new instance.
+//   - The stage receives one batch at a time and never holds more than MostHeld items.
+//   - A returned item must be the oldest one with its ordering key. Depending on the hook point, the key is the session, the
+//     connection, or the same for all items. Returning an item twice, out of order, or after a skipped item is a stage failure.
+//   - A stage that holds an item for longer than its limit is stuck, which is also a failure.
+//   - After a failure, the stage's policy is applied, in order, to all items that it held and to all that arrive until a new instance
+//     is running.
 type wrapper struct {
-	policy messages.ErrCode // the code that a failed stage's items are rejected with; ErrOK lets them pass
+	policy messages.ErrCode // error code for the items of a failed stage; ErrOK lets them pass
 
 	state   wrapperState
-	last    uint64  // number of the last entry
-	backlog []entry // waits for the stage
+	last    uint64  // sequence number of the last entry
+	backlog []entry // entries waiting for the stage
 	flight  []entry // the batch that the stage is handling
-	busy    bool    // a call hasn't returned …
-	since   int64   // … since then, monotonic microseconds
+	busy    bool    // a call into the stage is in progress
+	since   int64   // start of that call, in monotonic microseconds
 	kept    map[uint64][]entry
-	keyOf   map[uint64]uint64 // ordering keys of the items that the stage has kept, by item number
-	out     []entry           // may go on
-	size    int               // of the last batch, for the capacity of the next one
-	spare   []entry           // empty, to be filled again
+	keyOf   map[uint64]uint64 // ordering key of each item that the stage holds, by sequence number
+	out     []entry           // entries ready to be forwarded
+	size    int               // size of the last batch, used to size the next one
+	spare   []entry           // empty slice kept for reuse
 }
 
 type wrapperState uint8
 
 const (
-	stateStarting wrapperState = iota // what comes waits for the stage
+	stateStarting wrapperState = iota // new items wait for the stage
 	stateUp
-	stateFailed // what comes is settled by the policy
-	stateOff    // what comes passes: the stage has no work on a server of this role
+	stateFailed // the policy is applied to new items
+	stateOff    // new items pass through: the stage does not run in this server's role
 )
 
 var stateNames = [...]string{"starting", "up", "failed", "off"}
 
-// entry is one item, or a message that keeps its place among the items with the same ordering key.
+// entry is either an item or a message that must keep its position among the items with the same ordering key.
 type entry struct {
 	item Item
-	msg  any // nil: this is an item
+	msg  any // nil if the entry is an item
 	n    uint64
 	key  uint64
-	at   int64 // when the stage was shown the item
+	at   int64 // when the stage received the item
 
-	// Position in the message that the item came with, so that what came together can go on together.
+	// from and index locate the item in its original message, so that items that arrived together can be forwarded together.
 	from  *messages.Requests
 	index int
 }
@@ -65,7 +64,7 @@ const (
 	maxOpen  = MostHeld - maxBatch
 )
 
-// MostHeld is how many items a stage may have. Further ones wait in the wrapper.
+// MostHeld is the maximum number of items that a stage may hold. Further items wait in the wrapper.
 const MostHeld = 8192
 
 // take accepts an item or a message.
@@ -91,7 +90,7 @@ func (w *wrapper) take(e entry) {
 	}
 }
 
-// settle lets an entry go on without asking the stage.
+// settle forwards an entry without calling the stage, applying the policy if the stage has failed.
 func (w *wrapper) settle(e entry) {
 	if e.msg == nil && w.state == stateFailed && !e.item.housekeeping() {
 		e.item.verdict = w.policy
@@ -99,7 +98,7 @@ func (w *wrapper) settle(e entry) {
 	w.out = append(w.out, e)
 }
 
-// next returns the next batch for the stage; nil: the stage is busy, or nothing waits.
+// next returns the next batch for the stage, or nil if the stage is busy or no items are waiting.
 func (w *wrapper) next(now int64) []Item {
 	if w.state != stateUp || w.busy || len(w.backlog) == 0 || len(w.keyOf) >= maxOpen {
 		return nil
@@ -121,7 +120,7 @@ func (w *wrapper) next(now int64) []Item {
 	return batch
 }
 
-// handled takes what the stage has returned for its batch.
+// handled processes the items that the stage returned for its batch.
 func (w *wrapper) handled(items []Item) error {
 	w.busy = false
 	flight := w.flight
@@ -135,7 +134,8 @@ func (w *wrapper) handled(items []Item) error {
 	return w.release(items)
 }
 
-// whole releases a batch that came back as it was given. That is the usual case, and needs no bookkeeping for single items.
+// releaseUnchanged releases a batch that the stage returned in full and in order. This is the common case and needs no per-item
+// bookkeeping.
 func (w *wrapper) whole(flight []entry, items []Item) bool {
 	n := 0
 	for i := range flight {
@@ -165,7 +165,7 @@ func (w *wrapper) whole(flight []entry, items []Item) bool {
 	return true
 }
 
-// keep files an entry under its ordering key, behind what the stage has kept there.
+// keep queues an entry under its ordering key, after the items that the stage already holds for that key.
 func (w *wrapper) keep(e entry) {
 	if e.msg != nil && len(w.kept[e.key]) == 0 {
 		w.out = append(w.out, e)
@@ -180,7 +180,7 @@ func (w *wrapper) keep(e entry) {
 	}
 }
 
-// release takes items that the stage returns.
+// release processes items that the stage returns.
 func (w *wrapper) release(items []Item) error {
 	for i := range items {
 		seq := items[i].seq
@@ -208,7 +208,7 @@ func (w *wrapper) release(items []Item) error {
 	return nil
 }
 
-// fail settles everything that the stage has or would get, in the order in which it came. state is the new state.
+// fail settles all held and waiting entries in arrival order and switches to the given state.
 func (w *wrapper) fail(state wrapperState) {
 	w.state, w.busy = state, false
 	var all []entry
@@ -224,13 +224,13 @@ func (w *wrapper) fail(state wrapperState) {
 	}
 }
 
-// start begins to wait for a new instance.
+// start makes the wrapper wait for a new instance of the stage.
 func (w *wrapper) start(now int64) { w.state, w.busy, w.since = stateStarting, true, now }
 
 // started is called when the new instance is ready.
 func (w *wrapper) started() { w.state, w.busy = stateUp, false }
 
-// held is how many items the stage has.
+// held returns the number of items that the stage holds.
 func (w *wrapper) held() (n int) {
 	for i := range w.flight {
 		if w.flight[i].msg == nil {
@@ -240,12 +240,13 @@ func (w *wrapper) held() (n int) {
 	return n + len(w.keyOf)
 }
 
-// oldest is when the stage got the oldest item that it still has, or when its present call began; 0: neither.
+// oldest returns when the stage received the oldest item that it still holds or when its current call started, whichever is earlier. It
+// returns 0 if there is neither.
 func (w *wrapper) oldest() (since int64) {
 	if w.busy {
 		since = w.since
 	}
-	for _, line := range w.kept { // the minimum: the order makes no difference
+	for _, line := range w.kept { // computes a minimum, so map order does not matter
 		if since == 0 || line[0].at < since {
 			since = line[0].at
 		}
@@ -253,14 +254,14 @@ func (w *wrapper) oldest() (since int64) {
 	return since
 }
 
-// flush returns what may go on. Its caller gives the slice back with reuse.
+// flush returns the entries that are ready to be forwarded. The caller hands the slice back with reuse.
 func (w *wrapper) flush() []entry {
 	out := w.out
 	w.out = nil
 	return out
 }
 
-// reuse takes back the slice of flush when everything in it has been sent.
+// reuse recycles the slice returned by flush, after all its entries have been sent.
 func (w *wrapper) reuse(out []entry) {
 	if cap(out) <= maxBatch && cap(out) > cap(w.spare) {
 		clear(out)

@@ -7,24 +7,24 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// briefDispatcher is for an actor that blocks, but mostly for a short time: the one that waits for the disk of the log. As long as
-// its turns are short they borrow the stages' loop. To hand over to another thread and back would take longer than the disk does,
-// and on two processors there is hardly anything that could be done meanwhile. A turn takes place when the loop has nothing else
-// to do, so that it finds all that can share one fsync. If it takes long all the same, the loop goes on without it, see Lend. When
-// turns are long on average, or there is enough to do meanwhile, the actor takes them on a loop of its own.
+// briefDispatcher runs an actor that blocks, but usually only briefly: the one that syncs the transaction log. While its turns are
+// short, they borrow the stages' loop. Handing over to another thread and back would take longer than the disk does, and with two CPUs
+// there is little else to do in the meantime. A turn runs when the loop is otherwise idle, so that it picks up all writes that can
+// share one fsync. If a turn takes long anyway, the loop continues without it; see Lend. When turns are long on average, or the loop
+// has enough other work, the actor runs on its own loop.
 type briefDispatcher struct {
 	shared, own *Loop
-	busy        func() bool // tells whether the shared loop has better things to do
+	busy        func() bool // reports whether the shared loop has enough other work
 	turn        func()      // set by the first Schedule: a mailbox always passes the same function
 	lent        func()
-	average     atomic.Int64 // length of the last turns, nanoseconds
-	apart       bool         // this turn is on the loop of its own
+	average     atomic.Int64 // moving average of the turn duration, in nanoseconds
+	apart       bool         // the current turn runs on the actor's own loop
 }
 
 const (
-	// briefTurn is the average length up to which turns borrow the loop. Others wait for so long.
+	// briefTurn is the maximum average duration for which turns borrow the loop. Other actors on the loop wait that long.
 	briefTurn = 400 * time.Microsecond
-	// briefWeight is how many turns the average is about.
+	// briefWeight is roughly the number of turns that the average covers.
 	briefWeight = 8
 )
 
@@ -38,14 +38,15 @@ func (d *briefDispatcher) Schedule(fn func()) {
 	d.resume()
 }
 
-// resume is Schedule for another turn with which the actor ends what it has begun. It follows whatever has come of that meanwhile.
+// resume is like Schedule, for a follow-up turn in which the actor finishes work that it has started. The turn runs after any work that
+// the previous turn caused.
 func (d *briefDispatcher) resume() {
 	if d.apart || !d.shared.postLast(d.lent) {
 		d.own.Schedule(d.turn)
 	}
 }
 
-// timed runs a turn. There is one at a time.
+// timed runs a turn and updates the average. Only one turn runs at a time.
 func (d *briefDispatcher) timed(fn func()) {
 	began := time.Now()
 	fn()
@@ -58,14 +59,14 @@ func (d *briefDispatcher) Throughput() int { return throughput }
 
 var _ actor.Dispatcher = (*briefDispatcher)(nil)
 
-// The shared loop has enough to do if more than busyOutstanding requests wait for answers, if clients don't wait for one before they ask
-// for the next, or if connections have answered more than busyReads of them from one turn to the next: those must not wait for a disk.
+// The shared loop counts as busy, and must not wait for the disk, if more than busyOutstanding requests are unanswered, if clients are
+// pipelining requests, or if connections have directly answered more than busyReads reads since the previous turn.
 const (
 	busyOutstanding = 64
 	busyReads       = 2
 )
 
-// busy makes the function that tells whether that is so. One goroutine at a time may call it.
+// busy returns a function that reports whether the shared loop is busy. The function is not safe for concurrent use.
 func (rt *Runtime) busy() func() bool {
 	last := int64(0)
 	return func() bool {
@@ -76,11 +77,11 @@ func (rt *Runtime) busy() func() bool {
 	}
 }
 
-// Brief is Pinned for an actor that mostly blocks for a short time only. busy tells whether the stages' loop has better things to do.
+// Brief is like Pinned, for an actor that usually blocks only briefly. busy reports whether the stages' loop has enough other work.
 func (l *loops) Brief(name string, busy func() bool) (actor.Dispatcher, func()) {
 	own, release := l.Pinned(name)
 	if len(l.conns) > 0 {
-		return own, release // there are processors for both
+		return own, release // there are enough CPUs for both loops
 	}
 	return &briefDispatcher{shared: l.shared, own: own.(*Loop), busy: busy}, release
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// newBrief makes a brief dispatcher with loops that end with the test.
+// newBrief returns a briefDispatcher whose loops stop when the test ends.
 func newBrief(t *testing.T) *briefDispatcher {
 	d := &briefDispatcher{shared: newPlainLoop(), own: newPlainLoop(), busy: func() bool { return false }}
 	t.Cleanup(func() {

@@ -1,20 +1,20 @@
-// Package engine is what every actor stands on: the mailbox, the goroutines that actors run on, supervision, the clock, sockets,
-// the table of connections, and metrics. It knows no request and no transaction.
+// Package engine is the runtime for all actors: mailboxes, the goroutines that actors run on, supervision, the clock, sockets, the
+// connection table and metrics. It knows nothing about requests or transactions.
 //
-// In come a World (clock, random source, dispatchers, log) and the actors that packages above define; out comes a Runtime in which
-// these actors run. With the World of package actortest, a whole server runs on one goroutine, and repeats itself from a seed.
+// A Runtime is created from a World (clock, random source, dispatchers, logger) and runs the actors that higher-level packages define.
+// With the World from package actortest, a whole server runs on one goroutine and is reproducible from a seed.
 //
-//	mailbox            a queue that tells its actor when it is empty (Drained)
-//	dispatch           loops: goroutines that actors share, so that a message between two actors costs no switch
+//	mailbox            a queue that notifies its actor when it is empty (Drained)
+//	dispatch           loops: goroutines shared by actors, so that a message needs no goroutine switch
 //	dispatch_lend      how a loop runs code that may not return
 //	props, supervise   how actors are started, and what happens when one panics
-//	metric, timeline   what is counted, and where writes wait
+//	metric, timeline   counters and summaries, and the latency breakdown of writes
 //	tcp, transport     sockets, which on Linux are read by the loops themselves
 //
-// What must always hold:
+// Invariants:
 //
-//   - An actor handles one message at a time, in the order in which each sender has sent them.
-//   - No actor on a shared loop blocks. An actor that may block is pinned: it has a loop of its own.
-//   - Time comes from the Clock and random numbers from World.Random, nowhere else.
-//   - A panic ends the work on one message. What happens next depends on the actor's FailureClass, and every panic is logged.
+//   - An actor handles one message at a time, and receives each sender's messages in order.
+//   - An actor on a shared loop never blocks. An actor that may block is pinned to its own loop.
+//   - Time comes only from the Clock, and random numbers only from World.Random.
+//   - A panic aborts the handling of one message and is always logged. What happens next depends on the actor's FailureClass.
 package engine

@@ -1,21 +1,21 @@
 package engine
 
-// FIFO is a first-in, first-out queue that reuses its memory. The memory of a burst is freed when the queue is empty.
+// FIFO is a first-in, first-out queue that reuses its memory. Memory allocated for a burst is freed when the queue becomes empty.
 type FIFO[T any] struct {
 	All  []T
-	head int // how many elements at the front are gone
+	head int // number of elements already removed from the front
 }
 
-// fifoKept is how many items an empty queue keeps room for.
+// fifoKept is the maximum capacity, in items, that an empty queue retains.
 const fifoKept = 4096
 
-// Len is the number of items.
+// Len returns the number of items.
 func (q *FIFO[T]) Len() int { return len(q.All) - q.head }
 
-// Items returns what is in the queue, the oldest first. The slice is valid until the next call.
+// Items returns the queued items, oldest first. The slice is valid until the next call on the queue.
 func (q *FIFO[T]) Items() []T { return q.All[q.head:] }
 
-// Add puts an item at the end.
+// Add appends an item.
 func (q *FIFO[T]) Add(item T) {
 	if q.head > 0 && len(q.All) == cap(q.All) && q.head >= len(q.All)/2 {
 		n := copy(q.All, q.All[q.head:])
@@ -40,14 +40,14 @@ func (q *FIFO[T]) Drop(n int) {
 	}
 }
 
-// Cut removes everything behind the first n items.
+// Cut truncates the queue to its first n items.
 func (q *FIFO[T]) Cut(n int) {
 	clear(q.All[q.head+n:])
 	q.All = q.All[:q.head+n]
 }
 
-// BatchCap returns the capacity for a new batch: the size of the last one, as load changes slowly, or of what is there
-// already. It avoids the copies of a slice that grows step by step.
+// BatchCap returns the capacity for a new batch: the size of the last batch, since load changes slowly, or the number of items already
+// present if that is larger. This avoids growing the slice repeatedly.
 func BatchCap(last, now int) int { return max(min(last, maxBatchCap), now) }
 
 // maxBatchCap keeps one burst from making all later batches large.

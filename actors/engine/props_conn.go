@@ -4,27 +4,26 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// ConnProps are for the actor of connection number n. It never blocks, and on a server with loops for connections its writes
-// to the socket don't delay the stages.
+// ConnProps returns the props for the actor of connection number n. The actor must not block. On a server with dedicated connection
+// loops, its socket writes do not delay the stages.
 func (rt *Runtime) ConnProps(name string, n uint64, producer func() actor.Actor) *actor.Props {
 	return rt.PropsOn(name, rt.Dispatchers.Conn(n), producer)
 }
 
-// MovingProps are for an actor that may block only in its first phase. They are PinnedProps until the actor calls
-// MoveToShared.
+// MovingProps returns the props for an actor that may block only during its first phase. They behave like PinnedProps until the actor
+// calls MoveToShared.
 func (rt *Runtime) MovingProps(name string, producer func(*MovingDispatcher) actor.Actor) *actor.Props {
 	own, release := rt.Dispatchers.Pinned(name)
 	d := &MovingDispatcher{at: own, shared: rt.Dispatchers.Shared()}
 	return rt.propsWith(name, d, release, nil, func() actor.Actor { return producer(d) })
 }
 
-// socketReads is no actor but what loops do for their connections: they read what has arrived.
+// socketReads is the busy-time label for the socket reads that loops do for their connections. It is not an actor.
 const socketReads = "socket-reads"
 
-// OnConnLoop moves a connection to the loop of its actor, whose props are ConnProps with the same number. That loop then
-// waits for the socket itself, and makes all calls that Transport.Start and WriteRest were given. The actor calls this
-// before it starts the transport. On other systems than Linux, and for anything but a plain TCP connection, the transport is
-// returned as it is.
+// OnConnLoop moves a connection to the loop of its actor, which must use ConnProps with the same n. That loop then polls the socket
+// itself and runs all callbacks passed to Transport.Start and WriteRest. The actor calls OnConnLoop before it starts the transport. On
+// systems other than Linux, and for anything but a TCP connection, the transport is returned unchanged.
 func (rt *Runtime) OnConnLoop(n uint64, t Transport) Transport {
 	d := rt.Dispatchers.Conn(n)
 	loop, _ := d.(*Loop)
@@ -38,9 +37,9 @@ func (rt *Runtime) OnConnLoop(n uint64, t Transport) Transport {
 	return onLoop(t, loop)
 }
 
-// AcceptOnLoop lets a loop of the connections wait for the socket of an acceptor that isn't started yet. The result takes the acceptor's
-// place, and what its Start is given must not block. On other systems than Linux, and for any acceptor but one of ClientSockets, that is
-// the acceptor itself.
+// AcceptOnLoop makes a connection loop poll the socket of an acceptor that has not been started. The result replaces the acceptor, and
+// the callbacks passed to its Start must not block. On systems other than Linux, and for acceptors not created by ClientSockets, it
+// returns the acceptor unchanged.
 func (rt *Runtime) AcceptOnLoop(a Acceptor) Acceptor {
 	loop, _ := rt.Dispatchers.Conn(0).(*Loop)
 	return acceptOnLoop(a, loop)

@@ -10,11 +10,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A process may have so many files open, and each connection is one. If clients could take them all, the log could not begin its next
-// file, and no other server be reached. So listeners leave the last ones: those for clients 64, those of operators half of that, so
-// that somebody can look why clients are rejected. The listener for other servers takes what there is.
+// Each connection uses a file descriptor. If clients could use them all, the transaction log could not open its next file and no other
+// server could be reached. Listeners therefore leave a reserve: 64 descriptors for the client port, and half as many for the admin
+// port, so that an operator can still find out why clients are being rejected. The listener for other servers leaves no reserve.
 
-// ErrFilesKept is why a listener has closed a connection at once that it could have accepted.
+// ErrFilesKept means that a listener closed a new connection immediately to protect the reserve of file descriptors.
 var ErrFilesKept = errors.New("the last open files that the process may have are kept for its own files")
 
 const (
@@ -22,11 +22,11 @@ const (
 	keptFromOperators = keptFromClients / 2
 )
 
-// openFilesMax is the limit when it was last looked at; 0: never.
+// openFilesMax caches the open file limit. It is 0 until the limit is first read.
 var openFilesMax atomic.Int64
 
-// leavesFiles tells whether enough files are left behind the one that was opened last. The system gives the lowest number that is free,
-// so that there are at least as many files as that number says.
+// checkFileReserve returns an error if too few descriptors remain after fd, which was just opened. The kernel assigns the lowest free
+// number, so at least fd files are open.
 func leavesFiles(fd, kept int) error {
 	if isBelow(fd, kept, openFilesMax.Load()) {
 		return nil
@@ -39,7 +39,7 @@ func leavesFiles(fd, kept int) error {
 	return fmt.Errorf("%w: %d of %d are open; raise the limit (ulimit -n, LimitNOFILE of systemd), or lower maxCnxns", ErrFilesKept, fd, most)
 }
 
-// isBelow tells whether the kept files, at most a quarter of all, are still free.
+// isBelow reports whether the reserve, capped at a quarter of the limit, is still free.
 func isBelow(fd, kept int, most int64) bool { return int64(fd)+min(int64(kept), most/4) < most }
 
 func openFilesLimit() int64 {
@@ -47,11 +47,11 @@ func openFilesLimit() int64 {
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil {
 		return int64(min(limit.Cur, math.MaxInt32))
 	}
-	return math.MaxInt32 // the system will say when there are none left
+	return math.MaxInt32 // rely on the kernel to report exhaustion
 }
 
-// LeaveFiles wraps a listener of operators: connections that would take the files that the process keeps for itself are closed at once.
-// rejected is told why, on the goroutine that accepts.
+// LeaveFiles wraps an admin listener so that it immediately closes connections that would use the reserved file descriptors. rejected
+// is called with the reason, on the accepting goroutine.
 func LeaveFiles(l net.Listener, rejected func(error)) net.Listener {
 	return &sparingListener{l, rejected}
 }
@@ -82,7 +82,7 @@ func leavesFilesBehind(c net.Conn, kept int) error {
 		return nil
 	}
 	var few error
-	if raw, err := tcp.SyscallConn(); err == nil { // else it is closed by now, which the next read tells
+	if raw, err := tcp.SyscallConn(); err == nil { // otherwise the connection is already closed, and the next read fails
 		_ = raw.Control(func(fd uintptr) { few = leavesFiles(int(fd), kept) })
 	}
 	return few

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestListenersLeaveFiles: connections can't take the last files that the process may open, and are accepted again when there are more.
+// Connections cannot use the reserved file descriptors, and are accepted again once descriptors are free.
 func TestListenersLeaveFiles(t *testing.T) {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {

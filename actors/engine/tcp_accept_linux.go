@@ -16,18 +16,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketAccept accepts connections without package net. A connection whose loop waits for it needs no registration with Go's
-// poller, no second file descriptor, and no system calls for its options and its address. That saves half of the system
-// calls for a client that connects and leaves.
+// socketAccept accepts connections without package net. A connection that is polled by its loop needs no registration with Go's poller,
+// no second file descriptor, and no system calls for its options and address. This halves the system calls for a client that connects
+// and disconnects.
 type socketAccept struct {
 	raw  syscall.RawConn
-	try  func(listener uintptr) bool // made once
+	try  func(listener uintptr) bool // allocated once
 	fd   int
 	from netip.AddrPort
 	err  error
 }
 
-// acceptSockets takes ownership of the listener, and accepts sockets that have no loop yet, see onLoop.
+// acceptSockets takes ownership of the listener. The sockets that it accepts are not assigned to a loop yet; see onLoop.
 func acceptSockets(l *net.TCPListener, keepAlive bool) (listener io.Closer, accept func() (Transport, error), err error) {
 	raw, err := l.SyscallConn()
 	if err != nil {
@@ -37,12 +37,11 @@ func acceptSockets(l *net.TCPListener, keepAlive bool) (listener io.Closer, acce
 	if err != nil {
 		return nil, nil, err
 	}
-	// Package net's listener can't be waited for from outside, but a file can. The descriptor doesn't block, so Go's poller
-	// watches it.
+	// A net.Listener offers no way to wait for readiness, but an os.File does. The descriptor is nonblocking, so Go's poller watches it.
 	file := os.NewFile(uintptr(fd), "clients")
 	a := &socketAccept{}
 	if err = clientOptions(fd, keepAlive); err == nil {
-		err = file.SetReadDeadline(time.Time{}) // fails if Go's poller doesn't watch the file
+		err = file.SetReadDeadline(time.Time{}) // fails if Go's poller does not watch the file
 	}
 	if err == nil {
 		a.raw, err = file.SyscallConn()
@@ -56,7 +55,8 @@ func acceptSockets(l *net.TCPListener, keepAlive bool) (listener io.Closer, acce
 	return file, a.next, nil
 }
 
-// keepAliveTime is the number of seconds without traffic before a client is probed, and between probes. It is Go's own default.
+// keepAliveTime is the idle time before the first keep-alive probe and the interval between probes, in seconds. It matches Go's
+// default.
 const keepAliveTime = 15
 
 // clientOptions sets options on the listener, which accepted sockets inherit.
@@ -80,7 +80,7 @@ func clientOptions(fd int, keepAlive bool) error {
 
 func (a *socketAccept) next() (Transport, error) {
 	if err := a.raw.Read(a.try); err != nil {
-		return nil, net.ErrClosed // only closing ends a wait without a deadline, and package os has no error for that
+		return nil, net.ErrClosed // only Close interrupts a wait without a deadline, and package os exports no error for that
 	}
 	if a.err != nil {
 		return nil, a.err
@@ -88,13 +88,13 @@ func (a *socketAccept) next() (Transport, error) {
 	return clientSocket(a.fd, a.from)
 }
 
-// now is called when a connection may have come; false waits until one has.
+// now tries to accept a connection. Returning false makes the poller wait until one arrives.
 func (a *socketAccept) now(listener uintptr) bool {
 	a.fd, a.from, a.err = acceptNow(int(listener))
 	return !errors.Is(a.err, unix.EAGAIN)
 }
 
-// acceptNow takes a connection that waits. Like call it doesn't tell Go's scheduler.
+// acceptNow accepts a pending connection. Like call, it makes a raw system call without notifying Go's scheduler.
 func acceptNow(listener int) (fd int, from netip.AddrPort, err error) {
 	var name unix.RawSockaddrAny
 	for {
@@ -110,7 +110,7 @@ func acceptNow(listener int) (fd int, from netip.AddrPort, err error) {
 	}
 }
 
-// clientSocket makes a transport of a socket that was accepted, or closes it if the process needs its last files.
+// clientSocket wraps an accepted socket in a transport, or closes it to protect the reserve of file descriptors.
 func clientSocket(fd int, from netip.AddrPort) (Transport, error) {
 	if err := leavesFiles(fd, keptFromClients); err != nil {
 		_ = unix.Close(fd)
@@ -119,10 +119,10 @@ func clientSocket(fd int, from netip.AddrPort) (Transport, error) {
 	return &polledSocket{fd: fd, remote: from.String()}, nil
 }
 
-// addressOf reads the address of a TCP socket so that it is written as package net does.
+// addressOf converts a TCP socket address so that it prints as in package net.
 func addressOf(name *unix.RawSockaddrAny) netip.AddrPort {
 	four := (*unix.RawSockaddrInet4)(unsafe.Pointer(name))
-	port := binary.BigEndian.Uint16((*[2]byte)(unsafe.Pointer(&four.Port))[:]) // in the same place in both kinds
+	port := binary.BigEndian.Uint16((*[2]byte)(unsafe.Pointer(&four.Port))[:]) // same offset for IPv4 and IPv6
 	if name.Addr.Family == unix.AF_INET {
 		return netip.AddrPortFrom(netip.AddrFrom4(four.Addr), port)
 	}
@@ -130,7 +130,7 @@ func addressOf(name *unix.RawSockaddrAny) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom16(six.Addr).Unmap().WithZone(zoneName(six.Scope_id)), port)
 }
 
-// zoneName is the network interface of a link-local address.
+// zoneName returns the name of the network interface of a link-local address.
 func zoneName(id uint32) string {
 	if id == 0 {
 		return ""
@@ -142,7 +142,7 @@ func zoneName(id uint32) string {
 	return i.Name
 }
 
-// leaveToGo makes a transport with a goroutine of a socket that was accepted for a loop. If that fails it closes the socket.
+// leaveToGo converts a socket that was accepted for a loop into a transport with its own goroutine. On failure it closes the socket.
 func (s *polledSocket) leaveToGo() Transport {
 	file := os.NewFile(uintptr(s.fd), "client")
 	s.fd = -1
@@ -158,23 +158,23 @@ func (s *polledSocket) leaveToGo() Transport {
 	return t
 }
 
-// acceptsAtOnce is how many connections a loop accepts before it goes on with other things.
+// acceptsAtOnce is the maximum number of connections that a loop accepts before it returns to other work.
 const acceptsAtOnce = 64
 
-// polledAcceptor is an Acceptor whose socket a loop waits for. Each client that connects would otherwise wake a thread for the goroutine
-// that accepts, and then the loop; that costs as much as to open and close its session.
+// polledAcceptor is an Acceptor whose socket is polled by a loop. Otherwise each new client would wake a thread for the accepting
+// goroutine and then wake the loop, which costs as much as opening and closing a session.
 type polledAcceptor struct {
 	addr     string
 	loop     *Loop
 	accepted func(Transport)
 	failed   func(error)
-	key      int32 // in the poller; it belongs to the loop
+	key      int32 // key in the poller; used only on the loop
 
-	mu sync.Mutex // any goroutine may close the socket, and its address is free then
-	fd int        // -1: closed
+	mu sync.Mutex // any goroutine may call Close, which must free the address before it returns
+	fd int        // -1 once closed
 }
 
-// acceptOnLoop takes the socket from an acceptor that isn't started yet, if that is possible.
+// acceptOnLoop takes over the socket of an acceptor that has not been started, if possible.
 func acceptOnLoop(a Acceptor, loop *Loop) Acceptor {
 	tcp, ok := a.(*tcpAcceptor)
 	if !ok || loop == nil || loop.poll == nil {
@@ -212,14 +212,14 @@ func (a *polledAcceptor) Close() {
 	if a.fd < 0 {
 		return
 	}
-	// A process that is being started shares the socket for a moment, which must not keep it listening.
+	// A child process that is being started briefly shares the socket. Shutdown ensures that this does not keep it listening.
 	_ = unix.Shutdown(a.fd, unix.SHUT_RDWR)
 	_ = unix.Close(a.fd)
 	a.fd = -1
 	a.loop.post(func() { delete(a.loop.poll.acceptors, a.key) })
 }
 
-// watch has the loop call ready as long as connections wait.
+// watch makes the loop call ready whenever connections are pending.
 func (a *polledAcceptor) watch() {
 	a.mu.Lock()
 	var err error
@@ -235,7 +235,7 @@ func (a *polledAcceptor) watch() {
 
 func (a *polledAcceptor) watchLater() { time.AfterFunc(acceptRetry, func() { a.loop.post(a.watch) }) }
 
-// ready is what the loop's poller calls.
+// ready accepts pending connections. The loop's poller calls it.
 func (a *polledAcceptor) ready() {
 	for range acceptsAtOnce {
 		t, err := a.next()
@@ -264,7 +264,7 @@ func (a *polledAcceptor) next() (Transport, error) {
 	return clientSocket(fd, from)
 }
 
-// pause leaves the connections that wait alone for a while. The loop would spin otherwise.
+// pause stops polling the socket for a while after an accept error, so that the loop does not spin.
 func (a *polledAcceptor) pause() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"net"
 )
 
-// poller exists on Linux only. On other systems each connection has a goroutine that reads.
+// poller is implemented only on Linux. On other systems, each connection has a reader goroutine.
 type poller struct{}
 
 func newPoller() *poller           { return nil }

@@ -14,38 +14,38 @@ import (
 	"time"
 )
 
-// TLSPort encrypts the connections of a port. The fields don't change once connections come.
+// TLSPort adds TLS to the connections of a port. Its fields must not change once connections are accepted.
 type TLSPort struct {
 	Config *tls.Config
-	// AcceptPlain lets clients in that don't speak TLS. Their first byte tells.
+	// AcceptPlain also admits plaintext clients, which are recognized by their first byte.
 	AcceptPlain bool
-	// Handshakes are shared by all ports of a server.
+	// Handshakes is shared by all ports of a server.
 	Handshakes *Handshakes
-	// FirstByte is how long a client may say nothing at all; 0: as long as the connection's actor allows.
+	// FirstByte is the timeout for a client's first byte. If it is 0, only the connection actor's timeout applies.
 	FirstByte time.Duration
-	// Failed hears of each handshake that has failed, on any goroutine. The error is ErrNoTLS if the client doesn't speak TLS.
+	// Failed is called, from any goroutine, for each failed handshake. The error is ErrNoTLS if the client does not use TLS.
 	Failed func(client string, err error)
 }
 
-// ErrHandshakes is why a handshake has ended whose client was slower than too many others.
+// ErrHandshakes means that a handshake was aborted because too many were waiting for their clients, and this one had waited longest.
 var ErrHandshakes = errors.New("too many handshakes wait for their clients")
 
-// ErrNoTLS means that a client has come to a port for TLS without speaking it.
+// ErrNoTLS means that a plaintext client connected to a TLS port.
 var ErrNoTLS = errors.New("the client doesn't speak TLS")
 
-// Wrap encrypts a connection that was just accepted. Its Start reports bytes only when the handshake is over.
+// Wrap adds TLS to a newly accepted connection. The returned transport delivers bytes only after the handshake.
 func (p *TLSPort) Wrap(t Transport) Transport {
 	return &tlsTransport{port: p, inner: t, more: make(chan struct{}, 1)}
 }
 
-// IsSecure tells whether a connection has come to a port for TLS alone.
+// IsSecure reports whether a connection was accepted on a TLS-only port.
 func IsSecure(t Transport) bool {
 	secure, ok := t.(*tlsTransport)
 	return ok && !secure.port.AcceptPlain
 }
 
-// PeerCertificate is the certificate that the client of a connection has shown; nil: none, or not yet. The connection's actor
-// calls it once it has received bytes.
+// PeerCertificate returns the certificate that the client presented, or nil if it has presented none so far. The connection's actor
+// calls it after it has received bytes.
 func PeerCertificate(t Transport) *x509.Certificate {
 	if t, ok := t.(*tlsTransport); ok {
 		return t.peer
@@ -53,37 +53,40 @@ func PeerCertificate(t Transport) *x509.Certificate {
 	return nil
 }
 
-// ComputesHandshake tells whether a client waits for the server's part of a handshake, or for its turn. The connection's actor calls it.
+// ComputesHandshake reports whether the server's side of the handshake is running or queued, so that the client is waiting for the
+// server. The connection's actor calls it.
 func ComputesHandshake(t Transport) bool {
 	secure, ok := t.(*tlsTransport)
 	return ok && secure.running.Load()
 }
 
-// Handshakes lets a few handshakes compute at a time, so that the stages keep processors for the clients that are in. A handshake that
-// waits for its client takes no place, and goes on before others begin: so none that has begun grows old because many come at once.
+// Handshakes limits how many TLS handshakes compute concurrently, to leave CPU time for established clients. A handshake gives up its
+// slot while it waits for its client, and resumes ahead of new handshakes, so a burst of connections does not starve handshakes in
+// progress.
 //
-// It also limits how many wait for their clients. Beyond that the one that has waited longest gives way.
+// It also limits how many handshakes may wait for their clients. Above that limit, the one that has waited longest is aborted.
 type Handshakes struct {
-	most int // 0: any number
+	most int // 0 means no limit
 
 	mu    sync.Mutex
 	free  int
 	begun FIFO[func()]
 	fresh FIFO[func()]
-	idle  *list.List // of *tlsTransport: those that wait for their clients, the longest first
+	idle  *list.List // *tlsTransport values that are waiting for their clients, oldest first
 
-	running atomic.Int64 // from the first byte to the end
+	running atomic.Int64 // handshakes in progress, counted from their first byte
 }
 
-// NewHandshakes lets half of the processors compute handshakes, and so many wait for their clients; 0: any number.
+// NewHandshakes lets half of the CPUs compute handshakes, and lets up to maxIdle handshakes wait for their clients. Zero means no
+// limit.
 func NewHandshakes(most int) *Handshakes {
 	return &Handshakes{free: max(runtime.GOMAXPROCS(0)/2, 1), most: most, idle: list.New()}
 }
 
-// Running is how many handshakes have begun and not ended.
+// Running returns the number of handshakes in progress.
 func (h *Handshakes) Running() int64 { return h.running.Load() }
 
-// enter calls run as soon as there is a place. run must not block, and leave must follow.
+// enter calls run as soon as a slot is free. run must not block, and a call to leave must follow.
 func (h *Handshakes) enter(begun bool, run func()) {
 	h.mu.Lock()
 	if h.free == 0 {
@@ -117,7 +120,7 @@ func (h *Handshakes) leave() {
 	run()
 }
 
-// wait notes that a handshake waits for its client, and returns the one that has to give way for it; nil: none.
+// wait records that a handshake is waiting for its client. It returns the handshake to abort in its favor, or nil.
 func (h *Handshakes) wait(t *tlsTransport) (oldest *tlsTransport) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -128,16 +131,16 @@ func (h *Handshakes) wait(t *tlsTransport) (oldest *tlsTransport) {
 	return h.idle.Remove(h.idle.Front()).(*tlsTransport)
 }
 
-// goOn notes that it waits no longer.
+// stopWaiting records that a handshake is no longer waiting for its client.
 func (h *Handshakes) goOn(t *tlsTransport) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t.idle != nil {
-		h.idle.Remove(t.idle) // does nothing if it isn't in the list any more
+		h.idle.Remove(t.idle) // no-op if it was already removed
 	}
 }
 
-// Outside leaves the handshake's place to others while fn waits for somebody, such as a list of revoked certificates.
+// Outside releases the handshake's slot while fn blocks, for example to download a CRL.
 func (h *Handshakes) Outside(fn func() error) error {
 	h.leave()
 	err := fn()
@@ -147,7 +150,7 @@ func (h *Handshakes) Outside(fn func() error) error {
 	return err
 }
 
-// shake is the handshake's goroutine.
+// runHandshake is the body of the handshake goroutine.
 func (t *tlsTransport) shake() {
 	err := net.ErrClosed
 	if !t.gone.Load() {
@@ -158,14 +161,14 @@ func (t *tlsTransport) shake() {
 	t.post(func() { t.shaken(err) })
 }
 
-// await lets the connection have what the goroutine has done so far, and sleeps until more has come.
+// await hands the goroutine's output to the connection and sleeps until more input arrives.
 func (t *tlsTransport) await() {
 	t.port.Handshakes.leave()
 	t.post(t.asleep)
 	<-t.more
 }
 
-// asleep is called when the handshake's goroutine sleeps.
+// asleep is called when the handshake goroutine has gone to sleep.
 func (t *tlsTransport) asleep() {
 	t.running.Store(false)
 	t.flush()
@@ -177,14 +180,14 @@ func (t *tlsTransport) asleep() {
 	}
 }
 
-// giveWay ends a handshake that still waits for its client.
+// evict aborts the handshake if it is still waiting for its client.
 func (t *tlsTransport) giveWay() {
 	if t.phase == tlsShaking && !t.running.Load() {
 		t.fail(ErrHandshakes)
 	}
 }
 
-// resume wakes the handshake's goroutine, if there is a reason.
+// resume wakes the handshake goroutine if there is new input or the connection is closing.
 func (t *tlsTransport) resume() {
 	if t.running.Load() || t.wire.await == nil || len(t.arrived) == 0 && !t.ended && !t.closing {
 		return
@@ -209,13 +212,13 @@ func (t *tlsTransport) unblock() {
 	}
 }
 
-// tlsWire is what a tls.Conn takes for its socket. During the handshake a goroutine reads from it, which waits for more. Afterwards a
-// read never waits: it fails with errNothingYet, after which a tls.Conn can go on.
+// tlsWire is the net.Conn underneath a tls.Conn. During the handshake, a goroutine reads from it and blocks until input arrives. After
+// the handshake, reads never block: they fail with errNothingYet, from which a tls.Conn can recover.
 type tlsWire struct {
-	in     []byte // has come
-	end    error  // what comes behind it; nil: more
-	out    []byte // is to be written
-	await  func() // waits until in or end has changed; nil: the handshake is over
+	in     []byte // received bytes
+	end    error  // error to return after in; nil if more may arrive
+	out    []byte // bytes to write
+	await  func() // blocks until in or end changes; nil after the handshake
 	direct func(b []byte) (n int, err error)
 	remote string
 }
@@ -236,7 +239,7 @@ func (w *tlsWire) Read(b []byte) (int, error) {
 	return 0, errNothingYet
 }
 
-// Write implements net.Conn. What the socket doesn't take at once waits in out.
+// Write implements net.Conn. Bytes that the socket does not accept immediately are buffered in out.
 func (w *tlsWire) Write(b []byte) (n int, err error) {
 	if w.direct != nil && len(w.out) == 0 {
 		if n, err = w.direct(b); err != nil {
@@ -267,7 +270,7 @@ func (w *tlsWire) LocalAddr() net.Addr { return &net.TCPAddr{} }
 // Close implements net.Conn. The transport closes the socket.
 func (w *tlsWire) Close() error { return nil }
 
-// SetDeadline implements net.Conn. Who has the connection limits its times.
+// SetDeadline implements net.Conn. It does nothing, because the connection's owner enforces timeouts.
 func (w *tlsWire) SetDeadline(time.Time) error { return nil }
 
 // SetReadDeadline implements net.Conn.
@@ -276,7 +279,7 @@ func (w *tlsWire) SetReadDeadline(time.Time) error { return nil }
 // SetWriteDeadline implements net.Conn.
 func (w *tlsWire) SetWriteDeadline(time.Time) error { return nil }
 
-// nothingYet is a temporary error: a tls.Conn keeps what it has read of a record, and reads on at the next call.
+// nothingYet is a temporary error. After it, a tls.Conn keeps a partially read record and continues on the next call.
 type nothingYet struct{}
 
 var errNothingYet net.Error = nothingYet{}
@@ -285,7 +288,7 @@ func (nothingYet) Error() string   { return "nothing has come yet" }
 func (nothingYet) Timeout() bool   { return true }
 func (nothingYet) Temporary() bool { return true }
 
-// streamEnd is what a tls.Conn is told of the end of its stream.
+// streamEnd returns the error that signals the end of the stream to a tls.Conn.
 func streamEnd(err error) error {
 	if err == nil {
 		return io.EOF
@@ -293,7 +296,7 @@ func streamEnd(err error) error {
 	return err
 }
 
-// turns runs functions one after the other, on the goroutine of whoever comes first.
+// turns runs functions one at a time, on the goroutine of the first caller.
 type turns struct {
 	mu      sync.Mutex
 	waiting []func()

@@ -14,58 +14,57 @@ import (
 type tlsPhase uint8
 
 const (
-	tlsFirstByte tlsPhase = iota // nothing has come yet
-	tlsShaking                   // the handshake
-	tlsOpen                      // what comes is decrypted
-	tlsPlain                     // the client speaks no TLS, and may
+	tlsFirstByte tlsPhase = iota // no bytes received yet
+	tlsShaking                   // the handshake is in progress
+	tlsOpen                      // input is decrypted
+	tlsPlain                     // the client uses plaintext, and the port allows it
 	tlsOver                      // the handshake has failed
 )
 
-// tlsTransport encrypts the stream of another transport. It decrypts what has come and encrypts what is written where its actor runs,
-// and needs a goroutine for the handshake alone. Between two steps of the handshake that goroutine sleeps, and only while it sleeps does
-// anybody else touch conn and wire.
+// tlsTransport adds TLS to another transport. It decrypts and encrypts on the goroutine of its actor, and needs an extra goroutine only
+// for the handshake. That goroutine sleeps between handshake steps, and other goroutines access conn and wire only while it sleeps.
 //
-// If the actor's loop waits for the socket, all methods and callbacks run on that loop. Otherwise everything runs in turns.
+// If the actor's loop polls the socket, all methods and callbacks run on that loop. Otherwise they are serialized by turns.
 type tlsTransport struct {
 	port  *TLSPort
 	inner Transport
-	loop  *Loop // nil: in turns
+	loop  *Loop // if nil, turns is used
 	turns turns
 
 	phase    tlsPhase
 	received func(chunk []byte, err error)
-	arrived  []byte        // during the handshake: what has come since its last step
-	ended    bool          // nothing more will come …
-	endErr   error         // … for this reason; nil: the client has closed its direction
-	told     bool          // received knows
-	running  atomic.Bool   // the handshake's goroutine runs, or waits for a place to run
-	idle     *list.Element // its place among the handshakes that wait for their clients
+	arrived  []byte        // input received since the last handshake step
+	ended    bool          // the input has ended
+	endErr   error         // why it ended; nil if the client closed its side
+	told     bool          // the end of input was passed to received
+	running  atomic.Bool   // the handshake goroutine is running or waiting for a slot
+	idle     *list.Element // its entry in Handshakes.idle
 	more     chan struct{}
-	silent   *time.Timer // ends a connection that says nothing
+	silent   *time.Timer // closes a connection that sends nothing
 	closing  bool
-	gone     atomic.Bool // closing or ended: a handshake that hasn't begun needn't
-	paused   bool        // by the actor
-	full     bool        // so much has come during the handshake that the rest must wait
+	gone     atomic.Bool // closing or ended, so a queued handshake can be skipped
+	paused   bool        // paused by the actor
+	full     bool        // reading is paused because too much arrived during the handshake
 
 	conn *tls.Conn
 	wire tlsWire
 	peer *x509.Certificate
 
 	plain   atomic.Bool // phase is tlsPlain
-	writing bool        // the inner transport writes what the socket had no room for
-	ahead   int         // so many of the bytes that WriteRest gets next are encrypted already
+	writing bool        // the inner transport is writing bytes that the socket did not accept
+	ahead   int         // number of leading bytes of the next WriteRest that are already encrypted
 	rest    []byte
-	done    func(error) // nil: WriteRest has nothing to do
-	broken  error       // why nothing can be written any more
+	done    func(error) // nil if no WriteRest is in progress
+	broken  error       // the error that prevents further writes
 }
 
-// sealSize is how many bytes are encrypted at a time: what TLS allows in a record.
+// sealSize is the number of bytes encrypted at a time, which is the maximum TLS record size.
 const sealSize = 16 << 10
 
-// tlsArrived is how much may come during a handshake before the client has to wait. No message of a handshake is longer.
+// maxHandshakeInput is how much input is buffered during a handshake before reading is paused. No handshake message is longer.
 const tlsArrived = 64 << 10
 
-// moveTo moves the connection to the loop of its actor, see OnConnLoop.
+// moveTo moves the connection to the loop of its actor; see OnConnLoop.
 func (t *tlsTransport) moveTo(loop *Loop) {
 	t.inner = onLoop(t.inner, loop)
 	if polled, ok := t.inner.(interface{ lend() *Loop }); ok {
@@ -81,7 +80,7 @@ func (t *tlsTransport) do(fn func()) {
 	fn()
 }
 
-// post does so from another goroutine.
+// post is like do, but may be called from another goroutine.
 func (t *tlsTransport) post(fn func()) {
 	if t.loop == nil {
 		t.turns.run(fn)
@@ -113,7 +112,7 @@ func (t *tlsTransport) take(chunk []byte, err error) {
 		t.ended, t.endErr = true, err
 		t.gone.Store(true)
 	}
-	if t.loop != nil && t.phase != tlsOpen { // which reads all of it at once
+	if t.loop != nil && t.phase != tlsOpen { // only an open connection consumes the chunk immediately
 		chunk = bytes.Clone(chunk)
 	}
 	switch t.phase {
@@ -146,7 +145,7 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 		t.silent.Stop()
 	}
 	switch {
-	case t.told: // for its silence
+	case t.told: // the first byte has already timed out
 	case len(chunk) == 0:
 		t.tell(t.endErr)
 	case chunk[0] == RecordHandshake:
@@ -165,7 +164,7 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 	}
 }
 
-// RecordHandshake is the first byte of who speaks TLS.
+// RecordHandshake is the first byte that a TLS client sends.
 const RecordHandshake = 22
 
 var errSilent = errors.New("the client has said nothing (ssl.handshakeDetectionTimeoutMillis)")
@@ -177,7 +176,7 @@ func (t *tlsTransport) shaken(err error) {
 	if t.closing || t.phase != tlsShaking {
 		return
 	}
-	t.flush() // an alert says what the client did wrong
+	t.flush() // sends the TLS alert, if there is one
 	if err != nil {
 		t.fail(err)
 		return
@@ -186,7 +185,7 @@ func (t *tlsTransport) shaken(err error) {
 	if shown := t.conn.ConnectionState().PeerCertificates; len(shown) > 0 {
 		t.peer = shown[0]
 	}
-	// All that was handed over before has been read, or is in conn.
+	// All input passed on earlier has been consumed or is buffered in conn.
 	t.wire.in, t.arrived = append(t.wire.in, t.arrived...), nil
 	t.unblock()
 	t.decrypt()
@@ -201,7 +200,7 @@ func (t *tlsTransport) fail(err error) {
 	t.tell(err)
 }
 
-// tell reports the end of what the client sends. It may still read.
+// reportEnd reports the end of the client's input. The client may still be reading.
 func (t *tlsTransport) tell(err error) {
 	if !t.told && !t.closing {
 		t.told = true
@@ -209,7 +208,7 @@ func (t *tlsTransport) tell(err error) {
 	}
 }
 
-// decrypt reads all that has come.
+// decrypt decrypts and delivers all received input.
 func (t *tlsTransport) decrypt() {
 	if t.told {
 		return
@@ -232,7 +231,7 @@ func (t *tlsTransport) decrypt() {
 		}
 	}
 	t.wire.in = nil
-	t.flush() // the client may have asked for new keys
+	t.flush() // the client may have requested a key update
 	switch {
 	case errors.Is(err, errNothingYet) && len(t.wire.out) > tlsArrived:
 		t.tell(errors.New("the client doesn't read what TLS has to answer"))
@@ -253,14 +252,14 @@ func (t *tlsTransport) Pause(stop bool) {
 	})
 }
 
-// TryWrite implements Transport. If the socket takes only a part of a record, the record counts as not written, and WriteRest knows that it
-// is encrypted already: so whoever writes hears of a client that doesn't read.
+// TryWrite implements Transport. If the socket accepts only part of a record, the record is reported as unwritten, and WriteRest
+// remembers that it is already encrypted. This lets the writer notice a client that is not reading.
 func (t *tlsTransport) TryWrite(b []byte) (n int, err error) {
 	switch {
 	case t.plain.Load():
 		return t.inner.TryWrite(b)
 	case t.loop == nil:
-		return 0, nil // it isn't this goroutine's turn
+		return 0, nil // without a loop, writes must go through WriteRest
 	}
 	for n < len(b) && t.canWrite() {
 		piece := b[n:min(n+sealSize, len(b))]
@@ -291,7 +290,7 @@ func (t *tlsTransport) WriteRest(b []byte, done func(err error)) {
 	})
 }
 
-// pump encrypts more of what WriteRest was given as soon as the socket has taken the last record.
+// pump encrypts more of the data passed to WriteRest once the socket has accepted the previous record.
 func (t *tlsTransport) pump() {
 	for t.canWrite() && len(t.rest) > 0 {
 		piece := t.rest[:min(sealSize, len(t.rest))]
@@ -312,7 +311,7 @@ func (t *tlsTransport) seal(piece []byte) {
 	t.flush()
 }
 
-// writeNow writes a record while no other waits.
+// writeNow writes a record directly, unless an earlier one is still pending.
 func (t *tlsTransport) writeNow(b []byte) (int, error) {
 	if t.writing {
 		return 0, nil
@@ -320,7 +319,7 @@ func (t *tlsTransport) writeNow(b []byte) (int, error) {
 	return t.inner.TryWrite(b)
 }
 
-// flush writes the records that wait, now or when the socket has room.
+// flush writes the pending records, immediately or when the socket becomes writable.
 func (t *tlsTransport) flush() {
 	if t.writing || t.closing || t.broken != nil || len(t.wire.out) == 0 {
 		return
@@ -351,14 +350,14 @@ func (t *tlsTransport) Close() {
 			return
 		}
 		if t.canWrite() {
-			_ = t.conn.CloseWrite() // says that nothing is missing
+			_ = t.conn.CloseWrite() // sends close_notify
 		}
 		if t.closing = true; t.silent != nil {
 			t.silent.Stop()
 		}
 		t.gone.Store(true)
 		t.rest, t.done, t.arrived = nil, nil, nil
-		t.resume() // a handshake, so that it ends
+		t.resume() // wakes a sleeping handshake so that it exits
 		t.inner.Close()
 	})
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// testCertificate is of nobody, and for everybody.
+// testCertificate is a self-signed certificate without a subject, shared by all tests.
 var testCertificate = sync.OnceValue(func() tls.Certificate {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -31,14 +31,14 @@ func testPort() *TLSPort {
 	return &TLSPort{Config: &tls.Config{Certificates: []tls.Certificate{testCertificate()}}, Handshakes: NewHandshakes(0)}
 }
 
-// encrypt makes both sides speak TLS.
+// encrypt switches both sides to TLS.
 func (c *transportTest) encrypt() {
 	side := testPort().Wrap(c.side).(*tlsTransport)
 	side.moveTo(c.loop)
 	c.side, c.client = side, tls.Client(c.tcp, &tls.Config{InsecureSkipVerify: true})
 }
 
-// Handshakes that have begun go on before others begin, and one place is enough for all.
+// Handshakes in progress resume before new ones start, and a single slot is enough to finish them all.
 func TestHandshakesTakeTurns(t *testing.T) {
 	h := &Handshakes{free: 1}
 	var order []string

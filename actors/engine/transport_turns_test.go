@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What is written in parts, with others' turns in between, comes as one stream.
+// Data written in parts, yielding in between, arrives as one stream.
 func TestTransportWritesPartsInTurns(t *testing.T) {
 	transports(t, func(t *testing.T, c *transportTest) {
 		parts := [][]byte{[]byte("head"), bytes.Repeat([]byte("0123456789"), 100_000), []byte("tail"), {1}, bytes.Repeat([]byte("x"), 70_000)}
@@ -39,10 +39,10 @@ func TestTransportWritesPartsInTurns(t *testing.T) {
 	})
 }
 
-// A writer that lets others have their turn comes behind a request that is there already.
+// A writer that yields resumes only after a request that has already arrived.
 func TestNextTurnIsBehindOtherSockets(t *testing.T) {
 	transports(t, func(t *testing.T, c *transportTest) {
-		if c.loop.poll == nil || c.client != clientStream(c.tcp) { // during a handshake the request isn't for the actor yet
+		if c.loop.poll == nil || c.client != clientStream(c.tcp) { // during a handshake, the request does not reach the actor yet
 			return
 		}
 		c.do(func() {

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// sortMore lets final go on putting children in order. dropOrders comes now and then as long as there are orders. Both come by the clock,
-// so that other actors run in between.
+// sortMore makes final continue sorting children. dropOrders is sent periodically while sorted child lists exist. Both are sent by
+// timers, so that other actors can run in between.
 type (
 	sortMore   struct{}
 	dropOrders struct{}
@@ -22,7 +22,7 @@ const (
 	dropInterval = 20 * time.Second
 )
 
-// other handles the messages that are about orders of children.
+// other handles the less frequent messages: digest queries, upkeep of sorted child lists, and shutdown.
 func (a *finalActor) other(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case stage.DigestQuery:
@@ -47,7 +47,7 @@ func (a *finalActor) other(ctx actor.Context) {
 	}
 }
 
-// keepOrders does a little for the orders that there are, and sees to it that it goes on.
+// keepOrders does one step of sorting and schedules the next step and the next cleanup.
 func (a *finalActor) keepOrders(ctx actor.Context) {
 	if a.sorting == nil && a.core.Sort() {
 		a.sorting = a.later(ctx, sortPause, sortMore{})

@@ -6,15 +6,15 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// Old snapshots and logs are removed when the snapshotter begins, and from then on each interval (autopurge.purgeInterval); without an
-// interval after each snapshot. Files that take too much don't wait for it.
+// purgeNow triggers a periodic purge. Old snapshots and logs are removed when the snapshotter starts and then every
+// autopurge.purgeInterval, or after each snapshot if there is no interval. They are removed early if they use too much of the disk.
 
 type purgeNow struct{}
 
-// purging is the snapshotter's other task.
+// purging is the snapshotter's state for purging old files.
 type purging struct {
 	timer  engine.Timer
-	missed bool // the files were held at the last purge: the next snapshot makes up for it
+	missed bool // the last purge was skipped because the files were held; retry after the next snapshot
 }
 
 func (p *purging) stop() {
@@ -23,8 +23,8 @@ func (p *purging) stop() {
 	}
 }
 
-// beginPurging purges, and sees to the next time. An observer without a log writes no snapshots, but each synchronization with its leader
-// may have brought one.
+// beginPurging purges and schedules the next purge. An observer without a log writes no snapshots, but it may receive one each time it
+// synchronizes with the leader.
 func (a *snapshotterActor) beginPurging(ctx actor.Context) {
 	o := a.env.Options
 	if o.SnapRetain == 0 || (o.PurgeInterval == 0 && !a.env.NoLog) {
@@ -37,7 +37,7 @@ func (a *snapshotterActor) beginPurging(ctx actor.Context) {
 	}
 }
 
-// purgeAfterSnapshot purges if nobody may wait for the next interval.
+// purgeAfterSnapshot purges if that cannot wait for the next interval.
 func (a *snapshotterActor) purgeAfterSnapshot(written string) {
 	a.env.Store.Trust(written)
 	o := a.env.Options
@@ -55,7 +55,7 @@ func (a *snapshotterActor) purgeAfterSnapshot(written string) {
 	}
 }
 
-// diskFull makes room for the log, if there is anything to remove.
+// diskFull frees space for the log by purging, if purging is enabled.
 func (a *snapshotterActor) diskFull() {
 	if a.env.Options.SnapRetain > 0 {
 		a.purge("old snapshots and logs removed at once, since the disk is full")

@@ -9,17 +9,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// TakeSnapshot asks the snapshotter for a snapshot of now, whether one is due or not. Done is called once, by the snapshotter, which waits
-// for it: with the snapshot, or with the reason why there is none.
+// TakeSnapshot asks the snapshotter for a snapshot of the current state, whether or not one is due. The snapshotter calls Done exactly
+// once, synchronously, with the snapshot or an error.
 type TakeSnapshot struct {
 	Done func(*TakenSnapshot, error)
 }
 
-// TakenSnapshot is a snapshot that is durable. Who gets it closes the file, which can be read also when it has been purged.
+// TakenSnapshot is a durable snapshot. The receiver must close File, which stays readable even if the snapshot is purged.
 type TakenSnapshot struct {
-	File    disk.File // at its beginning
+	File    disk.File // positioned at the start
 	Summary tree.Summary
-	Time    int64 // when the tree was like that, in milliseconds since 1970
+	Time    int64 // time of the captured state, in Unix milliseconds
 }
 
 var (
@@ -27,7 +27,7 @@ var (
 	errNoLog   = errors.New("an observer without a log (syncEnabled=false) writes no snapshots")
 )
 
-// take notes a request. A snapshot that is being written has begun before it, so the next one serves it.
+// take queues a request. A snapshot that is already in progress predates the request, so the next snapshot serves it.
 func (a *snapshotterActor) take(ctx actor.Context, m TakeSnapshot) {
 	if a.env.NoLog {
 		m.Done(nil, errNoLog)
@@ -37,7 +37,7 @@ func (a *snapshotterActor) take(ctx actor.Context, m TakeSnapshot) {
 	a.consider(ctx)
 }
 
-// deliver hands the snapshot to all who have asked for it.
+// deliver hands the snapshot to all callers that requested it.
 func (a *snapshotterActor) deliver(path string, about tree.Summary) {
 	served := a.served
 	a.served = nil
@@ -51,7 +51,7 @@ func (a *snapshotterActor) deliver(path string, about tree.Summary) {
 	}
 }
 
-// reject tells all who wait that there is no snapshot.
+// reject fails all pending requests with err.
 func (a *snapshotterActor) reject(err error) {
 	waiting := append(a.served, a.wanted...)
 	a.served, a.wanted = nil, nil

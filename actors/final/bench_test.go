@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// BenchmarkChangesBeforeManyWatchers applies bursts of 1000 changes that 60 connections hear of.
+// BenchmarkChangesBeforeManyWatchers applies bursts of 1000 changes that 60 connections are watching.
 func BenchmarkChangesBeforeManyWatchers(b *testing.B) {
 	const watchers, burst = 60, 1000
 	registry, err := auth.NewRegistry()

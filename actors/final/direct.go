@@ -12,34 +12,33 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// DirectReads answers reads where they come from, on the goroutine of the connection and from the tree as the final stage has
-// published it. A read that has nothing to wait for so passes no mailbox, and reads scale with the processors.
+// DirectReads answers reads on the connection's own goroutine, from the tree as the final stage has published it. A read that has
+// nothing to wait for therefore passes through no mailbox, and reads scale with the number of CPUs.
 //
-// A client sees the same as if the final stage had answered:
+// A client sees the same results as if the final stage had answered:
 //
-//   - Its earlier requests have been answered; the connection makes sure of that.
-//   - An event comes before any reply that shows the newer data. So nothing is answered between the moment in which the final
-//     stage changes the tree and the one in which it has sent the events, nor while the connection has messages that it hasn't
-//     read.
-//   - What leaves a watch, changes something or waits for the leader takes the way through the stages.
+//   - Its earlier requests have already been answered. The connection ensures this.
+//   - A watch event arrives before any reply that shows the newer data. No read is answered here between the final stage changing the
+//     tree and sending the events, or while the connection has unprocessed messages.
+//   - Requests that set a watch, modify the tree or wait for the leader go through the pipeline.
 type DirectReads struct {
 	tree    *tree.Shared
 	clock   engine.Clock
 	metrics *engine.Metrics
-	// unsettled says that the tree shows what its watchers haven't been told. It changes to true under the tree's write lock.
+	// unsettled is true while the tree has changes whose watch events have not been sent. It is set under the tree's write lock.
 	unsettled atomic.Bool
-	closed    atomic.Bool // the tree is wrong, or the final stage has stopped
+	closed    atomic.Bool // the tree is inconsistent, or the final stage has stopped
 	readers   sync.Pool
 }
 
-// NewDirectReads makes the direct reads of one pipeline, which its final stage and its connections share.
+// NewDirectReads returns the DirectReads of one pipeline, shared by its final stage and its connections.
 func NewDirectReads(t *tree.Shared, reg *auth.Registry, rt *engine.Runtime) *DirectReads {
 	d := &DirectReads{tree: t, clock: rt.Clock, metrics: rt.Metrics}
 	d.readers.New = func() any { return newReader(New(t.Own(), reg, rt.Metrics, nil)) }
 	return d
 }
 
-// reader answers one connection at a time.
+// reader answers the reads of one connection at a time.
 type reader struct {
 	core  *Processor
 	state connState
@@ -50,12 +49,12 @@ type reader struct {
 
 func newReader(core *Processor) *reader {
 	r := &reader{core: core}
-	r.read = r.answer // made once, as it would be an allocation each time
+	r.read = r.answer // bound once, to avoid an allocation per call
 	return r
 }
 
-// Answer answers the first of a connection's requests, as many as it can, and returns how many and their replies. upToDate
-// tells whether the connection has read all its messages.
+// Answer answers as many of a connection's leading requests as it can, and returns their number and their replies. upToDate reports
+// whether the connection has processed all its messages.
 func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n int, out messages.Output) {
 	if !direct(&items[0]) || d.closed.Load() {
 		return 0, out
@@ -77,7 +76,7 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 	return n, out
 }
 
-// answer answers requests until one has to take the other way, or until the client has enough to read.
+// answer answers requests until one has to go through the pipeline or the client has enough output to read.
 func (r *reader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
@@ -103,7 +102,7 @@ func (r *reader) take() messages.Output {
 	return out
 }
 
-// measure notes the reads as the commit processor and the final stage do.
+// measure records the same read metrics as the commit processor and the final stage.
 func (d *DirectReads) measure(core *Processor, n, took int64) {
 	d.metrics.ReadsPassed.Observe(n, 1)
 	d.metrics.ReadCommitTime.Observe(0, n)
@@ -111,7 +110,7 @@ func (d *DirectReads) measure(core *Processor, n, took int64) {
 	core.measure()
 }
 
-// direct tells whether a request can be answered from the tree alone.
+// direct reports whether a request can be answered from the tree alone.
 func direct(r *messages.Request) bool {
 	if r.Fresh {
 		return false
@@ -125,7 +124,7 @@ func direct(r *messages.Request) bool {
 	return false
 }
 
-// watches tells whether a request asks for a watch, which is said behind its path. A malformed one counts as if it did.
+// watches reports whether the watch flag, which follows the path, is set. It returns true for a malformed request.
 func watches(body []byte) bool {
 	if len(body) < 4 {
 		return true
@@ -141,14 +140,14 @@ func (d *DirectReads) unsettle() {
 	}
 }
 
-// settle is called when everybody has been told of the changes.
+// settle is called after all watch events for the changes have been sent.
 func (d *DirectReads) settle() {
 	if d != nil {
 		d.unsettled.Store(false)
 	}
 }
 
-// close ends direct reads for good.
+// close disables direct reads permanently.
 func (d *DirectReads) close() {
 	if d != nil {
 		d.closed.Store(true)

@@ -17,7 +17,7 @@ type stoppingContext struct{ actor.Context }
 
 func (stoppingContext) Message() any { return &actor.Stopping{} }
 
-// The next role takes the tree over and applies uncommitted transactions to it, so a connection that is still open must not read it.
+// The next role takes over the tree and applies uncommitted transactions to it, so a connection that is still open must not read it.
 func TestDirectReadsEndWithTheFinalStage(t *testing.T) {
 	rt := engine.NewRuntime(engine.World{Clock: actortest.NewClock(), Dispatchers: actortest.NewSteps()})
 	shared := tree.NewShared(tree.New())

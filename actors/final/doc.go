@@ -1,14 +1,15 @@
-// Package final applies transactions and answers clients, on every role. It also writes snapshots.
+// Package final implements the final request processor, which runs in every role. It applies transactions, replies to clients and
+// writes snapshots.
 //
-// In come the deliveries of the commit processor: transactions, reads, and rejected writes. Out go frames to connections, and to prep,
-// the session tracker and the snapshotter what was applied.
+// It receives the commit processor's deliveries: transactions, reads and rejected writes. It sends frames to connections, and reports
+// applied transactions to prep, the session tracker and the snapshotter.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Only the final stage writes the tree, one transaction after the other in zxid order.
+//   - Only the final stage modifies the tree, one transaction at a time, in zxid order.
 //   - A watch event reaches its client before any reply that shows the newer data.
-//   - A connection gets no more answers prepared than its window holds (flow.go). A client that asks for much, or reads slowly, costs
-//     little memory, and others are served in between.
-//   - Looking through a large tree takes many short steps (walk.go, page.go), between which others are served.
-//   - A snapshot shows the tree at one exact zxid. Writes go on while it is written.
+//   - Replies are prepared for a connection only up to its flow-control window (flow.go). A client that requests a lot of data or reads
+//     slowly uses little memory and does not block other clients.
+//   - Scans of a large tree run in many short steps (walk.go, page.go), and other requests are served in between.
+//   - A snapshot captures the tree at exactly one zxid. Writes continue while it is being written.
 package final

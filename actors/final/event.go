@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// shareAfter is how many bytes of a connection's output stand together before it refers to events that it shares with others.
-// For less it isn't worth a system call.
+// shareAfter is how many contiguous bytes of output a connection must have before it references shared event frames instead of copying
+// them. Below that, sharing is not worth a system call.
 const shareAfter = 8 << 10
 
 // event queues a watch event.
@@ -27,7 +27,7 @@ func (f *Processor) event(c *connState, zxid int64, e messages.EventType, path s
 	f.cost += len(o.Frames) - before
 }
 
-// share makes an output refer to an event, if it is one of many.
+// share makes o reference a shared copy of the event if the event is part of a burst, and reports whether it did.
 func (f *Processor) share(o *messages.Output, zxid int64, e messages.EventType, path string) bool {
 	together, inPiece := len(o.Frames), false
 	if n := len(o.Pieces); n > 0 {
@@ -55,20 +55,20 @@ func appendEvent(dst []byte, zxid int64, e messages.EventType, path string) []by
 	return jute.EndFrame(w.Append(dst), start)
 }
 
-// eventsTogether is the length of the memory that frames of events share. As long as one connection hasn't written one of them,
-// it is kept.
+// eventBufferSize is the size of a buffer of shared event frames. The whole buffer stays alive until every connection has written its
+// frames from it.
 const eventsTogether = 16 << 10
 
-// events has the frames of the last events of a burst. Many connections hear of the same changes, and refer to them.
+// events holds the frames of the latest events in a burst. Connections that watch the same changes reference these frames.
 type events struct {
-	frames []byte // full up to its capacity at most: what outputs refer to never moves
-	start  int    // of the last frame
+	frames []byte // never grows beyond its capacity, so referenced bytes never move
+	start  int    // offset of the last frame
 
 	zxid int64
 	kind messages.EventType
 }
 
-// add makes an event the last one.
+// add appends an event, unless it equals the last one.
 func (s *events) add(zxid int64, e messages.EventType, path string) {
 	size := eventSize + len(path)
 	if last := s.last(); s.zxid == zxid && s.kind == e && len(last) == size && string(last[eventSize:]) == path {
@@ -82,15 +82,15 @@ func (s *events) add(zxid int64, e messages.EventType, path string) {
 	s.frames = appendEvent(s.frames, zxid, e, path)
 }
 
-// eventSize is how long an event's frame is without its path.
+// eventSize is the size of an event frame without its path.
 const eventSize = 4 + 16 + 4 + 4 + 4
 
 // last returns the frame of the last event.
 func (s *events) last() []byte { return s.frames[s.start:] }
 
-// extend makes the last event part of a piece that ends right before it.
+// extend grows p to include the last event if p ends directly before it, and reports whether it did.
 func (s *events) extend(p *messages.Piece) bool {
-	first := cap(s.frames) - cap(p.Data) // where the piece begins, if it is of these frames
+	first := cap(s.frames) - cap(p.Data) // offset of the piece, if it points into s.frames
 	if first < 0 || first+len(p.Data) != s.start || &p.Data[0] != &s.frames[first] {
 		return false
 	}

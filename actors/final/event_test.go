@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// However many events a connection hears of, and with whomever it shares them, they come whole and in order, between the
-// replies that they belong between.
+// However many events a connection receives, and whichever connections share them, the events arrive intact, in order, and correctly
+// interleaved with replies.
 func TestEventsAreSentWholeAndInOrder(t *testing.T) {
 	for seed := range uint64(20) {
 		rnd := rand.New(rand.NewPCG(seed, 0))
@@ -29,7 +29,7 @@ func TestEventsAreSentWholeAndInOrder(t *testing.T) {
 				path += strings.Repeat("long", eventsTogether)
 			}
 			for i, c := range conns {
-				if rnd.IntN(6) < i { // the first hears of nothing, the last of nearly all
+				if rnd.IntN(6) < i { // the first connection gets no events, the last one most of them
 					f.event(c, zxid, kind, path)
 					want[i] = appendEvent(want[i], zxid, kind, path)
 				}

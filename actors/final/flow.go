@@ -4,46 +4,46 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// One client may ask for more than it reads, or for more in one go than others should wait for. So final answers a connection
-// up to the window. What follows is held back until the connection has written what it has (messages.OutputWritten), and other
-// clients' requests get their turn in between.
+// A client may request more than it reads, or so much at once that other clients would have to wait. The final stage therefore answers
+// a connection only up to its window. Further requests are held until the connection has written its output (messages.OutputWritten),
+// and other clients are served in the meantime.
 //
-// A held request is answered in its session's order: the transaction of a later write of the same client must not be visible
-// to it, and can't wait. So everything that is held is answered before such a transaction is applied. All clients share the
-// overdraft for that, and who needs more loses the connection.
+// Held requests are answered in session order, so they must not see a later write of the same client. That write's transaction cannot
+// wait, so all held requests of the client are answered before it is applied. All clients share the overdraft for this, and a client
+// that needs more is disconnected.
 const (
-	// window is how much of a connection's output may be on its way, in units of cost.
+	// window is the maximum output in flight per connection, in cost units.
 	window = 1 << 20
-	// overdraft is how much more may be answered, between two moments without work, because writes of the same clients can't
-	// wait: some 30 milliseconds of copying.
+	// overdraft is how much may be answered beyond the windows, between two idle moments, because writes of the same clients cannot wait.
+	// It corresponds to about 30 milliseconds of copying.
 	overdraft = 64 << 20
 )
 
-// The cost of an answer is its length in bytes. What takes time or memory, but hardly shows in the length, counts, too.
+// The cost of a reply is its size in bytes, plus a charge for work and memory that its size does not reflect.
 const (
-	lentShare = 4  // of so many bytes that are only referred to, one counts
-	nodeCost  = 16 // of a node that has to be visited
-	pathCost  = 64 // of a path that has to be put together
+	lentShare = 4  // referenced bytes cost 1/lentShare of copied bytes
+	nodeCost  = 16 // per node visited
+	pathCost  = 64 // per path assembled
 )
 
-// flow is what final knows of the way of a connection's output.
+// flow is the flow-control state of one connection's output.
 type flow struct {
-	cost  int                 // of the answers that are on their way, as far as final knows
-	asked int                 // the part of it that the awaited OutputWritten covers; 0: none is awaited
-	held  []messages.Delivery // requests that wait for the window, in their order
+	cost  int                 // cost of the replies in flight, as far as final knows
+	asked int                 // the part of cost that the awaited OutputWritten covers; 0 if none is awaited
+	held  []messages.Delivery // requests waiting for the window, in order
 }
 
-// full tells whether requests must wait.
+// full reports whether requests must wait.
 func (w *flow) full() bool { return w.cost >= window || len(w.held) > 0 }
 
-// spend counts the cost of work for a connection.
+// spend charges a connection for work done on its behalf.
 func (f *Processor) spend(c *connState, cost int) {
 	c.flow.cost += cost
 	f.cost += cost
 }
 
-// report tells whether the connection has to say when it has written its output: before the window is full, so that a fast
-// reader never waits.
+// report reports whether the connection should acknowledge this output once it is written. The acknowledgment is requested before the
+// window is full, so that a fast reader never waits.
 func (w *flow) report() bool {
 	if w.asked > 0 || w.cost < window/2 {
 		return false
@@ -52,7 +52,7 @@ func (w *flow) report() bool {
 	return true
 }
 
-// written notes that the connection has written what it was asked about.
+// written records that the connection has acknowledged the awaited output.
 func (w *flow) written() { w.cost, w.asked = w.cost-w.asked, 0 }
 
 func (f *Processor) hold(c *connState, d *messages.Delivery) {
@@ -60,7 +60,7 @@ func (f *Processor) hold(c *connState, d *messages.Delivery) {
 	f.held++
 }
 
-// nextHeld takes the first request that is held for a connection.
+// nextHeld removes and returns the first held request of a connection.
 func (f *Processor) nextHeld(c *connState) *messages.Delivery {
 	f.held--
 	w := &c.flow
@@ -71,7 +71,7 @@ func (f *Processor) nextHeld(c *connState) *messages.Delivery {
 	return d
 }
 
-// holdBack keeps a request that is no transaction for later if its connection's window is full. Pings never wait.
+// holdBack holds a request without a transaction if its connection's window is full, and reports whether it did. Pings are never held.
 func (f *Processor) holdBack(c *connState, d *messages.Delivery) bool {
 	if !c.flow.full() || d.Request.Op == messages.OpPing {
 		return false
@@ -80,7 +80,7 @@ func (f *Processor) holdBack(c *connState, d *messages.Delivery) bool {
 	return true
 }
 
-// Written continues with what a connection has asked for, as far as its window allows, at nowUs (monotonic microseconds).
+// Written serves a connection's held requests as far as its window allows. nowUs is the time in monotonic microseconds.
 func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	c := f.conns[m.Conn]
 	if c == nil {
@@ -93,7 +93,7 @@ func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	}
 }
 
-// catchUp answers everything that a connection waits for, before a transaction of its own client.
+// catchUp answers all held requests of a connection before a transaction of the same client is applied.
 func (f *Processor) catchUp(c *connState) {
 	for len(c.flow.held) > 0 && !c.closed {
 		if f.overdrawn > overdraft {
@@ -109,10 +109,10 @@ func (f *Processor) catchUp(c *connState) {
 	}
 }
 
-// Rested tells that there was no more work, so that nobody waits.
+// Rested resets the overdraft. It is called when final is idle, which means that no client is waiting.
 func (f *Processor) Rested() { f.overdrawn = 0 }
 
-// serve answers a request that is no transaction.
+// serve answers a request that has no transaction.
 func (f *Processor) serve(c *connState, d *messages.Delivery) {
 	if d.Refusal != nil {
 		f.completeWithoutTxn(&d.Request, d.Refusal)

@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// lendAbove is the length from which a reply refers to data instead of having a copy of it. Below it one more system call
-// costs as much as copying.
+// lendAbove is the size from which a reply references data instead of copying it. Below it, copying costs no more than the extra system
+// call.
 const lendAbove = 64 << 10
 
-// data puts a node's data and stat into the reply in hand.
+// data appends a node's data and stat to the current reply.
 func (f *Processor) data(c *connState, path []byte, n tree.Node) {
 	stat, data := n.Stat(), n.Data()
 	count(&f.nsReads, path, len(data)+jute.StatSize)
@@ -22,7 +22,7 @@ func (f *Processor) data(c *connState, path []byte, n tree.Node) {
 	c.pending.Frames = jute.AppendStat(c.pending.Frames, &stat)
 }
 
-// value puts a node's data, or nil in place of it, into the reply in hand, with room for a stat behind it.
+// value appends data, which is the node's data or nil, to the current reply and reserves space for a stat after it.
 func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 	if len(data) >= lendAbove {
 		if lent, ok := n.LendData(); ok {
@@ -34,13 +34,12 @@ func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 	c.pending.Frames = jute.AppendBuffer(engine.ReserveBuffer(c.pending.Frames, len(data)+jute.StatSize+4), data)
 }
 
-// usualName is how many bytes the name of a child takes in a list, as a guess: names of sequential nodes end with ten
-// digits.
+// usualName estimates the encoded size of a child name in a list. Names of sequential nodes end with ten digits.
 const usualName = 24
 
-// children puts the list of a node's children into the reply in hand. Clients that wait for the same long list share it.
+// children appends a node's list of children to the current reply. Clients that request the same long list share one copy.
 func (f *Processor) children(c *connState, path []byte, n tree.Node) {
-	lengths := 4 + 4*n.NumChildren() // the names' bytes are counted, not their lengths
+	lengths := 4 + 4*n.NumChildren() // the metric counts the names' bytes without their length prefixes
 	if n.NumChildren()*usualName < lendAbove {
 		dst := engine.ReserveBuffer(c.pending.Frames, n.NumChildren()*usualName)
 		c.pending.Frames = encodeChildren(dst, n)
@@ -55,7 +54,7 @@ func (f *Processor) children(c *connState, path []byte, n tree.Node) {
 	}
 	f.lend(c, list, own)
 	count(&f.nsReads, path, len(list)-lengths+jute.StatSize)
-	// The cost is that of a new list, whether it was there or not: what waits must not depend on the garbage collector.
+	// Charge for a new list even if it was cached, so that flow control does not depend on the garbage collector.
 	f.spend(c, len(list))
 }
 
@@ -65,13 +64,13 @@ func encodeChildren(dst []byte, n tree.Node) []byte {
 	return dst
 }
 
-// lists knows the last long lists of children as long as some reply has them. It keeps none alive itself.
+// lists caches the most recent long child lists for as long as a reply references them. It holds only weak pointers.
 type lists struct {
 	recent [8]list
 	next   int
 }
 
-// list is one list: of the node at path as it was after the transaction pzxid.
+// list is the encoded child list of the node at path, as of the transaction pzxid.
 type list struct {
 	path  string
 	pzxid messages.Zxid

@@ -5,21 +5,21 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// namespaces counts bytes that were read or written, by the first name of the path. Clients ask for the same again and again, so equal
-// neighbours are collected, and the summary of the last name is at hand.
+// namespaces counts the bytes read or written per namespace, which is the first element of the path. Clients tend to repeat requests,
+// so runs of equal values are batched and the summary of the last namespace is cached.
 type namespaces struct {
 	set   *engine.SummarySet
 	known map[string]*engine.Summary
 	name  string
-	of    *engine.Summary // of that name; nil: there is none yet
+	of    *engine.Summary // summary for name; nil before the first request
 	bytes int64
-	times int64 // that bytes came in a row
+	times int64 // number of consecutive requests with that size
 }
 
-// knownNamespaces is how many summaries are remembered, so that those of deleted nodes don't stay for ever.
+// knownNamespaces limits the number of cached summaries, so that those of deleted nodes do not stay forever.
 const knownNamespaces = 1024
 
-// count notes a request about a path. The root has no namespace.
+// count records a request for a path. The root has no namespace.
 func count[P string | []byte](s *namespaces, path P, bytes int) {
 	if len(path) < 2 {
 		return
@@ -47,7 +47,7 @@ func (s *namespaces) find(path string) {
 	s.name = name
 }
 
-// flush observes what was collected.
+// flush records the batched values in the summary.
 func (s *namespaces) flush() {
 	if s.times > 0 {
 		s.of.Observe(s.bytes, s.times)
@@ -55,7 +55,7 @@ func (s *namespaces) flush() {
 	}
 }
 
-// written counts what a transaction has done.
+// written counts the bytes that a transaction wrote.
 func (s *namespaces) written(body messages.TxnBody) {
 	switch b := body.(type) {
 	case *messages.CreateTxn:

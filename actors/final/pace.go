@@ -2,30 +2,30 @@ package final
 
 import "time"
 
-// The snapshotter works for workTime microseconds, and then leaves processor and disk to requests for a multiple of that time. Longer
-// spells of work can be seen in the latency of writes on two processors.
+// The snapshotter works for workTime microseconds, then pauses for a multiple of that time to leave the CPU and the disk to requests.
+// With two CPUs, longer work periods show up in write latency.
 const (
 	workTime = 500
-	// The multiples: when somebody waits for the snapshot or the log grows too fast, else, and while the disk is slow.
+	// The pause multipliers: when a caller is waiting for the snapshot or the log grows too fast, normally, and while the disk is slow.
 	restInHaste, restUsually, restOfDisk = 3, 12, 48
-	// maxRest bounds a pause, in microseconds: a disk that stalls is no reason for a much longer one. With 1 M nodes it comes some 1,000
-	// times.
+	// maxRest limits a pause, in microseconds, so that a disk stall does not cause a much longer one. A snapshot of a million nodes pauses
+	// about 1,000 times.
 	maxRest = 100_000
 )
 
-// The disk is slow when the latest fsyncs of the log took twice as long on average as they do without a snapshot, and not less than
+// The disk counts as slow when recent log fsyncs take, on average, more than twice as long as without a snapshot and more than
 // slowFsync microseconds.
 const (
 	slowFsync  = 2000
-	fewFsyncs  = 8  // that tell how the disk is now
-	manyFsyncs = 64 // that tell how it is without a snapshot
-	fewRests   = 16 // after which there are no fsyncs to wait for
+	fewFsyncs  = 8  // fsyncs needed to assess the disk
+	manyFsyncs = 64 // fsyncs needed for the baseline without a snapshot
+	fewRests   = 16 // assess the disk after this many pauses even with too few fsyncs
 )
 
-// fsyncs counts those of the log, and the microseconds that they took together.
+// fsyncs holds the number of log fsyncs and their total duration in microseconds.
 type fsyncs struct{ time, count int64 }
 
-// since is what came after an earlier count. The counters may have been reset in between.
+// since returns the difference from an earlier reading. The counters may have been reset in between.
 func (f fsyncs) since(earlier fsyncs) fsyncs {
 	if f.count < earlier.count {
 		return f
@@ -33,16 +33,16 @@ func (f fsyncs) since(earlier fsyncs) fsyncs {
 	return fsyncs{f.time - earlier.time, f.count - earlier.count}
 }
 
-// pace decides how long the snapshotter rests, so that its writing takes no more than what requests leave of the disk. It is in haste once
-// the log has grown by half of what the snapshot has: a start after a crash has to read that log.
+// pace decides how long the snapshotter pauses, so that it uses only the disk bandwidth that requests leave. It speeds up once the log
+// has grown by half the size of the snapshot, because recovery after a crash has to replay that log.
 type pace struct {
-	usual int64  // microseconds of an fsync without a snapshot, 0 if that isn't known
-	last  fsyncs // when the disk was last judged
-	rests int    // since then
+	usual int64  // fsync duration without a snapshot, in microseconds; 0 if unknown
+	last  fsyncs // reading at the last assessment
+	rests int    // pauses since the last assessment
 	slow  bool
 }
 
-// begin is called with each snapshot. Since the last one the disk had no other work from here than the log.
+// begin is called at the start of each snapshot. Since the previous snapshot, this server has used the disk only for the log.
 func (p *pace) begin(now fsyncs) {
 	if idle := now.since(p.last); idle.count >= manyFsyncs {
 		p.usual = idle.time / idle.count
@@ -52,17 +52,17 @@ func (p *pace) begin(now fsyncs) {
 
 func (p *pace) end(now fsyncs) { p.last = now }
 
-// spell is what the snapshotter has done since its last rest, and how things stand.
+// workPeriod describes the snapshotter's work since its last pause, and the current conditions.
 type spell struct {
 	worked  int64 // microseconds
 	written int64 // bytes of the snapshot so far
 	grown   int64 // bytes of log since the snapshot began
-	most    int64 // bytes of log between two snapshots
-	awaited bool  // somebody waits for this snapshot or the next one
+	most    int64 // maximum bytes of log between two snapshots
+	awaited bool  // a caller is waiting for this snapshot or the next one
 	fsyncs  fsyncs
 }
 
-// rest returns how long the next one is.
+// rest returns the duration of the next pause.
 func (p *pace) rest(s spell) time.Duration {
 	p.judge(s.fsyncs)
 	times := int64(restUsually)

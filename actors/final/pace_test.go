@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestPace follows one snapshot: it gives way to a log that waits for the disk, but not for ever.
+// TestPace follows one snapshot, which yields to a log that is waiting for the disk, but not forever.
 func TestPace(t *testing.T) {
 	var disk fsyncs
 	sync := func(count, each int64) { disk.count, disk.time = disk.count+count, disk.time+count*each }
@@ -36,7 +36,7 @@ func TestPace(t *testing.T) {
 			t.Errorf("%s: it rests for %v after %d µs of work, want %d times as long", step.what, got, s.worked, step.want)
 		}
 	}
-	for range fewRests { // nobody writes
+	for range fewRests { // no writes
 		s.worked = 1e9
 		p.rest(s)
 	}

@@ -9,19 +9,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Pages of children are in the order of their names, but the tree has them in none. So the children of a node are put in order when
-// somebody asks for a page: of a small one at once, of a large one in steps between which others are served (Sort). The order of a large
-// one is kept as long as pages are asked for.
+// Pages of children are sorted by name, but the tree stores children unsorted. A node's children are therefore sorted when a client
+// requests a page: immediately for a small node, and for a large node in steps (Sort) between which other requests are served. The
+// sorted order of a large node is kept for as long as pages are being requested.
 const (
 	pageDefault = 200
-	pageMost    = 1000 // children of a page
-	sortAtOnce  = 2500 // steps of putting children in order in the request for a page, which is enough for a thousand
-	sortStep    = 1000 // the same between others' requests: some 0.5 milliseconds
-	// orderUnused is how many microseconds an order is kept after the last page.
+	pageMost    = 1000 // maximum children per page
+	sortAtOnce  = 2500 // sort steps done within a page request; enough for 1,000 children
+	sortStep    = 1000 // sort steps done between other requests; about 0.5 milliseconds
+	// orderUnused is how long a sorted order is kept after its last use, in microseconds.
 	orderUnused = 60e6
 )
 
-// keptOrder is that of a large node's children.
+// keptOrder is the cached sorted order of a large node's children.
 type keptOrder struct {
 	*tree.ChildOrder
 	node tree.Node
@@ -49,7 +49,7 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	stat := n.Stat()
 	p.dst = jute.AppendInt(jute.AppendStat(c.pending.Frames, &stat), int32(order.Len()))
 	at := len(p.dst)
-	p.dst = append(p.dst, make([]byte, 12)...) // first, matching and the number of children, which are known when all are there
+	p.dst = append(p.dst, make([]byte, 12)...) // first, matching and the child count, filled in at the end
 	switch {
 	case done:
 		p.sorted(order)
@@ -67,7 +67,7 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	f.end(c, r, start)
 }
 
-// orderOf finds or begins the order of a node's children.
+// orderOf returns the sorted order of a node's children, starting to build it if necessary.
 func (f *Processor) orderOf(n tree.Node) (o *tree.ChildOrder, done, keep bool) {
 	for i := range f.orders {
 		if k := &f.orders[i]; k.node == n && f.tree.OrderOf(n) == k.ChildOrder {
@@ -83,7 +83,7 @@ func (f *Processor) orderOf(n tree.Node) (o *tree.ChildOrder, done, keep bool) {
 	return o, false, true
 }
 
-// Sort goes on putting children in order for a short time, and tells whether there is more to do.
+// Sort continues sorting children for a short time and reports whether more work remains.
 func (f *Processor) Sort() (more bool) {
 	for i := range f.orders {
 		if f.orders[i].Build(sortStep) {
@@ -93,7 +93,8 @@ func (f *Processor) Sort() (more bool) {
 	return false
 }
 
-// DropOrders forgets the orders that nobody has used for a while at nowUs (monotonic microseconds), and tells whether there are others.
+// DropOrders discards the sorted orders that have not been used recently, and reports whether any remain. nowUs is the time in
+// monotonic microseconds.
 func (f *Processor) DropOrders(nowUs int64) (others bool) {
 	kept := f.orders[:0]
 	for _, o := range f.orders {
@@ -108,7 +109,7 @@ func (f *Processor) DropOrders(nowUs int64) (others bool) {
 	return len(kept) > 0
 }
 
-// page is a reply in the making.
+// page is a reply under construction.
 type page struct {
 	f                      *Processor
 	r                      *messages.Request
@@ -124,7 +125,7 @@ func (p *page) sorted(order *tree.ChildOrder) {
 	}
 	from, to := begin, end
 	if p.q.After != "" {
-		from = max(from, order.Before(p.q.After+"\x00")) // no name is between the two
+		from = max(from, order.Before(p.q.After+"\x00")) // the smallest name greater than After
 	}
 	limit := int(p.q.Limit)
 	if p.q.Before != "" {
@@ -142,7 +143,7 @@ func (p *page) sorted(order *tree.ChildOrder) {
 	})
 }
 
-// unsorted gives children as the tree has them.
+// unsorted appends children in the order in which the tree stores them.
 func (p *page) unsorted(n tree.Node) {
 	looked := 0
 	n.Children(func(child tree.Node) bool {
@@ -165,7 +166,7 @@ func (p *page) add(name []byte, child tree.Node) {
 	p.dst = jute.AppendChildEntry(p.dst, name, false, child.Owner(), &stat)
 }
 
-// afterPrefix is the first string behind all that have the prefix; "": there is none.
+// afterPrefix returns the smallest string greater than all strings with the prefix, or "" if there is none.
 func afterPrefix(prefix string) string {
 	for i := len(prefix) - 1; i >= 0; i-- {
 		if prefix[i] < 0xff {

@@ -10,49 +10,50 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A step of a walk is short, some 0.2 milliseconds, because everybody else waits for it: it ends when one of these is used up.
+// A walk step blocks all other requests, so it is kept to about 0.2 milliseconds. It ends when one of these budgets is used up.
 const (
-	walkNodes  = 500       // looked at
-	walkSearch = 256 << 10 // bytes of values searched
-	walkReply  = 64 << 10  // bytes of the reply; a larger node comes alone
+	walkNodes  = 500       // nodes visited
+	walkSearch = 256 << 10 // bytes of node data searched
+	walkReply  = 64 << 10  // bytes of the reply; a larger node is sent by itself
 )
 
 const (
-	// walksMost is how many walks a connection may have at a time. One more ends the one that rested longest.
+	// maxWalks is the maximum number of concurrent walks per connection. Starting another one closes the least recently used.
 	walksMost = 16
-	// usagesMost is how many subtrees a list of a usage report may have.
+	// maxUsages is the maximum number of subtrees in one list of a usage report.
 	usagesMost = 1000
-	// Longer patterns and names aren't compared here, as that takes time by the product of their lengths: clients look at what they get.
+	// Longer patterns and names are not matched on the server, because the time grows with the product of their lengths. Clients filter
+	// the results themselves.
 	patternMost, matchedName = 256, 4096
 )
 
-// walk is a client's way through a subtree, which it goes step by step.
+// walk is a client's incremental traversal of a subtree.
 type walk struct {
 	id     int64
 	path   string
 	walker *tree.Walker
-	usage  *messages.UsageCounter // nil: the client wants the nodes
+	usage  *messages.UsageCounter // nil if the client wants the nodes themselves
 	seen   int64
 
-	searched int           // bytes of a value that have been searched in vain, …
-	of       tree.Node     // … which is that of this node …
-	version  messages.Zxid // … as it was after that transaction
+	searched int           // bytes of a node's data already searched without a match
+	of       tree.Node     // the node being searched
+	version  messages.Zxid // its mzxid when the search started
 }
 
-// walkStep is one request.
+// walkStep is the state of one walk request.
 type walkStep struct {
 	*walk
 	f      *Processor
 	c      *connState
 	r      *messages.Request
 	q      jute.WalkRequest
-	start  int // of the list of nodes in the frames
+	start  int // offset of the node list in the frames
 	found  int32
-	nodes  int // that may still be looked at
+	nodes  int // nodes that may still be visited
 	search int // bytes that may still be searched
 
-	acl     uint32 // of the node before, …
-	allowed bool   // … and whether the client may read such nodes
+	acl     uint32 // ACL id of the previous node
+	allowed bool   // whether the client may read nodes with that ACL
 	known   bool
 }
 
@@ -99,7 +100,7 @@ func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
 }
 
 func (f *Processor) beginWalk(q *jute.WalkRequest) *walk {
-	f.lastWalk = max(f.lastWalk+1, int64(f.tree.LastZxid())) // no id of the processor that was here before
+	f.lastWalk = max(f.lastWalk+1, int64(f.tree.LastZxid())) // avoids ids issued by a previous Processor
 	w := &walk{id: f.lastWalk, path: q.Path}
 	w.walker, _ = f.tree.NewWalker(q.Path)
 	if q.Usage {
@@ -108,7 +109,7 @@ func (f *Processor) beginWalk(q *jute.WalkRequest) *walk {
 	return w
 }
 
-// takeWalk finds the walk with that id and takes it out.
+// takeWalk removes and returns the walk with the given id, or returns nil.
 func (c *connState) takeWalk(id int64, path string) *walk {
 	i := slices.IndexFunc(c.walks, func(w *walk) bool { return w.id == id && w.path == path })
 	if i < 0 {
@@ -127,7 +128,7 @@ func (c *connState) keepWalk(w *walk) {
 	c.walks = append(c.walks, w)
 }
 
-// visit looks at one node, and tells whether there is time for another.
+// visit processes one node and reports whether the step has budget for another.
 func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.nodes--
 	goOn := s.nodes > 0
@@ -173,7 +174,7 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	return goOn && s.search > 0 && s.room(0)
 }
 
-// mayRead asks once for neighbours with the same ACL.
+// mayRead reports whether the client may read n. It reuses the result for consecutive nodes with the same ACL.
 func (s *walkStep) mayRead(n tree.Node) bool {
 	if id := n.ACLID(); !s.known || id != s.acl {
 		s.acl, s.known = id, true
@@ -188,9 +189,9 @@ func (s *walkStep) fitsName(path []byte) bool {
 	return pattern.Name == "" || len(pattern.Name) > patternMost || len(name) > matchedName || pattern.FitsName(string(name))
 }
 
-// fitsValue searches the node's value as far as this step may. It isn't known if a part is left.
+// fitsValue searches the node's data as far as this step's budget allows. known is false if part of the data remains to be searched.
 func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
-	if s.of != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore gives a node other data with an old zxid
+	if s.of != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore can change a node's data but keep an old zxid
 		s.searched, s.of, s.version = 0, n, n.Mzxid()
 	}
 	wanted, data := s.q.Find.Value, n.Data()[s.searched:]
@@ -204,7 +205,7 @@ func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
 	return false, false
 }
 
-// room tells whether the reply may have so many bytes more.
+// hasRoom reports whether size more bytes fit into the reply.
 func (s *walkStep) room(size int) bool {
 	return len(s.c.pending.Frames)-s.start+s.f.lent+size < walkReply
 }
@@ -221,7 +222,7 @@ func (s *walkStep) tell(path []byte, n tree.Node, stat *messages.Stat, data []by
 	s.found++
 }
 
-// orRoot is the path as clients write it.
+// orRoot returns the path as clients write it, with "/" for the root.
 func orRoot(path []byte) []byte {
 	if len(path) == 0 {
 		return []byte(messages.RootPath)

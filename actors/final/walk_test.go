@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// kit is a processor with one client, who is nobody in particular.
+// kit is a processor with one anonymous client.
 type kit struct {
 	*testing.T
 	f    *Processor
@@ -45,7 +45,7 @@ func (k *kit) create(path, data string, perms messages.Perm) {
 	k.apply(&messages.CreateTxn{Path: path, Data: []byte(data), ACL: messages.WorldACL(perms)})
 }
 
-// ask gives the answer to a read: its code, and its record with the pieces that were lent.
+// ask executes a read and returns its error code and its reply record, including the referenced pieces.
 func (k *kit) ask(conn messages.ConnID, op messages.OpCode, body []byte) (messages.ErrCode, jute.Decoder) {
 	k.Helper()
 	r := messages.Request{Conn: conn, Xid: 1, Op: op, Body: body}
@@ -69,7 +69,7 @@ func (k *kit) ask(conn messages.ConnID, op messages.OpCode, body []byte) (messag
 	return 0, jute.Decoder{}
 }
 
-// step is one step of a walk, which must keep to its bounds.
+// step runs one step of a walk and checks that it stays within its budgets.
 func (k *kit) step(q *jute.WalkRequest) jute.WalkReply {
 	k.Helper()
 	code, d := k.ask(1, messages.OpWalk, q.Append(nil))
@@ -84,7 +84,7 @@ func (k *kit) step(q *jute.WalkRequest) jute.WalkReply {
 	return reply
 }
 
-// walkAll goes through a subtree, and changes it in between.
+// walkAll walks a whole subtree and calls between after each step, which may modify the tree.
 func (k *kit) walkAll(q jute.WalkRequest, between func(jute.WalkReply)) (nodes []jute.WalkEntry, last jute.WalkReply) {
 	k.Helper()
 	for seen := int64(0); ; seen = last.Seen {
@@ -110,7 +110,7 @@ func TestWalkInSteps(t *testing.T) {
 		k.create(fmt.Sprintf("/a/%d", i), strings.Repeat("x", i%100), messages.PermAll)
 	}
 	deleted := 0
-	nodes, last := k.walkAll(jute.WalkRequest{Path: "/a", Data: true}, func(r jute.WalkReply) { // what was told may go
+	nodes, last := k.walkAll(jute.WalkRequest{Path: "/a", Data: true}, func(r jute.WalkReply) { // delete the nodes already returned
 		for _, n := range r.Nodes {
 			if n.Path != "/a" {
 				k.apply(&messages.DeleteTxn{Path: n.Path})
@@ -165,7 +165,7 @@ func TestWalkKeepsToTheACLs(t *testing.T) {
 	}
 }
 
-// TestWalksEndWithTheirConnection: nothing of them stays in the tree.
+// Walks leave no cursors in the tree after their connection closes.
 func TestWalksEndWithTheirConnection(t *testing.T) {
 	k := newKit(t)
 	for i := range 2 * walkNodes {
@@ -198,7 +198,7 @@ func (k *kit) page(q jute.ChildrenPageRequest) (names []string, r jute.ChildrenP
 }
 
 func TestPagesOfChildren(t *testing.T) {
-	for _, many := range []int{0, 3 * sortAtOnce} { // in order at once, and in steps
+	for _, many := range []int{0, 3 * sortAtOnce} { // sorted immediately, and sorted in steps
 		k := newKit(t)
 		k.create("/a", "", messages.PermAll)
 		for i := range many {
@@ -259,7 +259,7 @@ func TestPageOfWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestLargeTreeRequestsWithBadInput: whatever a client sends, it gets a whole answer, and nothing of it stays.
+// Whatever a client sends, it gets a complete reply and leaves no state behind.
 func TestLargeTreeRequestsWithBadInput(t *testing.T) {
 	k := newKit(t)
 	for i := range sortAtOnce {

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Who leaves with many watches doesn't keep others waiting until all are forgotten.
+// Removing the many watches of a closed connection does not block other clients until it is finished.
 func TestWatchesOfWhoHasLeftGoInSteps(t *testing.T) {
 	k := newKit(t)
 	k.create("/a", "", messages.PermAll)

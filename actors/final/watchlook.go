@@ -5,23 +5,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/watch"
 )
 
-// Questions to the final stage about watches, for operators. Unlike a messages.WatchQuery with a list, each one takes a time that doesn't
-// grow with the watches of all clients.
+// Admin queries about watches, answered by the final stage. Unlike a messages.WatchQuery that returns a list, their cost does not grow
+// with the total number of watches.
 type (
-	// WatchesByConn asks how many paths each connection watches. The answer is a *ConnWatches.
+	// WatchesByConn requests the number of paths that each connection watches. The response is a *ConnWatches.
 	WatchesByConn struct{}
-	// WatchesOfConn asks what a connection watches, the newest first: Most paths behind the first Skip. The answer is a *WatchList.
+	// WatchesOfConn requests a connection's watches, newest first. It skips Skip paths and returns at most Most. The response is a
+	// *WatchList.
 	WatchesOfConn struct {
 		Conn       messages.ConnID
 		Skip, Most int
 	}
-	// WatchesBelow asks how many watches there are on a path and below it, among a part of all watched paths: From is 0, then the Next of
-	// the answer before. The answer is a *WatchCount.
+	// WatchesBelow counts the watches on a path and its descendants, scanning only a portion of all watched paths per query. From is 0 at
+	// first, then the Next of the previous response. The response is a *WatchCount.
 	WatchesBelow struct {
 		Path string
 		From int
 	}
-	// WatchesOfPath asks who sees what happens to a path, at most Most of them. The answer is a *WatchList.
+	// WatchesOfPath requests up to Most of the watches that changes to a path would trigger. The response is a *WatchList.
 	WatchesOfPath struct {
 		Path string
 		Most int
@@ -30,22 +31,22 @@ type (
 
 type watchQuestion interface{ answer(f *Processor) any }
 
-// ConnWatches are numbers of paths by connection; those that watch nothing are left out.
+// ConnWatches holds the number of watched paths per connection. Connections without watches are omitted.
 type ConnWatches struct{ Paths map[messages.ConnID]int }
 
 // WatchCount counts watches by connection.
 type WatchCount struct {
 	Watches map[messages.ConnID]int
-	Next    int // 0: that was the last part
+	Next    int // 0 after the last portion
 }
 
-// WatchList is a part of the watches that were asked for.
+// WatchList holds a subset of the requested watches.
 type WatchList struct {
 	Watches []Watch
-	Total   int // with those that are left out
+	Total   int // includes the watches that were omitted
 }
 
-// Watch is that of one connection on one path.
+// Watch describes the watches of one connection on one path.
 type Watch struct {
 	Conn  messages.ConnID
 	Path  string
@@ -81,7 +82,7 @@ func (q WatchesOfPath) answer(f *Processor) any {
 	return a
 }
 
-// pathsAtOnce is how many watched paths are looked at while clients' requests wait.
+// pathsAtOnce is the number of watched paths scanned per query, during which client requests wait.
 const pathsAtOnce = 5000
 
 func (q WatchesBelow) answer(f *Processor) any {

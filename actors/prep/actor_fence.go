@@ -12,22 +12,22 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// fence keeps clients out after a restore, for as long as a member may still be serving a session of the replaced state: that session's
-// locks no longer exist here, and a new session could take them. It stands in front of the prep of every leader whose tree has a session
-// delay, and is lifted when each member has synchronised with this leader, or when the delay has passed. See cluster/DESIGN.md.
+// fence keeps clients out after a restore while a member may still be serving a session from the replaced state. That session's locks
+// no longer exist here, so a new session could acquire them. The fence sits in front of prep on any leader whose tree has a session
+// delay. It is lifted once every member has synchronized with this leader, or when the delay has passed. See cluster/DESIGN.md.
 type fence struct {
 	env     *stage.Env
 	next    func(ctx actor.Context, msg any)
 	delay   time.Duration
-	missing []messages.ServerID // members that have not synchronised yet
+	missing []messages.ServerID // members that have not synchronized yet
 	timer   engine.Timer
-	parked  []messages.Request // of local sessions, which are opened without the leader
+	parked  []messages.Request // requests of local sessions, which are opened without the leader
 	lifted  bool
 }
 
 type fenceExpired struct{}
 
-// newFence returns nil if clients need not wait.
+// newFence returns nil if clients do not have to wait.
 func newFence(env *stage.Env, next func(actor.Context, any)) *fence {
 	var delay int32
 	env.Tree.Read(func(t *tree.Tree) { delay = t.SessionDelay() })
@@ -74,7 +74,7 @@ func (f *fence) Receive(ctx actor.Context) {
 	f.next(ctx, msg)
 }
 
-// filter passes on the servers' own requests, and rejects new sessions, whose clients retry.
+// filter forwards the servers' own requests, rejects new sessions, whose clients will retry, and parks all other requests.
 func (f *fence) filter(m *messages.Requests) *messages.Requests {
 	out := &messages.Requests{Sent: m.Sent}
 	for i := range m.Items {

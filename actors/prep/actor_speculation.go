@@ -9,21 +9,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// speculatingActor is the mailbox of a Processor whose transactions are shown to custom stages before they are proposed;
-// speculation.go says how. Everything that comes while it waits for the stages' answer is handled later, in its order.
+// speculatingActor drives a Processor whose transactions are passed to custom stages before they are proposed; see speculation.go.
+// Messages that arrive while it waits for the stages are handled afterward, in order.
 type speculatingActor struct {
 	*prepActor
-	waiting    []any // messages that came during a speculation
-	round      int   // number of the present speculation
-	unanswered int   // transactions in it that the stages haven't answered
+	waiting    []any // messages that arrived during a speculation
+	round      int   // sequence number of the current speculation
+	unanswered int   // its transactions that the stages have not answered yet
 	items      []messages.Request
-	requestOf  []int // for each transaction the index of its request in items
+	requestOf  []int // for each transaction, the index of its request in items
 	rejected   map[int]messages.ErrCode
 	savepoint  savepoint
-	changes    int // changes in the overlay before the batch
+	changes    int // number of changes in the overlay before the batch
 }
 
-// maxSpeculation is how many requests are validated in one speculation.
+// maxSpeculation is the number of requests at which a speculation stops taking more batches.
 const maxSpeculation = 1024
 
 // Receive implements actor.Actor.
@@ -43,7 +43,7 @@ func (a *speculatingActor) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// step handles what waits, up to the next speculation.
+// step handles waiting messages until the next speculation starts.
 func (a *speculatingActor) step(ctx actor.Context) {
 	for a.unanswered == 0 && len(a.waiting) > 0 {
 		msg := a.waiting[0]
@@ -73,7 +73,7 @@ func (a *speculatingActor) step(ctx actor.Context) {
 	}
 }
 
-// bringBack puts what was postponed before everything else that waits, if it need not wait any more.
+// requeuePostponed moves the postponed batches to the front of the waiting messages once they no longer have to wait.
 func (a *speculatingActor) bringBack() {
 	if len(a.postponed) == 0 || a.postpones() {
 		return
@@ -114,7 +114,7 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 				a.items = a.items[:i]
 				break
 			}
-			for range len(a.core.proposals) - n { // a put may take two
+			for range len(a.core.proposals) - n { // a put may produce two transactions
 				a.requestOf = append(a.requestOf, i)
 			}
 		}
@@ -133,7 +133,7 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 	ctx.Send(a.env.Custom.BeforeProposal[0], batch)
 }
 
-// verdict takes the stages' answer on some transactions. The last one ends the speculation.
+// handleResults processes the stages' results for some transactions. The last result ends the speculation.
 func (a *speculatingActor) verdict(ctx actor.Context, m *stage.Validation) {
 	if m.Round != a.round || a.unanswered < len(m.Items) {
 		panic("prep: an answer to a speculation that is over")
@@ -154,13 +154,13 @@ func (a *speculatingActor) verdict(ctx actor.Context, m *stage.Validation) {
 		return
 	}
 	a.core.withdraw(a.savepoint)
-	for i, code := range a.rejected { // each request by itself: the order makes no difference
+	for i, code := range a.rejected { // the requests are independent, so map order does not matter
 		a.items[i] = stage.Rejected(&a.items[i], code)
 	}
 	a.speculate(ctx)
 }
 
-// accept sends out what was validated.
+// accept sends out the validated transactions.
 func (a *speculatingActor) accept(ctx actor.Context) {
 	a.core.accept()
 	a.env.Metrics.PrepRequests.Add(int64(len(a.items)))

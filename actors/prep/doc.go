@@ -1,16 +1,17 @@
-// Package prep is the prep processor of the leader, or of a server that runs alone: it decides what happens to each write.
+// Package prep implements the prep request processor, which runs on the leader or a standalone server and decides the outcome of each
+// write.
 //
-// In come writes from all servers. A valid write leaves as a transaction with the next zxid, for the proposal stage or the log. A
-// rejected one leaves with its error code and the zxid before it, for the commit processor of the server whose client asked.
+// It receives writes from all servers. A valid write becomes a transaction with the next zxid and goes to the proposal stage or the
+// log. A rejected write goes to the commit processor of the client's server, with its error code and the preceding zxid.
 //
-// What must always hold:
+// Invariants:
 //
-//   - A write is validated against the tree and everything that is proposed but not applied yet, so the outcome doesn't depend on how
-//     far the tree has got.
-//   - Zxids have no gap, and a rejected write takes none.
-//   - A transaction says what becomes true. No later stage can reject it, and applying it needs no check.
-//   - A transaction can be logged, sent to all servers and read back by them, whatever a client asks for.
-//   - No write of a session is accepted behind the end of that session, or from another server than the session's owner.
+//   - A write is validated against the tree plus all transactions that are proposed but not yet applied, so the outcome does not depend
+//     on how far the tree lags.
+//   - Zxids have no gaps, and a rejected write does not consume one.
+//   - A transaction describes the resulting state. No later stage can reject it, and applying it needs no checks.
+//   - Whatever a client requests, the transaction is small enough to be logged, sent to all servers and read back by them.
+//   - A session's writes are rejected after the session is closed, and when they come from a server other than the session's owner.
 //
-// Processor decides and knows no actor; actor.go has its mailbox. Each group of operations has a file.
+// Processor holds the logic and does not depend on actors; actor.go drives it. Each group of operations has its own file.
 package prep

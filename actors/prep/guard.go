@@ -2,8 +2,9 @@ package prep
 
 import "github.com/troupekeeper/troupe/messages/jute"
 
-// guardedVersion turns the guard that may follow a request into the version to expect: any if the node matches, otherwise one that it does
-// not have. So the request fails where a wrong version does, after the checks of session and ACL.
+// guardedVersion converts the optional guard after a request into an expected version. It returns -1 (any version) if the node matches
+// the guard, and otherwise a version that the node does not have. The request then fails at the same point as with a wrong version,
+// after the session and ACL checks.
 func (p *Processor) guardedVersion(d *jute.Decoder, path string, version int32) int32 {
 	g, guarded := jute.DecodeGuard(d, version)
 	if !guarded {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// A guard detects a node that was deleted and created again with the same version, also before that is applied.
+// A guard detects that a node was deleted and recreated with the same version, even before those changes are applied.
 func TestGuardedDelete(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	remove := func(czxid messages.Zxid) messages.ErrCode {
@@ -30,7 +30,7 @@ func TestGuardedDelete(t *testing.T) {
 	}
 }
 
-// A put continues above a deleted node, whether or not the delete has been applied.
+// A put gives a recreated node counters above those of the deleted node, whether or not the delete has been applied.
 func TestPutContinuesAboveADeletedNode(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		d := newKit(t, stage.PrepOptions{})

@@ -8,25 +8,25 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A client decides how long its requests are, and the server what becomes of them: "auth" in an ACL is a copy of all that the
-// client has proved, and the end of a session names all its ephemerals. What prep lets through is logged, sent to all servers
-// and read back by them, so prep is where a length is limited.
+// A short request can produce a long transaction: an "auth" entry in an ACL expands to all of the client's identities, and closing a
+// session lists all its ephemerals. Every transaction that prep accepts is logged, sent to all servers and read back by them, so prep
+// is where sizes are limited.
 
-// maxUnapplied is how many bytes of transactions may be proposed and not applied. What is beyond waits before prep, so that
-// short requests which become long transactions fill neither the memory nor the links to the other servers.
+// maxUnapplied is the maximum size, in bytes, of transactions that are proposed but not applied. Further requests wait in front of
+// prep, so that short requests that become long transactions cannot fill the memory or the links to other servers.
 const maxUnapplied = 64 << 20
 
-// Crowded tells that requests have to wait until more of what is proposed has been applied.
+// Crowded reports whether requests must wait until more of the proposed transactions have been applied.
 func (p *Processor) Crowded() bool { return p.inFlight.bytes >= maxUnapplied }
 
-// inFlight knows how long the transactions are that are proposed and not applied.
+// inFlight tracks the size of the transactions that are proposed but not applied.
 type inFlight struct {
-	bytes  int // of all of them
-	unsent int // of those that Flush hasn't returned yet
+	bytes  int // total size
+	unsent int // size of the transactions that Flush has not returned yet
 	parts  engine.FIFO[inFlightPart]
 }
 
-// inFlightPart is what one Flush has returned.
+// inFlightPart describes the transactions returned by one Flush.
 type inFlightPart struct {
 	last  messages.Zxid
 	bytes int
@@ -46,13 +46,13 @@ func (f *inFlight) applied(zxid messages.Zxid) {
 	}
 }
 
-// withdraw takes back what was added and not sent.
+// withdraw takes back the transactions that were added but not sent.
 func (f *inFlight) withdraw() { f.bytes, f.unsent = f.bytes-f.unsent, 0 }
 
-// OnLimit sets who hears of requests that are rejected because their client has come to a limit. err names the limit.
+// OnLimit sets a callback for requests that are rejected because they exceed a limit. err names the limit.
 func (p *Processor) OnLimit(f func(r *messages.Request, err error)) { p.overLimit = f }
 
-// checkLength rejects what would make a transaction too long.
+// checkLength returns an error code if bytes exceeds the maximum transaction size.
 func (p *Processor) checkLength(r *messages.Request, what string, bytes int) messages.ErrCode {
 	if limit := p.opts.TxnLimit(); bytes > limit {
 		return p.atLimit(r, auth.Over(messages.ErrBadArguments, what, "", int64(bytes), int64(limit)))
@@ -60,10 +60,11 @@ func (p *Processor) checkLength(r *messages.Request, what string, bytes int) mes
 	return messages.ErrOK
 }
 
-// mostGranted is how many bytes of ACLs a transaction may have beyond twice its request. A multi may create thousands of nodes.
+// maxExtraACLBytes is how far the ACLs in a transaction may exceed twice the size of its request. A multi may create thousands of
+// nodes.
 const mostGranted = 1 << 20
 
-// fixACL is auth.Registry.FixACL with the code for the client, and a limit for all ACLs of a request together.
+// fixACL wraps auth.Registry.FixACL. It returns an error code for the client and limits the total size of all ACLs in a request.
 func (p *Processor) fixACL(r *messages.Request, list []messages.ACL) ([]messages.ACL, messages.ErrCode) {
 	acl, err := p.auth.FixACL(list, r.Identities)
 	if err == nil {
@@ -76,7 +77,7 @@ func (p *Processor) fixACL(r *messages.Request, list []messages.ACL) ([]messages
 	return acl, messages.ErrOK
 }
 
-// atLimit returns the code that an error wraps, and tells of a limit.
+// atLimit returns the error code that err wraps, and calls the OnLimit callback if err is a limit error.
 func (p *Processor) atLimit(r *messages.Request, err error) messages.ErrCode {
 	code, limit := messages.ErrOK, (*auth.LimitError)(nil)
 	if errors.As(err, &limit) && p.overLimit != nil {
@@ -86,7 +87,7 @@ func (p *Processor) atLimit(r *messages.Request, err error) messages.ErrCode {
 	return code
 }
 
-// checkEphemerals tells whether the client may have one more ephemeral, at path.
+// checkEphemerals returns an error code if the session may not create another ephemeral node at path.
 func (p *Processor) checkEphemerals(r *messages.Request, path string) messages.ErrCode {
 	count, bytes := p.pending.ephemeralUse(r.Session)
 	err := auth.Over(messages.ErrBadArguments, "ephemeral nodes of a session", "maxEphemeralsPerSession",

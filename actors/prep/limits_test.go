@@ -22,10 +22,10 @@ import (
 
 const (
 	smallTxn  = 1500
-	smallPath = 150 // what requests are filled with is drawn around these
+	smallPath = 150 // request sizes are drawn around these values
 )
 
-// newSmallKit is the prep processor of a leader with limits that short requests can reach.
+// newSmallKit returns a leader's prep processor with limits that short requests can reach.
 func newSmallKit(t testing.TB) *kit {
 	d := newKit(t, stage.PrepOptions{
 		ExtendedTypes: true, ReconfigEnabled: true, MaxTxn: smallTxn, MaxEphemerals: 25, MaxEphemeralBytes: 25 * smallPath,
@@ -42,8 +42,8 @@ func newSmallKit(t testing.TB) *kit {
 	return d
 }
 
-// TestSizesProperty asks for all kinds of writes, alone and together, of sizes around each limit. Whatever is accepted fits into
-// a message between servers, is read back from the log as it was, and can be applied: the kit applies what it has decoded.
+// TestSizesProperty submits all kinds of writes, singly and in multis, with sizes around each limit. Every accepted write must fit into
+// a message between servers, be read back from the log unchanged, and be applicable. The kit applies the decoded transactions.
 func TestSizesProperty(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newSmallKit(t)
@@ -70,7 +70,7 @@ func TestSizesProperty(t *testing.T) {
 	})
 }
 
-// checkLogged writes proposals to a log, and reads them again.
+// checkLogged writes proposals to a log and reads them back.
 func checkLogged(t *testing.T, rt *rapid.T, after messages.Zxid, all []messages.Proposal) {
 	o := txnlog.DefaultOptions()
 	o.FS, o.Dir, o.DatabaseID = disktest.New(t, "/log"), "/log", disktest.DatabaseID
@@ -94,7 +94,7 @@ func checkLogged(t *testing.T, rt *rapid.T, after messages.Zxid, all []messages.
 	}
 }
 
-// checkSent sends a proposal to a server that reads no longer messages than it must.
+// checkSent sends a proposal to a reader that has the tightest possible message size limit.
 func checkSent(t *rapid.T, p *messages.Proposal) {
 	limit := smallTxn
 	if p.Header.Op == messages.OpReconfig {
@@ -124,7 +124,7 @@ func drawACL(t *rapid.T) (list []messages.ACL) {
 	return list
 }
 
-// drawRecord draws an operation that may stand in a multi.
+// drawRecord draws an operation that is allowed in a multi.
 func drawRecord(t *rapid.T) jute.MultiOp {
 	path := "/" + rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "name") + fill(t, smallPath)
 	switch rapid.IntRange(0, 6).Draw(t, "op") {
@@ -180,7 +180,8 @@ func drawSized(t *rapid.T, n int) messages.Request {
 	return r
 }
 
-// A short request may not become a transaction that the other servers need seconds for, though each of its ACLs is within the limits.
+// A short request must not expand into a transaction that takes other servers seconds to process, even if each ACL is within the
+// limits.
 func TestACLsOfAMultiAreLimitedTogether(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	d.ids = append(d.ids[:1:1], messages.Identity{Scheme: messages.SchemeDigest, ID: strings.Repeat("u", 10_000) + ":x"})

@@ -13,7 +13,7 @@ var (
 	errNoChange  = errors.New("the leader takes no change of members: it has no room for its log, or runs alone")
 )
 
-// changeMembers validates a change of members that this server asks for itself.
+// changeMembers validates a reconfiguration requested by this server itself.
 func (a *prepActor) changeMembers(m stage.ChangeMembers) {
 	e := a.core.ensemble
 	switch {

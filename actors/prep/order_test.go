@@ -9,9 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestRejectedWritesLeaveFirst: the rejection of a write must reach the commit processor before the proposals of the same
-// batch reach the log. A quick log could otherwise commit a later write of the same session while the commit processor still
-// takes the rejected one for the session's next.
+// The rejection of a write must reach the commit processor before the proposals of the same batch reach the log. Otherwise a fast log
+// could commit a later write of the same session while the commit processor still expects the rejected write next.
 func TestRejectedWritesLeaveFirst(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	var batch []messages.Request
@@ -30,7 +29,7 @@ func TestRejectedWritesLeaveFirst(t *testing.T) {
 		t.Errorf("rejected: %+v", r)
 	}
 
-	// A commit processor gets the messages in that order, and the committed transactions as early as they can come.
+	// Feed the messages to a commit processor in that order, with the commits arriving as early as possible.
 	committer := commit.New(out[1].Msg.(*messages.Proposals).Items[0].Header.Zxid - 1)
 	committer.Submit(batch)
 	committer.Completed(out[0].Msg.(*messages.Completions).Items)

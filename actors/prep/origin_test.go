@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A sync waits for what is proposed before it. A linearizable read doesn't: it needs only what is committed.
+// A sync waits for the transactions proposed before it. A linearizable read does not, because it only needs committed ones.
 func TestPrepPassesLinearizableReadsOn(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	d.prep.Lead(0)
@@ -16,7 +16,7 @@ func TestPrepPassesLinearizableReadsOn(t *testing.T) {
 	d.prep.Validate(d.tree, []messages.Request{
 		{Conn: 1, Session: kitSession, Ticket: 1, Op: messages.OpSync},
 		{Conn: 1, Session: kitSession, Ticket: 2, Op: messages.OpGetData, Fresh: true},
-		{Conn: 1, Session: kitSession, Ticket: 3, Op: messages.OpGetData, Fresh: true, Origin: 2}, // not where its client is
+		{Conn: 1, Session: kitSession, Ticket: 3, Op: messages.OpGetData, Fresh: true, Origin: 2}, // not the session's owner
 	}, d.now)
 	out := d.prep.Flush()
 	syncs := actortest.Sent[*messages.SyncRequests](out, messages.SlotNext)

@@ -11,51 +11,50 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Processor validates each write against the tree and everything that is proposed and not yet applied, in the order in which
-// writes come. It turns a valid one into a transaction with the next zxid, and rejects all others. A transaction says what
-// becomes true, not what was asked for, so no later stage can reject it.
+// Processor validates writes in arrival order against the tree plus all transactions that are proposed but not yet applied. It turns
+// each valid write into a transaction with the next zxid and rejects the others. A transaction describes the resulting state rather
+// than the request, so no later stage can reject it.
 type Processor struct {
 	opts    stage.PrepOptions
 	auth    *auth.Registry
 	pending *pending
 	last    messages.Zxid // zxid of the latest proposal
-	epoch   uint32        // of the zxids to give out
-	full    bool          // the disk of the log is full: only closing a session is accepted
+	epoch   uint32        // epoch of the zxids to assign
+	full    bool          // the log's disk is full, so only closeSession is accepted
 
-	// Of the request that is being validated.
+	// State of the request that is being validated.
 	zxid    messages.Zxid
 	now     int64
-	time    int64 // of its transaction: now, but for a put
+	time    int64 // timestamp of its transaction; equals now, except for a put
 	granted int   // bytes of the ACLs in its transaction so far
-	ends    bool  // it ends a session of which more is left than this transaction takes: a later one answers it
+	ends    bool  // it closes a session that needs more transactions; a later one answers it
 
 	proposals      []messages.Proposal
-	lastBatch      int                          // how many proposals the last one had, for the capacity of the next
+	lastBatch      int                          // size of the last batch, used to size the next one
 	rejected       []messages.Completion        // requests of this server's own clients
 	rejectedRemote []messages.RemoteCompletions // requests of other servers' clients
 	syncs          []messages.SyncRequest
 	owners         sessionOwners
-	ensemble       *ensembleState                             // nil on a server that runs alone
-	overQuota      func(root, what string, used, limit int64) // hears of soft quotas that are exceeded; may be nil
-	beyondQuota    []string                                   // paths of writes that a hard quota has rejected
-	overLimit      func(r *messages.Request, err error)       // hears of requests that have come to a limit; may be nil
+	ensemble       *ensembleState                             // nil on a standalone server
+	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
+	beyondQuota    []string                                   // paths of writes rejected by a hard quota
+	overLimit      func(r *messages.Request, err error)       // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
 	endings        []ending
 	firstPuts      map[messages.SessionID]messages.Zxid // see countsChild
-	timeClose      func() (ended func())                // measures how long it takes to end a session; may be nil
+	timeClose      func() (ended func())                // measures how long closing a session takes; may be nil
 }
 
-// New makes the processor of a server whose tree is at the zxid last. overQuota is called when a soft quota is exceeded; it
-// may be nil.
+// New returns the processor for a server whose tree is at zxid last. overQuota, if not nil, is called when a soft quota is exceeded.
 func New(o stage.PrepOptions, reg *auth.Registry, last messages.Zxid, overQuota func(root, what string, used, limit int64)) *Processor {
 	return &Processor{opts: o, auth: reg, pending: newPending(), last: last, epoch: last.Epoch(), overQuota: overQuota}
 }
 
-// Lead makes it the processor of a leader: zxids are of that epoch, and each session has an owner among the servers.
+// Lead switches the processor to leader mode, in which it assigns zxids in the given epoch and tracks session owners.
 func (p *Processor) Lead(epoch uint32) { p.epoch, p.owners = epoch, sessionOwners{} }
 
-// Validate takes a batch of writes at nowMs (milliseconds since 1970), and returns how many of them it has taken: the others have
-// to wait until more of what is proposed has been applied. t must not change meanwhile.
+// Validate processes a batch of writes at time nowMs (Unix milliseconds) and returns how many it consumed. The rest must wait until
+// more proposed transactions have been applied. t must not change during the call.
 func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64) (taken int) {
 	p.pending.tree = t
 	p.now = nowMs
@@ -72,7 +71,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 	return taken
 }
 
-// Applied trims the overlay: the tree has everything up to zxid.
+// Applied trims the overlay after the tree has applied all transactions up to zxid.
 func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 	p.inFlight.applied(zxid)
 	if e := p.ensemble; e != nil && e.changing <= zxid {
@@ -81,11 +80,11 @@ func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 	return p.pending.trim(zxid)
 }
 
-// DiskFull says whether the log has room for more.
+// DiskFull sets whether the log's disk is full.
 func (p *Processor) DiskFull(full bool) { p.full = full }
 
-// Flush returns what has been decided since the last call. Rejected writes come first: the commit processor must know of
-// them before a later write of the same session can be committed.
+// Flush returns the results since the last call. Rejected writes come first, because the commit processor must know about them before a
+// later write of the same session can be committed.
 func (p *Processor) Flush() messages.Outbox {
 	var out messages.Outbox
 	if len(p.rejected) > 0 {
@@ -111,11 +110,11 @@ func (p *Processor) Flush() messages.Outbox {
 	return out
 }
 
-// Outstanding is how many changes in the overlay wait to be applied.
+// Outstanding returns the number of changes in the overlay that are waiting to be applied.
 func (p *Processor) Outstanding() int { return p.pending.queue.Len() }
 
-// next is the zxid of the next proposal. A full counter starts the next epoch, so that a counter never overflows into the
-// epoch.
+// next returns the zxid of the next proposal. When the counter is exhausted it starts a new epoch, so that the counter never overflows
+// into the epoch bits.
 func (p *Processor) next() messages.Zxid {
 	if p.last.Epoch() == p.epoch && p.last.Counter() == math.MaxUint32 {
 		p.epoch++
@@ -144,12 +143,12 @@ func (p *Processor) validate(r *messages.Request) {
 	}
 	if p.ends {
 		p.ends = false
-		r = &messages.Request{Session: r.Session, Op: r.Op} // it answers nobody
+		r = &messages.Request{Session: r.Session, Op: r.Op} // this transaction answers no request
 	}
 	p.propose(r, body)
 }
 
-// propose makes the transaction that a request becomes.
+// propose turns a validated request into a transaction and queues it.
 func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	header := messages.TxnHeader{Zxid: p.zxid, Time: p.time, Session: r.Session, Xid: r.Xid, Op: r.Op}
 	encoded, err := messages.EncodeTxn(&header, body)
@@ -164,7 +163,7 @@ func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	p.proposals = append(p.proposals, messages.Proposal{Header: header, Origin: r.Origin, Ticket: r.Ticket, Encoded: encoded, Body: body})
 }
 
-// reject completes a request without a transaction. The answer takes the way to the server whose client asked.
+// reject completes a request without a transaction. The result is routed to the client's server.
 func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results []messages.ErrCode) {
 	rejection := messages.Completion{Origin: r.Origin, Ticket: r.Ticket, After: p.last, Err: code, Results: results}
 	if r.Origin == 0 {
@@ -180,8 +179,8 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 	p.rejectedRemote = append(p.rejectedRemote, messages.RemoteCompletions{Server: r.Origin, Items: []messages.Completion{rejection}})
 }
 
-// sync passes a sync on in its place among the writes, and a linearizable read in the same way. A read needn't see what is
-// only proposed, so it doesn't wait for that.
+// sync forwards a sync or a linearizable read in its position among the writes. A read does not have to see transactions that are only
+// proposed, so it does not wait for them.
 func (p *Processor) sync(r *messages.Request) {
 	if code := p.owners.check(r); code != messages.ErrOK {
 		p.reject(r, code, nil)
@@ -194,8 +193,8 @@ func (p *Processor) sync(r *messages.Request) {
 	p.syncs = append(p.syncs, request)
 }
 
-// admit rejects what needs no validation. On a full disk the code is NotReadOnly, the only one that says that the server serves
-// reads only. Closing a session is always possible, because it frees room.
+// admit runs the checks that precede validation. On a full disk it returns NotReadOnly, the only error code that means that the server
+// serves only reads. Closing a session is always allowed, because it frees space.
 func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 	if code := p.owners.check(r); code != messages.ErrOK {
 		return code
@@ -206,7 +205,7 @@ func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 	return p.checkLength(r, "bytes of a request", len(r.Body))
 }
 
-// decide calls the function of the operation. results is only for a multi that fails.
+// decide dispatches to the handler of the operation. results is set only for a failed multi.
 func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results []messages.ErrCode, code messages.ErrCode) {
 	d := jute.NewFrozenDecoder(r.Body)
 	switch r.Op {
@@ -257,7 +256,7 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 	return nil, nil, messages.ErrUnimplemented
 }
 
-// ifDecoded validates only what could be decoded.
+// ifDecoded calls validate only if decoding succeeded.
 func ifDecoded(d *jute.Decoder, validate func() (messages.TxnBody, messages.ErrCode),
 ) (messages.TxnBody, []messages.ErrCode, messages.ErrCode) {
 	if d.Err() != nil {
@@ -267,10 +266,11 @@ func ifDecoded(d *jute.Decoder, validate func() (messages.TxnBody, messages.ErrC
 	return body, nil, code
 }
 
-// fromServer tells whether the server itself asks. Then neither a session nor an ACL is checked.
+// fromServer reports whether the server itself issued the request. Such requests skip the session and ACL checks.
 func fromServer(r *messages.Request) bool { return r.Conn == 0 && r.Session == 0 }
 
-// checkSession tells whether the session may write. Whether a local session lives, only its own server knows.
+// checkSession returns an error code if the session may not write. Local sessions pass, because only their own server knows whether
+// they are alive.
 func (p *Processor) checkSession(r *messages.Request) messages.ErrCode {
 	if fromServer(r) || r.Local {
 		return messages.ErrOK
@@ -278,8 +278,8 @@ func (p *Processor) checkSession(r *messages.Request) messages.ErrCode {
 	return p.pending.checkSession(r.Session)
 }
 
-// checkOwner checks the session of a create. A local session can't own a node, as no other server knows it. The code is the same
-// within a multi, where a follower of ZooKeeper answers "session expired" although the session lives.
+// checkOwner checks the session of a create. A local session cannot own a node, because no other server knows it. The error code is the
+// same inside a multi, where a ZooKeeper follower would return "session expired" even though the session is alive.
 func (p *Processor) checkOwner(r *messages.Request, op messages.OpCode, flags int32) messages.ErrCode {
 	if r.Local && stage.MakesEphemeral(op, flags) {
 		return messages.ErrEphemeralOnLocalSession
@@ -291,7 +291,7 @@ func (p *Processor) allowed(r *messages.Request, acl []messages.ACL, perm messag
 	return fromServer(r) || p.auth.Allowed(acl, perm, r.Identities)
 }
 
-// nextVersion compares the version with the expected one (-1: any) and returns the next one.
+// nextVersion checks the current version against the expected one (-1 matches any) and returns the next version.
 func nextVersion(current, expected int32) (int32, messages.ErrCode) {
 	if expected != -1 && expected != current {
 		return 0, messages.ErrBadVersion

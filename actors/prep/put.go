@@ -11,20 +11,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A put sets a whole node: data, ACL, counters and times. It is said by the transactions that there are, so that members of each
-// release apply it: a create or a set takes its time from the transaction's header, versions stand in SetDataTxn and SetACLTxn, and a
-// create says how many the parent has had. A child that comes and goes within a multi so gives a node its own count.
+// A put sets a whole node: data, ACL, counters and timestamps. It is expressed with the existing transaction types, so that members of
+// any release can apply it. A create or setData takes its timestamp from the transaction header, versions are carried by SetDataTxn and
+// SetACLTxn, and a create carries its parent's create count. Creating and deleting a temporary child within a multi therefore sets a
+// node's own count.
 //
-// A node that was changed after it was created needs two transactions, because there are two times. They are proposed together, and
-// the second one answers. If a leader ends between them, the node has its first time twice until the put is repeated.
+// A node that was modified after its creation has two timestamps and needs two transactions. They are proposed together, and the second
+// one answers the request. If the leader fails between them, the node's mtime equals its ctime until the put is repeated.
 //
-// No counter goes back: a put continues above the node that it replaces and above all nodes that were deleted at its path. Otherwise a
-// client's stale version could match again, and a sequence number could be issued twice.
+// Counters never decrease: a put raises them above those of the node that it replaces and of all nodes previously deleted at its path.
+// Otherwise a client's stale version could match again, and a sequence number could be issued twice.
 
-// put validates a put and proposes the first of two transactions.
+// put validates a put. If it needs two transactions, put proposes the first and returns the second.
 func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBody, messages.ErrCode) {
 	if q.Mode == jute.PutCreates && q.Path == messages.RootPath && q.Creates == 0 {
-		return nil, messages.ErrNodeExists // this is how clients detect the release
+		return nil, messages.ErrNodeExists // clients use this probe to detect the server release
 	}
 	if code := p.checkPut(r, q); code != messages.ErrOK {
 		return nil, code
@@ -48,14 +49,15 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 	return p.putNew(r, q, &node, seen.Max(node.counters()))
 }
 
-// raise makes the counters of a put at least those of floor.
+// raise raises the counters of a put to at least those of floor.
 func raise(q *jute.PutRequest, floor tree.Counters) {
 	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion, Creates: q.Creates})
 	q.Version, q.Aversion, q.Creates = c.Version, c.Aversion, c.Creates
 }
 
-// countsChild returns a parent's count of creates after a put of a child; parent has the child already. A child that is not counted lowers
-// the parent's cversion, which is harmless only while the session fills a parent that it has put itself, at a path without a history.
+// countsChild returns a parent's create count after a put of a child; parent already includes the child. Not counting a child lowers
+// the parent's cversion. That is harmless only while the session is filling a parent that it put itself, at a path where no node was
+// deleted before.
 func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path string, parent *record) int32 {
 	first, ok := p.firstPuts[r.Session]
 	if !ok {
@@ -72,7 +74,7 @@ func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path st
 	return max(min(parent.creates, math.MaxInt32-1)+1, seen.Above(parent.children).Creates)
 }
 
-// checkPut makes the checks that need nothing of the tree.
+// checkPut runs the checks that do not depend on the tree.
 func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.ErrCode {
 	if code := p.checkSession(r); code != messages.ErrOK {
 		return code
@@ -90,7 +92,7 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	return messages.ErrOK
 }
 
-// putNew makes the node, in place of one without children where there is one. seen are the highest counters at its path.
+// putNew creates the node, replacing an existing childless node if there is one. seen holds the highest counters seen at its path.
 func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record, seen tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	parentPath := messages.ParentPath(q.Path)
 	parent, ok := p.pending.get(parentPath)
@@ -139,13 +141,13 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if mtime == q.Ctime {
 		return first, messages.ErrOK
 	}
-	p.propose(&messages.Request{Session: r.Session, Op: r.Op}, first) // it answers nobody
+	p.propose(&messages.Request{Session: r.Session, Op: r.Op}, first) // this transaction answers no request
 	p.zxid, p.time = p.next(), mtime
 	p.pending.set(q.Path, node, p.zxid)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}, messages.ErrOK
 }
 
-// putCreates raises a node's count of creates. buried are the highest counters of deleted nodes at its path.
+// putCreates raises a node's create count. buried holds the highest counters of the nodes deleted at its path.
 func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	raise(q, buried.Above(node.children))
 	if q.Creates <= node.creates {
@@ -158,12 +160,12 @@ func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Cou
 	return body, messages.ErrOK
 }
 
-// putChange changes a node that stays. buried are the highest counters of deleted nodes at its path.
+// putChange modifies an existing node in place. buried holds the highest counters of the nodes deleted at its path.
 func (p *Processor) putChange(
 	r *messages.Request, q *jute.PutRequest, node *record, buried tree.Counters,
 ) (messages.TxnBody, messages.ErrCode) {
 	floor := buried.Max(tree.Counters{Version: node.version, Aversion: node.aversion}).Above(node.children)
-	floor.Aversion = cmp.Or(floor.Aversion, 1) // the ACL is set
+	floor.Aversion = cmp.Or(floor.Aversion, 1) // the put always sets the ACL
 	raise(q, floor)
 	growth := int64(len(q.Data) - node.data)
 	if code := p.checkQuota(q.Path, 0, growth); code != messages.ErrOK {
@@ -183,8 +185,8 @@ func (p *Processor) putChange(
 	return body, messages.ErrOK
 }
 
-// putTime is when the data of a put node was changed. A TTL node whose time is over would be deleted at once: it lives for its time
-// once more.
+// putTime returns the mtime for a put node. A TTL node that has already expired would be deleted immediately, so it gets the current
+// time and lives for another full TTL.
 func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 	if ttl := owner.TTL(); ttl > 0 && p.now-mtime >= ttl {
 		return p.now
@@ -192,7 +194,8 @@ func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 	return mtime
 }
 
-// appendCreates raises the node's own count of creates from what it is: the last child that it has had comes and goes.
+// appendCreates appends operations that raise the node's create count from now to q.Creates, by creating and deleting a temporary
+// child.
 func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, now int32) []messages.TxnBody {
 	if q.Creates <= now {
 		return ops
@@ -204,7 +207,7 @@ func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, no
 	return append(ops, &messages.CreateTxn{Path: child, ACL: q.ACL, ParentCreates: q.Creates}, &messages.DeleteTxn{Path: child})
 }
 
-// putBody is one operation, or a multi of several.
+// putBody returns the single operation, or a multi if there are several.
 func putBody(ops []messages.TxnBody) messages.TxnBody {
 	if len(ops) == 1 {
 		return ops[0]

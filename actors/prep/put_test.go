@@ -22,7 +22,7 @@ func (d *kit) put(q jute.PutRequest) messages.ErrCode {
 	return messages.ErrOK
 }
 
-// stat is that of a node in the tree, without zxids.
+// stat returns the stat of a node in the tree, with the zxids cleared.
 func (d *kit) stat(path string) messages.Stat {
 	d.t.Helper()
 	n, ok := d.tree.LookupString(path)
@@ -34,7 +34,7 @@ func (d *kit) stat(path string) messages.Stat {
 	return s
 }
 
-// TestPutSetsTheWholeStat puts nodes and compares what the tree has with what was wanted, before and after it is applied.
+// TestPutSetsTheWholeStat puts nodes and compares their stats with the requested values, before and after the puts are applied.
 func TestPutSetsTheWholeStat(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{ExtendedTypes: true})
 	d.now = 100_000
@@ -86,7 +86,7 @@ func TestPutSetsTheWholeStat(t *testing.T) {
 	}
 }
 
-// TestPutCountsInTheParent puts a parent with the count of creates that it had, and then its children.
+// TestPutCountsInTheParent puts a parent with its original create count, and then its children.
 func TestPutCountsInTheParent(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	for _, q := range []jute.PutRequest{

@@ -9,25 +9,26 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// When an ensemble has lost its majority and was recovered without it (troupe recover), the lost servers are no members any more. One
-// that comes back with an empty data folder copies the data, and the leader makes it a member again: its place was never given away.
+// When an ensemble has lost its quorum and is recovered with troupe recover, the lost servers are removed from the membership. One that
+// returns with an empty data directory copies the data, and the leader readmits it, because its membership was never given to another
+// server.
 
-// readmission is what prep knows of the lost members.
+// readmission is prep's state for readmitting lost members.
 type readmission struct {
-	mark *messages.RecoveryMark // as it is in the tree
-	lost []lostMember           // of the mark, that aren't members
-	next int64                  // when a rejected change of members may be tried again, in milliseconds since 1970
+	mark *messages.RecoveryMark // as stored in the tree
+	lost []lostMember           // servers listed in the mark that are not members
+	next int64                  // when a rejected reconfiguration may be retried, in Unix milliseconds
 }
 
 type lostMember struct {
-	line string // in the mark
+	line string // its line in the mark
 	messages.Member
 }
 
-// readmitPause is how long a rejected change is left alone, in milliseconds: this is looked at with each batch of writes.
+// readmitBackoff is the delay before a rejected readmission is retried, in milliseconds. Without it, each batch of writes would retry.
 const readmitPause = 10_000
 
-// findLost reads whom the ensemble was recovered without.
+// findLost reads from the recovery mark which members were lost.
 func (a *prepActor) findLost() {
 	if a.env.Role != stage.RoleLeader {
 		return
@@ -35,7 +36,7 @@ func (a *prepActor) findLost() {
 	r := &a.readmission
 	a.env.Tree.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(messages.RecoveryPath); ok {
-			r.mark, _ = messages.ParseRecoveryMark(n.Data()) // the peer has complained about one that can't be read
+			r.mark, _ = messages.ParseRecoveryMark(n.Data()) // the peer has already reported an unreadable mark
 		}
 	})
 	if r.mark == nil {
@@ -48,7 +49,8 @@ func (a *prepActor) findLost() {
 	}
 }
 
-// readmit makes one of the lost members a member again that follows, and notes of one that is back that it isn't missed any more.
+// readmit adds one lost server that is following again back to the membership, or removes one that is already back from the recovery
+// mark.
 func (a *prepActor) readmit() {
 	r, e := &a.readmission, a.core.ensemble
 	if len(r.lost) == 0 || a.held || e.changing != 0 {

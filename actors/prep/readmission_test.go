@@ -13,15 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// stillClock stands still until a test sets it.
+// manualClock advances only when the test sets it.
 type stillClock struct{ ms int64 }
 
 func (c *stillClock) WallMs() int64                            { return c.ms }
 func (c *stillClock) MonoUs() int64                            { return c.ms * 1000 }
 func (c *stillClock) After(time.Duration, func()) engine.Timer { return nil }
 
-// A lost member that follows becomes one again. A change that is rejected isn't tried again with each write, and lines of the mark that
-// say nothing are passed over.
+// A lost member that follows again is readmitted. A rejected reconfiguration is not retried on every write, and lines of the mark that
+// name no server are skipped.
 func TestReadmission(t *testing.T) {
 	mark := messages.RecoveryMark{Epoch: 131072, Survivors: []int{1}, Lost: []string{"", "version=5", "bogus", deskJoiner}}
 	data := tree.New()
@@ -57,7 +57,7 @@ func TestReadmission(t *testing.T) {
 	if _, member := a.core.ensemble.Members.Member(4); !member {
 		t.Fatalf("server 4 follows, and the members are %v", a.core.ensemble.Members)
 	}
-	a.core.ensemble.changing = 0 // it is applied
+	a.core.ensemble.changing = 0 // the reconfiguration is applied
 	a.readmit()
 	if n := len(a.core.Flush()); n == 0 || len(a.readmission.lost) != 0 {
 		t.Errorf("%d are still missed", len(a.readmission.lost))

@@ -12,19 +12,19 @@ func (p *Processor) createSession(r *messages.Request, timeout int32, password [
 	return &messages.CreateSessionTxn{Timeout: timeout, Password: password}, messages.ErrOK
 }
 
-// mostEnded is how many bytes of paths the end of a session has in one transaction, unless the options say otherwise.
+// maxCloseBytes is the default for the maximum size of the paths in one CloseSessionTxn.
 const mostEnded = 8 << 20
 
-// ending is a session that has ended and has more ephemerals than one transaction takes. The first transaction ends the session,
-// so that its client can't come back to what is left of it; the others delete the rest, a part at a time, each when the one before
-// is applied. All of them are CloseSessionTxn, which deletes what it lists also when the session is no more.
+// ending is a closed session that has more ephemerals than fit into one transaction. The first transaction closes the session, so that
+// its client cannot reattach to a partly deleted session. Further transactions delete the remaining ephemerals, each after the previous
+// one has been applied. All of them are CloseSessionTxn, which deletes the listed paths even if the session no longer exists.
 type ending struct {
-	messages.Request               // the last transaction answers it
-	latest           messages.Zxid // the latest transaction
+	messages.Request               // answered by the last transaction
+	latest           messages.Zxid // zxid of the latest transaction
 }
 
-// closeSession lists the nodes that are deleted with the session, those that are only proposed among them. From here on no
-// later write of the session is accepted, so no ephemeral can be created behind the list.
+// closeSession lists the ephemerals to delete with the session, including those that are only proposed. All later writes of the session
+// are rejected, so no ephemeral can be created after the list is built.
 func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, messages.ErrCode) {
 	if code := p.pending.checkSession(r.Session); code != messages.ErrOK {
 		return nil, code
@@ -36,7 +36,7 @@ func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, message
 	if count, bytes := p.pending.ephemeralUse(r.Session); bytes+messages.PathSize*count <= int64(p.mostEnded()) {
 		paths = p.pending.ephemerals(r.Session)
 	} else {
-		paths, _ = p.pending.someEphemerals(r.Session, p.mostEnded()) // the tree will have the proposed ones when the next part is due
+		paths, _ = p.pending.someEphemerals(r.Session, p.mostEnded()) // proposed ones are applied before the next part
 		p.endings = append(p.endings, ending{
 			Request: messages.Request{Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: r.Op, Origin: r.Origin}, latest: p.zxid,
 		})
@@ -60,8 +60,8 @@ func (p *Processor) mostEnded() int {
 	return min(cmp.Or(p.opts.MaxEnded, mostEnded), p.opts.TxnLimit()-messages.TxnSize(&messages.CloseSessionTxn{}))
 }
 
-// FindEndings finds the sessions whose end a leader, or this server before its last stop, has begun and not finished: those that
-// are no more, and have ephemerals. It returns how many there are.
+// FindEndings finds the sessions that a previous leader, or this server before it restarted, closed without deleting all their
+// ephemerals. It returns their number.
 func (p *Processor) FindEndings(t *tree.Tree) int {
 	for _, id := range t.EphemeralOwners() {
 		if _, open := t.Session(id); !open {
@@ -71,8 +71,8 @@ func (p *Processor) FindEndings(t *tree.Tree) int {
 	return len(p.endings)
 }
 
-// EndSessions proposes the next part of the oldest unfinished end if it is due, at nowMs (milliseconds since 1970). t must not
-// change meanwhile. Call it whenever more has been applied.
+// EndSessions proposes the next transaction of the oldest unfinished session close, if the previous one has been applied. nowMs is the
+// time in Unix milliseconds. t must not change during the call. Call it whenever more transactions have been applied.
 func (p *Processor) EndSessions(t *tree.Tree, nowMs int64) {
 	if len(p.endings) == 0 || p.endings[0].latest > t.LastZxid() {
 		return

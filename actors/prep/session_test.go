@@ -11,14 +11,14 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// longSession is a session with 40 ephemerals, whose end takes several transactions, and what the first one has left.
+// longSession creates a session with 40 ephemerals, whose close takes several transactions, and applies the first of them.
 func longSession(t *testing.T) *kit {
 	t.Helper()
 	d := newKit(t, stage.PrepOptions{MaxTxn: 1000})
 	d.openSession(kitSession + 1)
 	for i := range 40 {
 		if i == 30 {
-			d.apply() // the others are only proposed when the session ends
+			d.apply() // the rest are only proposed when the session closes
 		}
 		if code := d.create(fmt.Sprintf("/e%02d%s", i, strings.Repeat("n", 100)), stage.FlagEphemeral); code != messages.ErrOK {
 			t.Fatal(code)
@@ -40,7 +40,7 @@ func TestSessionEndsInParts(t *testing.T) {
 	if code := d.create("/late", stage.FlagEphemeral); code != messages.ErrSessionExpired {
 		t.Errorf("an ephemeral of a session that is ending: %v", code)
 	}
-	// Another client deletes one that is left, and takes its name.
+	// Another client deletes one of the remaining ephemerals and reuses its name.
 	left := d.tree.Ephemerals(kitSession)[0]
 	q := jute.PathVersion{Path: left, Version: -1}
 	other := messages.Request{Conn: 2, Session: kitSession + 1, Op: messages.OpDelete, Body: q.Append(nil)}
@@ -52,7 +52,7 @@ func TestSessionEndsInParts(t *testing.T) {
 		t.Fatal(rejection.Err)
 	}
 	d.all = nil
-	d.prep.EndSessions(d.tree, d.now) // before these are applied
+	d.prep.EndSessions(d.tree, d.now) // before those writes are applied
 	d.flush()
 	d.apply()
 	if got := d.tree.Ephemerals(kitSession + 1); len(got) != 1 || got[0] != left || d.tree.EphemeralCount() != 1 {
@@ -69,7 +69,7 @@ func TestSessionEndsInParts(t *testing.T) {
 	}
 }
 
-// The next leader, or the next start of a server that runs alone, finishes what it finds.
+// The next leader, or a restarted standalone server, finishes an incomplete session close.
 func TestSessionEndGoesOnWithTheNextLeader(t *testing.T) {
 	d := longSession(t)
 	d.prep = New(stage.PrepOptions{MaxTxn: 1000}, actortest.Auth(t), d.tree.LastZxid(), nil)
@@ -86,14 +86,14 @@ func TestSessionEndGoesOnWithTheNextLeader(t *testing.T) {
 	}
 }
 
-// What is proposed and not applied is limited: requests beyond that wait.
+// The size of proposed but unapplied transactions is limited. Further requests wait.
 func TestPrepTakesNoMoreThanCanBeApplied(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})
 	q := jute.SetDataRequest{Path: "/", Version: -1}
 	long := messages.Request{Conn: 1, Session: kitSession, Op: messages.OpSetData, Body: q.Append(nil)}
 	items := []messages.Request{long, long, long}
 	for len(items) > 0 {
-		d.prep.inFlight.add(maxUnapplied - 1) // as if the transaction were so long
+		d.prep.inFlight.add(maxUnapplied - 1) // pretend that the transaction is this large
 		if n := d.prep.Validate(d.tree, items, 1); n != 1 || !d.prep.Crowded() {
 			t.Fatalf("%d requests of %d were taken", n, len(items))
 		}

@@ -15,18 +15,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// The sync stage repairs the state on disk when it no longer leads to the state in memory. That has two causes: files were deleted or
-// replaced, or the disk was full for so long that the stage has discarded transactions that other servers have committed.
+// The sync stage repairs the state on disk when recovery from it would no longer yield the state in memory. This happens when files are
+// deleted or replaced, or when the disk is full for so long that the stage discards transactions that other servers have committed.
 //
-// During a repair nothing is appended or acknowledged. The snapshotter writes the tree, which has committed transactions only, and the log
-// continues after that snapshot with the transactions that the tree did not have yet. Reads are not affected.
+// During a repair, nothing is appended or acknowledged. The snapshotter writes the tree, which contains only committed transactions,
+// and the log continues after that snapshot with the transactions that the tree did not have yet. Reads are not affected.
 
 const (
-	// maxHeldBytes limits the memory of transactions that wait for the log. Beyond it, those that the tree has are discarded.
+	// maxHeldBytes limits the memory of transactions waiting for the log. Above it, those already applied to the tree are discarded.
 	maxHeldBytes = 16 << 20
 	// heldOverhead estimates the bytes that a decoded transaction takes in addition to its encoding.
 	heldOverhead = 256
-	// fullCheckUs is the minimum time between two batches for which all needed files are checked, not only the current segment.
+	// fullCheckUs is the minimum interval, in microseconds, between batches that check all required files and not only the current
+	// segment.
 	fullCheckUs = 1000
 )
 
@@ -37,13 +38,13 @@ type repair struct {
 	needed   bool
 	running  bool                  // the snapshot is being written
 	slow     bool                  // the repair has failed or takes long, and writes are rejected meanwhile
-	shortage *persistence.Shortage // delays the next attempt; nil: nothing does
-	lastErr  string                // logged once
-	covered  messages.Zxid         // by the snapshot of the last repair
+	shortage *persistence.Shortage // delays the next attempt; nil for no delay
+	lastErr  string                // the last error, so that it is logged only once
+	covered  messages.Zxid         // last zxid in the snapshot of the last repair
 
-	heldBytes int           // of syncActor.waiting
-	discarded messages.Zxid // up to which held transactions were discarded
-	checked   int64         // when all files were last checked for a batch, monotonic microseconds
+	heldBytes int           // size of syncActor.waiting
+	discarded messages.Zxid // held transactions up to this zxid were discarded
+	checked   int64         // time of the last full check, in monotonic microseconds
 }
 
 // snapshotTaken is the snapshotter's result for a repair.
@@ -80,13 +81,13 @@ func heldSize(items []messages.Proposal) (bytes int) {
 	return bytes
 }
 
-// hold keeps transactions that cannot be appended now. Those that are not committed yet are limited by the leader's prep.
+// hold keeps transactions that cannot be appended now. The leader's prep limits the size of the uncommitted ones.
 func (a *syncActor) hold(items []messages.Proposal) {
 	r := &a.repair
 	a.waiting = append(a.waiting, items...)
 	r.heldBytes += heldSize(items)
 	fits := r.heldBytes <= maxHeldBytes && len(a.waiting) <= a.env.Options.SnapCount // beyond that a snapshot is due anyway
-	// A snapshot in progress may be older than the tree, and then needs all that is held.
+	// A snapshot in progress may be older than the tree, in which case all held transactions are needed.
 	if fits || r.running && r.heldBytes <= 8*maxHeldBytes {
 		return
 	}
@@ -127,7 +128,7 @@ func (a *syncActor) noticeLoss(ctx actor.Context) bool {
 	return true
 }
 
-// logFailed ends the process, unless lost files explain the error.
+// logFailed stops the server, unless lost files explain the error.
 func (a *syncActor) logFailed(ctx actor.Context, err error) {
 	if !a.repair.guard.LogFailed() || !a.noticeLoss(ctx) {
 		a.fatal(err)
@@ -158,7 +159,7 @@ func (a *syncActor) beginRepair(ctx actor.Context) {
 	}})
 }
 
-// finishRepair continues the log after the snapshot, and acknowledges what has waited.
+// finishRepair continues the log after the snapshot and acknowledges the waiting transactions.
 func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 	r := &a.repair
 	if r.running = false; a.stopped {
@@ -191,7 +192,7 @@ func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 	a.space(ctx)
 }
 
-// repairFailed has writes rejected until a later attempt succeeds.
+// repairFailed causes writes to be rejected until a later attempt succeeds.
 func (a *syncActor) repairFailed(ctx actor.Context, err error) {
 	r := &a.repair
 	if r.slow, r.shortage = true, nil; errors.Is(err, disk.ErrFull) {

@@ -17,42 +17,42 @@ import (
 )
 
 type (
-	// checkDisk is the timer for the periodic check of files and free space.
+	// checkDisk triggers the periodic check of files and free space.
 	checkDisk struct{}
-	// batchEnded comes behind all that was waiting when a batch had become durable.
+	// batchEnded is queued after all messages that were waiting when a batch became durable.
 	batchEnded struct{}
-	// delayOver ends the wait of a batch.
+	// delayOver ends a batch's flush delay.
 	delayOver struct{}
 )
 
-// checkInterval is the time between two such checks.
+// checkInterval is the interval between checkDisk messages.
 const checkInterval = time.Second
 
-// headroomLow is the number of reserved bytes of log below which writes are rejected. Everything that has been accepted by
-// then, and the ends of all sessions, must still fit.
+// headroomLow is the reserved log space, in bytes, below which writes are rejected. It must hold all writes accepted up to that point,
+// plus the closing of all sessions.
 const headroomLow = 24 << 20
 
-// syncActor writes the log. It has a goroutine of its own, because a disk blocks. What comes while it waits for the disk is
-// the next batch, with one fsync for all of it.
+// syncActor writes the transaction log. It can run on its own goroutine, because disk I/O blocks. The transactions that arrive while it
+// waits for the disk form the next batch and share one fsync.
 type syncActor struct {
 	env      *stage.Env
 	log      *txnlog.Log
 	batch    []messages.Proposal
-	waiting  []messages.Proposal // for room in the log
+	waiting  []messages.Proposal // transactions waiting for log space
 	full     bool
 	slowMs   int64
 	timer    engine.Timer
 	stopped  bool
 	repair   repair
-	relieved bool // this server follows in memory only, and has found free space
+	relieved bool // this server follows in memory only, and disk space has become available
 
-	came   []arrival // of what is in the batch
+	came   []arrival // arrival times of the transactions in the batch
 	delay  delay
-	synced int64        // when the last fsync ended, monotonic microseconds
-	wait   engine.Timer // of the batch; nil: it doesn't wait
+	synced int64        // when the last fsync finished, in monotonic microseconds
+	wait   engine.Timer // flush delay timer; nil if the batch is not being delayed
 }
 
-// NewSync makes the sync stage, which writes the transaction log.
+// NewSync returns the actor of the sync stage, which writes the transaction log.
 func NewSync(env *stage.Env) actor.Actor {
 	return &syncActor{
 		env: env, log: env.Recovery.Log, full: env.DiskFull, slowMs: env.Options.FsyncWarning.Milliseconds(),
@@ -64,13 +64,13 @@ func NewSync(env *stage.Env) actor.Actor {
 func (a *syncActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		a.checkAfter(ctx, 0) // the disk may have been full before
-		a.attest(ctx)        // a learner has taken its leader's history into the log
+		a.checkAfter(ctx, 0) // the disk may already be full
+		a.attest(ctx)        // a learner has just logged its leader's history
 	case *messages.Proposals:
 		a.received(m.Items)
 		a.write(ctx, m)
 		if len(a.waiting) > 0 && a.decidesWrites() {
-			a.full = false // tells prep again: it doesn't know, or it would have rejected these
+			a.full = false // notify prep again: if it knew, it would have rejected these
 		}
 		if a.delay.full(len(a.batch), a.sinceSync) {
 			a.sync(ctx)
@@ -100,7 +100,7 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	}
 }
 
-// received notes how old a leader's proposals are when a follower has them.
+// received records the age of the leader's proposals when they reach a follower.
 func (a *syncActor) received(items []messages.Proposal) {
 	if a.env.Role != stage.RoleFollower {
 		return
@@ -109,10 +109,10 @@ func (a *syncActor) received(items []messages.Proposal) {
 	a.env.Metrics.ProposalLatency.ObserveAges(a.env.Clock.WallMs(), len(items), func(i int) int64 { return items[i].Header.Made() })
 }
 
-// arrival is when some transactions were sent here, monotonic microseconds, and how many.
+// arrival records how many transactions were sent to this stage and when, in monotonic microseconds.
 type arrival struct{ sent, count int64 }
 
-// write appends transactions to the log, and notes how long they have waited for that.
+// write appends transactions to the log and records how long they were queued.
 func (a *syncActor) write(ctx actor.Context, m *messages.Proposals) {
 	metrics, n, began := a.env.Metrics, int64(len(m.Items)), a.env.Clock.MonoUs()
 	if m.Sent != 0 {
@@ -138,7 +138,7 @@ func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 		if err == nil {
 			continue
 		}
-		// Without space the log still works, and the transaction has not been acknowledged: it waits, with all that follow it.
+		// A log that is out of space is still intact, and the transaction is not acknowledged yet. It waits, along with all later ones.
 		if noSpace := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles); !noSpace || errors.Is(err, txnlog.ErrFailed) {
 			if a.logFailed(ctx, fmt.Errorf("log transaction %v: %w", items[i].Header.Zxid, err)); a.stopped {
 				return
@@ -150,20 +150,20 @@ func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 	}
 	a.repair.remember(items, a.env.Tree.LastZxid())
 	if len(a.batch) == 0 {
-		a.batch = slices.Clip(items) // other stages may share the slice, and nobody changes its elements
+		a.batch = slices.Clip(items) // other stages may share the slice, but none modifies its elements
 		return
 	}
 	a.batch = append(a.batch, items...)
 }
 
-// retry appends what has waited for room.
+// retry appends the transactions that were waiting for space.
 func (a *syncActor) retry(ctx actor.Context) {
 	items := a.waiting
 	a.waiting, a.repair.heldBytes = nil, 0
 	a.append(ctx, items)
 }
 
-// check runs each second, also on an idle server.
+// check runs every second, even on an idle server.
 func (a *syncActor) check(ctx actor.Context) {
 	if a.stopped {
 		return
@@ -180,7 +180,7 @@ func (a *syncActor) check(ctx actor.Context) {
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }
 
-// syncOrWait makes the batch durable, unless it is to wait for more transactions. Each that comes begins the idle time anew.
+// syncOrWait makes the batch durable, unless it should wait for more transactions. Each new transaction restarts the idle timer.
 func (a *syncActor) syncOrWait(ctx actor.Context) {
 	wait := a.delay.wait(len(a.batch), a.sinceSync)
 	if wait <= 0 || a.stopped {
@@ -199,8 +199,8 @@ func (a *syncActor) stopWaiting() {
 	}
 }
 
-// sync makes the batch durable and only then passes it on. A failure is final: after a failed fsync nobody knows what is on
-// disk. So the process ends, and the next start finds out.
+// sync makes the batch durable and only then passes it on. A failure is fatal, because the state on disk is unknown after a failed
+// fsync. The process exits, and recovery at the next start determines what was written.
 func (a *syncActor) sync(ctx actor.Context) {
 	if a.stopped {
 		return
@@ -236,7 +236,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	ctx.Send(ctx.Self(), batchEnded{})
 }
 
-// measure notes what has become durable. What waits for the disk goes with its next fsync, so that the queue is as long as the batch.
+// measure records the metrics of a durable batch. Everything queued joins the next fsync, so the queue length equals the batch size.
 func (a *syncActor) measure() {
 	m, n := a.env.Metrics, int64(len(a.batch))
 	m.SyncBatch.Observe(n, 1)
@@ -247,8 +247,8 @@ func (a *syncActor) measure() {
 	a.came = a.came[:0]
 }
 
-// attest lets the log say that its last batch is durable, unless the next batch is about to say so. After a kill, damage to that batch
-// would otherwise be taken for a write that nobody was told of, and be cut off.
+// markDurable records in the log that its last batch is durable, unless the next batch is about to do so. Otherwise, after a crash,
+// damage to that batch would be mistaken for an unacknowledged partial write and truncated.
 func (a *syncActor) attest(ctx actor.Context) {
 	if a.stopped || len(a.batch) > 0 || a.repair.needed {
 		return
@@ -258,8 +258,8 @@ func (a *syncActor) attest(ctx actor.Context) {
 	}
 }
 
-// quiesce answers when everything is on disk. It doesn't answer while something waits for room or for a repair, and the transfer of
-// leadership times out.
+// quiesce replies once everything is on disk. It does not reply while transactions wait for space or for a repair, so the leadership
+// transfer times out.
 func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
 	a.sync(ctx)
 	if !a.stopped && len(a.waiting) == 0 && !a.repair.needed {
@@ -267,7 +267,7 @@ func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
 	}
 }
 
-// pass reports what is durable. On a server that runs alone that is committed. An observer's log doesn't count.
+// pass reports the durable batch. On a standalone server this commits it. An observer does not acknowledge.
 func (a *syncActor) pass(ctx actor.Context) {
 	switch {
 	case a.env.Role == stage.RoleLeader, a.env.Role == stage.RoleFollower:
@@ -280,7 +280,7 @@ func (a *syncActor) pass(ctx actor.Context) {
 	}
 }
 
-// roll begins a new segment if there is room for one. It need not succeed: it only lets purging remove more.
+// roll starts a new segment if there is space for one. Skipping it is harmless: a new segment only lets purging remove more.
 func (a *syncActor) roll(ctx actor.Context) {
 	if a.stopped || a.repair.needed || a.noticeLoss(ctx) {
 		return
@@ -295,7 +295,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 	}
 }
 
-// space tells whoever rejects writes when the log is about to run out of room, and when there is room again.
+// reportSpace notifies the actor that rejects writes when the log is about to run out of space, and when space is available again.
 func (a *syncActor) space(ctx actor.Context) {
 	room, err := a.log.Headroom()
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
@@ -313,21 +313,21 @@ func (a *syncActor) space(ctx actor.Context) {
 		}
 	}
 	if full || a.full || a.env.Recovery.Full != nil {
-		// While the disk is full this is repeated with each check: the first message may have come before prep existed.
+		// While the disk is full, each check repeats this, because the first message may have been sent before prep existed.
 		a.full = full
 		ctx.Send(a.writesRejecter(), &messages.DiskSpace{Full: full, Free: room})
 		if a.env.Role == stage.RoleLeader {
-			ctx.Send(a.env.Member, &messages.DiskSpace{Full: full, Free: room}) // the successor in a transfer of leadership may have room
+			ctx.Send(a.env.Member, &messages.DiskSpace{Full: full, Free: room}) // a successor may have free space
 		}
 	}
 }
 
-// decidesWrites reports whether this server has prep.
+// decidesWrites reports whether this server runs prep.
 func (a *syncActor) decidesWrites() bool {
 	return a.env.Role != stage.RoleFollower && a.env.Role != stage.RoleObserver
 }
 
-// writesRejecter rejects writes while the disk is full: prep, or on a learner the learner's actor.
+// writesRejecter returns the actor that rejects writes while the disk is full: prep or, on a learner, the learner actor.
 func (a *syncActor) writesRejecter() *actor.PID {
 	if a.decidesWrites() {
 		return a.env.Writes
@@ -335,8 +335,8 @@ func (a *syncActor) writesRejecter() *actor.PID {
 	return a.env.Member
 }
 
-// NoRoom tells whether a log has too little room to accept writes. Prep must know before the first write comes: a write that
-// it accepts waits for room, and so do the rejections of all later writes.
+// NoRoom reports whether a log has too little space to accept writes. Prep must know this before the first write arrives, because a
+// write that it accepts waits for space, and so do the rejections of all later writes.
 func NoRoom(log *txnlog.Log) bool {
 	room, err := log.Headroom()
 	return err != nil && room < headroomLow
@@ -353,7 +353,7 @@ func (a *syncActor) fatal(err error) {
 	a.env.Fatal(err)
 }
 
-// stop writes what was accepted. Nobody hears of it, but it is in the log.
+// stop writes the accepted transactions to the log without acknowledging them.
 func (a *syncActor) stop() {
 	a.stopWaiting()
 	if a.timer != nil {

@@ -2,15 +2,16 @@ package proposal
 
 import "github.com/troupekeeper/troupe/actors/stage"
 
-// delay decides how long transactions wait for others that could share their fsync, beyond those that have come during the last one.
+// delay decides how long a batch waits for more transactions to share its fsync, in addition to those that arrived during the last
+// fsync.
 type delay struct{ o stage.FlushOptions }
 
-// full tells whether a batch must not wait for the rest of the mailbox, either.
+// full reports whether a batch must be synced without even waiting for the rest of the mailbox.
 func (d delay) full(batch int, sinceLast func() int64) bool {
 	return (d.o.Batch > 0 && batch >= d.o.Batch) || (d.o.Delay > 0 && sinceLast() >= d.o.Delay.Microseconds())
 }
 
-// wait returns for how many microseconds a batch waits at most while nothing else comes. sinceLast is the time since the last fsync.
+// wait returns how many microseconds a batch should wait if nothing else arrives. sinceLast returns the time since the last fsync.
 func (d delay) wait(batch int, sinceLast func() int64) int64 {
 	if d.o.Delay <= 0 || batch == 0 || d.full(batch, sinceLast) {
 		return 0

@@ -1,14 +1,15 @@
-// Package proposal makes transactions durable. On a leader it also passes them on to be proposed.
+// Package proposal makes transactions durable and, on a leader, hands them over to be proposed.
 //
-// In come transactions in zxid order: from prep, or on a follower or observer from the leader. The proposal stage, which only a leader
-// has, sends them to the leader's actor and to the log at the same time. The sync stage appends them to the log, calls fsync once for
-// everything that came meanwhile, and then acknowledges them to the leader. On a server that runs alone they are committed with that.
+// Transactions arrive in zxid order, from prep or, on a follower or observer, from the leader. The proposal stage, which exists only on
+// a leader, sends them to the leader actor and to the log concurrently. The sync stage appends them to the log, calls fsync once for
+// everything that has arrived in the meantime, and then acknowledges them to the leader. On a standalone server, the fsync commits
+// them.
 //
-// What must always hold:
+// Invariants:
 //
 //   - Nothing is acknowledged before it is durable.
-//   - The log has transactions in zxid order and without a gap.
-//   - A change of members is in the log only after the members are stored.
-//   - A failed write or fsync ends the process. A full disk doesn't: prep rejects writes until there is room.
-//   - Nothing is acknowledged from a log that has lost files, until a snapshot and a new log have been written (actor_repair.go).
+//   - The log contains transactions in zxid order, without gaps.
+//   - A reconfiguration is logged only after the new membership has been stored.
+//   - A failed write or fsync stops the process. A full disk does not; prep rejects writes until there is space.
+//   - If the log has lost files, nothing is acknowledged until a snapshot and a new log have been written (actor_repair.go).
 package proposal

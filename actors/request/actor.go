@@ -12,27 +12,27 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// requestActor is the mailbox of the Processor.
+// requestActor is the actor that drives the Processor.
 type requestActor struct {
 	env  *stage.Env
 	core *Processor
 	kept *persistent
 
-	throttle *throttle    // nil: the number of requests in the pipeline isn't limited
-	stall    engine.Timer // until the next look for stale requests; nil: none is due
+	throttle *throttle    // nil if the number of requests in the pipeline is unlimited
+	stall    engine.Timer // timer for the next check for stale requests; nil if none is scheduled
 }
 
-// persistent is what outlives a pipeline; the next one continues with it.
+// persistent is the state that outlives a pipeline and is passed on to the next one.
 type persistent struct {
-	// nextSession is the next session id. Ids begin with the time, but the clock may stand still or be set back.
+	// nextSession is the next session id. Ids are derived from the time, but the clock may stand still or be set back.
 	nextSession atomic.Int64
-	lastRequest atomic.Uint64 // the last request id given out
+	lastRequest atomic.Uint64 // the last request id assigned
 	locals      *localSessions
 }
 
 func newPersistent() *persistent { return &persistent{locals: newLocalSessions()} }
 
-// NewStage makes the request stage: the Processor with its mailbox.
+// NewStage returns the actor of the request stage.
 func NewStage(env *stage.Env) actor.Actor {
 	k := engine.Shared(env.Runtime, newPersistent)
 	server := env.Options.SessionServer
@@ -56,7 +56,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	return a
 }
 
-// passwords makes those of new sessions.
+// passwords returns the password generator for new sessions.
 func passwords(env *stage.Env) newPassword {
 	if computesPasswords(env) {
 		return txn.Password
@@ -68,7 +68,8 @@ func passwords(env *stage.Env) newPassword {
 	}
 }
 
-// computesPasswords tells whether new sessions are to outlive the way back to ZooKeeper.
+// computesPasswords reports whether new sessions get ZooKeeper-compatible passwords, so that they survive a migration back to
+// ZooKeeper.
 func computesPasswords(env *stage.Env) bool {
 	switch env.Options.Passwords {
 	case stage.PasswordsZooKeeper:
@@ -79,7 +80,7 @@ func computesPasswords(env *stage.Env) bool {
 	return env.ZooKeeper != nil || env.Store.FromZooKeeper()
 }
 
-// openLocally sets up local sessions on a member that has them. Those that an earlier pipeline has left go on.
+// openLocally sets up local sessions if they are enabled on this member. Local sessions from an earlier pipeline are kept.
 func (a *requestActor) openLocally() {
 	locals := a.kept.locals
 	switch {
@@ -94,8 +95,8 @@ func (a *requestActor) openLocally() {
 	locals.Begin()
 }
 
-// firstRequest continues the request ids of the previous pipeline. A new process begins at a random number: the leader may
-// still have proposals of the process before, and their ids must not be used again.
+// firstRequest continues the request ids of the previous pipeline. A new process starts at a random number, because the leader may
+// still hold proposals from the previous process, whose ids must not be reused.
 func (a *requestActor) firstRequest() messages.RequestID {
 	if next := a.kept.lastRequest.Load(); next != 0 {
 		return messages.RequestID(next)
@@ -123,7 +124,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.flush(ctx)
 		a.core.Hold()
 	case stage.Relink:
-		// Everything that was read so far must reach the commit processor before it sends what waits to the new leader.
+		// All requests read so far must reach the commit processor before it resubmits the waiting ones to the new leader.
 		a.flush(ctx)
 		a.env.Relink(m)
 		a.core.Resubmit()
@@ -145,14 +146,14 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	}
 }
 
-// keep notes where the next pipeline has to continue.
+// keep saves the state from which the next pipeline continues.
 func (a *requestActor) keep() {
 	a.kept.nextSession.Store(int64(a.core.nextID))
 	a.kept.lastRequest.Store(uint64(a.core.lastRequest))
 	a.env.Metrics.LocalSessions.Store(int64(a.core.locals.count()))
 }
 
-// flushEarly sends what there is if enough writes are among it.
+// flushEarly sends the current batch if it already contains enough writes.
 func (a *requestActor) flushEarly(ctx actor.Context) {
 	if w := a.core.writes; w != nil && len(w.Items) >= stage.EarlyBatch {
 		a.keep()
@@ -169,7 +170,7 @@ func (a *requestActor) flush(ctx actor.Context) {
 	a.core.Sent(out)
 }
 
-// stamp notes when requests go on, so that the next stages know how long they have waited.
+// stamp records when requests are sent, so that the next stages can measure their queueing time.
 func stamp(out messages.Outbox, now int64) {
 	for i := range out {
 		if m, ok := out[i].Msg.(*messages.Requests); ok {

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// TestPasswordsThatAZooKeeperKnows looks at which servers give them to new sessions.
+// TestPasswordsThatAZooKeeperKnows checks which servers give ZooKeeper-compatible passwords to new sessions.
 func TestPasswordsThatAZooKeeperKnows(t *testing.T) {
 	store, err := persistence.OpenStore(persistence.StoreOptions{FS: disk.NewMemFS(), DataDir: "/data", NewDatabaseID: 1})
 	if err != nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// lookForStale comes from time to time while requests wait before a full pipeline.
+// checkStale is sent periodically while requests are waiting in front of a full pipeline.
 type lookForStale struct{}
 
-// throttled handles the messages that only a server with a throttle gets.
+// throttled handles the messages that only a server with a request throttle receives.
 func (a *requestActor) throttled(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case stage.Delivered:
@@ -49,7 +49,7 @@ func (a *requestActor) connClosed(m *messages.ConnClosed) {
 	a.throttle.ConnClosed(m, a.env.Clock.MonoUs())
 }
 
-// stalled sees to it that stale requests are found although nothing is answered that would let others follow.
+// stalled schedules a check, so that stale requests are found even if no request completes.
 func (a *requestActor) stalled(ctx actor.Context) {
 	t := a.throttle
 	if t == nil || a.stall != nil || t.waiting.Len() == 0 || !t.opts.DropStale || !t.opts.StaleLatency || t.opts.StallTime <= 0 {

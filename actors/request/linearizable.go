@@ -5,19 +5,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A linearizable read sees every write that was acknowledged before the read came, at whichever server. A server's own state
-// may be behind, even a leader's: another leader may have been established without its knowing. So such a read waits, like a
-// sync, for a proof that the leader still leads, and for what is committed by then.
+// A linearizable read sees every write that any server acknowledged before the read arrived. A server's own state may be stale, even on
+// a leader, because another leader may have been elected without its knowledge. Like a sync, such a read therefore waits until a quorum
+// has confirmed the leader, and for all transactions committed by then.
 
-// needsConfirmation tells whether a request is a read that has to wait for such a proof. A server that runs alone has nobody
-// to ask.
+// needsConfirmation reports whether a request is a read that must wait for the leader to be confirmed. This is never needed on a
+// standalone server.
 func (p *Processor) needsConfirmation(r *messages.Request) bool {
 	return p.ensemble && !p.readOnly && stage.ShowsState(r.Op)
 }
 
-// confirmLeader sends a linearizable read on, and asks the leader for the proof. The later reads of the same batch wait
-// behind it for the same proof: they had come when it was asked for. Reads of a later batch need another one. The leader
-// isn't told what is read.
+// confirmLeader forwards a linearizable read and asks the leader to confirm its leadership. Later reads in the same batch share that
+// confirmation, because they had already arrived when it was requested. Reads in a later batch need a new one. The body of the read is
+// not sent to the leader.
 func (p *Processor) confirmLeader(r *messages.Request) {
 	p.lastRequest++
 	r.Ticket = p.lastRequest

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// linearizableBatch is a batch of session 7, marked like that of a client that wants linearizable reads.
+// linearizableBatch returns a batch for session 7, marked as if its client had enabled linearizable reads.
 func linearizableBatch(ops ...messages.OpCode) (items []messages.Request) {
 	for i, op := range ops {
 		items = append(items, messages.Request{Conn: 1, Session: 7, Xid: int32(i), Op: op, Fresh: true, Body: []byte("body")})
@@ -22,7 +22,7 @@ func newMember() *Processor {
 	return p
 }
 
-// The reads of one batch share a question, which says no more than the leader needs to know.
+// The reads of one batch share one confirmation request, which carries only the fields that the leader needs.
 func TestLinearizableReadsOfABatchAskOnce(t *testing.T) {
 	p := newMember()
 	p.Requests(linearizableBatch(messages.OpPing, messages.OpGetData, messages.OpExists, messages.OpSetData, messages.OpGetData))

@@ -10,24 +10,23 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// throttle is a window before the pipeline: only so many requests may be between the request processor and the final stage,
-// and the others wait here, in the order in which they came from all connections. Without it each connection may have some
-// requests in the pipeline, however many connections there are.
+// throttle limits the number of requests between the request processor and the final stage. Excess requests from all connections wait
+// here in arrival order. Without it, every connection may have requests in the pipeline, however many connections there are.
 //
-// Pings pass at once, as everywhere, and so do handshakes and the requests of custom stages: a stage that keeps requests back may
-// be waiting for its own. The end of a session is never dropped.
+// Pings, handshakes and the requests of custom stages bypass the throttle; a stage that is holding requests may be waiting for one of
+// its own. A closeSession request is never dropped.
 type throttle struct {
 	p         *Processor
 	opts      stage.ThrottleOptions
 	metrics   *engine.Metrics
-	timeout   func(messages.ConnID) int32          // of the connection's session, milliseconds; 0: it has none
-	log       func(r *messages.Request, err error) // hears of requests that are dropped or rejected
+	timeout   func(messages.ConnID) int32          // session timeout of a connection, in milliseconds; 0 if it has no session
+	log       func(r *messages.Request, err error) // called for each dropped or rejected request
 	delivered int64                                // requests that have reached the final stage
-	waiting   *list.List                           // of *waitingRequests
+	waiting   *list.List                           // holds *waitingRequests
 	byConn    map[messages.ConnID][]*list.Element
 }
 
-// waitingRequests are requests that have come together from one connection, or the end of that connection.
+// waitingRequests is either a batch of requests from one connection or the notice that the connection has closed.
 type waitingRequests struct {
 	conn  messages.ConnID
 	items []messages.Request
@@ -46,10 +45,10 @@ func newThrottle(p *Processor, o stage.ThrottleOptions, m *engine.Metrics) *thro
 	return &throttle{p: p, opts: o, metrics: m, waiting: list.New(), byConn: map[messages.ConnID][]*list.Element{}}
 }
 
-// room is how many requests may enter the pipeline.
+// capacity returns how many more requests may enter the pipeline.
 func (t *throttle) room() int { return t.opts.MaxRequests - int(t.p.passed-t.delivered) }
 
-// Requests takes a batch of one connection's requests at now (monotonic microseconds). The batch stays its owner's.
+// Requests accepts a batch of one connection's requests. now is in monotonic microseconds. The caller keeps ownership of items.
 func (t *throttle) Requests(items []messages.Request, now int64) {
 	if t.waiting.Len() == 0 {
 		n := max(min(t.room(), len(items)), 0)
@@ -70,14 +69,14 @@ func (t *throttle) Requests(items []messages.Request, now int64) {
 	}
 }
 
-// Delivered notes that n requests have reached the final stage, and lets as many follow. Those that an earlier pipeline let in make no
-// more room than there is.
+// Delivered records that n requests have reached the final stage and admits as many waiting ones. Requests admitted by an earlier
+// pipeline cannot raise the capacity above the limit.
 func (t *throttle) Delivered(n int, now int64) {
 	t.delivered = min(t.delivered+int64(n), t.p.passed)
 	t.release(now)
 }
 
-// ConnClosed takes the end of a connection. If its requests are to be carried out all the same, its end comes behind them.
+// ConnClosed handles a closed connection. If its waiting requests are still to be executed, the notice is queued after them.
 func (t *throttle) ConnClosed(m *messages.ConnClosed, now int64) {
 	if len(t.byConn[m.Conn]) > 0 {
 		if !t.opts.DropStale || !t.opts.StaleConnection {
@@ -89,7 +88,7 @@ func (t *throttle) ConnClosed(m *messages.ConnClosed, now int64) {
 	t.p.ConnClosed(m)
 }
 
-// release passes what there is room for.
+// release admits waiting requests as far as the capacity allows.
 func (t *throttle) release(now int64) {
 	for e := t.waiting.Front(); e != nil; e = t.waiting.Front() {
 		w := e.Value.(*waitingRequests)
@@ -113,7 +112,7 @@ func (t *throttle) release(now int64) {
 	}
 }
 
-// pass sends requests into the pipeline that wait since a time.
+// pass sends requests into the pipeline. since is when they started to wait.
 func (t *throttle) pass(items []messages.Request, since, now int64) {
 	if len(items) == 0 {
 		return
@@ -130,7 +129,8 @@ func (t *throttle) pass(items []messages.Request, since, now int64) {
 	t.p.Requests(items)
 }
 
-// rejected puts rejections in the place of requests that have waited too long. Those that end the connection stay as they are.
+// rejected replaces requests that have waited too long with rejections. Pings and requests that close the connection are left
+// unchanged.
 func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	items = slices.Clone(items)
 	for i := range items {
@@ -143,7 +143,7 @@ func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	return items
 }
 
-// late tells whether a request is older than the timeout of its session, if that makes it stale.
+// late reports whether a request is stale because it is older than its session timeout.
 func (t *throttle) late(r *messages.Request, now int64) bool {
 	if !t.opts.StaleLatency || r.Op == messages.OpCloseSession {
 		return false
@@ -152,14 +152,14 @@ func (t *throttle) late(r *messages.Request, now int64) bool {
 	return timeout > 0 && now-r.Received > timeout
 }
 
-// ended tells whether a connection has ended whose requests go on, if that makes them stale.
+// ended reports whether a connection's waiting requests are stale because the connection has closed.
 func (t *throttle) ended(conn messages.ConnID) bool {
 	own := t.byConn[conn]
 	return t.opts.StaleConnection && len(own) > 0 && own[len(own)-1].Value.(*waitingRequests).ended != nil
 }
 
-// closeLate drops what a connection waits for, and closes it. What it still sends must not be carried out either, as the requests
-// before that are missing: the connection loses its session.
+// closeLate drops a connection's waiting requests and closes it. It also detaches the session from the connection, because requests
+// that arrive later must not be executed without the dropped ones.
 func (t *throttle) closeLate(w *waitingRequests) {
 	conn, session := w.conn, w.items[0].Session
 	t.drop(conn, errLate)
@@ -171,7 +171,7 @@ func (t *throttle) closeLate(w *waitingRequests) {
 	})
 }
 
-// drop removes a connection's requests. The end of its session passes.
+// drop discards a connection's waiting requests, except for closeSession, which is forwarded.
 func (t *throttle) drop(conn messages.ConnID, reason error) {
 	for _, e := range t.byConn[conn] {
 		w := t.waiting.Remove(e).(*waitingRequests)
@@ -191,7 +191,7 @@ func (t *throttle) add(w *waitingRequests) {
 	t.byConn[w.conn] = append(t.byConn[w.conn], t.waiting.PushBack(w))
 }
 
-// remove takes away the first of all that wait, which is the first of its connection, too.
+// remove removes the oldest waiting entry, which is also the oldest of its connection.
 func (t *throttle) remove(e *list.Element) {
 	w := t.waiting.Remove(e).(*waitingRequests)
 	if own := t.byConn[w.conn]; len(own) > 1 {

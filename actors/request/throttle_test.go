@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// window is a throttle with sessions 1 to 3, each on the connection of its number and with a timeout of 4 s.
+// window is a throttle with sessions 1 to 3. Each is on the connection with the same number and has a 4 s timeout.
 type window struct {
 	*throttle
 	t   *testing.T
@@ -30,7 +30,7 @@ func newWindow(t *testing.T, o stage.ThrottleOptions) *window {
 	return w
 }
 
-// ask sends requests of a connection with the xids from first on.
+// ask submits requests on a connection, with consecutive xids starting at first.
 func (w *window) ask(conn messages.ConnID, first int32, ops ...messages.OpCode) {
 	items := make([]messages.Request, len(ops))
 	for i, op := range ops {
@@ -39,7 +39,7 @@ func (w *window) ask(conn messages.ConnID, first int32, ops ...messages.OpCode) 
 	w.Requests(items, w.now)
 }
 
-// passed checks what goes to the commit processor, as "connection.xid", with ! if it was rejected.
+// passed checks the requests sent to the commit processor, written as "connection.xid" with a trailing ! if rejected.
 func (w *window) passed(want ...string) {
 	w.t.Helper()
 	var got []string
@@ -90,7 +90,7 @@ func TestStaleRequestsAreDropped(t *testing.T) {
 	w.ask(3, 1, set)
 	w.passed("1.1")
 	w.ConnClosed(&messages.ConnClosed{Conn: 2, Session: 2}, w.now)
-	w.passed("2.2") // the end of a session is never dropped
+	w.passed("2.2") // closeSession is never dropped
 	w.Delivered(2, w.now)
 	w.passed("3.1")
 	if n := w.metrics.StaleDropped.Load(); n != 1 || len(w.byConn) > 0 {
@@ -120,11 +120,11 @@ func TestLateRequestsEndTheirConnection(t *testing.T) {
 	w.passed("1.1")
 	w.now += 4_000_001
 	w.ask(3, 1, get)
-	w.release(w.now) // as lookForStale does
+	w.release(w.now) // as checkStale does
 	if got := actortest.Sent[*messages.CloseConn](w.p.Flush(), messages.SlotConn); len(got) != 1 || got[0].Conn != 2 {
 		t.Fatalf("closed: %v", got)
 	}
-	w.ask(2, 2, set) // it was on its way
+	w.ask(2, 2, set) // already in flight
 	w.Delivered(1, w.now)
 	w.passed("3.1")
 	w.Delivered(1, w.now)

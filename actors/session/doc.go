@@ -1,12 +1,12 @@
-// Package session tracks sessions and ends those whose clients are silent for longer than their timeout.
+// Package session tracks sessions and expires those whose clients are inactive for longer than their timeout.
 //
-// In come touches, which tell that a client is active, and the sessions that transactions have opened or closed. Out go requests to
-// prep to close expired sessions, and the answer whether a session that a client wants to reattach is alive.
+// It receives touches, which signal that a client is active, and notices of the sessions that transactions have opened or closed. It
+// asks prep to close expired sessions, and reports whether a session that a client wants to reattach is still alive.
 //
-// What must always hold:
+// Invariants:
 //
-//   - Only the leader expires sessions, or a server that runs alone. Followers and observers report touches to it. Local sessions are
-//     expired by the server that knows them.
-//   - A session never expires before its timeout has passed, and an expired one never comes back.
-//   - A process that was held up expires nothing until it has handled the touches of that time.
+//   - Only the leader or a standalone server expires sessions. Followers and observers report touches to the leader. A local session is
+//     expired by its own server.
+//   - A session never expires before its timeout has passed, and an expired session never comes back.
+//   - After the process has been paused, it expires no session until it has handled the touches from that period.
 package session

@@ -1,7 +1,7 @@
-// Package stage defines what all stages of a pipeline share: the environment that a stage is built from (Env), the addresses of its
-// neighbours (Links), the roles of a server (Role), its settings (Options), and the messages that stages send each other beside
+// Package stage defines what all stages of a pipeline share: the environment that a stage is created with (Env), the addresses of its
+// neighbors (Links), the server's role (Role) and settings (Options), and the control messages that stages exchange in addition to
 // requests and transactions.
 //
-// What must always hold: stages know each other only by Links and messages, so that this package imports none of them; and what a
-// stage is built from doesn't change during its life, except by Relink.
+// Stages know each other only through Links and messages, so this package imports none of them. A stage's environment does not change
+// during its lifetime, except through Relink.
 package stage

@@ -13,39 +13,39 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Env is what a stage is built from. It belongs to the stage, which updates it on Relink.
+// Env is the environment that a stage is created with. The stage owns it and updates it on Relink.
 type Env struct {
 	*engine.Runtime
 	Links
-	// Options are the server's settings. Nobody changes them while it runs.
+	// Options are the server's settings. They do not change while the server runs.
 	Options *Options
-	// Role is what the server is to its ensemble at present.
+	// Role is the server's current role.
 	Role Role
-	// Epoch is that of the present term of leadership. It is 0 on a server that runs alone or is read-only.
+	// Epoch is the current leader's epoch. It is 0 on a standalone or read-only server.
 	Epoch uint32
-	// Ensemble is what a leader's prep must know of the ensemble. Other stages and other roles don't use it.
+	// Ensemble describes the ensemble for a leader's prep. Other stages and roles do not use it.
 	Ensemble Ensemble
-	// SessionOwners says which server each session's client is connected to. Only a leader has it that got its leadership by a
-	// transfer; other leaders learn the owners from the first requests.
+	// SessionOwners lists the server that each session's client is connected to. It is set only on a leader that took over through a
+	// leadership transfer. Other leaders learn the owners from each session's first request.
 	SessionOwners []messages.SessionOwnership
-	// Auth checks ACLs, on every role.
+	// Auth checks ACLs, in every role.
 	Auth *auth.Registry
-	// Tree is the data tree. Only final writes it.
+	// Tree is the data tree. Only the final stage modifies it.
 	Tree *tree.Shared
-	// Store has the log and the snapshots on disk.
+	// Store holds the transaction log and the snapshots on disk.
 	Store *persistence.Store
-	// Recovery is the state that this generation began with. Its log belongs to the sync stage. It is nil on a read-only server.
+	// Recovery is the state that this generation started from. Its log belongs to the sync stage. It is nil on a read-only server.
 	Recovery *persistence.Recovered
-	// NoLog says that an observer keeps no log (syncEnabled=false). It is false on all other roles.
+	// NoLog is true on an observer that keeps no log (syncEnabled=false), and false in all other roles.
 	NoLog bool
-	// DiskFull says that the log had no room when this generation began.
+	// DiskFull is true if the log had no space when this generation started.
 	DiskFull bool
 	// ZooKeeper is set while this server follows a ZooKeeper ensemble, until the first Relink.
 	ZooKeeper *ZooKeeper
 	// Log adds the stage's name to each line.
 	Log zerolog.Logger
 
-	// ShowsReplies is set by final for itself: its messages to connections pass the custom stages BeforeReply.
+	// ShowsReplies is set by the final stage in its own Env to route its messages to connections through the BeforeReply stages.
 	ShowsReplies bool
 }
 
@@ -53,14 +53,14 @@ type Env struct {
 type Spec struct {
 	ID     string
 	Class  engine.FailureClass
-	Stays  bool                // the stage outlives a change between the roles of an ensemble
-	Pinned bool                // the stage may block, so it has a goroutine of its own
-	Brief  bool                // a pinned stage that blocks mostly for a short time only
-	When   func(env *Env) bool // whether this server has the stage; nil: always
+	Stays  bool                // the stage survives a role change within an ensemble
+	Pinned bool                // the stage may block, so it has its own goroutine
+	Brief  bool                // the stage is pinned but usually blocks only briefly
+	When   func(env *Env) bool // reports whether this server runs the stage; nil means always
 	New    func(env *Env) actor.Actor
 }
 
-// Dispatch sends what a core has put into its outbox. next is the address of messages.SlotNext.
+// Dispatch sends the messages in a processor's outbox. next is the address for messages.SlotNext.
 func (env *Env) Dispatch(ctx actor.Context, next *actor.PID, out messages.Outbox) {
 	for i := range out {
 		if to := env.address(out[i].Slot, next, out[i].Msg); to != nil {
@@ -69,15 +69,15 @@ func (env *Env) Dispatch(ctx actor.Context, next *actor.PID, out messages.Outbox
 	}
 }
 
-// DoneWith recycles a batch that this stage was the last to read. Custom stages may keep what they are shown, so nothing is
-// recycled where some run.
+// DoneWith recycles a batch after its last reader is finished with it. Custom stages may retain the items that they receive, so nothing
+// is recycled if any are configured.
 func (env *Env) DoneWith(batch interface{ Done() }) {
 	if env.Custom == nil {
 		batch.Done()
 	}
 }
 
-// address returns where a slot leads. It is nil for a connection that has ended.
+// address returns the address for a slot, or nil for a connection that has closed.
 func (env *Env) address(slot messages.Slot, next *actor.PID, msg any) *actor.PID {
 	switch slot {
 	case messages.SlotNext:
@@ -114,7 +114,7 @@ func (env *Env) address(slot messages.Slot, next *actor.PID, msg any) *actor.PID
 	return nil
 }
 
-// applied is who must know what the tree has: prep, if it is on this server.
+// applied returns the actor to notify of applied transactions: prep if it runs on this server, otherwise nil.
 func (env *Env) applied() *actor.PID {
 	if env.Role == RoleStandalone || env.Role == RoleLeader {
 		return env.Writes
@@ -137,10 +137,10 @@ func ConnOf(msg any) messages.ConnID {
 	return 0
 }
 
-// On tells whether a server with this environment has the stage.
+// On reports whether a server with this environment runs the stage.
 func (s Spec) On(env *Env) bool { return s.When == nil || s.When(env) }
 
-// Props are those of the actor that runs the stage.
+// Props returns the props of the actor that runs the stage.
 func (s Spec) Props(env *Env) *actor.Props {
 	producer := func() actor.Actor { return s.New(env) }
 	switch {
@@ -152,7 +152,7 @@ func (s Spec) Props(env *Env) *actor.Props {
 	return env.SharedProps(s.ID, producer)
 }
 
-// Password finds a session's password in the tree.
+// Password looks up a session's password in the tree.
 func (env *Env) Password(id messages.SessionID) (password []byte, ok bool) {
 	env.Tree.Read(func(t *tree.Tree) {
 		var s tree.Session

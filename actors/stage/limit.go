@@ -7,8 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// LogLimit logs that a request was rejected because its client has come to a limit, which err names. Clients can provoke such
-// lines, so their number is limited.
+// LogLimit logs that a request was rejected because of the limit that err names. Clients can trigger these messages, so they are rate
+// limited.
 func (env *Env) LogLimit(r *messages.Request, err error) {
 	line := engine.Limited(env.Runtime).On(&env.Log, zerolog.InfoLevel, err.Error())
 	if line == nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// CustomLinks are the addresses of the wrappers of custom stages, by place and in their order. Behind the last wrapper
-// follows the stage that comes next: the request processor at BeforeRequest, prep at BeforePrep and BeforeProposal, and nil
-// at BeforeReply, where the connections come next.
+// CustomLinks holds the addresses of the custom stages' wrappers, in order, for each hook point. The last wrapper is followed by the
+// next built-in stage: the request processor for BeforeRequest, prep for BeforePrep and BeforeProposal, and nil for BeforeReply, where
+// the connections come next.
 type CustomLinks struct {
 	BeforeRequest  []*actor.PID
 	BeforePrep     []*actor.PID
@@ -17,10 +17,10 @@ type CustomLinks struct {
 	BeforeReply    []*actor.PID
 }
 
-// RemotePrefix begins the remote address of a custom stage that has requests of its own.
+// RemotePrefix is the prefix of the remote address of a custom stage that submits its own requests.
 const RemotePrefix = "stage:"
 
-// Entry is where a connection sends its requests: to the first custom stage BeforeRequest, or else to the request processor.
+// Entry returns where a connection sends its requests: the first BeforeRequest stage if there is one, otherwise the request processor.
 func (l *Links) Entry() *actor.PID {
 	if l.Custom != nil {
 		return l.Custom.BeforeRequest[0]
@@ -28,56 +28,56 @@ func (l *Links) Entry() *actor.PID {
 	return l.Request
 }
 
-// Links are the addresses of a stage's neighbours. An address is a name, so it is known before its actor is spawned. Links
-// hold for one generation of the pipeline, or until the next Relink.
+// Links holds the addresses of a stage's neighbors. An address is a name, so it is known before its actor is spawned. Links are valid
+// for one generation of the pipeline, or until the next Relink.
 type Links struct {
-	// Request is the request processor, on every role.
+	// Request is the request processor, in every role.
 	Request *actor.PID
-	// Writes is where writes go: on the leader, and on a server that runs alone, prep or the first custom stage before it; on a
-	// follower or observer the link to the leader. It is nil on a read-only server.
+	// Writes is the destination of writes. On a leader or standalone server it is prep or the first BeforePrep stage. On a follower or
+	// observer it is the link to the leader. It is nil on a read-only server.
 	Writes *actor.PID
-	// Proposal is a leader's proposal stage. It is nil on all other roles.
+	// Proposal is a leader's proposal stage. It is nil in all other roles.
 	Proposal *actor.PID
 	// Sync writes the transaction log. It is nil on a read-only server.
 	Sync *actor.PID
-	// Commit is the commit processor, on every role.
+	// Commit is the commit processor, in every role.
 	Commit *actor.PID
-	// Final applies transactions and answers clients, on every role.
+	// Final applies transactions and replies to clients, in every role.
 	Final *actor.PID
-	// Sessions is the session tracker: on the leader, and on a server that runs alone, the one that expires sessions; on a follower
-	// or observer the one that reports touches to the leader; on a read-only server that of local sessions.
+	// Sessions is the session tracker. On a leader or standalone server it expires sessions, on a follower or observer it reports touches
+	// to the leader, and on a read-only server it tracks local sessions.
 	Sessions *actor.PID
 	// LocalSessions tracks the sessions that only this server knows. It is nil if the server has none.
 	LocalSessions *actor.PID
 	// Snapshotter writes snapshots. It is nil on a read-only server.
 	Snapshotter *actor.PID
-	// Leader gets acknowledgements and questions: on the leader its own leader actor, on a follower or observer the link to the
-	// leader. It is nil on a server that runs alone or is read-only.
+	// Leader receives acknowledgments and queries. On the leader it is the leader actor, and on a follower or observer it is the link to
+	// the leader. It is nil on a standalone or read-only server.
 	Leader *actor.PID
-	// Member is this server's own leader or learner actor. It is nil on a server that runs alone or is read-only.
+	// Member is this server's own leader or learner actor. It is nil on a standalone or read-only server.
 	Member *actor.PID
 	// Commands answers four-letter words. It lives as long as the server.
 	Commands *actor.PID
-	// Reads answers reads that needn't pass the stages. It is nil if all must.
+	// Reads answers reads that can bypass the pipeline. It is nil if no read may bypass it.
 	Reads Reads
-	// Custom has the wrappers of custom stages. It is nil if no custom stage is configured.
+	// Custom holds the wrappers of the custom stages. It is nil if no custom stage is configured.
 	Custom *CustomLinks
 
-	// LastZxid returns the last transaction in this server's tree. Any goroutine may call it.
+	// LastZxid returns the zxid of the last transaction applied to this server's tree. It is safe for concurrent use.
 	LastZxid func() messages.Zxid
 }
 
-// Reads answers reads on the goroutine of the connection that asks.
+// Reads answers reads on the goroutine of the requesting connection.
 type Reads interface {
-	// Answer answers the first of a connection's requests, as many as it can, and returns how many and their replies. The connection
-	// must have answered all earlier requests; upToDate tells whether it has read all its messages.
+	// Answer answers as many of a connection's leading requests as it can, and returns their number and their replies. All earlier
+	// requests of the connection must have been answered. upToDate reports whether the connection has processed all its messages.
 	Answer(items []messages.Request, upToDate func() bool) (n int, out messages.Output)
 }
 
-// Touches is the tracker that hears of active clients.
+// Touches returns the session tracker to notify of active clients.
 func (l *Links) Touches() *actor.PID {
 	if l.LocalSessions != nil {
-		return l.LocalSessions // which passes on the touches of other sessions
+		return l.LocalSessions // it forwards the touches of global sessions
 	}
 	return l.Sessions
 }

@@ -1,22 +1,23 @@
 package stage
 
-// EarlyBatch is how many writes the stages before the log pass on without waiting for their mailbox to be empty. Otherwise all writes of
-// busy clients travel as one batch, and the stages are idle during its fsync, and the disk while they work.
+// EarlyBatch is the number of writes at which the stages before the log forward a batch without waiting for their mailbox to drain.
+// Otherwise, under load, all writes would travel as one batch, leaving the stages idle during its fsync and the disk idle while they
+// work.
 const EarlyBatch = 64
 
 // ReportLocalSessions asks the request processor to report all local sessions to their tracker.
 type ReportLocalSessions struct{}
 
-// RollLog asks for a new log segment: a snapshot begins, and what it covers can be purged then.
+// RollLog requests a new log segment when a snapshot starts, so that the segments covered by the snapshot can be purged later.
 type RollLog struct{}
 
-// Resubmit asks the commit processor to send the requests that wait for an outcome to the new leader's prep. It answers with
-// Resubmitted to the request processor.
+// Resubmit asks the commit processor to send all requests that are waiting for an outcome to the new leader's prep. The commit
+// processor then sends Resubmitted to the request processor.
 type Resubmit struct{}
 
-// Resubmitted tells the request processor that the waiting requests are on their way to the new leader.
+// Resubmitted notifies the request processor that the waiting requests have been sent to the new leader.
 type Resubmitted struct{}
 
-// Delivered tells the request processor how many of its requests have reached the final stage. Final sends it only where
-// ThrottleOptions limit them.
+// Delivered reports to the request processor how many of its requests have reached the final stage. Final sends it only if
+// ThrottleOptions sets a limit.
 type Delivered struct{ Requests int }

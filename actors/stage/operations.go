@@ -16,22 +16,22 @@ const (
 	FlagPersistentSequentTTL = 6
 )
 
-// IsTTLFlag tells whether a create with this flag makes a node that expires.
+// IsTTLFlag reports whether this create flag requests a TTL node.
 func IsTTLFlag(f int32) bool { return f == FlagTTL || f == FlagPersistentSequentTTL }
 
-// IsSequentialFlag tells whether a create with this flag puts a number behind the name.
+// IsSequentialFlag reports whether this create flag requests a sequential node.
 func IsSequentialFlag(f int32) bool {
 	return f == FlagSequential || f == FlagEphemeralSequential || f == FlagPersistentSequentTTL
 }
 
-// MakesEphemeral tells whether a create makes an ephemeral node.
+// MakesEphemeral reports whether a create requests an ephemeral node.
 func MakesEphemeral(op messages.OpCode, flags int32) bool {
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
-// NameCreates gives each create of a multi the operation that its flag stands for: in a multi ZooKeeper goes by the flag where
-// that asks for a container or a TTL. Otherwise the operation says whether the result has a Stat. A TTL flag in a record
-// without a TTL makes the whole multi malformed.
+// NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper goes by the flag if it requests a
+// container or a TTL node; otherwise the opcode determines whether the result includes a Stat. NameCreates returns false if a record
+// without a TTL has a TTL flag, which makes the whole multi malformed.
 func NameCreates(ops []jute.MultiOp) bool {
 	for i := range ops {
 		q, ok := ops[i].Record.(jute.CreateRequest)
@@ -50,7 +50,7 @@ func NameCreates(ops []jute.MultiOp) bool {
 	return true
 }
 
-// ShowsState tells whether the answer to an operation shows what is in the tree, and nothing else.
+// ShowsState reports whether an operation is a pure read of the tree.
 func ShowsState(op messages.OpCode) bool {
 	switch op {
 	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpGetChildren2,
@@ -60,8 +60,8 @@ func ShowsState(op messages.OpCode) bool {
 	return false
 }
 
-// Rejected returns the request that goes on in place of one that a custom stage has rejected. It takes the place of r among
-// the requests of the session, and is answered there.
+// Rejected returns a placeholder for a request that was rejected, for example by a custom stage. The placeholder takes r's position
+// among the session's requests, so the error is returned in order.
 func Rejected(r *messages.Request, code messages.ErrCode) messages.Request {
 	rejected := *r
 	rejected.Op = messages.OpRejected
@@ -69,7 +69,7 @@ func Rejected(r *messages.Request, code messages.ErrCode) messages.Request {
 	return rejected
 }
 
-// RejectedAs decodes what Rejected has made: the code and the original request.
+// RejectedAs decodes a placeholder created by Rejected into the error code and the original request.
 func RejectedAs(r *messages.Request) (code messages.ErrCode, was messages.Request) {
 	d := jute.NewDecoder(r.Body)
 	was = *r
@@ -78,8 +78,8 @@ func RejectedAs(r *messages.Request) (code messages.ErrCode, was messages.Reques
 	return code, was
 }
 
-// QuorumCheck returns the request that the leader gets for a new local session: a linearizable read, which leaders of every
-// release complete once a quorum has confirmed them.
+// QuorumCheck returns the request that is sent to the leader for a new local session. It is a linearizable read, which a leader of any
+// release completes once a quorum has confirmed its leadership.
 func QuorumCheck(r *messages.Request) messages.Request {
 	return messages.Request{Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpExists, Local: true, Fresh: true}
 }

@@ -8,43 +8,44 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Options are the settings of one server's actors. Comments name the key of zoo.cfg where it differs from the field; package
-// server/config translates.
+// Options holds the settings of one server's actors. Comments give the zoo.cfg key where it differs from the field name. Package
+// server/config maps the keys to these fields.
 type Options struct {
 	Conn          ConnOptions
 	Prep          PrepOptions
 	Sweep         SweepOptions
 	Throttle      ThrottleOptions
-	SnapCount     int   // transactions between two snapshots at most, half of it at least
-	SnapSizeLimit int64 // bytes of log between two snapshots
+	SnapCount     int   // maximum transactions between two snapshots; the minimum is half of this
+	SnapSizeLimit int64 // maximum bytes of log between two snapshots
 	SnapRetain    int   // snapshots to keep when purging; 0 turns purging off
-	// PurgeInterval is the time between two purges (autopurge.purgeInterval); 0: each snapshot is followed by one.
+	// PurgeInterval is the time between two purges (autopurge.purgeInterval). If it is 0, a purge follows each snapshot.
 	PurgeInterval time.Duration
 	FsyncWarning  time.Duration
 	Flush         FlushOptions
 	SessionServer messages.ServerID // the top byte of session ids
-	Passwords     Passwords         // of new sessions
+	Passwords     Passwords         // password type for new sessions
 
-	Stages []Custom // custom stages, in their order at each place
+	Stages []Custom // custom stages, in order within each hook point
 
-	// Of a member of an ensemble.
-	LocalSessions  bool // new sessions are known to this server alone (localSessionsEnabled) …
-	LocalUpgrading bool // … until they ask for an ephemeral node (localSessionsUpgradingEnabled)
+	// Settings for ensemble members.
+	LocalSessions  bool // new sessions are known only to this server (localSessionsEnabled)
+	LocalUpgrading bool // a local session becomes global when it creates an ephemeral node (localSessionsUpgradingEnabled)
 }
 
-// Passwords says which passwords new sessions get (session.passwords). Any server takes a session's client by the one that is in the tree.
+// Passwords selects how passwords of new sessions are generated (session.passwords). Regardless of this setting, every server checks a
+// client against the password stored in the tree.
 type Passwords string
 
 const (
-	// PasswordsAuto stands for PasswordsZooKeeper on a server whose data come from a ZooKeeper, else for PasswordsRandom. So does "".
+	// PasswordsAuto means PasswordsZooKeeper if the server's data came from ZooKeeper, and PasswordsRandom otherwise. So does "".
 	PasswordsAuto Passwords = "auto"
-	// PasswordsRandom can't be computed, and no ZooKeeper knows them.
+	// PasswordsRandom generates unpredictable passwords, which ZooKeeper would not accept.
 	PasswordsRandom Passwords = "random"
-	// PasswordsZooKeeper are computed from the session's id. By them a ZooKeeper that goes on with the data knows the session's client again.
+	// PasswordsZooKeeper derives the password from the session id as ZooKeeper does, so sessions survive a migration back to ZooKeeper.
 	PasswordsZooKeeper Passwords = "zookeeper"
 )
 
-// DefaultOptions are those of a server that nobody configured.
+// DefaultOptions returns the default settings.
 func DefaultOptions() Options {
 	return Options{
 		Conn:          DefaultConnOptions(),
@@ -58,69 +59,71 @@ func DefaultOptions() Options {
 	}
 }
 
-// FlushOptions let transactions wait for others, to share an fsync of the log with them. Without them only those share one that have come
-// during the last one.
+// FlushOptions delays log fsyncs so that more transactions can share one. Without a delay, only the transactions that arrived during
+// the previous fsync share the next.
 type FlushOptions struct {
-	Delay time.Duration // between two fsyncs at most, while there are transactions (flushDelay); 0: they don't wait
-	Idle  time.Duration // without another transaction that ends the wait (maxWriteQueuePollTime)
-	Batch int           // transactions that end the wait (maxBatchSize); 0: any number
+	Delay time.Duration // maximum time between fsyncs while transactions are pending (flushDelay); 0 disables the delay
+	Idle  time.Duration // time without a new transaction that ends the delay (maxWriteQueuePollTime)
+	Batch int           // batch size that ends the delay (maxBatchSize); 0 means no limit
 }
 
-// ConnOptions are the limits of client connections.
+// ConnOptions holds the limits for client connections.
 type ConnOptions struct {
-	MaxFrame         int           // bytes of one request (jute.maxbuffer)
-	MinTimeout       int32         // milliseconds, what a session may ask for at least …
-	MaxTimeout       int32         // … and at most
-	TickMs           int64         // a session's deadline is a multiple of it
-	OutstandingLimit int64         // requests of all connections that may wait for answers (globalOutstandingLimit)
-	HandshakeTimeout time.Duration // how long a connection may be without a session
-	// PendingOutput is how many bytes may wait to be written before the connection stops reading. So a client that doesn't
-	// read its replies can't fill the server's memory.
+	MaxFrame         int           // maximum request size in bytes (jute.maxbuffer)
+	MinTimeout       int32         // minimum session timeout, in milliseconds
+	MaxTimeout       int32         // maximum session timeout, in milliseconds
+	TickMs           int64         // session deadlines are multiples of this
+	OutstandingLimit int64         // maximum unanswered requests across all connections (globalOutstandingLimit)
+	HandshakeTimeout time.Duration // how long a connection may remain without a session
+	// PendingOutput is the number of unwritten bytes at which a connection stops reading, so that a client that does not read its replies
+	// cannot fill the server's memory.
 	PendingOutput int
-	// OutputLimit is how many bytes may wait at all. Watch events come without a request, so this limits a client that has
-	// stopped reading: its connection is closed.
+	// OutputLimit is the number of unwritten bytes above which a connection is closed. Watch events need no request, so they keep
+	// accumulating for a client that has stopped reading.
 	OutputLimit int
-	// OutputBudget is how many bytes of memory the output of all connections together may take while it waits
-	// (maxUnreadBytes). Beyond that, the connections that keep most are closed.
+	// OutputBudget is the memory, in bytes, that the pending output of all connections may use (maxUnreadBytes). Above it, the connections
+	// that hold the most are closed.
 	OutputBudget int64
-	// RequestBudget is how many bytes of large requests of all connections may wait for answers. Beyond that, connections that
-	// have such requests stop reading.
+	// RequestBudget limits the total size, in bytes, of unanswered large requests across all connections. Above it, connections that have
+	// such requests stop reading.
 	RequestBudget int64
-	// LargeRequest is the length in bytes above which a request is large (largeRequestThreshold); 0: none is. LargeRequests is how many
-	// bytes of large requests of all connections may wait for answers (largeRequestMaxBytes). Beyond that, the connection that sends
-	// another one is closed.
+	// LargeRequest is the size in bytes above which a request counts as large (largeRequestThreshold); 0 disables the check. LargeRequests
+	// limits the total size of unanswered large requests across all connections (largeRequestMaxBytes). A connection whose request would
+	// exceed it is closed.
 	LargeRequest  int
 	LargeRequests int64
 	Throttle      ConnThrottle
-	// MaxWatches is how many watches a connection may have (maxWatchesPerConnection); 0: any number.
+	// MaxWatches is the maximum number of watches per connection (maxWatchesPerConnection). Zero means no limit.
 	MaxWatches int
-	// Words has the four-letter words that are known; false: the word is refused, so nobody waits for its argument.
+	// Words lists the known four-letter words. A false value means that the word is disabled, so the connection does not wait for its
+	// argument.
 	Words map[string]bool
-	// RejectReason is the reason why no session can be opened at the moment; empty: sessions can be opened. Four-letter words are
-	// answered either way.
+	// RejectReason, if not empty, explains why sessions cannot be opened at the moment. Four-letter words are answered either way.
 	RejectReason      string
 	ReadOnly          bool // only clients that accept a read-only server get a session
 	LinearizableReads bool // all reads are linearizable (reads.linearizable)
-	// CertificateScheme is the scheme by which certificates prove who clients are (ssl.authProvider); "": they prove nothing.
+	// CertificateScheme is the scheme that authenticates client certificates (ssl.authProvider). If it is empty, certificates give no
+	// identity.
 	CertificateScheme string
-	RequireScheme     []string // requests are rejected unless the client has proved one of these schemes; nil: no rule
+	RequireScheme     []string // if not empty, a client must authenticate with one of these schemes
 }
 
-// ConnThrottle limits how fast sessions are opened and reattached (connection_throttle_*): each takes tokens from a bucket.
+// ConnThrottle limits the rate at which sessions are opened and reattached, using a token bucket (connection_throttle_*).
 type ConnThrottle struct {
-	Tokens     int           // size of the bucket; 0: no limit
-	FillCount  int           // tokens that come back …
-	FillTime   time.Duration // … in this time
-	Opened     int           // tokens for a new session
-	Reattached int           // tokens for a session that a client reattaches
-	// FreezeTime is the time between changes of the probability with which clients are turned away at random; negative: none is.
+	Tokens     int           // size of the bucket; 0 disables the throttle
+	FillCount  int           // tokens added per FillTime
+	FillTime   time.Duration // refill interval
+	Opened     int           // cost of opening a session, in tokens
+	Reattached int           // cost of reattaching a session, in tokens
+	// FreezeTime is the interval between adjustments of the probability of dropping a client at random. A negative value disables random
+	// drops.
 	FreezeTime    time.Duration
-	DropIncrease  float64 // by which that probability rises when the bucket is empty
-	DropDecrease  float64 // by which it falls when at most DecreaseRatio of the tokens are missing
+	DropIncrease  float64 // added to that probability when the bucket is empty
+	DropDecrease  float64 // subtracted when at most DecreaseRatio of the tokens are missing
 	DecreaseRatio float64
 }
 
-// DefaultConnOptions are ZooKeeper's defaults with a tick of 2 s.
+// DefaultConnOptions returns ZooKeeper's defaults for a tick of 2 s.
 func DefaultConnOptions() ConnOptions {
 	return ConnOptions{
 		MaxFrame:         jute.DefaultFrameLimit,
@@ -137,45 +140,45 @@ func DefaultConnOptions() ConnOptions {
 	}
 }
 
-// ThrottleOptions limit how many requests are in the pipeline at once. The others wait before it, in the order in which they came.
+// ThrottleOptions limits the number of requests in the pipeline. Excess requests wait in front of it, in arrival order.
 type ThrottleOptions struct {
-	MaxRequests int // of this server's clients (request_throttle_max_requests); 0: any number, and the rest has no effect
-	// DropStale drops waiting requests that are stale, and closes their connection (request_throttle_drop_stale). Which ones are
-	// stale say the next two.
+	MaxRequests int // limit for this server's clients (request_throttle_max_requests); 0 disables the throttle
+	// DropStale drops stale waiting requests and closes their connection (request_throttle_drop_stale). The next two fields define which
+	// requests are stale.
 	DropStale       bool
-	StaleConnection bool // those whose connection has ended (request_stale_connection_check)
-	StaleLatency    bool // those that are older than their session's timeout (request_stale_latency_check)
-	// StallTime is the time between two looks for stale requests while the pipeline is full and answers nothing
-	// (request_throttle_stall_time); 0: none.
+	StaleConnection bool // requests whose connection has closed (request_stale_connection_check)
+	StaleLatency    bool // requests older than their session timeout (request_stale_latency_check)
+	// StallTime is the interval between checks for stale requests while the pipeline is full and makes no progress
+	// (request_throttle_stall_time). Zero disables these checks.
 	StallTime time.Duration
-	// OpWait is how long a request may have waited to be still carried out. Others are answered with messages.ErrThrottledOp
-	// (throttled_op_wait_time); 0: any time.
+	// OpWait is how long a request may wait and still be executed (throttled_op_wait_time). Requests that wait longer fail with
+	// messages.ErrThrottledOp. Zero means no limit.
 	OpWait time.Duration
 }
 
-// SweepOptions say when containers and TTL nodes are deleted.
+// SweepOptions controls when containers and TTL nodes are deleted.
 type SweepOptions struct {
-	Interval  time.Duration // between two sweeps (znode.container.checkIntervalMs)
-	PerMinute int           // deletes at most (znode.container.maxPerMinute)
-	NeverUsed time.Duration // containers that never had a child are deleted after that time; 0: never
+	Interval  time.Duration // time between sweeps (znode.container.checkIntervalMs)
+	PerMinute int           // maximum deletes per minute (znode.container.maxPerMinute)
+	NeverUsed time.Duration // age at which a container that never had a child is deleted; 0 means never
 }
 
-// PrepOptions are the rules for validating writes.
+// PrepOptions holds the rules for validating writes.
 type PrepOptions struct {
-	ExtendedTypes   bool // TTL nodes
-	EnforceQuota    bool // hard limits of quotas are enforced
+	ExtendedTypes   bool // enables TTL nodes
+	EnforceQuota    bool // enforces hard quotas
 	ReconfigEnabled bool
-	Change          messages.ChangeRules // for changes of members
-	Admins          []messages.Identity  // who may put nodes with their counters and times, beside the super user (admin.admins)
-	// MaxEphemerals is how many ephemeral nodes a session may have (maxEphemeralsPerSession), MaxEphemeralBytes how many bytes
-	// their paths may have together (maxEphemeralBytesPerSession); 0: any number.
+	Change          messages.ChangeRules // rules for reconfigurations
+	Admins          []messages.Identity  // identities besides the superuser that may use put (admin.admins)
+	// MaxEphemerals limits the number of ephemeral nodes per session (maxEphemeralsPerSession), and MaxEphemeralBytes the total size of
+	// their paths (maxEphemeralBytesPerSession). Zero means no limit.
 	MaxEphemerals     int
 	MaxEphemeralBytes int64
-	// MaxTxn is how many bytes a transaction may have, and a request that is to become one; 0: messages.MaxTxnBytes.
+	// MaxTxn is the maximum size in bytes of a transaction or a write request. Zero means messages.MaxTxnBytes.
 	MaxTxn int
-	// MaxEnded is how many bytes of paths the end of a session has in one transaction; 0: 8 MiB.
+	// MaxEnded is the maximum size in bytes of the paths in one CloseSessionTxn. Zero means 8 MiB.
 	MaxEnded int
 }
 
-// TxnLimit is MaxTxn with its default.
+// TxnLimit returns MaxTxn, or its default if it is 0.
 func (o *PrepOptions) TxnLimit() int { return cmp.Or(o.MaxTxn, messages.MaxTxnBytes) }

@@ -4,17 +4,17 @@ import "github.com/asynkron/protoactor-go/actor"
 
 // Custom is a custom stage as the pipeline sees it. custom.Active implements it.
 type Custom interface {
-	StageID() string // unique on a server
+	StageID() string // unique within a server
 	StagePlace() Place
-	RunsOn(r Role) bool // whether it has work on a server of that role
-	// Wrapper makes the actor that stands between the pipeline and the stage, which is the index-th of its place.
+	RunsOn(r Role) bool // reports whether the stage runs in this role
+	// Wrapper returns the constructor of the actor between the pipeline and the stage. index is the stage's position at its hook point.
 	Wrapper(index int) func(env *Env) actor.Actor
 }
 
-// Place says where in the pipeline a custom stage stands.
+// Place is a hook point: the position of a custom stage in the pipeline.
 type Place uint8
 
-// The places, in the order in which a request passes them. Package custom tells what each one shows.
+// The hook points, in the order in which a request passes them. Package custom documents what each one receives.
 const (
 	BeforeRequest Place = iota + 1
 	BeforePrep
@@ -23,7 +23,7 @@ const (
 	BeforeReply
 )
 
-// String is the name that log lines and the command stages print.
+// String returns the name used in log messages and in the output of the stages command.
 func (p Place) String() string { return placeNames[p] }
 
 var placeNames = map[Place]string{

@@ -2,7 +2,7 @@ package stage
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Role is what a server is to its ensemble. It decides which stages its pipeline has.
+// Role is a server's role in its ensemble. It determines which stages the pipeline has.
 type Role uint8
 
 // The roles.
@@ -14,7 +14,7 @@ const (
 	RoleReadOnly
 )
 
-// String is the name that log lines print.
+// String returns the name used in log messages.
 func (r Role) String() string {
 	return [...]string{"standalone", "leader", "follower", "observer", "read-only"}[r]
 }
@@ -33,10 +33,9 @@ const (
 	NameSweeper       = "sweeper"
 )
 
-// Ensemble is what a leader's prep must know of the ensemble.
+// Ensemble describes the ensemble for a leader's prep.
 type Ensemble struct {
-	Members messages.Membership // in effect when the term of leadership begins
-	// Quorum tells whether some servers are a quorum of a membership. It returns an error for a membership that has no valid
-	// rule for quorums.
+	Members messages.Membership // the membership at the start of the leader's epoch
+	// Quorum reports whether the servers form a quorum of m. It returns an error if m has no valid quorum rule.
 	Quorum func(m messages.Membership, servers []messages.ServerID) (bool, error)
 }

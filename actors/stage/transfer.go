@@ -6,35 +6,34 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// HoldPrep makes prep postpone what comes from now on. When everything that it has decided is on its way, it sends PrepHeld.
+// HoldPrep makes prep postpone all further requests. Prep sends PrepHeld after it has sent all earlier results.
 type HoldPrep struct{}
 
-// ReleasePrep makes prep continue with what it has postponed.
+// ReleasePrep makes prep resume, starting with the postponed requests.
 type ReleasePrep struct{}
 
-// PrepHeld reaches the leader's actor behind everything that prep has decided.
+// PrepHeld reaches the leader actor after all results that prep produced before it was held.
 type PrepHeld struct {
-	Owners []messages.SessionOwnership // which server each session's client is connected to, by session
+	Owners []messages.SessionOwnership // the server that each session's client is connected to, sorted by session
 }
 
 // HoldWrites makes the request processor send writes to the commit processor only.
 type HoldWrites struct{}
 
-// Quiesce asks the log, and the stages from the commit processor on, to send Quiet to To when they have finished everything
-// that came before.
+// Quiesce asks the sync stage, and the commit and final stages, to send Quiet to To once they have finished all earlier work.
 type Quiesce struct{ To *actor.PID }
 
 // Quiet answers Quiesce. Stage is NameSync or NameFinal.
 type Quiet struct{ Stage string }
 
-// Relink tells a stage or a connection its new neighbours and the server's new role.
+// Relink gives a stage or a connection its new neighbors and the server's new role.
 type Relink struct {
 	Links Links
 	Role  Role
 	Epoch uint32
 }
 
-// Relink makes env that of the new role. Its leader is one of this server's own ensemble.
+// Relink updates env for the new role. It clears ZooKeeper, because the new leader is a member of this server's own ensemble.
 func (env *Env) Relink(m Relink) {
 	env.Links, env.Role, env.Epoch, env.ZooKeeper = m.Links, m.Role, m.Epoch, nil
 }

@@ -2,17 +2,16 @@ package stage
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Validation goes from prep through the custom stages BeforeProposal and back to prep, in parts if a stage keeps some items
-// for a while.
+// Validation travels from prep through the BeforeProposal stages and back to prep. It returns in parts if a stage delays some items.
 type Validation struct {
-	Round int // number of the speculation that prep waits for
+	Round int // the speculation round that prep is waiting for
 	Items []ValidationItem
 }
 
-// ValidationItem is one transaction that prep has found valid.
+// ValidationItem is one transaction that prep has validated.
 type ValidationItem struct {
-	Index   int // among the transactions of the round
+	Index   int // position among the transactions of the round
 	Request *messages.Request
 	Txn     *messages.Proposal
-	Code    messages.ErrCode // a stage has rejected it with this code; ErrOK: none has
+	Code    messages.ErrCode // the code with which a stage rejected it, or ErrOK
 }

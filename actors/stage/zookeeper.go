@@ -2,18 +2,18 @@ package stage
 
 import "github.com/troupekeeper/troupe/messages"
 
-// ZooKeeper is what stages must know of the ZooKeeper ensemble that their server follows.
+// ZooKeeper describes the ZooKeeper ensemble that this server follows.
 type ZooKeeper struct {
-	// Server begins the ids of new sessions, as a number that no server of that ensemble has.
+	// Server is the server id used as the prefix of new session ids. No server of that ensemble has this id.
 	Server messages.ServerID
-	// Compare looks after each transaction whether the tree is what ZooKeeper's is.
+	// Compare checks after each transaction that the tree matches ZooKeeper's.
 	Compare TreeComparison
-	// Differ hears, once, that it isn't. It may be called on any goroutine.
+	// Differ is called once if the trees differ. It may be called from any goroutine.
 	Differ func(error)
 }
 
-// TreeComparison compares the tree with another server's. Before is called with each transaction that is about to be applied, After when
-// it has been. An error of After says that the trees differ: nothing of this one may be shown any more.
+// TreeComparison compares the tree with another server's. Before is called before each transaction is applied, and After afterward. An
+// error from After means that the trees differ, so this tree must no longer be served to clients.
 type TreeComparison interface {
 	Before(h *messages.TxnHeader, body messages.TxnBody)
 	After() error

@@ -1,5 +1,5 @@
-// Package upkeep deletes nodes that nobody deletes: containers that have become empty, and TTL nodes whose time is over.
+// Package upkeep implements the sweeper, which deletes containers that have become empty and TTL nodes that have expired.
 //
-// In come ticks of the clock. Out go delete requests to prep, which validates each of them again, because a node may have got a child
-// since. The rate of deletes is limited.
+// On each timer tick, it sends rate-limited delete requests to prep. Prep validates each one again, because the node may have gained a
+// child in the meantime.
 package upkeep

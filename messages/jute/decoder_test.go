@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A large value of a frozen request is a part of it, unless it would keep much else alive; otherwise values are copies.
+// A frozen decoder returns a large value as a slice of the request, unless that would keep much other memory alive. All other values
+// are copied.
 func TestFrozenDecoderCopiesNoLargeValue(t *testing.T) {
 	large, small := bytes.Repeat([]byte("x"), keepChunk), []byte("small")
 	for _, c := range []struct {

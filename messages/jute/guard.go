@@ -2,15 +2,15 @@ package jute
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Guard is a stricter condition than a version for a delete, setData or setACL outside a multi: it also detects a node that was deleted and
-// created again. It is Troupe's own. It follows a record whose version is GuardedVersion, so a leader that does not know guards rejects the
-// request. If the node does not match, the error is ErrBadVersion.
+// Guard is a Troupe extension for a delete, setData or setACL outside a multi. It is a stricter condition than a version, because it
+// also detects a node that was deleted and recreated. It follows a record whose version is GuardedVersion, so a leader that does not
+// support guards rejects the request. If the node does not match, the error is ErrBadVersion.
 type Guard struct {
 	Czxid                      messages.Zxid
-	Version, Aversion, Creates int32 // -1 matches every value
+	Version, Aversion, Creates int32 // -1 matches any value
 }
 
-// GuardedVersion is the version in a request that a Guard follows.
+// GuardedVersion is the version value that announces a Guard after the request.
 const GuardedVersion = -2
 
 // guardSize is the length of a Guard in bytes.
@@ -21,7 +21,7 @@ func (g *Guard) Append(dst []byte) []byte {
 	return AppendInt(AppendInt(AppendInt(AppendLong(dst, int64(g.Czxid)), g.Version), g.Aversion), g.Creates)
 }
 
-// DecodeGuard reads the guard after a record that has this version; ok is false if there is none.
+// DecodeGuard reads the guard that follows a record with the given version. ok is false if there is none.
 func DecodeGuard(d *Decoder, version int32) (g Guard, ok bool) {
 	if version != GuardedVersion || d.Err() != nil || len(d.Rest()) != guardSize {
 		return g, false

@@ -2,38 +2,38 @@ package jute
 
 import "github.com/troupekeeper/troupe/messages"
 
-// PutMode says what there is of the node before a put.
+// PutMode specifies the expected state of the node before a put.
 type PutMode int32
 
-// The modes. Each one fails where the node isn't as it says.
+// The put modes. A put fails if the node is not in the state that its mode expects.
 const (
-	PutNew     PutMode = 0 // there is none: it is created
-	PutChange  PutMode = 1 // it exists, and keeps its creation, kind and children; its count of creates only rises
-	PutReplace PutMode = 2 // it exists without children: it is deleted and created in one
-	// PutCreates raises the count of creates of a node that exists, and changes nothing else. It fails with ErrNodeExists if the count is
-	// high enough, and for the root with the count 0 it does so for every caller. Earlier releases reject it with another error.
+	PutNew     PutMode = 0 // the node does not exist and is created
+	PutChange  PutMode = 1 // the node exists and keeps its creation, type and children; its create count can only rise
+	PutReplace PutMode = 2 // the node exists without children and is atomically deleted and recreated
+	// PutCreates raises the create count of an existing node and changes nothing else. It fails with ErrNodeExists if the count is already
+	// high enough. For the root with a count of 0, it does so for any caller, whereas earlier releases return a different error.
 	PutCreates PutMode = 3
 )
 
-// PutRequest asks for a node with the counters and times that it had at another time or elsewhere. It is Troupe's own operation, for
-// those who may do everything. The zxids in the node's Stat are new, so that clients which come back find out that it has changed.
-// The counters are minimums: the leader raises them above those of the node that is at the path, and of nodes that were deleted there.
+// PutRequest writes a node with the counters and timestamps that it had at another time or in another ensemble. It is a Troupe
+// extension for the superuser and administrators. The zxids in the node's Stat are new, so that reconnecting clients notice the change.
+// The counters are minimums: the leader raises them above those of the existing node and of nodes previously deleted at the path.
 //
-// It becomes one or two transactions of the kinds that there are, with the node's times in their headers.
+// A put becomes one or two transactions of the ordinary types, with the node's timestamps in their headers.
 type PutRequest struct {
 	Path string
 	Mode PutMode
-	Data []byte         // nil is kept apart from empty
-	ACL  []messages.ACL // as it is stored
-	// Owner is 0, or the marker of a container or TTL node. With PutChange it isn't looked at.
+	Data []byte         // nil is distinct from empty
+	ACL  []messages.ACL // in its stored form
+	// Owner is 0, or the marker of a container or TTL node. PutChange ignores it.
 	Owner        messages.Owner
-	Ctime, Mtime int64 // milliseconds since 1970
-	Version      int32 // of the data
-	Aversion     int32 // of the ACL
-	Creates      int32 // children ever created: the number in the name of the next sequential one
-	// Counted tells that the parent's count of creates has this node already, because the parent was put with the count that it had when
-	// the node was there. Otherwise the count rises by one, as with each create. The leader honours it only for a parent that the same
-	// session has put at a path without a history, because it lowers the parent's cversion.
+	Ctime, Mtime int64 // Unix milliseconds
+	Version      int32 // data version
+	Aversion     int32 // ACL version
+	Creates      int32 // number of children ever created, which is also the next sequence number
+	// Counted indicates that the parent's create count already includes this node, because the parent was put with its original count.
+	// Otherwise the count rises by one, as with any create. Because Counted lowers the parent's cversion, the leader honors it only for a
+	// parent that the same session has put at a path where no node was deleted before.
 	Counted bool
 }
 

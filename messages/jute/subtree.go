@@ -2,16 +2,16 @@ package jute
 
 import "github.com/troupekeeper/troupe/messages"
 
-// The records here are those of Troupe's own operations that look through large trees in small steps.
+// This file defines the records of the Troupe extensions that scan large trees in small steps.
 
-// ChildrenPageRequest asks for some of a node's children, in the order of their names.
+// ChildrenPageRequest requests one page of a node's children, sorted by name.
 type ChildrenPageRequest struct {
 	Path   string
-	Prefix string // of their names
-	After  string // only names behind this one
-	Before string // only names before this one, and of those the last ones
+	Prefix string // only names with this prefix
+	After  string // only names after this one
+	Before string // only the last names before this one
 	Limit  int32
-	// Now takes children in no order while the server still sorts them. Without it there are none until then.
+	// Now requests unsorted children while the server is still sorting. Without it, the page is empty until sorting has finished.
 	Now bool
 }
 
@@ -32,13 +32,13 @@ func DecodeChildrenPageRequest(d *Decoder) ChildrenPageRequest {
 // ChildrenPageReply answers a ChildrenPageRequest.
 type ChildrenPageReply struct {
 	Parent   messages.Stat
-	Sorted   int32 // how many children are in order: while they aren't all, the order is being made
-	First    int32 // how many children with the prefix come before the first one here; -1: not known yet
-	Matching int32 // how many have the prefix; -1: not known yet
+	Sorted   int32 // number of children sorted so far; less than the total while sorting is in progress
+	First    int32 // number of matching children before this page; -1 if not known yet
+	Matching int32 // number of children with the prefix; -1 if not known yet
 	Children []ChildEntry
 }
 
-// ChildEntry is one child. Where the client may not read it, there is its name alone.
+// ChildEntry is one child. If the client may not read it, only Name and Denied are set.
 type ChildEntry struct {
 	Name   string
 	Denied bool
@@ -61,16 +61,16 @@ func AppendChildEntry(dst, name []byte, denied bool, owner messages.Owner, s *me
 	return AppendStat(AppendLong(AppendBool(AppendBuffer(dst, name), denied), int64(owner)), s)
 }
 
-// WalkRequest asks for the next step through a subtree: each node, then one child after the other with all that is below it.
+// WalkRequest requests the next step of a depth-first, preorder traversal of a subtree.
 type WalkRequest struct {
 	Path   string
-	Cursor int64 // of the reply before; 0 begins
-	End    bool  // there will be no more steps: the usage so far is told
+	Cursor int64 // from the previous reply; 0 starts a new walk
+	End    bool  // ends the walk early and returns the usage counted so far
 	Find   messages.Find
-	Data   bool // with values
+	Data   bool // include node data
 	ACL    bool
-	// Usage counts the nodes in place of telling them, and lists up to Most subtrees that begin up to Depth levels below the first node, with
-	// the reply to the last step.
+	// Usage counts the nodes instead of returning them. The reply to the last step lists up to Most subtrees that are rooted at most Depth
+	// levels below the first node.
 	Usage       bool
 	Depth, Most int32
 }
@@ -101,13 +101,13 @@ func DecodeWalkRequest(d *Decoder) WalkRequest {
 // WalkReply answers a WalkRequest.
 type WalkReply struct {
 	Nodes  []WalkEntry
-	Cursor int64 // for the next step; 0: all has been visited
-	Lost   bool  // the server doesn't know the cursor: the walk has to begin anew
-	Seen   int64 // nodes that were looked at since the beginning
+	Cursor int64 // for the next step; 0 when the walk is complete
+	Lost   bool  // the server does not know the cursor, so the walk must be restarted
+	Seen   int64 // nodes visited since the start of the walk
 	Usage  *messages.UsageReport
 }
 
-// WalkEntry is one node. A node that the client may not read has its path alone, and none of those below it comes.
+// WalkEntry is one node. If the client may not read it, only Path and Denied are set, and its descendants are skipped.
 type WalkEntry struct {
 	Path    string
 	Denied  bool
@@ -137,7 +137,7 @@ func DecodeWalkReply(d *Decoder) WalkReply {
 	return r
 }
 
-// AppendWalkEnd appends what follows the nodes of the reply.
+// AppendWalkEnd appends the fields that follow the nodes in the reply.
 func AppendWalkEnd(dst []byte, r *WalkReply) []byte {
 	dst = AppendLong(AppendBool(AppendLong(dst, r.Cursor), r.Lost), r.Seen)
 	if dst = AppendBool(dst, r.Usage != nil); r.Usage == nil {

@@ -5,11 +5,11 @@ import (
 	"math"
 )
 
-// The codes that msgpack values begin with.
+// The type codes that start msgpack values.
 const (
 	maxFixInt   = 0x7f
-	fixArray    = 0x90 // and the length, below 16
-	fixStr      = 0xa0 // and the length, below 32
+	fixArray    = 0x90 // ORed with a length below 16
+	fixStr      = 0xa0 // ORed with a length below 32
 	codeNil     = 0xc0
 	codeUnused  = 0xc1
 	codeFalse   = 0xc2
@@ -30,13 +30,13 @@ const (
 	codeStr32   = 0xdb
 	codeArray16 = 0xdc
 	codeArray32 = 0xdd
-	minNegative = 0xe0 // -32; up to 0xff, which is -1
+	minNegative = 0xe0 // encodes -32; the range ends at 0xff, which is -1
 )
 
-// Buffer is bytes that grow by msgpack values. As with append, the buffer to go on with is the one that a method returns.
+// Buffer is a byte slice to which msgpack values are appended. As with append, the caller must use the buffer that a method returns.
 type Buffer []byte
 
-// Array begins an array of n values, which follow.
+// Array appends the header of an array of n values, which the caller appends next.
 func (b Buffer) Array(n int) Buffer {
 	switch {
 	case n < 16:
@@ -58,7 +58,7 @@ func (b Buffer) Bool(v bool) Buffer {
 	return append(b, codeFalse)
 }
 
-// Uint appends a number that has no sign.
+// Uint appends an unsigned integer.
 func (b Buffer) Uint(v uint64) Buffer {
 	switch {
 	case v <= maxFixInt:
@@ -73,7 +73,7 @@ func (b Buffer) Uint(v uint64) Buffer {
 	return binary.BigEndian.AppendUint64(append(b, codeUint64), v)
 }
 
-// Int appends a number that may be negative. What isn't looks as if it came from Uint.
+// Int appends a signed integer. A nonnegative value is encoded exactly as by Uint.
 func (b Buffer) Int(v int64) Buffer {
 	switch {
 	case v >= 0:
@@ -105,7 +105,7 @@ func (b Buffer) Str(s string) Buffer {
 	return append(b, s...)
 }
 
-// Bin appends a byte string; nil is kept apart from empty.
+// Bin appends a byte string. Nil and empty slices are encoded differently.
 func (b Buffer) Bin(data []byte) Buffer {
 	switch n := len(data); {
 	case data == nil:

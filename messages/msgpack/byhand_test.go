@@ -11,7 +11,7 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// byLibrary is a value as the library writes it.
+// byLibrary returns the library's encoding of a value.
 func byLibrary(t *testing.T, v any) []byte {
 	var b bytes.Buffer
 	enc := msgpack.NewEncoder(&b)
@@ -22,7 +22,7 @@ func byLibrary(t *testing.T, v any) []byte {
 	return b.Bytes()
 }
 
-// check compares the bytes of a value with the library's, and sees that reading them leaves nothing over.
+// check compares the encoding of a value with the library's, and verifies that reading it consumes all bytes.
 func check(t *testing.T, v any, got []byte, reads func(*Reader) bool) {
 	t.Helper()
 	if want := byLibrary(t, v); !bytes.Equal(got, want) {

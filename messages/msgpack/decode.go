@@ -11,8 +11,8 @@ import (
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 )
 
-// decoder reads values through the library and puts them together itself. Left alone, the library makes a list as long as the
-// bytes claim, cuts integers to their width in silence, and takes floats, maps and nil where they don't belong.
+// decoder uses the library to read primitive values but assembles them itself. On its own, the library would allocate a list of
+// whatever length the input claims, silently truncate integers, and accept floats, maps and nil where they are not valid.
 type decoder struct {
 	*msgpack.Decoder
 	in *bytes.Reader
@@ -23,8 +23,8 @@ var decoders = sync.Pool{New: func() any {
 	return &decoder{Decoder: msgpack.NewDecoder(in), in: in}
 }}
 
-// Decode sets the struct that v points to, which must be zero, to what Append has made of another one. It shares nothing with
-// data, all of which must be used. The struct is of no use after an error.
+// Decode decodes the output of Append into the struct that v points to, which must be zero. The result shares no memory with data, and
+// all of data must be consumed. After an error, the contents of the struct are undefined.
 func Decode(data []byte, v any) error {
 	p := reflect.ValueOf(v).Elem()
 	d := decoders.Get().(*decoder)
@@ -47,7 +47,7 @@ func (d *decoder) value(v reflect.Value, l *layout) error {
 		return err
 	}
 	if c == msgpcode.Nil && (l.kind == reflect.Pointer || l.kind == reflect.Slice) {
-		return d.DecodeNil() // v is nil already
+		return d.DecodeNil() // v is already nil
 	}
 	if l.kind == reflect.Pointer {
 		v.Set(reflect.New(l.elem.typ))
@@ -80,7 +80,7 @@ func (d *decoder) value(v reflect.Value, l *layout) error {
 	return err
 }
 
-// beginsWith tells what a value of the layout is to msgpack, and whether it can begin with the code c.
+// beginsWith returns the msgpack type name for the layout and reports whether such a value can start with the code c.
 func beginsWith(c byte, l *layout) (what string, ok bool) {
 	switch l.kind {
 	case reflect.Bool:
@@ -123,13 +123,13 @@ func (d *decoder) fields(v reflect.Value, l *layout) error {
 	return nil
 }
 
-// slice allocates no more elements than the bytes that are left can hold.
+// slice decodes a list. It allocates no more elements than the remaining bytes can hold.
 func (d *decoder) slice(v reflect.Value, l *layout) error {
 	n, err := d.DecodeArrayLen()
 	if err != nil {
 		return err
 	}
-	if uint(n) > uint(d.in.Len()/l.elem.least) { // an int of 32 bits may have run over
+	if uint(n) > uint(d.in.Len()/l.elem.least) { // a 32-bit int may have overflowed
 		return fmt.Errorf("a list of %d items in %d bytes: %w", n, d.in.Len(), io.ErrUnexpectedEOF)
 	}
 	v.Set(reflect.MakeSlice(l.typ, n, n))
@@ -141,7 +141,7 @@ func (d *decoder) slice(v reflect.Value, l *layout) error {
 	return nil
 }
 
-// bytes reads a string or buffer, once it is sure that its bytes are there.
+// bytes reads a string or buffer, after checking that the input is long enough.
 func (d *decoder) bytes() ([]byte, error) {
 	n, err := d.DecodeBytesLen()
 	if err != nil {
@@ -178,5 +178,5 @@ func (d *decoder) uint(v reflect.Value) error {
 	return nil
 }
 
-// offset is how many bytes of the body have been read.
+// offset returns the number of bytes read so far.
 func (d *decoder) offset() int { return int(d.in.Size()) - d.in.Len() }

@@ -7,7 +7,7 @@ import (
 	"github.com/vmihailenco/msgpack/v5"
 )
 
-// encoder is the library's encoder in front of a buffer that it appends to.
+// encoder is the library's encoder, writing to a byte slice.
 type encoder struct {
 	*msgpack.Encoder
 	out []byte
@@ -21,19 +21,19 @@ var encoders = sync.Pool{New: func() any {
 	return e
 }}
 
-// Write appends for the library.
+// Write implements io.Writer.
 func (e *encoder) Write(b []byte) (int, error) {
 	e.out = append(e.out, b...)
 	return len(b), nil
 }
 
-// WriteByte appends for the library.
+// WriteByte implements io.ByteWriter.
 func (e *encoder) WriteByte(c byte) error {
 	e.out = append(e.out, c)
 	return nil
 }
 
-// Append appends a struct, which v points to. It panics for what msgpack has no form for, such as a channel.
+// Append appends the encoding of the struct that v points to. It panics on types that msgpack cannot encode, such as channels.
 func Append(dst []byte, v any) []byte {
 	e := encoders.Get().(*encoder)
 	e.out = dst

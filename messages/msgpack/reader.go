@@ -8,21 +8,21 @@ import (
 	"math"
 )
 
-// Reader reads msgpack values from a record. The first error stays, and everything after it reads as zero, so one look at
-// End behind the last value is enough. What sizes an allocation is zero after an error, too.
+// Reader reads msgpack values from a record. The first error is sticky, and all later reads return zero values, so it is enough to call
+// End after the last value. Lengths are also zero after an error, so they are safe to allocate with.
 type Reader struct {
 	left []byte
-	size int // of the whole record
+	size int // size of the whole record
 	err  error
 }
 
-// NewReader reads the record that data is.
+// NewReader returns a Reader for the record in data.
 func NewReader(data []byte) Reader { return Reader{left: data, size: len(data)} }
 
-// Err is the first error.
+// Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// Fail makes err the first error, unless there is one.
+// Fail records err, unless there already is an error.
 func (r *Reader) Fail(err error) {
 	if r.err == nil {
 		r.err = err
@@ -30,7 +30,7 @@ func (r *Reader) Fail(err error) {
 	r.left = nil
 }
 
-// End gives the first error, or tells that the record is longer than what was read.
+// End returns the first error, or an error if the record has unread bytes.
 func (r *Reader) End() error {
 	if r.err == nil && len(r.left) > 0 {
 		r.Fail(fmt.Errorf("%d bytes left over", len(r.left)))
@@ -38,14 +38,14 @@ func (r *Reader) End() error {
 	return r.err
 }
 
-// Array reads the beginning of an array that must have want values.
+// Array reads the header of an array that must have exactly want values.
 func (r *Reader) Array(want int) {
 	if n := r.arrayLen(); n != uint64(want) && r.err == nil {
 		r.Fail(fmt.Errorf("an array of %d where %d belong, before byte %d", n, want, r.offset()))
 	}
 }
 
-// List reads the beginning of an array of any length, each of whose values takes at least so many bytes.
+// List reads the header of an array of any length and returns the length. Each element must occupy at least minSize bytes.
 func (r *Reader) List(least int) int {
 	n := r.arrayLen()
 	if n > uint64(len(r.left)/least) {
@@ -69,7 +69,7 @@ func (r *Reader) arrayLen() uint64 {
 	}
 }
 
-// Nil tells whether the next value is nil, and passes over it if so.
+// Nil reports whether the next value is nil, and skips it if so.
 func (r *Reader) Nil() bool {
 	if len(r.left) == 0 || r.left[0] != codeNil {
 		return false
@@ -78,7 +78,7 @@ func (r *Reader) Nil() bool {
 	return true
 }
 
-// Passes tells whether the next values are those of an encoding, byte for byte, and passes over them if so.
+// Passes reports whether the next bytes equal encoding, and skips them if so.
 func (r *Reader) Passes(encoding []byte) bool {
 	if !bytes.HasPrefix(r.left, encoding) {
 		return false
@@ -96,7 +96,7 @@ func (r *Reader) Bool() bool {
 	return c == codeTrue
 }
 
-// Uint reads a number that has no sign.
+// Uint reads an unsigned integer.
 func (r *Reader) Uint() uint64 {
 	switch c := r.code(); {
 	case c <= maxFixInt:
@@ -109,7 +109,7 @@ func (r *Reader) Uint() uint64 {
 	}
 }
 
-// UintUpTo is Uint for numbers of a smaller range.
+// UintUpTo is like Uint, but fails if the value exceeds limit.
 func (r *Reader) UintUpTo(limit uint64) uint64 {
 	v := r.Uint()
 	if v > limit {
@@ -119,7 +119,7 @@ func (r *Reader) UintUpTo(limit uint64) uint64 {
 	return v
 }
 
-// Int reads a number that may be negative.
+// Int reads a signed integer.
 func (r *Reader) Int() int64 {
 	switch c := r.code(); {
 	case c <= maxFixInt:
@@ -147,7 +147,7 @@ func (r *Reader) Int() int64 {
 	}
 }
 
-// Int32 is Int for numbers of 32 bits.
+// Int32 is like Int, but fails if the value does not fit into an int32.
 func (r *Reader) Int32() int32 {
 	v := r.Int()
 	if v != int64(int32(v)) {
@@ -157,7 +157,7 @@ func (r *Reader) Int32() int32 {
 	return int32(v)
 }
 
-// Str reads a string. The result is part of the record.
+// Str reads a string. The result shares memory with the record.
 func (r *Reader) Str() []byte {
 	switch c := r.code(); {
 	case c&0xe0 == fixStr:
@@ -170,7 +170,7 @@ func (r *Reader) Str() []byte {
 	}
 }
 
-// Bin reads a byte string; nil is kept apart from empty. The result is part of the record.
+// Bin reads a byte string, distinguishing nil from empty. The result shares memory with the record.
 func (r *Reader) Bin() []byte {
 	switch c := r.code(); {
 	case c == codeNil:
@@ -183,8 +183,8 @@ func (r *Reader) Bin() []byte {
 	}
 }
 
-// code takes the byte that the next value begins with. The end of the record reads as a code that no value has, so that wrong
-// tells of it, and code is small enough to be inlined.
+// code consumes the type code of the next value. At the end of the record it returns an invalid code and leaves the error to wrong,
+// which keeps code small enough to be inlined.
 func (r *Reader) code() byte {
 	if len(r.left) == 0 {
 		return codeUnused
@@ -194,7 +194,7 @@ func (r *Reader) code() byte {
 	return c
 }
 
-// number takes the next 1, 2, 4 or 8 bytes as a number.
+// number consumes the next 1, 2, 4 or 8 bytes as a big-endian integer.
 func (r *Reader) number(width int) uint64 {
 	b := r.left
 	if len(b) < width {
@@ -213,7 +213,7 @@ func (r *Reader) number(width int) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-// take gives the next n bytes. Nobody can append to them over what follows.
+// take consumes the next n bytes. The capacity of the result is clipped, so appending to it cannot overwrite the record.
 func (r *Reader) take(n uint64) []byte {
 	if n > uint64(len(r.left)) {
 		r.short(n)
@@ -232,7 +232,7 @@ func (r *Reader) short(n uint64) {
 	}
 }
 
-// wrong is for a value that begins with c, which code has just given.
+// wrong records an error for the unexpected type code c, which code has just returned.
 func (r *Reader) wrong(c byte, want string) {
 	switch {
 	case r.err != nil:

@@ -23,7 +23,7 @@ const (
 	goldenVariants = 6
 )
 
-// TestFramesNeverChange compares the frames of all messages with recorded ones, and reads those.
+// TestFramesNeverChange compares the frames of all messages with recorded frames, and decodes the recorded ones.
 func TestFramesNeverChange(t *testing.T) {
 	recorded := map[string]string{}
 	text, err := os.ReadFile(goldenFile)
@@ -71,11 +71,11 @@ func TestFramesNeverChange(t *testing.T) {
 	}
 }
 
-// goldenMessage fills a message of the type, the same one each time. In variant 0 all is zero or nil, in variant 1 lists are
-// empty; the others run over the borders of the encoding.
+// goldenMessage deterministically fills a message of the given type. In variant 0 all fields are zero or nil, in variant 1 lists are
+// empty, and the other variants cover the boundaries of the encoding.
 func goldenMessage(typ reflect.Type, variant int) any {
 	f := filler{variant: variant, state: uint64(variant), long: variant == goldenVariants-1}
-	f.next(2) // the first number of neighbouring states differs little
+	f.next(2) // adjacent seeds produce similar first numbers
 	if reflect.PointerTo(typ).Implements(txnBody) {
 		return f.txn(typ)
 	}
@@ -84,7 +84,7 @@ func goldenMessage(typ reflect.Type, variant int) any {
 	return v.Interface()
 }
 
-// filler draws from a sequence of its own, which no release of a library changes.
+// filler has its own random number generator, so that no library release can change its sequence.
 type filler struct {
 	variant int
 	state   uint64
@@ -96,7 +96,7 @@ func (f *filler) next(n int) int {
 	return int(f.state >> 33 % uint64(n))
 }
 
-// length is that of the next list, or -1 for a nil one.
+// length returns the length of the next list, or -1 for a nil list.
 func (f *filler) length(most int) int {
 	if f.variant < 2 {
 		return f.variant - 1
@@ -162,7 +162,7 @@ func (f *filler) fill(v reflect.Value) {
 	}
 }
 
-// isEncoded tells whether a field travels between servers.
+// isEncoded reports whether a field is sent between servers.
 func isEncoded(f reflect.StructField) bool { return f.IsExported() && f.Tag.Get("msgpack") != "-" }
 
 func (f *filler) list(v reflect.Value) {
@@ -191,7 +191,7 @@ func (f *filler) proposal(p *messages.Proposal) {
 	p.Encoded = data
 }
 
-// txn makes a transaction's body, whose lists are never nil: nil and empty ones have one encoding.
+// txn builds a transaction body. Its lists are never nil, because nil and empty lists have the same encoding.
 func (f *filler) txn(typ reflect.Type) messages.TxnBody {
 	if typ == reflect.TypeFor[messages.MultiTxn]() {
 		m := &messages.MultiTxn{Ops: []messages.MultiOp{}}

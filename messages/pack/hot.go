@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/msgpack"
 )
 
-// hotList gives the list that a message consists of, a *[]messages.Request or a *[]messages.Proposal, and nil for all other
-// messages. Each write passes between servers in such lists, so they are appended and read by hand.
+// hotList returns the list that a message consists of, as a *[]messages.Request or *[]messages.Proposal, or nil for any other message.
+// Every write travels between servers in such lists, so they have handwritten encoders and decoders.
 func hotList(msg any) any {
 	switch m := msg.(type) {
 	case *messages.Requests:
@@ -29,14 +29,14 @@ func hotList(msg any) any {
 	return nil
 }
 
-// The number of fields of what such lists are made of. Each takes a byte at least.
+// The number of fields of each element type in those lists. Each field takes at least one byte.
 const (
 	requestFields  = 11
 	identityFields = 2
 	proposalFields = 3
 )
 
-// The most bytes that a proposal takes beside its transaction, and a list beside its items.
+// The maximum encoded size of a proposal excluding its transaction, and of a list excluding its items.
 const (
 	proposalOverhead = 17
 	listOverhead     = 5
@@ -55,7 +55,7 @@ func appendHot(dst []byte, list any) ([]byte, error) {
 		}
 		size += len(proposals[i].Encoded) + proposalOverhead
 	}
-	b = slices.Grow(b, size+listOverhead) // step by step it would take four times the memory
+	b = slices.Grow(b, size+listOverhead) // growing incrementally would allocate four times as much
 	return appendList(b, proposals, proposalFields, appendProposal), nil
 }
 
@@ -67,7 +67,7 @@ func readHot(list any, body []byte) error {
 	r := msgpack.NewReader(body)
 	r.Array(1)
 	if ok {
-		var ids []messages.Identity // of the request before
+		var ids []messages.Identity // identities of the previous request
 		*requests = readList(&r, requestFields, func(r *msgpack.Reader, q *messages.Request) {
 			readRequest(r, q, ids)
 			ids = q.Identities
@@ -109,7 +109,7 @@ func appendRequest(b msgpack.Buffer, q *messages.Request) msgpack.Buffer {
 	return b.Uint(uint64(q.Origin)).Bool(q.Local).Bool(q.Fresh).Int(q.Received)
 }
 
-// readRequest reads a request. A batch comes from few connections, so most requests share the identities of the one before.
+// readRequest reads a request. A batch comes from few connections, so most requests can share the previous request's identities.
 func readRequest(r *msgpack.Reader, q *messages.Request, before []messages.Identity) {
 	q.Conn, q.Session, q.Ticket = messages.ConnID(r.Uint()), messages.SessionID(r.Int()), messages.RequestID(r.Uint())
 	q.Xid, q.Op, q.Body = r.Int32(), messages.OpCode(r.Int32()), bytes.Clone(r.Bin())
@@ -129,7 +129,7 @@ func readIdentities(r *msgpack.Reader, before []messages.Identity) []messages.Id
 	return readList(r, identityFields, readIdentity)
 }
 
-// areIdentities tells whether the next value is this list.
+// areIdentities reports whether the next value equals list.
 func areIdentities(r *msgpack.Reader, list []messages.Identity) bool {
 	if r.Nil() || r.List(1+identityFields) != len(list) {
 		return false

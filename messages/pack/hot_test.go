@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestHotMessagesAreTheLibrarys compares what is appended by hand with what the library writes, and lets the library read it.
+// TestHotMessagesAreTheLibrarys compares the handwritten encoding with the library's, and checks that the library can decode it.
 func TestHotMessagesAreTheLibrarys(t *testing.T) {
 	hot := 0
 	for _, r := range registered {
@@ -38,7 +38,7 @@ func TestHotMessagesAreTheLibrarys(t *testing.T) {
 	}
 }
 
-// The requests of one client are sent with its identities each, and share them when they are read.
+// Each request is sent with its own copy of the client's identities. After decoding, the requests of one client share one copy.
 func TestRequestsShareIdentities(t *testing.T) {
 	bob := []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}, {Scheme: "digest", ID: "bob:x"}}
 	eve := []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}, {Scheme: "digest", ID: "eve:x"}}

@@ -13,23 +13,23 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// AuditedSession is who a session belonged to, as the audit log has it.
+// AuditedSession identifies the user of a session, according to the audit log.
 type AuditedSession struct {
-	Session string `json:"session"` // as the audit log writes it
-	User    string `json:"user"`    // several are separated by commas
+	Session string `json:"session"` // in the audit log's format
+	User    string `json:"user"`    // multiple users are separated by commas
 	Address string `json:"address"` // without a port
 }
 
-// Errors of Sessions.
+// Errors returned by Sessions.
 var (
 	ErrNoAudit    = errors.New("there is no audit log: audit.enable=true writes one from now on")
 	ErrNoAuditLog = errors.New("the audit log is part of the server's log: stage.audit.file=FILE gives it a file of its own")
 )
 
-// mostAudited is how much of the audit log's end Sessions reads, in bytes.
+// maxAuditScan is how many bytes Sessions reads from the end of the audit log.
 const mostAudited = 256 << 20
 
-// Sessions looks in the file of the audit log for who some sessions belonged to. Those that it doesn't name are left out.
+// Sessions searches the audit log file for the users of the given sessions. Sessions that it does not find are omitted.
 func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID) ([]AuditedSession, error) {
 	switch {
 	case t == nil:
@@ -67,7 +67,7 @@ func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID
 	return found, nil
 }
 
-// findSessions fills in the sessions that are wanted. The last line of each counts: a client may prove more and more.
+// findSessions fills in the wanted sessions. The last line for each session wins, because a client may add identities over time.
 func findSessions(ctx context.Context, in *bufio.Reader, wanted map[string]*AuditedSession) error {
 	for n := 0; ; n++ {
 		line, err := in.ReadSlice('\n')
@@ -85,7 +85,7 @@ func findSessions(ctx context.Context, in *bufio.Reader, wanted map[string]*Audi
 				wanted[string(id)] = &AuditedSession{Session: string(id), User: string(user), Address: string(address)}
 			}
 		}
-		for errors.Is(err, bufio.ErrBufferFull) { // the rest of a long line
+		for errors.Is(err, bufio.ErrBufferFull) { // skip the rest of a long line
 			_, err = in.ReadSlice('\n')
 		}
 		if err != nil && !errors.Is(err, io.EOF) {

@@ -16,11 +16,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// AuditTrail writes the lines of the audit log that no request of a client makes: those of the server itself, and of operators who change
-// something over HTTP or by a four-letter word. They are in the file of the stage Audit, if that has one. Any goroutine may use it. The nil
-// AuditTrail writes nothing.
+// AuditTrail writes the audit log entries that do not come from client requests: actions of the server itself, and changes that
+// operators make over HTTP or with a four-letter word. It writes to the Audit stage's file, if one is configured. It is safe for
+// concurrent use. A nil AuditTrail writes nothing.
 type AuditTrail struct {
-	path  string // "": the server's log
+	path  string // if empty, the server's log is used
 	log   zerolog.Logger
 	clock engine.Clock
 
@@ -28,7 +28,7 @@ type AuditTrail struct {
 	started bool
 }
 
-// NewAuditTrail makes one for a server with these stages; nil if Audit is none of them.
+// NewAuditTrail returns the AuditTrail for a server with the given stages, or nil if they do not include Audit.
 func NewAuditTrail(active []custom.Active, log zerolog.Logger, clock engine.Clock) *AuditTrail {
 	for _, a := range active {
 		if a.ID == AuditID {
@@ -38,7 +38,7 @@ func NewAuditTrail(active []custom.Active, log zerolog.Logger, clock engine.Cloc
 	return nil
 }
 
-// Started writes that the server has started, or that it couldn't. The user is who runs it.
+// Started records that the server has started or failed to start. The user is the account that runs the server.
 func (t *AuditTrail) Started(failed bool) {
 	if t == nil {
 		return
@@ -49,7 +49,8 @@ func (t *AuditTrail) Started(failed bool) {
 	t.server("serverStart", outcome(failed))
 }
 
-// Stopping writes that the server is told to stop, if it has started: how that goes, nobody could write afterwards.
+// Stopping records that a started server has been asked to stop. The result is "invoked", because the outcome cannot be written
+// afterward.
 func (t *AuditTrail) Stopping() {
 	if t == nil {
 		return
@@ -63,7 +64,7 @@ func (t *AuditTrail) Stopping() {
 	}
 }
 
-// Server writes what the server itself has done, or has tried in vain.
+// Server records an operation that the server itself performed or attempted.
 func (t *AuditTrail) Server(operation string, failed bool) {
 	if t != nil {
 		t.server(operation, outcome(failed))
@@ -81,14 +82,14 @@ func outcome(failed bool) string {
 	return "success"
 }
 
-// Operator writes what somebody has done, or was refused, who is no client with a session.
+// Operator records an operation that a user without a client session performed or was denied.
 func (t *AuditTrail) Operator(ids []messages.Identity, address, operation string, failed bool) {
 	if t != nil {
 		t.write(fmt.Sprintf("user=%s\tip=%s\toperation=%s\tresult=%s", users(ids), messages.Printable(address), operation, outcome(failed)))
 	}
 }
 
-// write opens the file for each line: there are few, and the file may have been moved away meanwhile.
+// write reopens the file for each line, because lines are rare and the file may have been rotated in between.
 func (t *AuditTrail) write(line string) {
 	if t.path == "" {
 		t.log.Info().Msg(line)
@@ -109,10 +110,10 @@ func (t *AuditTrail) write(line string) {
 	}
 }
 
-// auditMode is that of the file: who is in its group may read it.
+// auditMode is the mode of the audit log file, which its group may read.
 const auditMode = 0o640
 
-// stamp begins a line in a file.
+// stamp writes the timestamp and prefix that start each line in the file.
 func stamp(b *bytes.Buffer, wallMs int64) {
 	b.WriteString(time.UnixMilli(wallMs).UTC().Format("2006-01-02 15:04:05,000"))
 	b.WriteString(" INFO audit: ")

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stagetest"
 )
 
-// A reader that is far behind gets everything, and has only a part of it in memory at a time.
+// A reader that is far behind receives all changes, but holds only some of them in memory at a time.
 func TestFeedReadersTakeLittleAtOnce(t *testing.T) {
 	const size, changes = 900_000, 20
 	feed := NewFeed()

@@ -8,36 +8,36 @@ import (
 	"sync/atomic"
 )
 
-// BusyTimes has the BusyTime of each kind of actor.
+// BusyTimes holds the BusyTime of each kind of actor.
 type BusyTimes struct {
 	mu  sync.Mutex
 	all map[string]*BusyTime
 }
 
-// BusyTime is how long the actors of one kind have kept their loops busy, in microseconds: from the beginning of their turns to the end,
-// with whatever a turn waits for, such as a disk.
+// BusyTime is how long the actors of one kind have occupied their loops, in microseconds. It covers whole turns, including any time
+// that a turn spends waiting, for example for the disk.
 type BusyTime struct {
 	Counter
-	Loop  string       // which loop they run on: LoopStages, LoopConnections or LoopOwn
+	Loop  string       // the loop they run on: LoopStages, LoopConnections or LoopOwn
 	clock func() int64 // monotonic microseconds
-	each  uint32       // one of so many turns is measured
+	each  uint32       // one in this many turns is measured
 	draws atomic.Uint32
 	loops map[any]struct{}
 }
 
-// The loops of BusyTime. What shares a loop shares one processor.
+// Values of BusyTime.Loop. Actors that share a loop share one CPU.
 const (
 	LoopStages      = "stages"
 	LoopConnections = "connections"
-	LoopOwn         = "own" // each actor of the kind has one
+	LoopOwn         = "own" // each actor of the kind has its own loop
 )
 
-// busySample is how many turns there are for each one that is measured, where turns are short: the clock would be a good part of them.
-// Actors that may block have long ones, and each is measured.
+// busySample is the sampling rate for short turns: only one in this many is measured, because reading the clock would be a significant
+// part of the turn. Actors that may block have long turns, all of which are measured.
 const busySample = 32
 
-// Of finds or makes the time of a kind of actor, one of which runs on a loop of the sort that is named. all says that each turn is
-// measured. clock gives monotonic microseconds.
+// Of returns the BusyTime of a kind of actor, creating it if necessary. loop identifies the loop that this actor runs on, and sort is
+// its type. If all is true, every turn is measured. clock returns monotonic microseconds.
 func (b *BusyTimes) Of(kind, sort string, loop any, all bool, clock func() int64) *BusyTime {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -58,14 +58,14 @@ func (b *BusyTimes) Of(kind, sort string, loop any, all bool, clock func() int64
 	return one
 }
 
-// Loops is how many loops the actors of a kind share.
+// Loops returns the number of loops that the actors of a kind run on.
 func (b *BusyTimes) Loops(t *BusyTime) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return max(len(t.loops), 1)
 }
 
-// Each gives all kinds in their order.
+// Each iterates over all kinds in sorted order.
 func (b *BusyTimes) Each() iter.Seq2[string, *BusyTime] {
 	b.mu.Lock()
 	all := maps.Clone(b.all)
@@ -79,24 +79,24 @@ func (b *BusyTimes) Each() iter.Seq2[string, *BusyTime] {
 	}
 }
 
-// draw chooses which one of the next turns is measured. Multiples of the golden ratio are spread evenly, and need no random source.
+// draw chooses which of the next turns to measure. Multiples of the golden ratio are spread evenly and need no random source.
 func (t *BusyTime) draw() uint32 { return t.draws.Add(1) * 0x9e3779b9 >> 16 % t.each }
 
-// Ended ends a turn that BusyMeter.Begin has begun.
+// Ended finishes a turn that was started with BusyMeter.Begin.
 func (t *BusyTime) Ended(began int64) {
 	if began != 0 {
 		t.Add(int64(t.each) * (t.clock() - began))
 	}
 }
 
-// BusyMeter measures one of several turns of an actor, now this one and now that. So each turn is as likely to be measured as any other,
-// also where turns of two sorts alternate, and where an actor has only a few. For many turns the sum is near the truth.
+// BusyMeter samples an actor's turns at varying offsets. Every turn is therefore equally likely to be measured, even if two kinds of
+// turn alternate or an actor has only a few. Over many turns, the sum approximates the true total.
 type BusyMeter struct {
-	Kind           *BusyTime // nil: nothing is measured
+	Kind           *BusyTime // nil disables measuring
 	turn, measured uint32
 }
 
-// Begin begins a turn; 0: this one isn't measured.
+// Begin starts a turn and returns the current time, or 0 if this turn is not sampled.
 func (b *BusyMeter) Begin() int64 {
 	if b.Kind == nil {
 		return 0

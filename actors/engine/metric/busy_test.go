@@ -2,7 +2,7 @@ package metric
 
 import "testing"
 
-// Turns of two lengths alternate, and most mailboxes have only a few: a sample must not prefer any.
+// Short and long turns alternate, and most mailboxes have only a few turns. Sampling must not be biased toward either length.
 func TestBusyTimeIsNearTheTruth(t *testing.T) {
 	now := int64(1)
 	clock := func() int64 { return now }

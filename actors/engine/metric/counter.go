@@ -6,19 +6,19 @@ import (
 	"sync/atomic"
 )
 
-// Counter only rises, except when an operator resets it.
+// Counter is a value that only increases, unless an operator resets it.
 type Counter struct{ atomic.Int64 }
 
 // Inc adds one.
 func (c *Counter) Inc() { c.Add(1) }
 
-// CounterSet has a Counter for each name that was counted.
+// CounterSet holds one counter per name.
 type CounterSet struct {
 	mu     sync.Mutex
 	counts map[string]int64
 }
 
-// Inc adds one to the counter of a name.
+// Inc adds one to the named counter.
 func (c *CounterSet) Inc(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package metric has what actors count and measure with: counters, and summaries of times, sizes and lengths.
+// Package metric provides the counters and summaries (of durations, sizes and queue lengths) that actors use.
 //
-// Numbers come in from any goroutine, and adding one never waits: hot paths do it. Totals and percentiles go out to whoever serves
-// metrics, who may wait. What was observed is counted exactly once, also while others read.
+// Values can be recorded from any goroutine, and recording never blocks, because hot paths do it. Reading totals and percentiles may
+// block. Each observation is counted exactly once, even during concurrent reads.
 package metric

@@ -7,19 +7,19 @@ import (
 	"sync"
 )
 
-// SummarySet has a Summary for each key, such as a server or a namespace. Who observes keeps the Summary that Of returns.
+// SummarySet holds one Summary per key, such as a server or a namespace. Callers should keep the Summary that Of returns.
 type SummarySet struct {
 	mu  sync.Mutex
 	all map[string]*Summary
 }
 
-// A set has at most mostKeys keys, as each takes some memory here and in Prometheus. All further ones share otherKeys.
+// A set has at most maxKeys keys, because each uses memory here and in Prometheus. All further keys are merged into otherKeys.
 const (
 	mostKeys  = 256
 	otherKeys = "(others)"
 )
 
-// Of finds or makes the summary of a key.
+// Of returns the summary for a key, creating it if necessary.
 func (s *SummarySet) Of(key string) *Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,7 +38,7 @@ func (s *SummarySet) Of(key string) *Summary {
 	return one
 }
 
-// Each gives all keys in their order.
+// Each iterates over all keys in sorted order.
 func (s *SummarySet) Each() iter.Seq2[string, *Summary] {
 	s.mu.Lock()
 	all := maps.Clone(s.all)

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// Summary keeps minimum, maximum, sum, count and percentiles of observed values. Observing takes no lock: a few atomic additions, to
-// memory that hardly anybody else touches, as one actor feeds each summary.
+// Summary tracks the minimum, maximum, sum, count and percentiles of observed values. Observing takes no lock, only a few atomic
+// additions. These are rarely contended, because each summary is fed by one actor.
 type Summary struct{ state atomic.Pointer[summaryState] }
 
 // SummaryValues is the state of a Summary at one moment.
@@ -19,26 +19,26 @@ type SummaryValues struct {
 	P99, P999            int64
 }
 
-// Values below exactValues have a bucket each. Above, each power of two is divided into powerParts buckets, so that a percentile is off by
-// 1.6 % at most. The last bucket takes everything from 2^36 on.
+// Each value below exactValues has its own bucket. Above that, each power of two is divided into powerParts buckets, so a percentile is
+// off by at most 1.6%. The last bucket holds all values from 2^36 up.
 const (
 	exactValues = 64
 	powerParts  = 32
 	bucketCount = exactValues + 30*powerParts
 )
 
-// summaryState exists from the first value on. What is observed goes into one of two periods. When a new period begins, the older one is
-// added to the earlier values and used again.
+// summaryState is allocated on the first observation. Values go into the current one of two periods. When a new period starts, the
+// older period is added to earlier and then reused.
 type summaryState struct {
 	min, max, sum, count atomic.Int64
 	current              atomic.Uint32
 	periods              [2][bucketCount]atomic.Uint32
 
-	mu      sync.Mutex // between readers and the beginning of a period
+	mu      sync.Mutex // synchronizes readers with the start of a period
 	earlier [bucketCount]uint64
 }
 
-// values finds the state, or makes it.
+// values returns the state, allocating it if necessary.
 func (s *Summary) values() *summaryState {
 	if v := s.state.Load(); v != nil {
 		return v
@@ -60,7 +60,7 @@ func bucketOf(v int64) int {
 	return min(exactValues+(power-6)*powerParts+int(v>>(power-5))&(powerParts-1), bucketCount-1)
 }
 
-// valueOf is the middle of a bucket.
+// valueOf returns the midpoint of a bucket.
 func valueOf(bucket int) int64 {
 	if bucket < exactValues {
 		return int64(bucket)
@@ -69,7 +69,7 @@ func valueOf(bucket int) int64 {
 	return int64(powerParts+part)<<(power-5) + int64(1)<<(power-5)/2
 }
 
-// Observe adds n times the same value.
+// Observe records the value v n times.
 func (s *Summary) Observe(v, n int64) {
 	if n == 0 {
 		return
@@ -90,7 +90,7 @@ func (s *summaryState) total(low, high, sum, n int64) {
 	s.count.Add(n)
 }
 
-// Share adds n values that are total together, and as equal as whole numbers can be.
+// Share records n integers that add up to total and are as equal as possible.
 func (s *Summary) Share(total, n int64) {
 	if n > 0 {
 		s.Observe(total/n, n-total%n)
@@ -98,7 +98,7 @@ func (s *Summary) Share(total, n int64) {
 	}
 }
 
-// ObserveAll adds each value. Equal neighbours cost no more than one.
+// ObserveAll records each value. A run of equal values costs the same as a single value.
 func (s *Summary) ObserveAll(values []int64) {
 	if len(values) == 0 {
 		return
@@ -116,11 +116,11 @@ func (s *Summary) ObserveAll(values []int64) {
 	state.total(low, high, sum, int64(len(values)))
 }
 
-// ObserveAges adds how long ago each of n transactions was made, in milliseconds. made gives their times since 1970, 0 for none.
-// Another server's clock may have made them: what lies in the future is left out, as in ZooKeeper.
+// ObserveAges records the ages of n transactions, in milliseconds. made returns a transaction's creation time in Unix milliseconds, or
+// 0 if it has none. The times may come from another server's clock, so times in the future are skipped, as in ZooKeeper.
 func (s *Summary) ObserveAges(nowMs int64, n int, made func(i int) int64) {
 	for i := 0; i < n; {
-		at, same := made(i), int64(0) // transactions of one batch are often of one millisecond
+		at, same := made(i), int64(0) // transactions in a batch often have the same timestamp
 		for ; i < n && made(i) == at; i++ {
 			same++
 		}
@@ -130,13 +130,13 @@ func (s *Summary) ObserveAges(nowMs int64, n int, made func(i int) int64) {
 	}
 }
 
-// Mark is what a Summary had seen at one moment. The zero value is its beginning.
+// Mark is a snapshot of a Summary, for use with Since. The zero value represents an empty Summary.
 type Mark struct {
 	sum, count int64
 	buckets    []uint64
 }
 
-// Mark notes what the summary has seen.
+// Mark returns a snapshot of the values observed so far.
 func (s *Summary) Mark() (m Mark) {
 	if state := s.state.Load(); state != nil {
 		m.buckets, _ = state.buckets(true)
@@ -145,7 +145,7 @@ func (s *Summary) Mark() (m Mark) {
 	return m
 }
 
-// Since is the summary of what was observed after a mark, or after a later Reset. Min and Max are as exact as the percentiles.
+// Since summarizes the values observed after a mark, or after a later Reset. Min and Max have the same precision as the percentiles.
 func (s *Summary) Since(m Mark) SummaryValues {
 	now := s.Mark()
 	if now.count < m.count {
@@ -169,10 +169,10 @@ func (s *Summary) Since(m Mark) SummaryValues {
 	return v
 }
 
-// Values are about everything since the start, or since Reset.
+// Values summarizes all values observed since the start or the last Reset.
 func (s *Summary) Values() SummaryValues { return s.read(true) }
 
-// Totals are the sum and the number of all values, for who asks often.
+// Totals returns the sum and count of all values. It is cheap enough to call frequently.
 func (s *Summary) Totals() (sum, count int64) {
 	if state := s.state.Load(); state != nil {
 		sum, count = state.sum.Load(), state.count.Load()
@@ -180,8 +180,8 @@ func (s *Summary) Totals() (sum, count int64) {
 	return sum, count
 }
 
-// Recent has the percentiles of the last five to ten minutes, if BeginPeriod is called each five minutes. Its Count is the number of
-// values in that time; the rest is as in Values.
+// Recent returns the percentiles of the last five to ten minutes, provided that BeginPeriod is called every five minutes. Count is the
+// number of values in that window; the other fields are as in Values.
 func (s *Summary) Recent() SummaryValues { return s.read(false) }
 
 func (s *Summary) read(all bool) SummaryValues {
@@ -191,7 +191,7 @@ func (s *Summary) read(all bool) SummaryValues {
 	}
 	v := SummaryValues{Min: state.min.Load(), Max: state.max.Load(), Sum: state.sum.Load(), Count: state.count.Load()}
 	if v.Count == 0 {
-		return SummaryValues{} // the first value is just coming
+		return SummaryValues{} // the first value is still being recorded
 	}
 	v.Avg = float64(v.Sum) / float64(v.Count)
 	counts, n := state.buckets(all)
@@ -202,7 +202,7 @@ func (s *Summary) read(all bool) SummaryValues {
 	return v
 }
 
-// buckets adds up the two periods, and with all the earlier values.
+// buckets sums the two periods and, if all is true, the earlier values.
 func (s *summaryState) buckets(all bool) (counts []uint64, n uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -217,7 +217,7 @@ func (s *summaryState) buckets(all bool) (counts []uint64, n uint64) {
 	return counts, n
 }
 
-// percentiles finds them among n values in buckets. None is outside of Min and Max.
+// percentiles computes the percentiles of the n values in buckets, clamped to Min and Max.
 func (v *SummaryValues) percentiles(buckets []uint64, n uint64) {
 	at := func(part float64) int64 {
 		rank, seen := uint64(math.Ceil(part*float64(n))), uint64(0)
@@ -226,12 +226,12 @@ func (v *SummaryValues) percentiles(buckets []uint64, n uint64) {
 				return min(max(valueOf(i), v.Min), v.Max)
 			}
 		}
-		return 0 // there is nothing
+		return 0 // no values
 	}
 	v.P50, v.P90, v.P95, v.P99, v.P999 = at(0.5), at(0.9), at(0.95), at(0.99), at(0.999)
 }
 
-// BeginPeriod forgets the older period, but for what Values says.
+// BeginPeriod starts a new period. The values of the older period no longer count for Recent, but still count for Values.
 func (s *Summary) BeginPeriod() {
 	state := s.state.Load()
 	if state == nil {
@@ -246,5 +246,5 @@ func (s *Summary) BeginPeriod() {
 	state.current.Store(next)
 }
 
-// Reset forgets everything.
+// Reset discards all values.
 func (s *Summary) Reset() { s.state.Store(nil) }

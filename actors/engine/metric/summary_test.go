@@ -33,7 +33,7 @@ func TestPercentilesOfASummaryAreNearTheTrueOnes(t *testing.T) {
 	}
 }
 
-// What is older than two periods no longer shows in recent percentiles, and stays in those of everything.
+// Values older than two periods drop out of the recent percentiles but remain in the overall ones.
 func TestRecentPercentilesForget(t *testing.T) {
 	var all Summary
 	s := all.Recent

@@ -1,10 +1,10 @@
-// Package timeline tells where writes wait: when each of them has passed the stages of a pipeline.
+// Package timeline records when writes pass each pipeline stage, to provide a latency breakdown (a Way) of a write.
 //
-// In comes one note for each batch and stage: the batch's last zxid and the time. Final names the slowest write of each batch that it
-// applies, and the connection tells when the reply to it is at the socket. Out go the parts of that write's way: a summary of each part,
-// the slowest writes of late, and the way of any recent transaction.
+// Each stage records one note per batch: the batch's last zxid and the time. The final stage identifies the slowest write of each batch
+// that it applies, and the connection reports when the reply to that write reaches the socket. From these notes the package derives a
+// summary of each phase, the slowest recent writes, and the breakdown of any recent transaction.
 //
-// What always holds: a stage writes a ring of its own and waits for nobody, memory is bounded, and the parts of a way are never negative
-// and add up to the whole. Where a later stage didn't have to wait for an earlier one (a quorum may have a write before this server's
-// disk has), the earlier part ends there.
+// Each stage writes to its own ring buffer and never blocks, and memory is bounded. The phases of a breakdown are never negative and
+// add up to the total. If a later stage did not have to wait for an earlier one (a quorum may have a write before this server's disk
+// does), the earlier phase ends at that point.
 package timeline

@@ -6,19 +6,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ringSize is how many batches a stage remembers: those of a busy second.
+// ringSize is the number of batches that a stage remembers, about one second's worth under load.
 const ringSize = 2048
 
-// ring has when a stage was done with each of its latest batches. One actor at a time writes it, anybody reads it.
+// ring records when a stage finished each of its recent batches. It has one writer at a time and any number of readers.
 type ring struct {
 	count atomic.Uint64
 	notes [ringSize]note
 }
 
-// note says that the stage was done with everything up to last, at a time in monotonic microseconds.
+// note records that the stage finished all transactions up to last at the given time, in monotonic microseconds.
 type note struct{ last, at atomic.Int64 }
 
-// add notes a batch. Another one that ends with the same transaction adds nothing.
+// add records a batch, unless it ends with the same transaction as the previous one.
 func (r *ring) add(last messages.Zxid, at int64) {
 	n := r.count.Load()
 	if n > 0 && r.notes[(n-1)%ringSize].last.Load() == int64(last) {
@@ -30,8 +30,8 @@ func (r *ring) add(last messages.Zxid, at int64) {
 	r.count.Store(n + 1)
 }
 
-// find returns when the batch with a transaction was done; 0: it isn't yet, or that is forgotten. Zxids rise, and who asks mostly asks
-// for one of the newest batches. So the search looks back in steps that double, and then halves the last one.
+// find returns when the batch containing z was finished, or 0 if it is unfinished or no longer in the ring. Zxids increase and most
+// lookups are for recent batches, so find searches backward in doubling steps and then bisects the last step.
 func (r *ring) find(z messages.Zxid) int64 {
 	n := r.count.Load()
 	oldest := uint64(0)
@@ -42,7 +42,7 @@ func (r *ring) find(z messages.Zxid) int64 {
 	if n == oldest || !has(n-1) {
 		return 0
 	}
-	found, low := n-1, oldest // found has it; what is below low hasn't, or is forgotten
+	found, low := n-1, oldest // note found covers z; notes below low do not, or are no longer in the ring
 	for step := uint64(1); found >= oldest+step; step *= 2 {
 		if !has(found - step) {
 			low = found - step + 1
@@ -58,10 +58,10 @@ func (r *ring) find(z messages.Zxid) int64 {
 		}
 	}
 	if found == oldest && oldest > 0 {
-		return 0 // the transaction may be of a batch before
+		return 0 // the transaction may belong to an earlier batch
 	}
 	return r.notes[found%ringSize].at.Load()
 }
 
-// slack is how many of the oldest notes nobody reads, as they may be overwritten meanwhile.
+// slack is the number of oldest notes that readers skip, because they may be overwritten concurrently.
 const slack = 16

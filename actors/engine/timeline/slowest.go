@@ -7,18 +7,18 @@ import (
 	"sync/atomic"
 )
 
-// SlowestKept is how many of the slowest writes are kept for each period.
+// SlowestKept is the number of slowest writes kept per period.
 const SlowestKept = 20
 
-// slowest keeps the slowest writes of two periods. The lock is taken only for a write that belongs there.
+// slowest keeps the slowest writes of two periods. Only writes that qualify for the list take the lock.
 type slowest struct {
-	above atomic.Int64 // a write must take longer to get in, in microseconds; while there is room, 0
+	above atomic.Int64 // latency that a write must exceed to qualify, in microseconds; 0 until the list is full
 
 	mu      sync.Mutex
-	periods [2][]Way // this one and the last, the slowest write first
+	periods [2][]Way // the current and the previous period, slowest write first
 }
 
-// takes tells whether a write that took so long belongs there.
+// qualifies reports whether a write with this latency belongs in the list.
 func (s *slowest) takes(us int64) bool { return us > s.above.Load() }
 
 func (s *slowest) add(w Way) {

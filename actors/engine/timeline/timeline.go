@@ -7,10 +7,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Timeline is that of one server. The zero value is ready, and takes its memory when the first batch is noted.
+// Timeline holds the timing notes of one server. The zero value is ready to use and allocates its memory when the first batch is
+// recorded.
 type Timeline struct {
-	// Parts has microseconds of each part of the way, one value for each batch that final has applied: that of the batch's slowest
-	// write, among those of this server's clients.
+	// Parts summarizes the duration of each phase, in microseconds. It receives one value per batch that final applies, taken from the
+	// slowest write of this server's clients in that batch.
 	Parts [Parts]metric.Summary
 
 	notes   atomic.Pointer[notes]
@@ -18,13 +19,13 @@ type Timeline struct {
 	now     applying
 }
 
-// notes is what the stages remember.
+// notes holds the data recorded by the stages.
 type notes struct {
-	stages *[stages]ring // apart from the rest, as it has no pointers that the garbage collector would look for
+	stages *[stages]ring // allocated separately: it has no pointers, so the garbage collector skips it
 	writes [writesSize]write
-	next   uint64 // of writes; final's
-	// awaited has the write whose reply a connection is about to hand to its socket, by the connection's number. Another connection with
-	// the same place may take it: then the way of the earlier write is lost.
+	next   uint64 // next position in writes; used only by final
+	// awaited holds, by connection number, the write whose reply the connection is about to send. Another connection that maps to the same
+	// slot may overwrite it, in which case the breakdown of the earlier write is lost.
 	awaited [awaitedSize]atomic.Pointer[write]
 }
 
@@ -33,18 +34,19 @@ const (
 	awaitedSize = 256
 )
 
-// write is the slowest one of a batch. Final fills it in, the connection's loop ends it, and operators read it meanwhile.
+// write is the slowest write of a batch. The final stage fills it in, the connection's loop completes it, and admin requests may read
+// it concurrently.
 type write struct {
 	zxid, session, op, made, received, replied atomic.Int64
 	conn                                       atomic.Uint64
-	path                                       atomic.Pointer[string] // nil: it wasn't slow enough to be listed
+	path                                       atomic.Pointer[string] // nil if the write was not slow enough to be listed
 }
 
-// applying is what final has in hand.
+// applying describes the batch that final is applying.
 type applying struct {
-	write *write // nil: no client of this server waits for one of the batch
+	write *write // nil if the batch has no write from a client of this server
 	txn   messages.TxnBody
-	last  messages.Zxid // 0: the batch has no transaction
+	last  messages.Zxid // 0 if the batch has no transaction
 }
 
 func (t *Timeline) memory() *notes {
@@ -55,20 +57,20 @@ func (t *Timeline) memory() *notes {
 	return t.notes.Load()
 }
 
-// Note is called by a stage that is done with a batch at a time in monotonic microseconds.
+// Note records that a stage finished a batch at the given time, in monotonic microseconds.
 func (t *Timeline) Note(s Stage, batch []messages.Proposal, at int64) {
 	if len(batch) > 0 && at != 0 {
 		t.memory().stages[s].add(batch[len(batch)-1].Header.Zxid, at)
 	}
 }
 
-// Synced is Note for both ends of an fsync.
+// Synced records both the start and the end of an fsync.
 func (t *Timeline) Synced(batch []messages.Proposal, began, ended int64) {
 	t.Note(Syncing, batch, began)
 	t.Note(Durable, batch, ended)
 }
 
-// Apply is called by final before it applies a batch, and Applied behind it.
+// Apply is called by final before it applies a batch. Applied is called afterward.
 func (t *Timeline) Apply(batch []messages.Delivery) {
 	t.now = applying{}
 	var slow *messages.Delivery
@@ -79,7 +81,7 @@ func (t *Timeline) Apply(batch []messages.Delivery) {
 		}
 		t.now.last = d.Proposal.Header.Zxid
 		r := &d.Request
-		if r.Received == 0 || r.Conn == 0 || r.Op == messages.OpCreateSession { // a new session is answered by no ordinary reply
+		if r.Received == 0 || r.Conn == 0 || r.Op == messages.OpCreateSession { // createSession has no ordinary reply
 			continue
 		}
 		if slow == nil || r.Received < slow.Request.Received {
@@ -92,7 +94,7 @@ func (t *Timeline) Apply(batch []messages.Delivery) {
 	n, r, h := t.memory(), &slow.Request, &slow.Proposal.Header
 	w := &n.writes[n.next%writesSize]
 	n.next++
-	w.zxid.Store(0) // nobody reads the rest while it changes
+	w.zxid.Store(0) // marks the entry as invalid while it changes
 	w.session.Store(int64(r.Session))
 	w.op.Store(int64(r.Op))
 	w.made.Store(h.Made())
@@ -105,7 +107,8 @@ func (t *Timeline) Apply(batch []messages.Delivery) {
 	t.now.write, t.now.txn = w, slow.Proposal.Body
 }
 
-// Applied notes that the batch is in the tree. clock gives monotonic microseconds, and is read only if there was a transaction.
+// Applied records that the batch has been applied to the tree. clock returns monotonic microseconds and is called only if the batch had
+// a transaction.
 func (t *Timeline) Applied(clock func() int64) {
 	if t.now.last == 0 {
 		return
@@ -119,7 +122,7 @@ func (t *Timeline) Applied(clock func() int64) {
 	t.now = applying{}
 }
 
-// Replied is called by a connection that has handed all its output to the socket; last is the zxid of the last reply.
+// Replied is called by a connection that has written all its output to the socket. last is the zxid of the last reply.
 func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64) {
 	n := t.notes.Load()
 	if n == nil {
@@ -143,7 +146,7 @@ func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64
 	}
 }
 
-// way puts together what is known of a write; false: final is just using its place for another one.
+// way assembles the latency breakdown of a write. ok is false if final is reusing the entry for another write.
 func (n *notes) way(w *write) (way Way, ok bool) {
 	zxid := w.zxid.Load()
 	way = Way{
@@ -163,7 +166,7 @@ func (n *notes) points(z messages.Zxid) (at [stages]int64) {
 	return at
 }
 
-// Ways returns what is known of the ways of some transactions, in their order, without those of which nothing is known any more.
+// Ways returns the latency breakdowns of the given transactions, in the same order. It omits transactions whose notes are gone.
 func (t *Timeline) Ways(zxids []messages.Zxid) (ways []Way) {
 	n := t.notes.Load()
 	if n == nil {
@@ -189,10 +192,11 @@ func (t *Timeline) Ways(zxids []messages.Zxid) (ways []Way) {
 	return ways
 }
 
-// Slowest returns the slowest writes of the last five to ten minutes, the slowest first, if BeginPeriod is called each five minutes.
+// Slowest returns the slowest writes of the last five to ten minutes, slowest first, provided that BeginPeriod is called every five
+// minutes.
 func (t *Timeline) Slowest() []Way { return t.slowest.list() }
 
-// BeginPeriod forgets what is older than the last period.
+// BeginPeriod starts a new period and discards data from before the previous one.
 func (t *Timeline) BeginPeriod() {
 	for i := range t.Parts {
 		t.Parts[i].BeginPeriod()

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A ring finds the first batch that ends with a transaction or behind it, and admits when it has forgotten.
+// A ring finds the first batch that ends at or after a transaction, and returns 0 if that batch has been overwritten.
 func TestRingFindsTheBatchOfATransaction(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, lasts := &ring{}, []messages.Zxid{}
@@ -16,7 +16,7 @@ func TestRingFindsTheBatchOfATransaction(t *testing.T) {
 		for i := range rapid.SampledFrom([]int{1, 2, 7, 100, ringSize - slack, ringSize, 3 * ringSize}).Draw(t, "batches") {
 			last += messages.Zxid(1 + i*i%5)
 			r.add(last, int64(1000+i))
-			r.add(last, 1) // nothing new
+			r.add(last, 1) // duplicate, ignored
 			lasts = append(lasts, last)
 		}
 		z := messages.Zxid(rapid.Uint64Range(1, uint64(last)+1).Draw(t, "zxid"))
@@ -37,7 +37,7 @@ func TestRingFindsTheBatchOfATransaction(t *testing.T) {
 
 const ms = 1000
 
-// server is a timeline whose stages a test plays. The transaction with zxid z is read at 100z ms.
+// server is a timeline whose stages are simulated by the test. The request with zxid z is read at 100*z ms.
 type server struct {
 	*testing.T
 	Timeline
@@ -99,7 +99,7 @@ func TestPartsOfTheWay(t *testing.T) {
 	}
 }
 
-// A leader has no client that waits for a follower's write, and knows what its own stages did.
+// For a write from a follower's client, the leader has no waiting client but still knows the timing of its own stages.
 func TestWayWithoutAClientHere(t *testing.T) {
 	s := &Timeline{}
 	batch := []messages.Proposal{{Header: messages.TxnHeader{Zxid: 8}}}

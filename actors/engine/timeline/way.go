@@ -4,60 +4,60 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Stage is a point that a write passes.
+// Stage is a point in the pipeline that a write passes.
 type Stage int
 
-// The stages that note their batches, in the order in which a write passes them.
+// The stages that record their batches, in the order in which a write passes them.
 const (
-	Validated Stage = iota // prep has made a transaction of it; on the server that leads or runs alone
+	Validated Stage = iota // prep has turned it into a transaction; only on a leader or standalone server
 	Proposed               // it was sent to this server's log
-	Syncing                // the fsync that includes it has begun
-	Durable                // that fsync has ended
+	Syncing                // the fsync that includes it has started
+	Durable                // that fsync has finished
 	Committed              // the commit processor knows that a quorum has it
-	Applied                // it is in the tree
+	Applied                // it is applied to the tree
 	stages
 )
 
-// Part is what lies between two points of the way.
+// Part is a phase of a write: the interval between two consecutive points.
 type Part int
 
-// The parts of the way, in their order.
+// The phases of a write, in order.
 const (
-	Prep    Part = iota // from reading the request until prep has validated it; on a learner until the leader's proposal is here
+	Prep    Part = iota // from reading the request until prep has validated it or, on a learner, until the proposal arrives
 	Propose             // until the transaction is sent to the log
-	Log                 // until the fsync that includes it begins: writing it, and the fsync before
-	Fsync               // until that fsync has ended
+	Log                 // until its fsync starts; covers the write to the file and the previous fsync
+	Fsync               // until that fsync has finished
 	Commit              // until a quorum has it, and this server's commit processor knows
-	Apply               // until it is in the tree
+	Apply               // until it is applied to the tree
 	Reply               // until the reply is handed to the socket
 	Parts
 )
 
-// String is the part's name in metrics and answers.
+// String returns the name of the phase, as used in metrics and admin responses.
 func (p Part) String() string {
 	return [Parts]string{"prep", "propose", "log", "fsync", "commit", "apply", "reply"}[p]
 }
 
-// Way is how long a write took, and where. Times are microseconds, but for Time.
+// Way is the latency breakdown of a write. Durations are in microseconds.
 type Way struct {
 	Zxid    messages.Zxid
 	Session messages.SessionID
 	Op      messages.OpCode
-	Path    string // "": of none, or not known
-	Time    int64  // when the transaction was made, in milliseconds since 1970
-	Whole   bool   // it is the way from reading the request to the reply; otherwise only what stages have noted
+	Path    string // empty if the write has no path or it is unknown
+	Time    int64  // when the transaction was created, in Unix milliseconds
+	Whole   bool   // true if it spans from reading the request to the reply; otherwise only the recorded stages
 	Total   int64
 	Parts   [Parts]int64
 }
 
-// fill finds the parts between reading the request and the reply; 0 for one of these: not known. A point that is not known, or that the
-// write has passed before an earlier one, takes the time of the next one.
+// fill computes the phases between reading the request (received) and sending the reply (replied). Either may be 0 if unknown. A point
+// that is unknown, or that was passed later than the following point, gets the time of the following point.
 func (w *Way) fill(received int64, at [stages]int64, replied int64) {
 	var points [Parts + 1]int64
 	points[0], points[Parts] = received, replied
 	for i, t := range at {
 		if t != 0 {
-			points[i+1] = max(t, received) // a stage may have noted an earlier transaction under this zxid: a lost one of another leader
+			points[i+1] = max(t, received) // the note may be for an earlier, lost transaction of another leader
 		}
 	}
 	next := int64(0)
