@@ -133,7 +133,7 @@ func (p *Pipeline) spawn(ctx actor.Context, base stage.Env) error {
 		env.Log = base.Runtime.Log.With().Str("component", stage.ID).Logger()
 		pid, err := ctx.SpawnNamed(stage.Props(&env), p.name(stage.ID))
 		if err != nil {
-			return fmt.Errorf("start stage %s: %w", stage.ID, err)
+			return fmt.Errorf("failed to start stage %s: %w", stage.ID, err)
 		}
 		p.classes[pid.Id] = stage.Class
 		if stage.Stays {

@@ -153,7 +153,7 @@ func (a *standaloneActor) tearDown(ctx actor.Context, m pipelineFailed) {
 		a.rt.Fatal(err)
 		return
 	}
-	a.stopPipeline(ctx, "the pipeline has failed and is being rebuilt")
+	a.stopPipeline(ctx, "the pipeline failed and is being rebuilt")
 }
 
 // stopPipeline closes all connections and stops a generation; the next one is started when it is gone.
@@ -179,7 +179,7 @@ func (a *standaloneActor) countRebuild(m pipelineFailed) error {
 	}
 	a.rebuilds = append(recent, now)
 	if len(a.rebuilds) > rebuildsPerMinute {
-		return fmt.Errorf("the pipeline failed %d times within a minute, last in %s: %v", len(a.rebuilds), m.stage, m.reason)
+		return fmt.Errorf("the pipeline failed %d times within a minute, most recently in %s: %v", len(a.rebuilds), m.stage, m.reason)
 	}
 	return nil
 }

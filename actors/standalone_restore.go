@@ -20,16 +20,16 @@ type ReplaceState struct {
 }
 
 // ErrRestoreLost means that a restore had no effect, even though this server had applied it.
-var ErrRestoreLost = errors.New("another server was elected with the state before the restore, which goes on; nothing is lost, and the " +
-	"restore can be tried again")
+var ErrRestoreLost = errors.New("the restore did not take effect: another server was elected leader with the previous state; no data was " +
+	"lost, and the restore can be retried")
 
 // replaceState stops the pipeline. The next one is built from the backup's state.
 func (a *standaloneActor) replaceState(ctx actor.Context, m ReplaceState) {
 	if a.pipeline == nil {
-		m.Done(nil, errors.New("nothing was restored: the server doesn't serve at the moment"))
+		m.Done(nil, errors.New("nothing was restored: the server is not currently serving"))
 		return
 	}
-	a.log.Info().Stringer("restore", m.With.Zxid()).Msg("restoring a backup; clients' sessions end")
+	a.log.Info().Stringer("restore", m.With.Zxid()).Msg("restoring a backup; all client sessions will be closed")
 	a.restore = &m
 	a.stopPipeline(ctx, "a backup is being restored")
 }
@@ -64,7 +64,8 @@ func (a *standaloneActor) recover() (r *persistence.Recovered, done func(), err 
 	case errors.Is(err, persistence.ErrNotReplaced):
 		return r, func() { m.Done(nil, err) }, nil
 	case err != nil:
-		err = fmt.Errorf("restore a backup: %w; the next start finds out whether the old state or the restored one is on disk", err)
+		err = fmt.Errorf("failed to restore the backup: %w; the next start will determine whether the disk holds the old or the restored "+
+			"state", err)
 		m.Done(nil, err)
 		return nil, nil, err
 	}

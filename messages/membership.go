@@ -203,14 +203,14 @@ func (m Membership) GroupProblems() []string {
 				found = append(found, fmt.Sprintf("group.%d names server %d, which has no server.%d line", g.ID, id, id))
 			}
 			if other, taken := groupOf[id]; taken {
-				found = append(found, fmt.Sprintf("server %d is in group %d and in group %d; one is allowed", id, other, g.ID))
+				found = append(found, fmt.Sprintf("server %d is in both group %d and group %d; it must be in only one", id, other, g.ID))
 			}
 			groupOf[id] = g.ID
 		}
 	}
 	for _, id := range m.Voters() {
 		if _, ok := groupOf[id]; !ok {
-			found = append(found, fmt.Sprintf("server %d is in no group; with groups each participant needs one", id))
+			found = append(found, fmt.Sprintf("server %d is not in any group; when groups are used, every participant must be in one", id))
 		}
 	}
 	return found

@@ -31,7 +31,7 @@ type ChangeRules struct {
 // what is wrong. Whether a quorum of the new membership is at hand is for the leader to judge.
 func (m Membership) Change(c MembershipChange, rules ChangeRules, version Zxid) (Membership, error) {
 	if c.Expected != -1 && Zxid(c.Expected) != m.Version {
-		return Membership{}, fmt.Errorf("%w: the membership has version %x, the request expects %x",
+		return Membership{}, fmt.Errorf("%w: the membership has version %x, but the request expects %x",
 			ErrBadVersion, uint64(m.Version), uint64(c.Expected))
 	}
 	next, err := m.changed(c)
@@ -46,7 +46,7 @@ func (m Membership) Change(c MembershipChange, rules ChangeRules, version Zxid) 
 	}
 	next.Version = version
 	if n := len(next.String()); n > MaxMembershipBytes {
-		return Membership{}, badChange("the new membership would have %d bytes as text; at most %d are allowed", n, MaxMembershipBytes)
+		return Membership{}, badChange("the new membership would be %d bytes as text, but the maximum is %d", n, MaxMembershipBytes)
 	}
 	return next, nil
 }
@@ -59,7 +59,7 @@ func (m Membership) changed(c MembershipChange) (Membership, error) {
 		return parseMembers(*c.Members)
 	}
 	if len(m.Groups) > 0 {
-		return Membership{}, badChange("the membership has groups; give the whole new one instead of who joins and leaves")
+		return Membership{}, badChange("the membership has groups, so it cannot be changed incrementally; specify the complete new membership")
 	}
 	next := Membership{Members: slices.Clone(m.Members)}
 	if err := next.leave(c.Leaving); err != nil {
@@ -81,7 +81,7 @@ func (m *Membership) leave(list string) error {
 		}
 		id, err := strconv.ParseInt(word, 10, 64)
 		if err != nil {
-			return fmt.Errorf("%w: %.40q among the leaving servers is not an id", ErrMarshalling, word)
+			return fmt.Errorf("%w: invalid id %.40q in the list of leaving servers", ErrMarshalling, word)
 		}
 		m.Members = slices.DeleteFunc(m.Members, func(a Member) bool { return int64(a.ID) == id })
 	}
@@ -96,7 +96,7 @@ func (m *Membership) join(list string) error {
 		}
 		key, value, ok := strings.Cut(line, "=")
 		if !ok || strings.Contains(value, "=") {
-			return badChange("joining %.200q is not of the form server.N=…", line)
+			return badChange("joining server %.200q is not of the form server.N=…", line)
 		}
 		// As in ZooKeeper nothing but the number counts.
 		id, err := changeID(strings.TrimSpace(key[strings.LastIndexByte(key, '.')+1:]))
@@ -126,10 +126,10 @@ func memberKey(m Member) int { return int(m.ID) }
 func changeID(text string) (ServerID, error) {
 	id, err := strconv.ParseInt(text, 10, 64)
 	if err != nil && !errors.Is(err, strconv.ErrRange) {
-		return 0, fmt.Errorf("%w: %.40q is not the id of a server", ErrMarshalling, text)
+		return 0, fmt.Errorf("%w: invalid server id %.40q", ErrMarshalling, text)
 	}
 	if err != nil || id < 0 || id > MaxServerID {
-		return 0, badChange("%.40s is not the id of a server; allowed: 0 to %d", text, MaxServerID)
+		return 0, badChange("invalid server id %.40s: must be from 0 to %d", text, MaxServerID)
 	}
 	return ServerID(id), nil
 }
@@ -196,7 +196,7 @@ func parseMembers(text string) (Membership, error) {
 	}
 	m := b.Membership()
 	if len(b.weights) > 0 && len(b.groups) == 0 {
-		return Membership{}, badChange("weights without groups; add group.N lines")
+		return Membership{}, badChange("weights require groups; add group.N lines")
 	}
 	return m, nil
 }
@@ -213,7 +213,7 @@ func (r ChangeRules) check(m Membership) error {
 		least = 2
 	}
 	if n := len(m.Voters()); n < least {
-		return badChange("%d participants would be left; at least %d must vote", n, least)
+		return badChange("the change would leave %d participants, but at least %d are required", n, least)
 	}
 	if problems := m.GroupProblems(); len(problems) > 0 {
 		return badChange("%s", strings.Join(problems, "; "))
@@ -223,20 +223,20 @@ func (r ChangeRules) check(m Membership) error {
 
 func (r ChangeRules) checkMember(a Member) error {
 	if a.ID == 0 {
-		return badChange("server 0: the ids of members are 1 to %d", MaxServerID)
+		return badChange("invalid server id 0: member ids must be from 1 to %d", MaxServerID)
 	}
 	if r.ExtendedTypes && a.ID == MaxServerID {
-		return badChange("server %d: this id can't be used with TTL nodes; take one up to %d", a.ID, MaxServerID-1)
+		return badChange("server id %d cannot be used with TTL nodes; use an id up to %d", a.ID, MaxServerID-1)
 	}
 	if len(a.Addresses) > 1 && !r.MultiAddress {
-		return badChange("server %d has several addresses; that needs multiAddress.enabled=true", a.ID)
+		return badChange("server %d has multiple addresses, which requires multiAddress.enabled=true", a.ID)
 	}
 	for _, at := range a.Addresses {
 		switch at.ElectionPort {
 		case 0:
-			return badChange("server %d has no election port; write %s:<electionPort>", a.ID, at)
+			return badChange("server %d has no election port; use %s:<electionPort>", a.ID, at)
 		case at.QuorumPort:
-			return badChange("server %d has the port %d twice; quorum and election need one each", a.ID, at.QuorumPort)
+			return badChange("server %d uses port %d as both its quorum port and its election port; they must differ", a.ID, at.QuorumPort)
 		}
 	}
 	return nil

@@ -31,9 +31,9 @@ func ParseMembership(text string) (Membership, error) {
 		var err error
 		switch {
 		case !ok:
-			err = errors.New("no = in it; a line is server.N=…, group.N=…, weight.N=… or version=…")
+			err = errors.New("missing =; expected server.N=…, group.N=…, weight.N=… or version=…")
 		case key == "version" && seen:
-			err = errors.New("the version has a line already")
+			err = errors.New("duplicate version line")
 		case key == "version":
 			version, err = ParseVersion(value)
 			seen = true
@@ -41,13 +41,13 @@ func ParseMembership(text string) (Membership, error) {
 			err = b.Add(key, value)
 		}
 		if err != nil {
-			return Membership{}, fmt.Errorf("membership, line %d %.200q: %w", number, line, err)
+			return Membership{}, fmt.Errorf("invalid membership, line %d %.200q: %w", number, line, err)
 		}
 	}
 	m := b.Membership()
 	m.Version = version
 	if len(m.Members) == 0 {
-		return Membership{}, errors.New("membership: no server.N line")
+		return Membership{}, errors.New("invalid membership: no server.N line")
 	}
 	if problems := m.GroupProblems(); len(problems) > 0 {
 		return Membership{}, errors.New("membership: " + strings.Join(problems, "; "))
@@ -59,7 +59,7 @@ func ParseMembership(text string) (Membership, error) {
 func ParseVersion(text string) (Zxid, error) {
 	version, err := strconv.ParseUint(text, 16, 63)
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a version; allowed: a hexadecimal zxid such as 100000000", text)
+		return 0, fmt.Errorf("invalid version %q: expected a hexadecimal zxid such as 100000000", text)
 	}
 	return Zxid(version), nil
 }
@@ -76,11 +76,11 @@ type MembershipBuilder struct {
 func (b *MembershipBuilder) Add(key, value string) error {
 	family, number, _ := strings.Cut(key, ".")
 	if family != "server" && family != "group" && family != "weight" {
-		return fmt.Errorf("%q is no key of a membership; allowed: server.N, group.N, weight.N", key)
+		return fmt.Errorf("invalid membership key %q: expected server.N, group.N or weight.N", key)
 	}
 	id, err := strconv.Atoi(number)
 	if err != nil || id < 0 || (id > MaxServerID && family != "group") {
-		return fmt.Errorf("%q is not an id; allowed: 0 to %d", number, MaxServerID)
+		return fmt.Errorf("invalid id %q: must be from 0 to %d", number, MaxServerID)
 	}
 	switch family {
 	case "server":
@@ -94,7 +94,7 @@ func (b *MembershipBuilder) Add(key, value string) error {
 	case "weight":
 		weight, err := strconv.Atoi(value)
 		if err != nil || weight < 0 || weight > math.MaxInt32 {
-			return errors.New("not a weight; allowed: 0 or more")
+			return errors.New("invalid weight: must be an integer, 0 or more")
 		}
 		b.weights = insertBy(b.weights, MemberWeight{Member: ServerID(id), Weight: weight}, weightKey)
 	}
@@ -107,7 +107,7 @@ func (b *MembershipBuilder) addMember(id ServerID, value string) error {
 		return err
 	}
 	if slices.ContainsFunc(b.members, func(o Member) bool { return o.ID == id }) {
-		return fmt.Errorf("server %d has a line already", id)
+		return fmt.Errorf("duplicate line for server %d", id)
 	}
 	b.members = insertBy(b.members, m, memberKey)
 	return nil
@@ -146,7 +146,7 @@ func parseGroup(value string) ([]ServerID, error) {
 	for _, word := range strings.Split(value, ":") {
 		id, err := strconv.Atoi(strings.TrimSpace(word))
 		if err != nil || id < 0 || id > MaxServerID {
-			return nil, fmt.Errorf("%q is not a server id; a group is a list of ids such as 1:2:3", word)
+			return nil, fmt.Errorf("invalid server id %q: a group is a list of ids such as 1:2:3", word)
 		}
 		ids = append(ids, ServerID(id))
 	}
@@ -161,7 +161,7 @@ func ParseMember(id ServerID, value string) (Member, error) {
 	servers, client, hasClient := strings.Cut(value, ";")
 	addresses := strings.Split(servers, "|")
 	if len(addresses) > maxMemberAddresses {
-		return m, fmt.Errorf("%d addresses; at most %d are allowed", len(addresses), maxMemberAddresses)
+		return m, fmt.Errorf("too many addresses: %d exceeds the limit of %d", len(addresses), maxMemberAddresses)
 	}
 	said := false
 	for _, text := range addresses {
@@ -172,7 +172,7 @@ func ParseMember(id ServerID, value string) (Member, error) {
 		if len(fields) > 2 {
 			if role, ok := parseRole(fields[len(fields)-1]); ok {
 				if said && role != m.Role {
-					return m, fmt.Errorf("one address says %s and another one %s; a server has one role", m.Role, role)
+					return m, fmt.Errorf("the addresses have conflicting roles, %s and %s; a server must have one role", m.Role, role)
 				}
 				m.Role, said = role, true
 				fields = fields[:len(fields)-1]
@@ -255,7 +255,7 @@ func parseClientAddress(what, text string) (host string, port int, err error) {
 			return "", 0, err
 		}
 	default:
-		return "", 0, errors.New("after the ; must stand [clientAddress:]clientPort; IPv6 needs brackets")
+		return "", 0, errors.New("expected [clientAddress:]clientPort after the semicolon; IPv6 addresses need brackets")
 	}
 	port, err = parseMemberPort(what, fields[len(fields)-1])
 	return host, port, err
@@ -266,7 +266,7 @@ func parseClientAddress(what, text string) (host string, port int, err error) {
 func checkHost(host string) error {
 	bad := func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(` \,;=#!"'|[]`, r) }
 	if strings.ContainsFunc(host, bad) || !utf8.ValidString(host) {
-		return fmt.Errorf("%q is not a host; allowed: a name or an address", host)
+		return fmt.Errorf("invalid host %q: expected a host name or an IP address", host)
 	}
 	return nil
 }
@@ -274,7 +274,7 @@ func checkHost(host string) error {
 func parseMemberPort(what, text string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil || n < 1 || n > 65535 {
-		return 0, fmt.Errorf("%s %q is not a port; allowed: 1 to 65535", what, text)
+		return 0, fmt.Errorf("invalid %s %q: must be from 1 to 65535", what, text)
 	}
 	return n, nil
 }
@@ -286,7 +286,7 @@ func splitHostFields(text string) ([]string, error) {
 	}
 	host, rest, ok := strings.Cut(text[1:], "]")
 	if !ok {
-		return nil, fmt.Errorf("the bracket in %q is not closed", text)
+		return nil, fmt.Errorf("missing closing bracket in %q", text)
 	}
 	address, _, _ := strings.Cut(host, "%")
 	if _, err := netip.ParseAddr(address); err != nil {
@@ -296,7 +296,7 @@ func splitHostFields(text string) ([]string, error) {
 		return []string{host}, nil
 	}
 	if rest[0] != ':' {
-		return nil, fmt.Errorf("after the bracket in %q must follow a colon", text)
+		return nil, fmt.Errorf("expected a colon after the closing bracket in %q", text)
 	}
 	return append([]string{host}, strings.Split(rest[1:], ":")...), nil
 }

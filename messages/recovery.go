@@ -85,7 +85,7 @@ func (m *RecoveryMark) Continues(other *RecoveryMark) bool {
 func (m *RecoveryMark) Encode() []byte {
 	text, err := json.Marshal(m)
 	if err != nil {
-		panic("recovery mark: " + err.Error()) // unreachable: it has only numbers and strings
+		panic("failed to encode the recovery mark: " + err.Error()) // unreachable: it has only numbers and strings
 	}
 	return text
 }

@@ -14,11 +14,11 @@ const txnVersion = 1
 // do not. The error tells of a body that DecodeTxn would refuse: none at all, or a multi within a multi.
 func EncodeTxn(h *TxnHeader, body TxnBody) ([]byte, error) {
 	if body == nil {
-		return nil, fmt.Errorf("encode transaction %v: no body", h.Zxid)
+		return nil, fmt.Errorf("cannot encode transaction %v: it has no body", h.Zxid)
 	}
 	b, err := appendTxnBody(appendTxnHeader(make([]byte, 0, TxnSize(body)), h, body.Kind()), body)
 	if err != nil {
-		return nil, fmt.Errorf("encode transaction %v: %w", h.Zxid, err)
+		return nil, fmt.Errorf("cannot encode transaction %v: %w", h.Zxid, err)
 	}
 	return b, nil
 }
@@ -84,7 +84,7 @@ func appendTxnBody(b msgpack.Buffer, body TxnBody) (msgpack.Buffer, error) {
 	case *MultiTxn:
 		return appendMulti(b, t)
 	}
-	return b, fmt.Errorf("no encoding for %T", body)
+	return b, fmt.Errorf("unsupported body type %T", body)
 }
 
 func appendMulti(b msgpack.Buffer, m *MultiTxn) (_ msgpack.Buffer, err error) {

@@ -11,9 +11,9 @@ import (
 )
 
 // ErrTxnFormat tells that bytes are not a transaction of this version.
-var ErrTxnFormat = errors.New("not a transaction of this version")
+var ErrTxnFormat = errors.New("malformed or unsupported transaction")
 
-var errNestedMulti = errors.New("a multi within a multi")
+var errNestedMulti = errors.New("nested multi")
 
 // txnDecoder reads a transaction. After the first error it reads nothing more.
 type txnDecoder struct {
@@ -59,7 +59,7 @@ func decodeTxn(data []byte, shares sharing) (TxnHeader, TxnBody, error) {
 func (d *txnDecoder) txn() (h TxnHeader, body TxnBody) {
 	d.Array(8)
 	if version := d.Uint(); version != txnVersion {
-		d.Fail(fmt.Errorf("version %d, this server knows %d", version, txnVersion))
+		d.Fail(fmt.Errorf("version %d, this server supports %d", version, txnVersion))
 	}
 	h = TxnHeader{Zxid: Zxid(d.Uint()), Time: d.Int(), Session: SessionID(d.Int()), Xid: d.Int32(), Op: OpCode(d.Int32())}
 	kind := d.kind()
@@ -93,7 +93,7 @@ func (d *txnDecoder) body(kind TxnKind) TxnBody {
 	case TxnMulti:
 		d.Fail(errNestedMulti)
 	default:
-		d.Fail(fmt.Errorf("kind %d is unknown", kind))
+		d.Fail(fmt.Errorf("unknown kind %d", kind))
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (d *txnDecoder) multi() TxnBody {
 		if kind := d.kind(); kind != 0 {
 			m.Ops[i].Body = d.body(kind)
 		} else if !d.Nil() {
-			d.Fail(errors.New("a check with a body"))
+			d.Fail(errors.New("a check operation must not have a body"))
 		}
 		if d.Err() != nil {
 			break

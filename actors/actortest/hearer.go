@@ -10,7 +10,7 @@ type Hearer func(msg any)
 func (h Hearer) At(system *actor.ActorSystem, name string) *actor.PID {
 	pid, added := system.ProcessRegistry.Add(h, name)
 	if !added {
-		panic("two processes have the name " + name)
+		panic("duplicate process name " + name)
 	}
 	return pid
 }

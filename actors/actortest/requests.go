@@ -81,7 +81,7 @@ func (g *Requests) body(op messages.OpCode, size int) []byte {
 	case jute.PathWatch:
 		return r.Append(nil)
 	}
-	panic("no request for " + op.String())
+	panic("cannot generate a request for " + op.String())
 }
 
 // record builds the record of an operation that can be part of a multi or multiRead, or of a setACL or another read of a path.

@@ -29,7 +29,7 @@ func NewDigest(super, algorithm string) (*Digest, error) {
 	case "SHA512":
 		d.Hash = func(b []byte) []byte { s := sha512.Sum512(b); return s[:] }
 	default:
-		return nil, fmt.Errorf("digest algorithm %q: known are SHA1, SHA-256 and SHA-512", algorithm)
+		return nil, fmt.Errorf("unknown digest algorithm %q: use SHA1, SHA-256 or SHA-512", algorithm)
 	}
 	return d, nil
 }

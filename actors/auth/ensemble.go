@@ -12,7 +12,7 @@ const SchemeEnsemble = "ensemble"
 
 // ErrOtherEnsemble means that the client expects a different ensemble. The client gets no reply, because an error would be fatal to it,
 // whereas a lost connection makes it try its next server.
-var ErrOtherEnsemble = errors.New("the client wants another ensemble")
+var ErrOtherEnsemble = errors.New("the client expects a different ensemble")
 
 // EnsembleClaim is the result of checking the ensemble name that a client sent.
 type EnsembleClaim uint8

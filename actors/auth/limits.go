@@ -32,7 +32,7 @@ type LimitError struct {
 
 // Error implements error.
 func (e *LimitError) Error() string {
-	text := fmt.Sprintf("%s: %d, at most %d are allowed", e.What, e.Has, e.Limit)
+	text := fmt.Sprintf("too many %s: %d exceeds the limit of %d", e.What, e.Has, e.Limit)
 	if e.Key == "" {
 		return text
 	}
@@ -62,10 +62,10 @@ func (r *Registry) checkIdentities(peer Peer, ids []messages.Identity) error {
 	for i := range ids {
 		bytes += len(ids[i].Scheme) + len(ids[i].ID)
 	}
-	err := Over(messages.ErrAuthFailed, "identities of a connection", "maxIdentitiesPerConnection",
+	err := Over(messages.ErrAuthFailed, "identities on one connection", "maxIdentitiesPerConnection",
 		int64(len(ids)), int64(r.limits.Identities))
 	if err == nil {
-		err = Over(messages.ErrAuthFailed, "bytes of a connection's identities", "maxIdentityBytesPerConnection",
+		err = Over(messages.ErrAuthFailed, "bytes of identities on one connection", "maxIdentityBytesPerConnection",
 			int64(bytes), int64(r.limits.IdentityBytes))
 	}
 	if err != nil && r.reached != nil {
@@ -83,8 +83,8 @@ type aclList struct {
 func (l *aclList) add(o *Limits, entry messages.ACL) error {
 	l.entries = append(l.entries, entry)
 	l.bytes += len(entry.ID.Scheme) + len(entry.ID.ID)
-	if err := Over(messages.ErrInvalidACL, "entries of an ACL", "maxAclEntries", int64(len(l.entries)), int64(o.ACLEntries)); err != nil {
+	if err := Over(messages.ErrInvalidACL, "entries in the ACL", "maxAclEntries", int64(len(l.entries)), int64(o.ACLEntries)); err != nil {
 		return err
 	}
-	return Over(messages.ErrInvalidACL, "bytes of an ACL", "maxAclBytes", int64(l.bytes), int64(o.ACLBytes))
+	return Over(messages.ErrInvalidACL, "bytes in the ACL", "maxAclBytes", int64(l.bytes), int64(o.ACLBytes))
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrRefused means that credentials are not accepted. The client gets AuthFailed, and its connection is closed.
-var ErrRefused = errors.New("credentials refused")
+var ErrRefused = errors.New("credentials rejected")
 
 // Peer is what a provider may know about the connection that authenticates.
 type Peer struct {
@@ -49,7 +49,7 @@ func NewRegistry(providers ...Provider) (*Registry, error) {
 	for _, p := range providers {
 		switch s := p.Scheme(); {
 		case s == messages.SchemeWorld || s == messages.SchemeAuth || s == messages.SchemeSuper || s == "":
-			return nil, fmt.Errorf("authentication scheme %q is built in and can't be registered", s)
+			return nil, fmt.Errorf("authentication scheme %q is built in and cannot be registered", s)
 		case r.providers[s] != nil:
 			return nil, fmt.Errorf("authentication scheme %q is registered twice", s)
 		default:
@@ -72,7 +72,7 @@ func (r *Registry) Authenticate(peer Peer, have []messages.Identity, scheme stri
 	p := r.providers[scheme]
 	switch {
 	case p == nil && strings.Contains(scheme, ":"): // not shown: it ends with the password
-		return have, fmt.Errorf("%w: user and password came in the place of the scheme", ErrRefused)
+		return have, fmt.Errorf("%w: the scheme field appears to contain a user and password", ErrRefused)
 	case p == nil:
 		return have, fmt.Errorf("%w: no provider for scheme %q", ErrRefused, scheme)
 	}

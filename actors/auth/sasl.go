@@ -32,7 +32,7 @@ func (*SASL) Scheme() string { return SchemeSASL }
 
 // Authenticate always fails, because SASL does not use auth packets.
 func (*SASL) Authenticate(Peer, []byte) ([]messages.Identity, error) {
-	return nil, fmt.Errorf("%w: SASL isn't done by auth packets", ErrRefused)
+	return nil, fmt.Errorf("%w: the sasl scheme cannot be used in an auth packet", ErrRefused)
 }
 
 // Matches reports whether the ids are equal. The user "super" matches every ACL id, and AnyUser matches every user.

@@ -22,7 +22,7 @@ func (*X509) Scheme() string { return SchemeX509 }
 // Authenticate returns the identities that the connection's certificate establishes. It ignores the credentials.
 func (x *X509) Authenticate(peer Peer, _ []byte) ([]messages.Identity, error) {
 	if peer.Certificate == nil {
-		return nil, fmt.Errorf("%w: the client has shown no certificate over TLS", ErrRefused)
+		return nil, fmt.Errorf("%w: the client presented no TLS certificate", ErrRefused)
 	}
 	id, err := x.id(peer.Certificate)
 	if err != nil {

@@ -28,7 +28,7 @@ var writtenTypes = map[string]string{
 func SubjectName(der []byte) (string, error) {
 	var parts []relativeNameSET
 	if rest, err := asn1.Unmarshal(der, &parts); err != nil || len(rest) > 0 {
-		return "", fmt.Errorf("the name of the certificate can't be read: %w", err)
+		return "", fmt.Errorf("cannot parse the distinguished name in the certificate: %w", err)
 	}
 	var b strings.Builder
 	for i := len(parts) - 1; i >= 0; i-- {

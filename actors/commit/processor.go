@@ -134,7 +134,7 @@ func (c *Processor) Committed(items []messages.Proposal) {
 	for i := range items {
 		p := &items[i]
 		if !p.Header.Zxid.Follows(c.last) {
-			panic(fmt.Sprintf("commit: transaction %v does not follow %v", p.Header.Zxid, c.last))
+			panic(fmt.Sprintf("commit: transaction %v does not directly follow %v", p.Header.Zxid, c.last))
 		}
 		c.last = p.Header.Zxid
 		if c.pass(p) {

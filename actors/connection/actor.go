@@ -105,14 +105,14 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *saslStep, saslLate, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
-		a.core.close("the client doesn't read, and its output takes too much memory", false)
+		a.core.close("the client is not reading, and its pending output uses too much memory", false)
 		a.finish(ctx)
 	case streamEnded:
 		a.streamEnded(ctx, m.err)
 	case engine.Drained:
 		a.drained(ctx)
 	case *actor.Stopping:
-		a.core.close("the server ends the connection", true)
+		a.core.close("closed by the server", true)
 		a.finish(ctx)
 	default:
 		a.rt.Unexpected(ctx, &a.rt.Log)
@@ -199,7 +199,7 @@ func (a *connActor) noteAdmission(admitted bool, t *throttle) {
 	m.ConnRejected.Inc()
 	log := a.rt.Log.With().Str("component", "connection").Logger()
 	engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "connection throttled").Str("client", a.stats.Remote).
-		Msg("connection throttled: too many clients ask for a session at once (connection_throttle_tokens)")
+		Msg("connection throttled: too many clients are requesting a session (connection_throttle_tokens)")
 }
 
 func (a *connActor) output(m *messages.Output) {

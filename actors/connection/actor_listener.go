@@ -110,7 +110,7 @@ func (a *listenerActor) Receive(ctx actor.Context) {
 		if errors.Is(m.err, engine.ErrFilesKept) {
 			a.Rt.Metrics.ConnRejected.Inc()
 		}
-		engine.Limited(a.Rt).On(&a.log, zerolog.ErrorLevel, "accept").Err(m.err).Msg("can't accept connections at the moment")
+		engine.Limited(a.Rt).On(&a.log, zerolog.ErrorLevel, "accept").Err(m.err).Msg("temporarily unable to accept connections")
 	case Serve:
 		a.start(ctx)
 	case stage.Relink:
@@ -188,7 +188,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	})
 	pid, err := ctx.SpawnNamed(props, id.String())
 	if err != nil {
-		a.log.Error().Err(err).Msg("can't start a connection's actor")
+		a.log.Error().Err(err).Msg("failed to start the connection actor")
 		t.Close()
 		return
 	}
@@ -205,9 +205,9 @@ func (a *listenerActor) rejectReason(host string) string {
 	case a.kept.serve == nil:
 		return "the server is not serving yet"
 	case a.opts.PerHost > 0 && a.hosts[host] >= a.opts.PerHost:
-		return fmt.Sprintf("%d connections from %s already (maxClientCnxns)", a.hosts[host], host)
+		return fmt.Sprintf("already %d connections from %s (maxClientCnxns)", a.hosts[host], host)
 	case a.opts.Total > 0 && len(a.children) >= a.opts.Total:
-		return fmt.Sprintf("%d connections already (maxCnxns)", len(a.children))
+		return fmt.Sprintf("already %d connections in total (maxCnxns)", len(a.children))
 	}
 	return ""
 }

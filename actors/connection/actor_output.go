@@ -15,7 +15,7 @@ const turnSize = 1 << 20
 func (a *connActor) write(ctx actor.Context) {
 	if a.writing {
 		if a.stuck() && a.core.waiting() > a.core.opts.OutputLimit {
-			a.core.close("the client doesn't read: too much output waits for it", false)
+			a.core.close("the client is not reading, and too much output is pending", false)
 			a.finish(ctx)
 		}
 		return

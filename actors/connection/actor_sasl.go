@@ -49,11 +49,11 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		a.send(ctx, a.core.resumeSASL(m, a.rt.Clock.MonoUs()))
 	case saslLate:
 		if m.step == a.step.step {
-			a.core.close("a step of SASL has taken more than "+saslStepTime.String(), false)
+			a.core.close("SASL step timed out after "+saslStepTime.String(), false)
 		}
 	case *actor.Terminated:
 		if a.step.pid != nil && a.step.pid.Equal(m.Who) {
-			a.core.close("a step of SASL has failed", false)
+			a.core.close("SASL step failed", false)
 			a.finish(ctx)
 		}
 	}

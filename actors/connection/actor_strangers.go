@@ -59,7 +59,7 @@ func (s *stranger) leave() {
 // evict closes the connection if the server is waiting for the client, but not if the client is waiting for the server.
 func (a *connActor) giveWay() {
 	if a.core.isStranger() && !engine.ComputesHandshake(a.transport) {
-		a.core.close("it has asked for nothing, and too many others do the same (maxSessionlessCnxns)", false)
+		a.core.close("too many connections have not sent a request, and this is the oldest (maxSessionlessCnxns)", false)
 		a.rt.Metrics.SessionlessExpired.Inc()
 	}
 }

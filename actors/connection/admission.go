@@ -37,7 +37,7 @@ func (a *connActor) admitSession(reattached bool) bool {
 func (a *connActor) dice() float64 {
 	var b [8]byte
 	if _, err := io.ReadFull(a.rt.Random, b[:]); err != nil {
-		panic("no random bytes: " + err.Error())
+		panic("failed to read random bytes: " + err.Error())
 	}
 	return float64(binary.BigEndian.Uint64(b[:])>>11) / (1 << 53)
 }

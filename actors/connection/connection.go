@@ -148,11 +148,11 @@ func (c *Conn) frames(nowUs int64) (out messages.Outbox) {
 func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 	r, err := jute.DecodeConnectRequest(frame)
 	if err != nil {
-		c.close("broken ConnectRequest: "+err.Error(), false)
+		c.close("malformed ConnectRequest: "+err.Error(), false)
 		return nil
 	}
 	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
-		c.close("too many clients ask for a session at once (connection_throttle_tokens)", true)
+		c.close("too many clients are requesting a session (connection_throttle_tokens)", true)
 		return nil
 	}
 	if c.opts.RejectReason != "" {
@@ -160,11 +160,11 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 		return nil
 	}
 	if c.opts.ReadOnly && !r.ReadOnly {
-		c.close("this server only serves reads at the moment, and the client needs more", true)
+		c.close("this server is in read-only mode, and the client does not allow that", true)
 		return nil
 	}
 	if last := c.lastZxid(); int64(r.LastZxidSeen) > int64(last) {
-		c.close(fmt.Sprintf("the client has seen zxid %v, this server only %v: it must try another server",
+		c.close(fmt.Sprintf("the client has seen zxid %v, but this server is only at %v; the client must try another server",
 			r.LastZxidSeen, last), false)
 		return nil
 	}
@@ -194,7 +194,7 @@ func (c *Conn) SessionReady(m *messages.SessionReady, nowUs int64) messages.Outb
 // SessionRefused answers the handshake with zeros, which clients read as "expired", and ends the connection.
 func (c *Conn) SessionRefused() {
 	c.connectResponse(jute.ConnectResponse{Password: make([]byte, messages.PasswordLength)})
-	c.close("the session it asked for has expired, or the password is wrong", true)
+	c.close("the requested session has expired, or its password is wrong", true)
 }
 
 func (c *Conn) connectResponse(r jute.ConnectResponse) {
@@ -206,7 +206,7 @@ func (c *Conn) connectResponse(r jute.ConnectResponse) {
 
 func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	if len(frame) < jute.RequestHeaderSize {
-		c.close(fmt.Sprintf("a frame of %d bytes has no room for a request header", len(frame)), false)
+		c.close(fmt.Sprintf("a frame of %d bytes is too short for a request header", len(frame)), false)
 		return nil
 	}
 	d := jute.NewDecoder(frame)
@@ -302,7 +302,7 @@ func (c *Conn) HandshakeTimeout() bool {
 	if c.session != 0 || c.closeReason != "" {
 		return false
 	}
-	c.close(fmt.Sprintf("no session within %v", c.opts.HandshakeTimeout), true)
+	c.close(fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
 	return true
 }
 

@@ -19,10 +19,10 @@ func (c *Conn) checkFirstFrame(first []byte) {
 	switch {
 	case length <= min(firstFrameMax, uint32(c.opts.MaxFrame)):
 	case first[0] == engine.RecordHandshake && first[1] == 3:
-		c.close("the client speaks TLS, which this port doesn't: let it connect to secureClientPort, or set client.portUnification=true",
+		c.close("the client uses TLS on a plaintext port: connect it to secureClientPort, or set client.portUnification=true",
 			false)
 	default:
-		c.close(fmt.Sprintf("what comes first is no request for a session: a frame of %d bytes, and that has at most %d",
+		c.close(fmt.Sprintf("the first frame is not a ConnectRequest: it has %d bytes, and the maximum is %d",
 			length, firstFrameMax), false)
 	}
 }

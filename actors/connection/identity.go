@@ -42,7 +42,7 @@ func (c *Conn) shown(cert *x509.Certificate) {
 	ids, err := c.auth.Authenticate(c.peer, c.identities, c.opts.CertificateScheme, nil)
 	if err != nil {
 		c.authFailed = true
-		c.close("its certificate: "+err.Error(), false)
+		c.close("client certificate: "+err.Error(), false)
 		return
 	}
 	c.identities = ids
@@ -52,7 +52,7 @@ func (c *Conn) shown(cert *x509.Certificate) {
 func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	p := jute.DecodeAuthPacket(d)
 	if d.Err() != nil {
-		c.close("broken auth packet: "+d.Err().Error(), false)
+		c.close("malformed auth packet: "+d.Err().Error(), false)
 		return nil
 	}
 	if p.Scheme == OptionScheme {

@@ -51,6 +51,7 @@ func (i *input) count(size int, limited bool) {
 func (c *Conn) isLarge(size int) bool { return c.opts.LargeRequest > 0 && size > c.opts.LargeRequest }
 
 func (c *Conn) closeLarge(size int) {
-	c.close(fmt.Sprintf("no room for a large request: it has %d bytes, and all of them together may have %d (largeRequestMaxBytes)",
+	c.close(fmt.Sprintf("large request of %d bytes rejected: outstanding large requests are limited to %d bytes in total "+
+		"(largeRequestMaxBytes)",
 		size, c.opts.LargeRequests), false)
 }

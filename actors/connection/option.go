@@ -28,7 +28,7 @@ func (c *Conn) option(xid int32, text string) {
 	default:
 		c.authFailed = true
 		c.reply(xid, messages.ErrAuthFailed)
-		c.close(fmt.Sprintf("connection option %.40q is unknown; allowed are %s and %s", text, OptionLinearizableReads, OptionLocalReads), true)
+		c.close(fmt.Sprintf("unknown connection option %.40q: use %s or %s", text, OptionLinearizableReads, OptionLocalReads), true)
 		return
 	}
 	c.reply(xid, messages.ErrOK)

@@ -44,7 +44,7 @@ func (s *saslStep) take() {
 func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	token, ok := d.View()
 	if !ok {
-		c.close("a SASL packet without a token", false)
+		c.close("SASL packet without a token", false)
 		return nil
 	}
 	p := c.auth.SASL()
@@ -53,7 +53,7 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 		return nil
 	}
 	if c.saslTokens++; c.saslTokens > maxSASLTokens || len(token) > maxSASLToken {
-		c.close(fmt.Sprintf("more than %d tokens of SASL, or one of more than %d bytes", maxSASLTokens, maxSASLToken), false)
+		c.close(fmt.Sprintf("the SASL exchange exceeds %d tokens, or a token exceeds %d bytes", maxSASLTokens, maxSASLToken), false)
 		return nil
 	}
 	step := &saslStep{xid: xid, token: token}

@@ -114,7 +114,7 @@ func (a *wrapperActor) finished(ctx actor.Context, r *callResult) {
 	if a.core.state == stateFailed {
 		if a.hangs && r.kind == callEnd {
 			a.hangs = false
-			a.env.Log.Info().Msg("the call in which the stage hung has returned; starting the stage again")
+			a.env.Log.Info().Msg("the stage's stuck call has returned; restarting the stage")
 			a.startInstance(ctx)
 		}
 		return
@@ -188,9 +188,9 @@ func (a *wrapperActor) failed(ctx actor.Context, err error, stack []byte, hangs 
 	if stack != nil {
 		log = log.Bytes("stack", stack)
 	}
-	log.Msgf("stage %s has failed: %v", a.stage.ID, err)
+	log.Msgf("stage %s failed: %v", a.stage.ID, err)
 	if a.stage.Class == engine.Ordered {
-		panic(fmt.Sprintf("stage %s has failed, and its class asks for a new pipeline: %v", a.stage.ID, err))
+		panic(fmt.Sprintf("stage %s failed, and its class (Ordered) requires a pipeline restart: %v", a.stage.ID, err))
 	}
 	a.core.fail(stateFailed)
 	a.place.fail()
@@ -218,12 +218,12 @@ func (a *wrapperActor) check(ctx actor.Context) {
 	if a.core.state == stateFailed || a.core.state == stateOff || since == 0 || now-since < a.stage.Limit.Microseconds() {
 		return
 	}
-	what := "it keeps what it was shown"
+	what := "it has been holding an item"
 	if a.core.busy {
-		what = "a call of it does not return"
+		what = "a call into it has not returned"
 	}
 	a.stats.Stuck.Inc()
-	a.failed(ctx, fmt.Errorf("it is stuck: %s for %v, the limit is %v (stage.%s.limit)",
+	a.failed(ctx, fmt.Errorf("the stage is stuck: %s for %v, and the limit is %v (stage.%s.limit)",
 		what, time.Duration(now-since)*time.Microsecond, a.stage.Limit, a.stage.ID), nil, a.core.busy)
 }
 

@@ -47,7 +47,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	r.do(callNew, func() ([]Item, error) {
 		stage, err := a.stage.New(env)
 		if err == nil && stage == nil {
-			err = fmt.Errorf("New returned no stage")
+			err = fmt.Errorf("New returned a nil stage")
 		}
 		r.stage = stage
 		return nil, err
@@ -86,7 +86,7 @@ func (e *Env) Read(f func(*tree.Tree)) { e.env.Tree.Read(f) }
 func (e *Env) LastZxid() messages.Zxid { return e.env.Tree.LastZxid() }
 
 // ErrNoHistory means that transactions can't be read: they were never in this server's log, or have been purged from it.
-var ErrNoHistory = errors.New("the transactions that follow are not in this server's log")
+var ErrNoHistory = errors.New("the requested transactions are not in this server's log")
 
 // ErrLogBehind means that the log is behind the tree, because a quorum of other servers can be faster than this server's
 // disk. The missing transactions can be read a moment later.
@@ -112,18 +112,18 @@ func readHistory(store *persistence.Store, after, upTo messages.Zxid, f func(*me
 	for after < upTo {
 		rec, err := reader.Next()
 		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("%w: it ends at %v, the tree is at %v", ErrLogBehind, after, upTo)
+			return fmt.Errorf("%w: the log ends at %v, but the tree is at %v", ErrLogBehind, after, upTo)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrNoHistory, err)
 		}
 		zxid := messages.Zxid(rec.Zxid)
 		if zxid > upTo {
-			return fmt.Errorf("%w: the log goes on with %v, the tree is at %v", ErrNoHistory, zxid, upTo)
+			return fmt.Errorf("%w: the next transaction in the log is %v, but the tree is at %v", ErrNoHistory, zxid, upTo)
 		}
 		p := &messages.Proposal{Encoded: append([]byte(nil), rec.Body...)}
 		if p.Header, p.Body, err = messages.DecodeTxn(p.Encoded); err != nil {
-			return fmt.Errorf("transaction %v in the log: %w", zxid, err)
+			return fmt.Errorf("failed to decode transaction %v in the log: %w", zxid, err)
 		}
 		if after = zxid; !f(p) {
 			return nil

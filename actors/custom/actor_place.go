@@ -206,7 +206,7 @@ func (p *replyPlace) send(ctx actor.Context, out []entry) {
 		}
 		if conn := e.item.request.Conn; !p.cut[conn] {
 			p.cut[conn] = true
-			p.to(ctx, next, &messages.CloseConn{Conn: conn, Reason: "stage " + p.a.stage.ID + " holds back a reply"})
+			p.to(ctx, next, &messages.CloseConn{Conn: conn, Reason: "stage " + p.a.stage.ID + " rejected a reply"})
 		}
 	}
 	if len(seen) > 0 {

@@ -144,7 +144,7 @@ func (r *runner) call(kind callKind, f func() ([]Item, error)) {
 	result := &callResult{instance: r.instance, kind: kind}
 	defer func() {
 		if reason := recover(); reason != nil {
-			result.err, result.stack = fmt.Errorf("it panicked: %v", reason), debug.Stack()
+			result.err, result.stack = fmt.Errorf("panic: %v", reason), debug.Stack()
 		}
 		if result.err != nil || kind != callOther || len(result.items) > 0 {
 			r.tell(result)

@@ -144,7 +144,7 @@ func (a *wrapperActor) submit(ctx actor.Context) {
 func (a *wrapperActor) output(m *messages.Output) {
 	s := &a.own
 	if err := s.split.Feed(m.Join()); err != nil {
-		panic("a reply to the stage's own session: " + err.Error())
+		panic("malformed reply to the stage's own session: " + err.Error())
 	}
 	for frame, ok := s.split.Next(); ok; frame, ok = s.split.Next() {
 		d := jute.NewDecoder(frame)

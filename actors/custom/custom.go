@@ -86,15 +86,15 @@ var stageID = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 func (s *Spec) Check() error {
 	switch {
 	case !stageID.MatchString(s.ID):
-		return fmt.Errorf("stage %q: an ID has lower case letters, digits and dashes, and begins with a letter", s.ID)
+		return fmt.Errorf("invalid stage ID %q: it must start with a letter and contain only lowercase letters, digits and dashes", s.ID)
 	case s.Place.String() == "":
-		return fmt.Errorf("stage %s: its Place is %d: allowed are the constants BeforeRequest to BeforeReply", s.ID, s.Place)
+		return fmt.Errorf("stage %s: invalid Place %d: use one of the constants from BeforeRequest to BeforeReply", s.ID, s.Place)
 	case s.New == nil:
-		return fmt.Errorf("stage %s: it has no New", s.ID)
+		return fmt.Errorf("stage %s: New is nil", s.ID)
 	case s.Class != engine.Private && s.Class != engine.Rebuildable && s.Class != engine.Ordered:
-		return fmt.Errorf("stage %s: its Class is %v: allowed are Rebuildable and Ordered", s.ID, s.Class)
+		return fmt.Errorf("stage %s: invalid Class %v: use Rebuildable or Ordered", s.ID, s.Class)
 	case s.Limit < 0:
-		return fmt.Errorf("stage %s: its Limit is negative", s.ID)
+		return fmt.Errorf("stage %s: Limit must not be negative", s.ID)
 	}
 	for i := range s.Keys {
 		if err := s.Keys[i].check(); err != nil {
@@ -142,7 +142,7 @@ func Register(s Spec) {
 	registry.mu.Lock()
 	defer registry.mu.Unlock()
 	if _, taken := registry.stages[s.ID]; taken {
-		panic("two stages are called " + s.ID)
+		panic("duplicate stage ID " + s.ID)
 	}
 	if registry.stages == nil {
 		registry.stages = map[string]Spec{}

@@ -37,11 +37,11 @@ type Key struct {
 
 func (k *Key) check() error {
 	if k.Name == "" || strings.ContainsAny(k.Name, ".= ") || k.Name == policyKey.Name || k.Name == limitKey.Name {
-		return fmt.Errorf("a key can't be called %q: allowed is a name without dot, = and space that is not %s or %s, which every stage has",
+		return fmt.Errorf("invalid key name %q: it must not be empty, contain a dot, = or space, or be %s or %s, which every stage already has",
 			k.Name, policyKey.Name, limitKey.Name)
 	}
 	if _, err := k.parse(k.Default); err != nil {
-		return fmt.Errorf("the default of key %s, %q: %w", k.Name, k.Default, err)
+		return fmt.Errorf("key %s has the invalid default %q: %w", k.Name, k.Default, err)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func (k *Key) Range() string {
 	case KeyWord:
 		return strings.Join(k.Words, ", ")
 	case KeyPath:
-		return "a path, as /app"
+		return "a path, such as /app"
 	case KeyMillis:
 		unit = " ms"
 	}
@@ -109,10 +109,10 @@ func (k *Key) parse(text string) (any, error) {
 var (
 	policyKey = Key{
 		Name: "policy", Kind: KeyWord, Words: []string{"refuse", "pass"},
-		Help: "What happens to requests while the stage has failed or is stuck.",
+		Help: "Whether requests are refused or passed through while the stage is failed or stuck.",
 	}
 	limitKey = Key{
-		Name: "limit", Kind: KeyMillis, Min: 1, Help: "The stage counts as stuck when it keeps something for longer.",
+		Name: "limit", Kind: KeyMillis, Min: 1, Help: "How long the stage may hold an item before it is considered stuck.",
 	}
 )
 
@@ -160,7 +160,7 @@ func (s Spec) Configure(texts map[string]string) (Active, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		if !known[name] {
-			return active, &SettingError{Key: name, Problem: "it has no such key; allowed: " + strings.Join(slices.Sorted(maps.Keys(known)), ", ")}
+			return active, &SettingError{Key: name, Problem: "unknown key; valid keys: " + strings.Join(slices.Sorted(maps.Keys(known)), ", ")}
 		}
 	}
 	active.Policy = Refuse
@@ -186,7 +186,7 @@ func (s Settings) Duration(name string) time.Duration { return setting[time.Dura
 func setting[T any](s Settings, name string) T {
 	value, ok := s.values[name].(T)
 	if !ok {
-		panic(fmt.Sprintf("the stage has no key %s that is read as %T", name, value))
+		panic(fmt.Sprintf("the stage has no key %s of type %T", name, value))
 	}
 	return value
 }

@@ -186,11 +186,11 @@ func (w *wrapper) release(items []Item) error {
 		seq := items[i].seq
 		key, ok := w.keyOf[seq]
 		if !ok {
-			return fmt.Errorf("it returned item %d, which it had returned before or was never shown", seq)
+			return fmt.Errorf("the stage returned item %d twice, or never received it", seq)
 		}
 		line := w.kept[key]
 		if line[0].n != seq {
-			return fmt.Errorf("it returned item %d before item %d, which came first: reordered or left out", seq, line[0].n)
+			return fmt.Errorf("the stage returned item %d before the earlier item %d: items were reordered or skipped", seq, line[0].n)
 		}
 		line[0].item.verdict = items[i].verdict
 		delete(w.keyOf, seq)

@@ -161,7 +161,7 @@ func (l *LimitedLogger) tellRest(logger *zerolog.Logger, level zerolog.Level, re
 	case again:
 		l.after(every, func() { l.tellRest(logger, level, reason) })
 	case suppressed > 0:
-		logger.WithLevel(level).Str("reason", reason).Uint64("suppressed", suppressed).Msg("more lines of this kind were left out")
+		logger.WithLevel(level).Str("reason", reason).Uint64("suppressed", suppressed).Msg("suppressed similar log messages")
 	}
 }
 

@@ -77,7 +77,7 @@ func (rt *Runtime) reportPanic(name string, reason, message any, stack []byte) {
 	rt.Log.Error().Str("actor", name).Str("message", fmt.Sprintf("%T", message)).Bytes("stack", stack).
 		Msgf("actor %s panicked: %v", name, reason)
 	if roleActors[name] {
-		rt.Fatal(fmt.Errorf("the role panicked, and nobody is above it: %v", reason))
+		rt.Fatal(fmt.Errorf("the top-level role actor panicked and has no supervisor: %v", reason))
 	}
 }
 
@@ -164,6 +164,6 @@ func (rt *Runtime) Unexpected(ctx actor.Context, log *zerolog.Logger) {
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, *actor.Terminated, Drained:
 	default:
 		rt.Metrics.Unexpected.Inc()
-		log.Warn().Str("actor", ctx.Self().Id).Msgf("no case for a message of type %T; it was dropped", m)
+		log.Warn().Str("actor", ctx.Self().Id).Msgf("dropped a message of unexpected type %T", m)
 	}
 }

@@ -70,7 +70,7 @@ func NewRuntime(w World) *Runtime {
 func (rt *Runtime) deadLetter(event any) {
 	if d, ok := event.(*actor.DeadLetterEvent); ok && d.PID != nil {
 		rt.Metrics.DeadLetters.Inc()
-		rt.Log.Debug().Str("to", d.PID.Id).Msgf("a message of type %T came too late: its receiver has stopped", d.Message)
+		rt.Log.Debug().Str("to", d.PID.Id).Msgf("dropped a message of type %T: its receiver has stopped", d.Message)
 	}
 }
 

@@ -57,11 +57,11 @@ func (s *Supervisor) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor
 		parent.RestartChildren(child)
 	case class == Resumable && s.mayRebuild(child):
 		s.Rt.Metrics.ActorRestarts.Inc()
-		s.Rt.Log.Warn().Str("actor", child.Id).Msg("the actor goes on with its next message")
+		s.Rt.Log.Warn().Str("actor", child.Id).Msg("resuming the actor with its next message")
 		parent.ResumeChildren(child)
 	default:
 		s.Rt.Log.Error().Str("actor", child.Id).Str("class", class.String()).
-			Msg("stopping the pipeline; it is rebuilt from disk")
+			Msg("stopping the pipeline; it will be rebuilt from disk")
 		parent.StopChildren(child)
 		s.escalate(child, reason)
 	}

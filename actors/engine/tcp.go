@@ -42,12 +42,12 @@ func (o ClientSockets) Listen(address string) (Acceptor, error) {
 	addr := l.Addr().String()
 	if err := o.setBacklog(l); err != nil {
 		_ = l.Close()
-		return nil, fmt.Errorf("listen on %s for clients with a backlog of %d: %w", address, o.Backlog, err)
+		return nil, fmt.Errorf("failed to listen on %s for clients with a backlog of %d: %w", address, o.Backlog, err)
 	}
 	listener, accept, err := acceptSockets(l, !o.NoKeepAlive)
 	if err != nil {
 		_ = l.Close()
-		return nil, fmt.Errorf("listen on %s for clients: %w", address, err)
+		return nil, fmt.Errorf("failed to listen on %s for clients: %w", address, err)
 	}
 	return &tcpAcceptor{addr, listener, accept}, nil
 }
@@ -80,7 +80,7 @@ func listenTCP(c net.ListenConfig, whom, address string) (*net.TCPListener, erro
 	c.SetMultipathTCP(false) // nobody asks for it, and accepted sockets inherit the options of a plain one
 	l, err := c.Listen(context.Background(), "tcp", address)
 	if err != nil {
-		return nil, fmt.Errorf("listen on %s for %s: %w", address, whom, err)
+		return nil, fmt.Errorf("failed to listen on %s for %s: %w", address, whom, err)
 	}
 	return l.(*net.TCPListener), nil
 }
@@ -138,7 +138,7 @@ func acceptFailed(err error, failed func(error)) (again bool) {
 
 func acceptError(err error) error {
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOBUFS) {
-		return fmt.Errorf("accept: %w; raise the limit of open files (ulimit -n)", err)
+		return fmt.Errorf("accept: %w; raise the open file limit (ulimit -n)", err)
 	}
 	return fmt.Errorf("accept: %w", err)
 }

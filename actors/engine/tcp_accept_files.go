@@ -15,7 +15,7 @@ import (
 // port, so that an operator can still find out why clients are being rejected. The listener for other servers leaves no reserve.
 
 // ErrFilesKept means that a listener closed a new connection immediately to protect the reserve of file descriptors.
-var ErrFilesKept = errors.New("the last open files that the process may have are kept for its own files")
+var ErrFilesKept = errors.New("the remaining file descriptors are reserved for the server's own files")
 
 const (
 	keptFromClients   = 64
@@ -36,7 +36,8 @@ func leavesFiles(fd, kept int) error {
 	if isBelow(fd, kept, most) {
 		return nil
 	}
-	return fmt.Errorf("%w: %d of %d are open; raise the limit (ulimit -n, LimitNOFILE of systemd), or lower maxCnxns", ErrFilesKept, fd, most)
+	return fmt.Errorf("%w: %d of %d are in use; raise the limit (ulimit -n, or LimitNOFILE in systemd) or lower "+
+		"maxCnxns", ErrFilesKept, fd, most)
 }
 
 // isBelow reports whether the reserve, capped at a quarter of the limit, is still free.

@@ -72,7 +72,7 @@ func clientOptions(fd int, keepAlive bool) error {
 		{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, keepAliveTime},
 	} {
 		if err := unix.SetsockoptInt(fd, o.level, o.name, o.value); err != nil {
-			return fmt.Errorf("socket option %d of level %d: %w", o.name, o.level, err)
+			return fmt.Errorf("failed to set socket option %d at level %d: %w", o.name, o.level, err)
 		}
 	}
 	return nil

@@ -28,10 +28,10 @@ type TLSPort struct {
 }
 
 // ErrHandshakes means that a handshake was aborted because too many were waiting for their clients, and this one had waited longest.
-var ErrHandshakes = errors.New("too many handshakes wait for their clients")
+var ErrHandshakes = errors.New("too many TLS handshakes are waiting for their clients")
 
 // ErrNoTLS means that a plaintext client connected to a TLS port.
-var ErrNoTLS = errors.New("the client doesn't speak TLS")
+var ErrNoTLS = errors.New("the client does not use TLS")
 
 // Wrap adds TLS to a newly accepted connection. The returned transport delivers bytes only after the handshake.
 func (p *TLSPort) Wrap(t Transport) Transport {
@@ -284,7 +284,7 @@ type nothingYet struct{}
 
 var errNothingYet net.Error = nothingYet{}
 
-func (nothingYet) Error() string   { return "nothing has come yet" }
+func (nothingYet) Error() string   { return "no data available yet" }
 func (nothingYet) Timeout() bool   { return true }
 func (nothingYet) Temporary() bool { return true }
 

@@ -167,7 +167,7 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 // RecordHandshake is the first byte that a TLS client sends.
 const RecordHandshake = 22
 
-var errSilent = errors.New("the client has said nothing (ssl.handshakeDetectionTimeoutMillis)")
+var errSilent = errors.New("timed out waiting for the client's first byte (ssl.handshakeDetectionTimeoutMillis)")
 
 func (t *tlsTransport) shaken(err error) {
 	t.running.Store(false)
@@ -234,7 +234,7 @@ func (t *tlsTransport) decrypt() {
 	t.flush() // the client may have requested a key update
 	switch {
 	case errors.Is(err, errNothingYet) && len(t.wire.out) > tlsArrived:
-		t.tell(errors.New("the client doesn't read what TLS has to answer"))
+		t.tell(errors.New("the client is not reading the server's TLS responses"))
 	case err == nil, errors.Is(err, errNothingYet):
 	case errors.Is(err, io.EOF):
 		t.tell(nil)

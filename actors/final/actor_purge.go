@@ -30,7 +30,7 @@ func (a *snapshotterActor) beginPurging(ctx actor.Context) {
 	if o.SnapRetain == 0 || (o.PurgeInterval == 0 && !a.env.NoLog) {
 		return
 	}
-	a.purge("old snapshots and logs removed (autopurge.snapRetainCount)")
+	a.purge("purged old snapshots and logs (autopurge.snapRetainCount)")
 	if o.PurgeInterval > 0 {
 		self, root := ctx.Self(), a.env.System.Root
 		a.purging.timer = a.env.Clock.After(o.PurgeInterval, func() { root.Send(self, purgeNow{}) })
@@ -42,23 +42,23 @@ func (a *snapshotterActor) purgeAfterSnapshot(written string) {
 	a.env.Store.Trust(written)
 	o := a.env.Options
 	if o.SnapRetain > 0 && (o.PurgeInterval == 0 || a.purging.missed) {
-		a.purge("old snapshots and logs removed (autopurge.snapRetainCount)")
+		a.purge("purged old snapshots and logs (autopurge.snapRetainCount)")
 		return
 	}
 	used, crowded := a.env.Store.Crowded()
 	switch {
 	case crowded && o.SnapRetain > 0:
-		a.purge("old snapshots and logs removed before autopurge.purgeInterval was over: they took too much of the disk")
+		a.purge("purged old snapshots and logs ahead of autopurge.purgeInterval because they used too much disk space")
 	case crowded:
 		a.env.Log.Warn().Int64("bytes", used).
-			Msg("snapshots and logs take much of the disk, and nothing removes old ones (autopurge.purgeInterval=0)")
+			Msg("snapshots and logs use much of the disk, and automatic purging is disabled (autopurge.purgeInterval=0)")
 	}
 }
 
 // diskFull frees space for the log by purging, if purging is enabled.
 func (a *snapshotterActor) diskFull() {
 	if a.env.Options.SnapRetain > 0 {
-		a.purge("old snapshots and logs removed at once, since the disk is full")
+		a.purge("purged old snapshots and logs because the disk is full")
 	}
 }
 
@@ -68,7 +68,7 @@ func (a *snapshotterActor) purge(done string) {
 	}
 	removed, err := a.env.Store.Purge(a.env.Options.SnapRetain, "")
 	if err != nil {
-		a.env.Log.Warn().Err(err).Msg("purging old snapshots and logs failed; it is tried again at the next time")
+		a.env.Log.Warn().Err(err).Msg("failed to purge old snapshots and logs; will retry at the next purge")
 	}
 	if removed > 0 {
 		a.env.Log.Info().Int("files", removed).Msg(done)

@@ -244,7 +244,8 @@ func (a *snapshotterActor) abort(ctx actor.Context, err error) {
 	if err != nil {
 		a.reject(err)
 		a.env.Metrics.SnapshotErrors.Inc()
-		a.env.Log.Error().Err(err).Msg("snapshot failed; the log keeps everything, the next snapshot is tried as usual")
+		a.env.Log.Error().Err(err).Msg("snapshot failed; no data is lost because the log is kept, and the next snapshot will be attempted as " +
+			"usual")
 	}
 }
 

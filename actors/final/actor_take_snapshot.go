@@ -23,8 +23,8 @@ type TakenSnapshot struct {
 }
 
 var (
-	errStopped = errors.New("the server stopped, or changed its role, before the snapshot was written")
-	errNoLog   = errors.New("an observer without a log (syncEnabled=false) writes no snapshots")
+	errStopped = errors.New("the server stopped or changed its role before the snapshot was written")
+	errNoLog   = errors.New("an observer without a log (syncEnabled=false) does not write snapshots")
 )
 
 // take queues a request. A snapshot that is already in progress predates the request, so the next snapshot serves it.

@@ -99,7 +99,7 @@ func (f *Processor) catchUp(c *connState) {
 		if f.overdrawn > overdraft {
 			c.closed = true
 			f.out = f.out.To(messages.SlotConn, &messages.CloseConn{
-				Conn: c.id, Reason: "the client reads too slowly: the answers to what it asked for before a write take too much memory",
+				Conn: c.id, Reason: "the client reads too slowly: replies to the requests that precede its write use too much memory",
 			})
 			return
 		}

@@ -100,7 +100,7 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 		switch {
 		case d.Proposal != nil:
 			if err := f.apply(d); err != nil {
-				return i, fmt.Errorf("apply transaction %v: %w", d.Proposal.Header.Zxid, err)
+				return i, fmt.Errorf("failed to apply transaction %v: %w", d.Proposal.Header.Zxid, err)
 			}
 		case d.Refusal != nil:
 			if c := f.conns[d.Request.Conn]; c == nil || !f.holdBack(c, d) {

@@ -18,7 +18,7 @@ func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
 		return true
 	}
 	has := int64(f.watches.Load(c.id) + more)
-	err := auth.Over(messages.ErrBadArguments, "watches of a connection", "maxWatchesPerConnection", has, int64(f.maxWatches))
+	err := auth.Over(messages.ErrBadArguments, "watches on one connection", "maxWatchesPerConnection", has, int64(f.maxWatches))
 	if err == nil {
 		return true
 	}

@@ -173,7 +173,7 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 		f.closeAfter(c) // no reply: the client is being served elsewhere
 	case r.Op == messages.OpCreateSession:
 		f.out = f.out.To(messages.SlotConn, &messages.CloseConn{
-			Conn: c.id, Reason: "no session can be opened: " + outcome.Err.Error(),
+			Conn: c.id, Reason: "cannot open a session: " + outcome.Err.Error(),
 		})
 	case r.Op == messages.OpMulti && outcome.Results != nil:
 		start := f.begin(c, r, last, messages.ErrOK)

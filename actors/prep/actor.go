@@ -54,7 +54,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	if env.Role == stage.RoleLeader && len(env.Ensemble.Members.Members) > 0 {
 		a.core.InEnsemble(env.Ensemble, func(err error) {
 			a.rejection = err
-			env.Log.Info().Err(err).Msg("a change of members was rejected")
+			env.Log.Info().Err(err).Msg("reconfiguration rejected")
 		})
 	}
 	a.diskSpace(&messages.DiskSpace{Full: env.DiskFull})
@@ -201,7 +201,7 @@ func (a *prepActor) findEndings() {
 	found := 0
 	a.env.Tree.Read(func(t *tree.Tree) { found = a.core.FindEndings(t) })
 	if found > 0 {
-		a.env.Log.Info().Int("sessions", found).Msg("deleting the ephemeral nodes of sessions that have ended")
+		a.env.Log.Info().Int("sessions", found).Msg("deleting the remaining ephemeral nodes of closed sessions")
 		a.endSessions()
 	}
 }
@@ -251,10 +251,11 @@ func (a *prepActor) diskSpace(m *messages.DiskSpace) {
 	a.core.DiskFull(m.Full)
 	if m.Full {
 		a.env.Log.Error().Int64("free_bytes", m.Free).
-			Msg("no space for the transaction log, on this server or on too many followers: writes are rejected until there is, reads continue")
+			Msg("no disk space for the transaction log on this server or on too many followers; rejecting writes until space is freed, still " +
+				"serving reads")
 		return
 	}
-	a.env.Log.Info().Msg("there is room for the transaction log again: writes are accepted")
+	a.env.Log.Info().Msg("disk space for the transaction log is available again; accepting writes")
 }
 
 // quotaPauseMs is the least time between two log lines about the same soft quota.
@@ -267,5 +268,5 @@ func (a *prepActor) overQuota(root, what string, used, limit int64) {
 	}
 	a.warned[key] = now
 	a.env.Metrics.QuotaExceeded.Inc()
-	a.env.Log.Warn().Str("path", root).Msg(fmt.Sprintf("quota exceeded: %s is %d, the soft limit %d", what, used, limit))
+	a.env.Log.Warn().Str("path", root).Msg(fmt.Sprintf("quota exceeded: %s is %d, and the soft limit is %d", what, used, limit))
 }

@@ -51,13 +51,13 @@ func (f *fence) Receive(ctx actor.Context) {
 	msg := ctx.Message()
 	switch m := msg.(type) {
 	case *actor.Started:
-		f.env.Log.Info().Stringer("at_most", f.delay).Msg("after a restore new sessions are refused until all members are in sync")
+		f.env.Log.Info().Stringer("at_most", f.delay).Msg("data was restored; refusing new sessions until all members are in sync")
 		self, root := ctx.Self(), f.env.System.Root
 		f.timer = f.env.Clock.After(f.delay, func() { root.Send(self, fenceExpired{}) })
 	case *actor.Stopping:
 		f.timer.Stop()
 	case fenceExpired:
-		f.lift(ctx, "the sessions before the restore have timed out")
+		f.lift(ctx, "the sessions from before the restore have timed out")
 		return
 	case *messages.Followers:
 		f.missing = slices.DeleteFunc(f.missing, func(id messages.ServerID) bool {
@@ -96,7 +96,7 @@ func (f *fence) lift(ctx actor.Context, reason string) {
 	}
 	f.lifted = true
 	f.timer.Stop()
-	f.env.Log.Info().Str("reason", reason).Msg("new sessions are accepted again")
+	f.env.Log.Info().Str("reason", reason).Msg("accepting new sessions again")
 	if len(f.parked) > 0 {
 		f.next(ctx, &messages.Requests{Items: f.parked})
 		f.parked = nil

@@ -136,7 +136,7 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 // handleResults processes the stages' results for some transactions. The last result ends the speculation.
 func (a *speculatingActor) verdict(ctx actor.Context, m *stage.Validation) {
 	if m.Round != a.round || a.unanswered < len(m.Items) {
-		panic("prep: an answer to a speculation that is over")
+		panic("prep: received a result for a speculation that has already finished")
 	}
 	for _, item := range m.Items {
 		if item.Code != messages.ErrOK {

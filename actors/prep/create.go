@@ -51,7 +51,7 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 			return nil, code
 		}
 	}
-	if code := p.checkLength(r, "bytes of a transaction", messages.TxnSize(txn)); code != messages.ErrOK {
+	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
 	p.enterCreate(txn, parentPath, &parent)

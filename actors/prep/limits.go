@@ -69,7 +69,7 @@ func (p *Processor) fixACL(r *messages.Request, list []messages.ACL) ([]messages
 	acl, err := p.auth.FixACL(list, r.Identities)
 	if err == nil {
 		p.granted += messages.ACLSize(acl)
-		err = auth.Over(messages.ErrInvalidACL, "bytes of ACLs in a transaction", "", int64(p.granted), int64(2*len(r.Body)+mostGranted))
+		err = auth.Over(messages.ErrInvalidACL, "bytes of ACLs in the transaction", "", int64(p.granted), int64(2*len(r.Body)+mostGranted))
 	}
 	if err != nil {
 		return nil, p.atLimit(r, err)
@@ -90,10 +90,10 @@ func (p *Processor) atLimit(r *messages.Request, err error) messages.ErrCode {
 // checkEphemerals returns an error code if the session may not create another ephemeral node at path.
 func (p *Processor) checkEphemerals(r *messages.Request, path string) messages.ErrCode {
 	count, bytes := p.pending.ephemeralUse(r.Session)
-	err := auth.Over(messages.ErrBadArguments, "ephemeral nodes of a session", "maxEphemeralsPerSession",
+	err := auth.Over(messages.ErrBadArguments, "ephemeral nodes in one session", "maxEphemeralsPerSession",
 		count+1, int64(p.opts.MaxEphemerals))
 	if err == nil {
-		err = auth.Over(messages.ErrBadArguments, "bytes in the paths of a session's ephemeral nodes", "maxEphemeralBytesPerSession",
+		err = auth.Over(messages.ErrBadArguments, "bytes in the paths of one session's ephemeral nodes", "maxEphemeralBytesPerSession",
 			bytes+int64(len(path)), p.opts.MaxEphemeralBytes)
 	}
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	errTransfers = errors.New("leadership is being transferred, or too many writes wait")
-	errNoChange  = errors.New("the leader takes no change of members: it has no room for its log, or runs alone")
+	errTransfers = errors.New("a leadership transfer is in progress, or too many writes are pending")
+	errNoChange  = errors.New("cannot reconfigure: the server has no disk space for its log, or is standalone")
 )
 
 // changeMembers validates a reconfiguration requested by this server itself.

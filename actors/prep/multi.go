@@ -19,7 +19,7 @@ func (p *Processor) multi(r *messages.Request, ops []jute.MultiOp) (messages.Txn
 		body, code := p.multiOp(r, &ops[i])
 		if code == messages.ErrOK {
 			size += messages.TxnSize(body)
-			code = p.checkLength(r, "bytes of a transaction", size)
+			code = p.checkLength(r, "bytes in the transaction", size)
 		}
 		if code != messages.ErrOK {
 			p.pending.end(mark, false)

@@ -109,7 +109,7 @@ func (p *pending) buried(path string) tree.Counters { return p.tree.Deleted(path
 func (p *pending) must(path string) record {
 	r, ok := p.get(path)
 	if !ok {
-		panic("prep: " + path + " is gone")
+		panic("prep: " + path + " does not exist")
 	}
 	return r
 }

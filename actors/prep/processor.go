@@ -202,7 +202,7 @@ func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 	if p.full && r.Op != messages.OpCloseSession {
 		return messages.ErrNotReadOnly
 	}
-	return p.checkLength(r, "bytes of a request", len(r.Body))
+	return p.checkLength(r, "bytes in the request", len(r.Body))
 }
 
 // decide dispatches to the handler of the operation. results is set only for a failed multi.

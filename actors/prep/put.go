@@ -126,7 +126,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 		ops = append(ops, &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version})
 	}
 	first := putBody(ops)
-	if code := p.checkLength(r, "bytes of a transaction", messages.TxnSize(first)); code != messages.ErrOK {
+	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(first)); code != messages.ErrOK {
 		return nil, code
 	}
 	node := record{
@@ -174,7 +174,7 @@ func (p *Processor) putChange(
 	body := putBody(append(p.appendCreates(nil, q, node.creates),
 		&messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion},
 		&messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}))
-	if code := p.checkLength(r, "bytes of a transaction", messages.TxnSize(body)); code != messages.ErrOK {
+	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(body)); code != messages.ErrOK {
 		return nil, code
 	}
 	p.time = p.putTime(node.owner, q.Mtime)

@@ -66,8 +66,8 @@ func (a *prepActor) readmit() {
 		}
 		if slices.Contains(e.followers, m.ID) && a.env.Clock.WallMs() >= r.next {
 			r.next = a.env.Clock.WallMs() + readmitPause
-			a.env.Log.Info().Uint8("server", uint8(m.ID)).Msg("a server that the ensemble was recovered without is back with its data: " +
-				"it becomes a member again")
+			a.env.Log.Info().Uint8("server", uint8(m.ID)).Msg("a server that was lost before the ensemble was recovered has returned and " +
+				"synchronized; adding it back as a member")
 			next := e.Members.With(m.Member).String()
 			body := jute.ReconfigRequest{NewMembers: &next, ConfigID: -1}
 			a.validate([]messages.Request{{Op: messages.OpReconfig, Body: body.Append(nil)}})

@@ -49,7 +49,7 @@ func (p *Processor) reconfig(r *messages.Request, q *jute.ReconfigRequest) (mess
 		if code == messages.ErrOK {
 			return p.enterMembers(next), messages.ErrOK
 		}
-		err = fmt.Errorf("%w: it needs WRITE on %s", code, messages.ConfigPath)
+		err = fmt.Errorf("%w: reconfiguration requires WRITE permission on %s", code, messages.ConfigPath)
 	}
 	if e.rejected != nil {
 		e.rejected(err)
@@ -65,7 +65,8 @@ func (p *Processor) reconfig(r *messages.Request, q *jute.ReconfigRequest) (mess
 func (p *Processor) changed(q *jute.ReconfigRequest) (messages.Membership, error) {
 	e := p.ensemble
 	if e.changing != 0 {
-		return messages.Membership{}, fmt.Errorf("%w: that of %v isn't committed yet", messages.ErrReconfigInProgress, e.changing)
+		return messages.Membership{}, fmt.Errorf("%w: the reconfiguration at zxid %v is not committed "+
+			"yet", messages.ErrReconfigInProgress, e.changing)
 	}
 	next, err := e.Members.Change(messages.MembershipChange{
 		Joining: q.Joining, Leaving: q.Leaving, Members: q.NewMembers, Expected: q.ConfigID,
@@ -74,14 +75,14 @@ func (p *Processor) changed(q *jute.ReconfigRequest) (messages.Membership, error
 		return next, err
 	}
 	if _, found := next.Member(0); found {
-		return next, fmt.Errorf("%w: server 0: the ids of servers are 1 to %d", messages.ErrBadArguments, messages.MaxServerID)
+		return next, fmt.Errorf("%w: invalid server id 0: ids must be from 1 to %d", messages.ErrBadArguments, messages.MaxServerID)
 	}
 	ok, err := e.Quorum(next, e.followers)
 	if err != nil {
 		return next, fmt.Errorf("%w: %w", messages.ErrBadArguments, err)
 	}
 	if !ok {
-		return next, fmt.Errorf("%w: of its voters %v only %v are up to date and acknowledge proposals",
+		return next, fmt.Errorf("%w: the new voters are %v, but only %v are in sync and acknowledging proposals",
 			messages.ErrNewConfigNoQuorum, next.Voters(), e.followers)
 	}
 	return next, nil

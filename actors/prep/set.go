@@ -47,7 +47,7 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 		return nil, code
 	}
 	txn := &messages.SetACLTxn{Path: q.Path, ACL: acl, Version: version}
-	if code := p.checkLength(r, "bytes of a transaction", messages.TxnSize(txn)); code != messages.ErrOK {
+	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
 	node.aversion, node.acl = version, acl

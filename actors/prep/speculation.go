@@ -58,7 +58,7 @@ type savepoint struct {
 // speculate begins a speculation. Everything that was decided before must have been flushed.
 func (p *Processor) speculate() savepoint {
 	if len(p.proposals)+len(p.rejected)+len(p.rejectedRemote)+len(p.syncs) > 0 {
-		panic("prep: a speculation begins before earlier decisions were flushed")
+		panic("prep: speculation started before earlier results were flushed")
 	}
 	p.pending.speculate()
 	t := savepoint{last: p.last, epoch: p.epoch, endings: p.endings}

@@ -121,8 +121,8 @@ func (a *syncActor) noticeLoss(ctx actor.Context) bool {
 	if name == "" {
 		return false
 	}
-	a.env.Log.Error().Str("file", name).Msg("a file that recovery needs was deleted or replaced; writing a snapshot and a new log " +
-		"before more is acknowledged. Stop whatever removes files from dataDir or dataLogDir")
+	a.env.Log.Error().Str("file", name).Msg("a file required for recovery was deleted or replaced; writing a snapshot and a new log before " +
+		"acknowledging more writes. Make sure that nothing removes files from dataDir or dataLogDir")
 	a.repair.needed = true
 	a.beginRepair(ctx)
 	return true
@@ -167,7 +167,7 @@ func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 	}
 	err := m.err
 	if err == nil && m.zxid < r.discarded {
-		err = fmt.Errorf("more transactions arrived while the snapshot of %v was written than fit into memory", m.zxid)
+		err = fmt.Errorf("the transactions that arrived while writing the snapshot at %v did not fit into memory", m.zxid)
 	}
 	if err == nil {
 		err = r.guard.Finish(m.zxid, r.logged.Items())
@@ -181,7 +181,7 @@ func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 		return
 	}
 	r.needed, r.slow, r.lastErr, r.covered = false, false, "", m.zxid
-	a.env.Log.Warn().Stringer("zxid", m.zxid).Msg("the state on disk is complete again: the log continues from a new snapshot")
+	a.env.Log.Warn().Stringer("zxid", m.zxid).Msg("repaired the state on disk; the log continues from a new snapshot")
 	a.retry(ctx)
 	if a.sync(ctx); a.stopped || r.needed {
 		return

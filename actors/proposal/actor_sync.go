@@ -140,7 +140,7 @@ func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 		}
 		// A log that is out of space is still intact, and the transaction is not acknowledged yet. It waits, along with all later ones.
 		if noSpace := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles); !noSpace || errors.Is(err, txnlog.ErrFailed) {
-			if a.logFailed(ctx, fmt.Errorf("log transaction %v: %w", items[i].Header.Zxid, err)); a.stopped {
+			if a.logFailed(ctx, fmt.Errorf("failed to append transaction %v to the log: %w", items[i].Header.Zxid, err)); a.stopped {
 				return
 			}
 		}
@@ -214,7 +214,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	a.stopWaiting()
 	before := a.env.Clock.MonoUs()
 	if err := a.log.Sync(); err != nil {
-		a.logFailed(ctx, fmt.Errorf("make the log durable: %w", err))
+		a.logFailed(ctx, fmt.Errorf("failed to sync the transaction log: %w", err))
 		return
 	}
 	a.synced = a.env.Clock.MonoUs()
@@ -228,7 +228,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	if took/1000 > a.slowMs {
 		a.env.Metrics.FsyncSlow.Inc()
 		a.env.Log.Warn().Int64("ms", took/1000).Int("transactions", len(a.batch)).
-			Msg("fsync of the transaction log was slow (fsync.warningthresholdms); writes wait for it")
+			Msg("slow fsync of the transaction log is delaying writes (fsync.warningthresholdms)")
 	}
 	a.pass(ctx)
 	a.batch = nil
@@ -286,7 +286,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 		return
 	}
 	if err := a.log.Reserve(); err != nil {
-		a.env.Log.Warn().Err(err).Msg("no room for a new segment of the transaction log; it goes on in the old one")
+		a.env.Log.Warn().Err(err).Msg("no space for a new transaction log segment; continuing in the current one")
 		a.space(ctx)
 		return
 	}
@@ -307,7 +307,7 @@ func (a *syncActor) space(ctx actor.Context) {
 	}
 	a.env.Metrics.DiskFull.Store(full)
 	if err != nil && full && !a.full {
-		a.env.Log.Error().Err(err).Msg("the transaction log can't begin its next file; trying again each second")
+		a.env.Log.Error().Err(err).Msg("failed to create the next transaction log file; retrying every second")
 		if a.env.Snapshotter != nil {
 			ctx.Send(a.env.Snapshotter, &messages.DiskSpace{Full: true, Free: room}) // there may be old files to remove
 		}
@@ -371,6 +371,6 @@ func (a *syncActor) stop() {
 		return
 	}
 	if err := a.log.Close(); err != nil {
-		a.env.Log.Error().Err(err).Msg("closing the transaction log failed; the next start reads what is there")
+		a.env.Log.Error().Err(err).Msg("failed to close the transaction log; the next start will recover what was written")
 	}
 }

@@ -67,7 +67,7 @@ func (p *Processor) ready(conn messages.ConnID, id messages.SessionID, s *localS
 func (p *Processor) reattachReadOnly(m *messages.Connect, known bool) {
 	if known {
 		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{
-			Conn: m.Conn, Reason: "its session is the ensemble's, and this server only serves reads at the moment",
+			Conn: m.Conn, Reason: "the session is global, and this server is in read-only mode",
 		})
 		return
 	}

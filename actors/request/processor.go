@@ -93,7 +93,7 @@ func (p *Processor) Requests(items []messages.Request) {
 		p.Submit(items)
 		return
 	}
-	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: items[0].Conn, Reason: "its session is attached to another connection"})
+	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: items[0].Conn, Reason: "the session is attached to another connection"})
 }
 
 // Submit takes a batch of requests of one session.
@@ -187,7 +187,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 		return
 	case !ok && p.locals.isUpgraded(m.Session):
 		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{
-			Conn: m.Conn, Reason: "its session is becoming the ensemble's: it must reconnect",
+			Conn: m.Conn, Reason: "the local session is being upgraded to a global one; the client must reconnect",
 		})
 		return
 	}

@@ -36,9 +36,9 @@ type waitingRequests struct {
 
 // The reasons why requests are dropped or rejected.
 var (
-	errEnded  = errors.New("its connection ended before there was room in the pipeline (request_throttle_drop_stale)")
-	errLate   = errors.New("it waited longer than its session's timeout (request_stale_latency_check)")
-	errWaited = errors.New("it waited too long for room in the pipeline (throttled_op_wait_time)")
+	errEnded  = errors.New("the connection closed while the request was waiting to enter the pipeline (request_throttle_drop_stale)")
+	errLate   = errors.New("the request waited longer than its session timeout (request_stale_latency_check)")
+	errWaited = errors.New("the request waited too long to enter the pipeline (throttled_op_wait_time)")
 )
 
 func newThrottle(p *Processor, o stage.ThrottleOptions, m *engine.Metrics) *throttle {
@@ -167,7 +167,7 @@ func (t *throttle) closeLate(w *waitingRequests) {
 		delete(t.p.bound, session)
 	}
 	t.p.out = t.p.out.To(messages.SlotConn, &messages.CloseConn{
-		Conn: conn, Reason: "one of its requests was dropped: " + errLate.Error(),
+		Conn: conn, Reason: "a request was dropped: " + errLate.Error(),
 	})
 }
 

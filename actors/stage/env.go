@@ -166,6 +166,6 @@ func (env *Env) Password(id messages.SessionID) (password []byte, ok bool) {
 // FillRandom fills b from the random source, which never fails on a working system.
 func (env *Env) FillRandom(b []byte) {
 	if _, err := io.ReadFull(env.Random, b); err != nil {
-		panic("no random bytes: " + err.Error())
+		panic("failed to read random bytes: " + err.Error())
 	}
 }

@@ -37,7 +37,7 @@ func (s *Server) Connect() *Client {
 	c := s.Dial()
 	s.Settle()
 	if c.Take(); !c.ready {
-		s.fail("no session")
+		s.fail("the client did not get a session")
 	}
 	return c
 }
@@ -46,7 +46,7 @@ func (s *Server) Connect() *Client {
 func (s *Server) Dial() *Client {
 	c := &Client{s: s, peer: s.net.Dial(), split: jute.Splitter{Limit: 1 << 30}}
 	if c.peer == nil {
-		s.fail("nobody accepts connections")
+		s.fail("the server is not accepting connections")
 	}
 	r := jute.ConnectRequest{Timeout: 30_000, Password: make([]byte, messages.PasswordLength), HasReadOnly: true}
 	c.peer.Send(framed(r.Append(nil)))
@@ -92,10 +92,10 @@ func (c *Client) frame(frame []byte) {
 	case h.Xid < 0:
 		return
 	case len(c.waiting) == 0 || c.waiting[0] != h.Xid:
-		c.fault("a reply to request %d came, unanswered are %v", h.Xid, c.waiting)
+		c.fault("received a reply to request %d, but the pending requests are %v", h.Xid, c.waiting)
 		return
 	case h.Zxid < c.last && h.Err != messages.ErrUnimplemented:
-		c.fault("the reply to request %d has zxid %v, one before it %v", h.Xid, h.Zxid, c.last)
+		c.fault("the reply to request %d has zxid %v, but an earlier reply had %v", h.Xid, h.Zxid, c.last)
 	case h.Err != messages.ErrUnimplemented:
 		c.last = h.Zxid
 	}

@@ -71,7 +71,7 @@ func start(o Options, fail func(string, ...any), stages ...custom.Spec) *Server 
 		s.options.Stages = append(s.options.Stages, active)
 	}
 	if err := s.start(o.Seed); err != nil {
-		fail("the server doesn't start: %v", err)
+		fail("failed to start the server: %v", err)
 	}
 	return s
 }
@@ -116,11 +116,11 @@ func (s *Server) start(seed uint64) error {
 func (s *Server) Settle() {
 	for n := 0; s.steps.Step(); n++ {
 		if n == 5_000_000 {
-			s.fail("the server never comes to rest")
+			s.fail("the server never becomes idle")
 		}
 	}
 	if s.fatal != nil {
-		s.fail("the process would have ended: %v", s.fatal)
+		s.fail("the server hit a fatal error: %v", s.fatal)
 	}
 }
 
@@ -159,7 +159,7 @@ func (s *Server) Status(id string) (custom.Status, *custom.Stats) {
 			return stats.Status(), stats
 		}
 	}
-	s.fail("there is no stage %s", id)
+	s.fail("unknown stage %s", id)
 	return custom.Status{}, nil
 }
 
@@ -193,7 +193,7 @@ type fragile struct {
 // Receive implements actor.Actor.
 func (f *fragile) Receive(ctx actor.Context) {
 	if _, ok := ctx.Message().(nudge); ok && f.server.panics == f.name {
-		panic("the test lets it fail")
+		panic("failure injected by the test")
 	}
 	f.Actor.Receive(ctx)
 }

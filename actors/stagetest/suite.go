@@ -20,15 +20,15 @@ type check struct {
 }
 
 var checks = []check{
-	{"order", "Each session's requests go on once, in order.", (*checked).order},
+	{"order", "Each session's requests are forwarded exactly once, in order.", (*checked).order},
 	{"interleaving", "The same holds for every order in which messages are handled.", (*checked).interleaving},
-	{"batching", "Items that come one by one go on like items that come together.", (*checked).batching},
-	{"close", "A client that closes its session gets the answer before its connection ends.", (*checked).closeSessions},
-	{"input", "No request makes the stage fail, however odd.", (*checked).input},
-	{"data", "What the stage is shown is not changed.", (*checked).data},
-	{"backpressure", "A flood of requests passes, and the stage never has more than custom.MostHeld items.", (*checked).backpressure},
-	{"restart", "With a new pipeline the stage works as before.", (*checked).restart},
-	{"shutdown", "The server can stop while the stage has something, or nothing.", (*checked).shutdown},
+	{"batching", "Items that arrive one by one are handled like items that arrive in a batch.", (*checked).batching},
+	{"close", "A client that closes its session gets the reply before its connection closes.", (*checked).closeSessions},
+	{"input", "No request, however unusual, makes the stage fail.", (*checked).input},
+	{"data", "The stage does not modify the data that it receives.", (*checked).data},
+	{"backpressure", "A flood of requests gets through, and the stage never holds more than custom.MostHeld items.", (*checked).backpressure},
+	{"restart", "The stage keeps working after the pipeline is rebuilt.", (*checked).restart},
+	{"shutdown", "The server can stop whether or not the stage is holding items.", (*checked).shutdown},
 }
 
 // patience is the real time that a check may take: a stage whose call doesn't return would hang the test.
@@ -78,7 +78,7 @@ func runCheck(c check, o Options, stage custom.Spec) error {
 	case err := <-done:
 		return err
 	case <-time.After(patience):
-		return fmt.Errorf("a call of the stage has not returned within %v", patience)
+		return fmt.Errorf("a call into the stage did not return within %v", patience)
 	}
 }
 
@@ -112,7 +112,7 @@ func (c *checked) connect(n int) error {
 	c.rest()
 	for _, cl := range c.clients {
 		if cl.Take(); !cl.ready {
-			return fmt.Errorf("a client got no session: the stage %s", c.story())
+			return fmt.Errorf("a client did not get a session: the stage %s", c.story())
 		}
 	}
 	return nil
@@ -131,7 +131,8 @@ func (c *checked) rest() {
 // story describes the state of the stage.
 func (c *checked) story() string {
 	status, stats := c.s.Status(c.stage.ID)
-	return fmt.Sprintf("is %s, has %d, has failed %d times, last: %s", status.State, status.Held, stats.Failures.Load(), status.LastFailure)
+	return fmt.Sprintf("is %s, holds %d items and has failed %d times; last failure: "+
+		"%s", status.State, status.Held, stats.Failures.Load(), status.LastFailure)
 }
 
 // sound checks that all requests are answered and the stage is well.
@@ -142,7 +143,7 @@ func (c *checked) sound() error {
 			return fmt.Errorf("client %d: %w", i, cl.wrong)
 		}
 		if len(cl.waiting) > 0 && !cl.Closed() {
-			return fmt.Errorf("client %d: %d requests are not answered: the stage %s", i, len(cl.waiting), c.story())
+			return fmt.Errorf("client %d: %d requests are unanswered: the stage %s", i, len(cl.waiting), c.story())
 		}
 	}
 	status, stats := c.s.Status(c.stage.ID)
@@ -233,7 +234,7 @@ func (c *checked) closeSessions() error {
 		}
 		for i, cl := range c.clients {
 			if _, stats := c.s.Status(c.stage.ID); len(cl.waiting) > 0 && stats.Refused.Load() == 0 {
-				return fmt.Errorf("client %d: its connection has ended, and %d requests are not answered", i, len(cl.waiting))
+				return fmt.Errorf("client %d: the connection closed with %d requests unanswered", i, len(cl.waiting))
 			}
 		}
 	}
@@ -293,7 +294,7 @@ func (c *checked) data() error {
 	c.s.read(func(get func(path string) (string, bool)) {
 		for path, value := range want { // any of them will do
 			if got, ok := get(path); !ok || got != value {
-				wrong = fmt.Errorf("%s was created with %q, and has %q now", path, value, got)
+				wrong = fmt.Errorf("%s was created with %q but now contains %q", path, value, got)
 			}
 		}
 	})
@@ -319,7 +320,7 @@ func (c *checked) backpressure() error {
 		c.rest()
 	}
 	if most > custom.MostHeld {
-		return fmt.Errorf("it had %d items at once, %d is the most", most, custom.MostHeld)
+		return fmt.Errorf("the stage held %d items at once, but the maximum is %d", most, custom.MostHeld)
 	}
 	return c.sound()
 }
@@ -357,7 +358,7 @@ func (c *checked) shutdown() error {
 			c.s.steps.Step()
 		}
 		if !c.s.Stop() {
-			return fmt.Errorf("the server hangs at its end: the stage %s", c.story())
+			return fmt.Errorf("the server hangs during shutdown: the stage %s", c.story())
 		}
 	}
 	return nil

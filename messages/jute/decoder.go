@@ -56,7 +56,7 @@ func (d *Decoder) take(n int) []byte {
 		return nil
 	}
 	if n > len(d.buf)-d.pos {
-		d.fail("%d bytes needed, %d left", n, len(d.buf)-d.pos)
+		d.fail("need %d bytes, but only %d remain", n, len(d.buf)-d.pos)
 		return nil
 	}
 	b := d.buf[d.pos : d.pos+n : d.pos+n]
@@ -93,7 +93,7 @@ func (d *Decoder) View() (b []byte, ok bool) {
 		return nil, false
 	}
 	if n < 0 {
-		d.fail("length %d", n)
+		d.fail("invalid length %d", n)
 		return nil, false
 	}
 	b = d.take(int(n))
@@ -116,7 +116,7 @@ func (d *Decoder) Buffer() []byte {
 func (d *Decoder) String() string {
 	b, ok := d.View()
 	if !ok && d.err == nil {
-		d.fail("null where a string belongs")
+		d.fail("unexpected null string")
 	}
 	return string(b)
 }
@@ -138,7 +138,7 @@ func (d *Decoder) Count(size int) (n int, null bool) {
 		return 0, true
 	}
 	if c < 0 || int(c) > (len(d.buf)-d.pos)/size {
-		d.fail("a vector of %d elements", c)
+		d.fail("invalid vector length %d", c)
 		return 0, true
 	}
 	return int(c), false

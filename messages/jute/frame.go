@@ -226,9 +226,9 @@ func (s *Splitter) length(buf []byte) (int, error) {
 	length := int32(binary.BigEndian.Uint32(buf))
 	switch {
 	case length < 0:
-		return 0, fmt.Errorf("%w: %d, the limit is 0 to %d bytes", ErrFrameNegative, length, limit)
+		return 0, fmt.Errorf("%w: %d (must be from 0 to %d bytes)", ErrFrameNegative, length, limit)
 	case int(length) > limit:
-		return 0, fmt.Errorf("%w: %d, the limit is 0 to %d bytes", ErrFrameLength, length, limit)
+		return 0, fmt.Errorf("%w: %d (must be from 0 to %d bytes)", ErrFrameLength, length, limit)
 	}
 	return int(length), nil
 }

@@ -65,7 +65,7 @@ func decodeMultiRecord(d *Decoder, op messages.OpCode, reads bool) any {
 	case op == messages.OpSetData:
 		return DecodeSetDataRequest(d)
 	}
-	d.fail("operation %v in a multi (reads: %v)", op, reads)
+	d.fail("operation %v is not allowed in this multi (multiRead: %v)", op, reads)
 	return nil
 }
 
@@ -144,7 +144,7 @@ func DecodeMultiResults(d *Decoder) []MultiResult {
 			r.Err = messages.ErrCode(d.Int())
 		case messages.OpDelete, messages.OpCheck:
 		default:
-			d.fail("result of type %d", h.Op)
+			d.fail("unknown multi result type %d", h.Op)
 		}
 		list = append(list, r)
 	}

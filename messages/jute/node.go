@@ -64,7 +64,7 @@ func DecodeACL(d *Decoder) []messages.ACL {
 		a.ID.Scheme, _ = d.NullableString()
 		var ok bool
 		if a.ID.ID, ok = d.NullableString(); !ok && needsID(a.ID.Scheme) {
-			d.fail("an ACL entry of scheme %q without an id", a.ID.Scheme)
+			d.fail("ACL entry with scheme %q has no id", a.ID.Scheme)
 		}
 		list = append(list, a)
 	}
@@ -200,7 +200,7 @@ func DecodePrefix(d *Decoder) []byte {
 func decodePathView(d *Decoder) []byte {
 	b, ok := d.View()
 	if !ok && d.err == nil {
-		d.fail("null where a path belongs")
+		d.fail("unexpected null path")
 	}
 	return b
 }

@@ -31,7 +31,7 @@ func Decode(data []byte, v any) error {
 	d.in.Reset(data)
 	err := d.value(p, layoutOf(p.Type()))
 	if err == nil && d.in.Len() > 0 {
-		err = fmt.Errorf("%d bytes left over", d.in.Len())
+		err = fmt.Errorf("%d trailing bytes", d.in.Len())
 	}
 	d.in.Reset(nil)
 	decoders.Put(d)
@@ -54,7 +54,7 @@ func (d *decoder) value(v reflect.Value, l *layout) error {
 		return d.value(v.Elem(), l.elem)
 	}
 	if want, ok := beginsWith(c, l); !ok {
-		return fmt.Errorf("%s where %s belongs at byte %d", codeName(c), want, d.offset())
+		return fmt.Errorf("found %s, expected %s at byte %d", codeName(c), want, d.offset())
 	}
 	switch l.kind {
 	case reflect.Bool:
@@ -112,7 +112,7 @@ func (d *decoder) fields(v reflect.Value, l *layout) error {
 		return err
 	}
 	if n != len(l.fields) {
-		return fmt.Errorf("%v with %d fields instead of %d", l.typ, n, len(l.fields))
+		return fmt.Errorf("%v has %d fields, expected %d", l.typ, n, len(l.fields))
 	}
 	for i := range l.fields {
 		f := &l.fields[i]
@@ -130,7 +130,7 @@ func (d *decoder) slice(v reflect.Value, l *layout) error {
 		return err
 	}
 	if uint(n) > uint(d.in.Len()/l.elem.least) { // a 32-bit int may have overflowed
-		return fmt.Errorf("a list of %d items in %d bytes: %w", n, d.in.Len(), io.ErrUnexpectedEOF)
+		return fmt.Errorf("a list of %d items does not fit into the remaining %d bytes: %w", n, d.in.Len(), io.ErrUnexpectedEOF)
 	}
 	v.Set(reflect.MakeSlice(l.typ, n, n))
 	for i := range n {
@@ -148,7 +148,7 @@ func (d *decoder) bytes() ([]byte, error) {
 		return nil, err
 	}
 	if uint(n) > uint(d.in.Len()) {
-		return nil, fmt.Errorf("%d bytes announced at byte %d, %d are left: %w", n, d.offset(), d.in.Len(), io.ErrUnexpectedEOF)
+		return nil, fmt.Errorf("need %d bytes at byte %d, but only %d remain: %w", n, d.offset(), d.in.Len(), io.ErrUnexpectedEOF)
 	}
 	b := make([]byte, n)
 	return b, d.ReadFull(b)
@@ -160,7 +160,7 @@ func (d *decoder) int(v reflect.Value, c byte) error {
 		return err
 	}
 	if c == msgpcode.Uint64 && n < 0 || v.OverflowInt(n) {
-		return fmt.Errorf("an integer that does not fit %v before byte %d", v.Type(), d.offset())
+		return fmt.Errorf("integer overflows %v before byte %d", v.Type(), d.offset())
 	}
 	v.SetInt(n)
 	return nil
@@ -172,7 +172,7 @@ func (d *decoder) uint(v reflect.Value) error {
 		return err
 	}
 	if v.OverflowUint(n) {
-		return fmt.Errorf("%d does not fit %v before byte %d", n, v.Type(), d.offset())
+		return fmt.Errorf("%d overflows %v before byte %d", n, v.Type(), d.offset())
 	}
 	v.SetUint(n)
 	return nil

@@ -38,7 +38,7 @@ func Append(dst []byte, v any) []byte {
 	e := encoders.Get().(*encoder)
 	e.out = dst
 	if err := e.Encode(v); err != nil {
-		panic(fmt.Sprintf("msgpack: append %T: %v", v, err))
+		panic(fmt.Sprintf("msgpack: cannot encode %T: %v", v, err))
 	}
 	dst, e.out = e.out, nil
 	encoders.Put(e)

@@ -51,7 +51,7 @@ func newLayout(t reflect.Type) *layout {
 			}
 		}
 	default:
-		panic(fmt.Sprintf("msgpack: no rule for %v", t))
+		panic(fmt.Sprintf("msgpack: unsupported type %v", t))
 	}
 	return l
 }

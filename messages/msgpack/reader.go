@@ -33,7 +33,7 @@ func (r *Reader) Fail(err error) {
 // End returns the first error, or an error if the record has unread bytes.
 func (r *Reader) End() error {
 	if r.err == nil && len(r.left) > 0 {
-		r.Fail(fmt.Errorf("%d bytes left over", len(r.left)))
+		r.Fail(fmt.Errorf("%d trailing bytes", len(r.left)))
 	}
 	return r.err
 }
@@ -41,7 +41,7 @@ func (r *Reader) End() error {
 // Array reads the header of an array that must have exactly want values.
 func (r *Reader) Array(want int) {
 	if n := r.arrayLen(); n != uint64(want) && r.err == nil {
-		r.Fail(fmt.Errorf("an array of %d where %d belong, before byte %d", n, want, r.offset()))
+		r.Fail(fmt.Errorf("array has %d elements, expected %d, before byte %d", n, want, r.offset()))
 	}
 }
 
@@ -49,7 +49,8 @@ func (r *Reader) Array(want int) {
 func (r *Reader) List(least int) int {
 	n := r.arrayLen()
 	if n > uint64(len(r.left)/least) {
-		r.Fail(fmt.Errorf("a list of %d items in %d bytes, before byte %d: %w", n, len(r.left), r.offset(), io.ErrUnexpectedEOF))
+		r.Fail(fmt.Errorf("a list of %d items does not fit into the remaining %d bytes, before byte %d: "+
+			"%w", n, len(r.left), r.offset(), io.ErrUnexpectedEOF))
 		return 0
 	}
 	return int(n)
@@ -113,7 +114,7 @@ func (r *Reader) Uint() uint64 {
 func (r *Reader) UintUpTo(limit uint64) uint64 {
 	v := r.Uint()
 	if v > limit {
-		r.Fail(fmt.Errorf("%d where at most %d is possible, before byte %d", v, limit, r.offset()))
+		r.Fail(fmt.Errorf("%d exceeds the maximum of %d, before byte %d", v, limit, r.offset()))
 		return 0
 	}
 	return v
@@ -129,7 +130,7 @@ func (r *Reader) Int() int64 {
 	case c >= codeUint8 && c <= codeUint64:
 		v := r.number(1 << (c - codeUint8))
 		if v > math.MaxInt64 {
-			r.Fail(fmt.Errorf("%d does not fit 64 bits with a sign, before byte %d", v, r.offset()))
+			r.Fail(fmt.Errorf("%d overflows int64, before byte %d", v, r.offset()))
 			return 0
 		}
 		return int64(v)
@@ -151,7 +152,7 @@ func (r *Reader) Int() int64 {
 func (r *Reader) Int32() int32 {
 	v := r.Int()
 	if v != int64(int32(v)) {
-		r.Fail(fmt.Errorf("%d does not fit 32 bits, before byte %d", v, r.offset()))
+		r.Fail(fmt.Errorf("%d overflows int32, before byte %d", v, r.offset()))
 		return 0
 	}
 	return int32(v)
@@ -228,7 +229,7 @@ func (r *Reader) offset() int { return r.size - len(r.left) }
 
 func (r *Reader) short(n uint64) {
 	if r.err == nil {
-		r.Fail(fmt.Errorf("%d bytes announced at byte %d, %d are left: %w", n, r.offset(), len(r.left), io.ErrUnexpectedEOF))
+		r.Fail(fmt.Errorf("need %d bytes at byte %d, but only %d remain: %w", n, r.offset(), len(r.left), io.ErrUnexpectedEOF))
 	}
 }
 
@@ -239,6 +240,6 @@ func (r *Reader) wrong(c byte, want string) {
 	case c == codeUnused && len(r.left) == 0:
 		r.short(1)
 	default:
-		r.Fail(fmt.Errorf("code %#x where %s belongs at byte %d", c, want, r.offset()-1))
+		r.Fail(fmt.Errorf("found code %#x, expected %s at byte %d", c, want, r.offset()-1))
 	}
 }

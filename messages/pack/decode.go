@@ -13,12 +13,12 @@ import (
 // What can be wrong with a frame. After ErrType and ErrBody the stream may be read on, after the others nobody knows
 // where the next frame starts.
 var (
-	ErrTruncated = errors.New("frame is cut off")
+	ErrTruncated = errors.New("truncated frame")
 	ErrVersion   = errors.New("unknown frame version")
 	ErrTooLong   = errors.New("frame is too long")
 	ErrChecksum  = errors.New("frame checksum does not match")
 	ErrType      = errors.New("unknown message type")
-	ErrBody      = errors.New("body is not the message that its type promises")
+	ErrBody      = errors.New("frame body does not match its message type")
 )
 
 // header is a frame's header whose version and length have been checked.
@@ -30,7 +30,7 @@ type header struct {
 
 func parseHeader(b []byte, limit int) (header, error) {
 	if v := binary.BigEndian.Uint16(b); v != Version {
-		return header{}, fmt.Errorf("%w: %d, this server knows %d", ErrVersion, v, Version)
+		return header{}, fmt.Errorf("%w: %d, this server supports %d", ErrVersion, v, Version)
 	}
 	h := header{code: Code(binary.BigEndian.Uint16(b[2:])), sum: binary.BigEndian.Uint32(b[8:])}
 	length := binary.BigEndian.Uint32(b[4:])
@@ -77,13 +77,13 @@ func DecodePointer(data []byte) (msg any, rest []byte, err error) {
 // split checks the frame that data starts with.
 func split(data []byte) (h header, body, rest []byte, err error) {
 	if len(data) < HeaderSize {
-		return h, nil, data, fmt.Errorf("%w: %d bytes of %d of its header", ErrTruncated, len(data), HeaderSize)
+		return h, nil, data, fmt.Errorf("%w: got %d of %d header bytes", ErrTruncated, len(data), HeaderSize)
 	}
 	if h, err = parseHeader(data, LongestBody); err != nil {
 		return h, nil, data, err
 	}
 	if have := len(data) - HeaderSize; have < h.length {
-		return h, nil, data, fmt.Errorf("%w: %v has %d bytes of %d", ErrTruncated, h.code, have, h.length)
+		return h, nil, data, fmt.Errorf("%w: %v has only %d of %d bytes", ErrTruncated, h.code, have, h.length)
 	}
 	end := HeaderSize + h.length
 	body = data[HeaderSize:end]
@@ -94,7 +94,7 @@ func split(data []byte) (h header, body, rest []byte, err error) {
 }
 
 func checksumError(h header, got uint32) error {
-	return fmt.Errorf("%w: %v of %d bytes has %08x, its header says %08x", ErrChecksum, h.code, h.length, got, h.sum)
+	return fmt.Errorf("%w: %v of %d bytes has checksum %08x, but its header has %08x", ErrChecksum, h.code, h.length, got, h.sum)
 }
 
 // decodeBody gives transaction bodies as pointers and all other messages as values.
@@ -122,7 +122,7 @@ func (m *message) decode(body []byte) (any, error) {
 	if m.txn {
 		_, txn, err := messages.DecodeTxn(body)
 		if err == nil && reflect.TypeOf(txn).Elem() != m.typ {
-			err = fmt.Errorf("holds a %T", txn)
+			err = fmt.Errorf("unexpected transaction type %T", txn)
 		}
 		if err != nil {
 			return nil, err

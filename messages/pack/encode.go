@@ -25,7 +25,7 @@ const (
 )
 
 // ErrNotMessage is Encode's word on a value that has no code or can't be encoded.
-var ErrNotMessage = errors.New("not a message between servers")
+var ErrNotMessage = errors.New("not a server-to-server message")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -66,7 +66,7 @@ func (m *message) appendBody(dst []byte, msg any) ([]byte, error) {
 		p.Elem().Set(v)
 		msg = p.Interface()
 	} else if v.IsNil() {
-		return dst, fmt.Errorf("%w: a nil %T", ErrNotMessage, msg)
+		return dst, fmt.Errorf("%w: nil %T", ErrNotMessage, msg)
 	}
 	if m.txn {
 		return appendTxn(dst, msg.(messages.TxnBody))

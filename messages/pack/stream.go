@@ -45,7 +45,7 @@ func (r *Reader) read() (any, error) {
 		if n == 0 && err == io.EOF {
 			return nil, io.EOF
 		}
-		return nil, cutOff(err, "its header", n, HeaderSize)
+		return nil, cutOff(err, "the frame header", n, HeaderSize)
 	}
 	h, err := parseHeader(r.head[:], r.limit)
 	if err != nil {
@@ -87,9 +87,9 @@ func (r *Reader) body(h header) ([]byte, error) {
 // cutOff tells the end of the stream within a frame from a failed read.
 func cutOff(err error, what string, have, want int) error {
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
-		return fmt.Errorf("%w: %d bytes of %d of %s: %w", ErrTruncated, have, want, what, io.ErrUnexpectedEOF)
+		return fmt.Errorf("%w: got %d of %d bytes of %s: %w", ErrTruncated, have, want, what, io.ErrUnexpectedEOF)
 	}
-	return fmt.Errorf("read %s: %w", what, err)
+	return fmt.Errorf("failed to read %s: %w", what, err)
 }
 
 // Writer writes messages to a stream.
@@ -126,7 +126,7 @@ func (w *Writer) Write(msgs ...any) error {
 		w.buf = nil
 	}
 	if err != nil {
-		return fmt.Errorf("write %d messages: %w", len(msgs), err)
+		return fmt.Errorf("failed to write %d messages: %w", len(msgs), err)
 	}
 	return nil
 }

@@ -17,8 +17,8 @@ const AuditID = "audit"
 func Audit() custom.Spec {
 	return custom.Spec{
 		ID: AuditID, Place: custom.BeforeReply, Policy: custom.PassOn,
-		Help: "Writes a line for each change that a client asks for, in the format of ZooKeeper's audit log; audit.enable=true names it too.",
-		Keys: []custom.Key{auditFile("File to append to, opened anew when it has been moved away; empty: the server's log.")},
+		Help: "Logs each change that a client requests, in ZooKeeper's audit log format. audit.enable=true also enables this stage.",
+		Keys: []custom.Key{auditFile("File to append to, which is reopened if it is moved away. If empty, the server's log is used.")},
 		New: func(env *custom.Env) (custom.Stage, error) {
 			a := &audit{newAuditLog(env)}
 			return a, a.open()

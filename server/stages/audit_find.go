@@ -22,8 +22,8 @@ type AuditedSession struct {
 
 // Errors returned by Sessions.
 var (
-	ErrNoAudit    = errors.New("there is no audit log: audit.enable=true writes one from now on")
-	ErrNoAuditLog = errors.New("the audit log is part of the server's log: stage.audit.file=FILE gives it a file of its own")
+	ErrNoAudit    = errors.New("audit logging is disabled: set audit.enable=true to record future changes")
+	ErrNoAuditLog = errors.New("the audit log is written to the server's log: set stage.audit.file=FILE to write it to its own file")
 )
 
 // maxAuditScan is how many bytes Sessions reads from the end of the audit log.
@@ -42,12 +42,12 @@ func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID
 		return nil, nil // nothing has been written yet
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
+		return nil, fmt.Errorf("failed to read the audit log: %w", err)
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil && info.Size() > mostAudited {
 		if _, err := f.Seek(-mostAudited, io.SeekEnd); err != nil {
-			return nil, fmt.Errorf("read the audit log: %w", err)
+			return nil, fmt.Errorf("failed to read the audit log: %w", err)
 		}
 	}
 	wanted := map[string]*AuditedSession{}
@@ -55,7 +55,7 @@ func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID
 		wanted[id.String()] = nil
 	}
 	if err := findSessions(ctx, bufio.NewReaderSize(f, 64<<10), wanted); err != nil {
-		return nil, fmt.Errorf("read the audit log: %w", err)
+		return nil, fmt.Errorf("failed to read the audit log: %w", err)
 	}
 	var found []AuditedSession
 	for _, s := range wanted {

@@ -98,6 +98,6 @@ func (a *auditLog) flush() {
 		return
 	}
 	if _, err := a.buffer.WriteTo(a.file); err != nil && err != io.ErrShortWrite {
-		panic(fmt.Errorf("write the audit log: %w", err))
+		panic(fmt.Errorf("failed to write the audit log: %w", err))
 	}
 }

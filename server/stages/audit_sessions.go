@@ -23,8 +23,9 @@ const AuditSessionsID = "audit-sessions"
 func AuditSessions() custom.Spec {
 	return custom.Spec{
 		ID: AuditSessionsID, Place: custom.AfterCommit, Policy: custom.PassOn,
-		Help: "Writes the audit log's lines for ephemeral nodes that go with a closed or expired session, on each server; runs where audit does.",
-		Keys: []custom.Key{auditFile("File to append to; empty: that of stage.audit.file, and without one the server's log.")},
+		Help: "Writes audit log entries, on every server, for ephemeral nodes deleted with a closed or expired session. Runs whenever audit " +
+			"does.",
+		Keys: []custom.Key{auditFile("File to append to. If empty, stage.audit.file is used, or the server's log if that is empty too.")},
 		New: func(env *custom.Env) (custom.Stage, error) {
 			a := &auditSessions{auditLog: newAuditLog(env), user: messages.Printable(serverUser())}
 			return a, a.open()

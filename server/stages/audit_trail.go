@@ -106,7 +106,7 @@ func (t *AuditTrail) write(line string) {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		t.log.Error().Err(err).Msg("a line of the audit log can't be written: " + strings.ReplaceAll(line, "\t", " "))
+		t.log.Error().Err(err).Msg("failed to write an audit log entry: " + strings.ReplaceAll(line, "\t", " "))
 	}
 }
 

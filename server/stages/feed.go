@@ -34,10 +34,10 @@ type Change struct {
 
 // ErrFeedGone tells that the feed can't go on where it is asked to: this server doesn't have the transactions any more, or
 // never had them one by one. Another server may; else the reader must read the nodes anew and go on from there.
-var ErrFeedGone = errors.New("the changes after that zxid are not to be had from this server")
+var ErrFeedGone = errors.New("the changes after that zxid are not available on this server")
 
 // ErrFeedNotYet tells that the server has not served since it was started.
-var ErrFeedNotYet = errors.New("the server does not serve yet")
+var ErrFeedNotYet = errors.New("the server is not serving yet")
 
 // Now, as the place to begin, means behind what is committed.
 const Now = ^messages.Zxid(0)
@@ -67,7 +67,7 @@ func NewFeed() *Feed { return &Feed{change: make(chan struct{})} }
 func (f *Feed) Stage() custom.Spec {
 	return custom.Spec{
 		ID: FeedID, Place: custom.AfterCommit, Policy: custom.PassOn,
-		Help: "Serves the committed changes below a path, in order and resumable from a zxid: /feed at the admin port, and a Go API.",
+		Help: "Streams the committed changes under a path, in order and resumable from a zxid, at /feed on the admin port and through a Go API.",
 		New: func(env *custom.Env) (custom.Stage, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -153,7 +153,7 @@ type Subscription struct {
 // which the reader has dealt with, from this server or another one of the ensemble.
 func (f *Feed) Subscribe(path string, after messages.Zxid) (*Subscription, error) {
 	if !messages.ValidPath(path) {
-		return nil, fmt.Errorf("path: %q is none: write it from the root, as /app", path)
+		return nil, fmt.Errorf("invalid path %q: it must be an absolute znode path, such as /app", path)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -232,7 +232,7 @@ func (s *Subscription) read() (wait <-chan struct{}, err error) {
 	case errors.Is(err, custom.ErrLogBehind) && n == 0:
 		return wait, nil
 	case err != nil && n == 0:
-		return nil, fmt.Errorf("%w: they begin behind %v, asked for is %v: %w", ErrFeedGone, base, s.at, err)
+		return nil, fmt.Errorf("%w: the available changes start after %v, but %v was requested: %w", ErrFeedGone, base, s.at, err)
 	}
 	return nil, nil
 }

@@ -19,18 +19,20 @@ import (
 func RateLimit() custom.Spec {
 	return custom.Spec{
 		ID: "ratelimit", Place: custom.BeforeRequest, Policy: custom.PassOn,
-		Help: "Limits the rate of requests by tenant; what is beyond it waits, then is refused as throttled (-127).",
+		Help: "Limits the request rate per tenant. Excess requests are delayed, then rejected as throttled (-127).",
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},
-				Help: "What a tenant is: the part of the path below the prefix, the client's identity, or its address without the port."},
-			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Where tenants begin, by path; requests elsewhere are not limited."},
+				Help: "How tenants are identified: by the path element after the prefix, by the client's identity, or by its IP address."},
+			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "With by=path, the parent path of the tenants. Requests for other paths " +
+				"are not limited."},
 			{Name: "rate", Kind: custom.KeyWhole, Default: "0", Max: math.MaxInt32,
-				Help: "Requests a second of each tenant on this server; 0: no limit but what the node says."},
-			{Name: "burst", Kind: custom.KeyWhole, Default: "0", Max: math.MaxInt32, Help: "Requests at once after a pause; 0: those of a second."},
-			{Name: "wait", Kind: custom.KeyMillis, Default: "1000", Max: 5000, Help: "The longest wait before a request is refused."},
-			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Only writes count."},
+				Help: "Requests per second per tenant on this server. 0 means no limit, except for limits set in the node."},
+			{Name: "burst", Kind: custom.KeyWhole, Default: "0", Max: math.MaxInt32, Help: "Maximum burst of requests after an idle period. 0 " +
+				"means one second's worth."},
+			{Name: "wait", Kind: custom.KeyMillis, Default: "1000", Max: 5000, Help: "How long a request may be delayed before it is rejected."},
+			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "",
-				Help: "A node whose data has a line for each tenant, name=rate or name=rate,burst, and * for all others; looked at each second."},
+				Help: "A znode with one line per tenant, name=rate or name=rate,burst, where * matches all other tenants. Checked every second."},
 		},
 		New: func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },
 	}
@@ -217,7 +219,7 @@ func (r *rateLimit) readNode() {
 	r.seen = zxid
 	limits, fallback, err := parseLimits(text)
 	if err != nil {
-		r.env.Log.Warn().Err(err).Str("path", r.node).Msg("the limits stay as they were")
+		r.env.Log.Warn().Err(err).Str("path", r.node).Msg("invalid rate limits in the znode; keeping the previous limits")
 		return
 	}
 	r.limits = limits
@@ -226,7 +228,7 @@ func (r *rateLimit) readNode() {
 		r.fallback = *fallback
 	}
 	clear(r.buckets)
-	r.env.Log.Info().Str("path", r.node).Int("tenants", len(limits)).Msg("the limits have changed")
+	r.env.Log.Info().Str("path", r.node).Int("tenants", len(limits)).Msg("rate limits updated")
 }
 
 // parseLimits reads lines of the form name=rate or name=rate,burst; # begins a comment.
@@ -244,7 +246,7 @@ func parseLimits(text string) (limits map[string]limit, fallback *limit, err err
 			burst, wrong = strconv.ParseFloat(strings.TrimSpace(second), 64)
 		}
 		if !ok || wrong != nil || !(rate >= 0 && rate <= 1e9) || !(burst >= 0 && burst <= 1e9) {
-			return nil, nil, fmt.Errorf("line %d is %q: allowed is name=rate or name=rate,burst, with numbers from 0", n+1, line)
+			return nil, nil, fmt.Errorf("invalid line %d %q: expected name=rate or name=rate,burst, with numbers from 0 to 1e9", n+1, line)
 		}
 		l := newLimit(rate, burst)
 		if name = strings.TrimSpace(name); name == "*" {
