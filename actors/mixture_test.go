@@ -13,7 +13,7 @@ import (
 )
 
 // allocatedBytes returns the number of bytes that were produced for an output, excluding referenced data.
-func made(o *messages.Output) int {
+func allocatedBytes(o *messages.Output) int {
 	n := len(o.Frames)
 	for _, p := range o.Pieces {
 		if p.Own {
@@ -39,7 +39,7 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 		work := 0
 		p := newPipeline(t, pipelineOptions{
 			seed: seed + 1,
-			wrap: seeOutput(func(o *messages.Output) { work += made(o) }),
+			wrap: seeOutput(func(o *messages.Output) { work += allocatedBytes(o) }),
 			set:  func(o *stage.Options) { o.Conn.MaxFrame = longest + 8 },
 		})
 		source, probe := actortest.NewRequests(seed, longest), p.connect(nil)

@@ -24,7 +24,7 @@ func oldFiles(t *testing.T, fs *disk.MemFS) (*pipeline, *client) {
 	return p, c
 }
 
-func wantSnapshots(t *testing.T, fs disk.FS, when string, least, most int) {
+func wantSnapshots(t *testing.T, fs disk.FS, when string, minCount, maxCount int) {
 	t.Helper()
 	names, err := fs.ReadDir("data/troupe/snapshots")
 	disktest.Must(t, err)
@@ -34,8 +34,8 @@ func wantSnapshots(t *testing.T, fs disk.FS, when string, least, most int) {
 			n++
 		}
 	}
-	if n < least || n > most {
-		t.Errorf("%s there are %d snapshots, want %d to %d", when, n, least, most)
+	if n < minCount || n > maxCount {
+		t.Errorf("%s there are %d snapshots, want %d to %d", when, n, minCount, maxCount)
 	}
 }
 

@@ -86,9 +86,9 @@ func TestSlowSASLThatFails(t *testing.T) {
 }
 
 // neverStarted is an actor that ignores its Started message.
-type deaf struct{ actor.Actor }
+type neverStarted struct{ actor.Actor }
 
-func (d deaf) Receive(ctx actor.Context) {
+func (d neverStarted) Receive(ctx actor.Context) {
 	if _, start := ctx.Message().(*actor.Started); !start {
 		d.Actor.Receive(ctx)
 	}
@@ -99,7 +99,7 @@ func TestSlowSASLHasAnEnd(t *testing.T) {
 		sasl: &auth.SASL{Mechanism: slowMechanism{annOnly()}},
 		wrap: func(name string, inner actor.Actor) actor.Actor {
 			if name == "sasl" {
-				return deaf{inner}
+				return neverStarted{inner}
 			}
 			return inner
 		},

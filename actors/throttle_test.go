@@ -12,9 +12,9 @@ import (
 )
 
 // inFlightCounter counts the requests between the request processor and the final stage.
-type crowd struct{ now, most int }
+type inFlightCounter struct{ now, peak int }
 
-func (c *crowd) watch(name string, inner actor.Actor) actor.Actor {
+func (c *inFlightCounter) watch(name string, inner actor.Actor) actor.Actor {
 	if name != "commit" && name != "final" {
 		return inner
 	}
@@ -22,7 +22,7 @@ func (c *crowd) watch(name string, inner actor.Actor) actor.Actor {
 		switch m := ctx.Message().(type) {
 		case *messages.Requests:
 			c.now += len(m.Items)
-			c.most = max(c.most, c.now)
+			c.peak = max(c.peak, c.now)
 		case *messages.Deliveries:
 			for i := range m.Items {
 				if m.Items[i].Request.Session != 0 {
@@ -38,7 +38,7 @@ func (c *crowd) watch(name string, inner actor.Actor) actor.Actor {
 // in order, which client.take checks.
 func TestRequestsInThePipelineAreLimited(t *testing.T) {
 	for seed := range seeds(20) {
-		c := &crowd{}
+		c := &inFlightCounter{}
 		p := newPipeline(t, pipelineOptions{
 			seed: seed + 1, wrap: c.watch, set: func(o *stage.Options) { o.Throttle.MaxRequests = 5 },
 		})
@@ -65,8 +65,8 @@ func TestRequestsInThePipelineAreLimited(t *testing.T) {
 				}
 			}
 		}
-		if c.most != 5 || c.now != 0 {
-			t.Fatalf("seed %d: %d requests were in the pipeline at once, %d are left", seed+1, c.most, c.now)
+		if c.peak != 5 || c.now != 0 {
+			t.Fatalf("seed %d: %d requests were in the pipeline at once, %d are left", seed+1, c.peak, c.now)
 		}
 	}
 }

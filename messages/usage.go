@@ -25,10 +25,10 @@ type UsageReport struct {
 // UsageCounter builds a UsageReport from nodes visited in depth-first preorder. However many nodes there are, it stores only the
 // ancestors of the current node and the lists of the report.
 type UsageCounter struct {
-	depth, most int
-	path        []byte // path of the last node
-	open        []openUsage
-	report      UsageReport
+	depth, limit int
+	path         []byte // path of the last node
+	open         []openUsage
+	report       UsageReport
 }
 
 // openUsage is a node whose subtree has not been completely counted yet.
@@ -39,7 +39,9 @@ type openUsage struct {
 
 // NewUsageCounter returns a counter that lists up to limit subtrees rooted at most depth levels below the first node. A depth of 0
 // means any depth.
-func NewUsageCounter(depth, most int) *UsageCounter { return &UsageCounter{depth: depth, most: most} }
+func NewUsageCounter(depth, limit int) *UsageCounter {
+	return &UsageCounter{depth: depth, limit: limit}
+}
 
 // Add counts a node. The path of the root is empty.
 func (c *UsageCounter) Add(path []byte, s *Stat) {
@@ -70,23 +72,23 @@ func (c *UsageCounter) close() {
 		c.report.Total = u.Usage
 		c.report.Total.Path = name()
 	} else if c.depth == 0 || last <= c.depth {
-		c.report.Largest = keepMost(c.report.Largest, c.most, u.Usage, name, func(u *Usage) int64 { return u.Bytes })
+		c.report.Largest = keepLargest(c.report.Largest, c.limit, u.Usage, name, func(u *Usage) int64 { return u.Bytes })
 	}
 	if u.Children > 0 {
-		c.report.Widest = keepMost(c.report.Widest, c.most, u.Usage, name, func(u *Usage) int64 { return int64(u.Children) })
+		c.report.Widest = keepLargest(c.report.Widest, c.limit, u.Usage, name, func(u *Usage) int64 { return int64(u.Children) })
 	}
 }
 
 // keepLargest inserts u into a list of the limit largest entries, sorted in descending order, if it qualifies. Ties are sorted by path.
 // When the list is full, an earlier entry wins over a later equal one.
-func keepMost(list []Usage, most int, u Usage, name func() string, by func(*Usage) int64) []Usage {
-	if len(list) == most && (most == 0 || by(&list[most-1]) >= by(&u)) {
+func keepLargest(list []Usage, limit int, u Usage, name func() string, by func(*Usage) int64) []Usage {
+	if len(list) == limit && (limit == 0 || by(&list[limit-1]) >= by(&u)) {
 		return list
 	}
 	u.Path = name()
 	at, _ := slices.BinarySearchFunc(list, u, func(a, b Usage) int { return cmp.Or(cmp.Compare(by(&b), by(&a)), cmp.Compare(a.Path, b.Path)) })
-	if list = slices.Insert(list, at, u); len(list) > most {
-		list = list[:most]
+	if list = slices.Insert(list, at, u); len(list) > limit {
+		list = list[:limit]
 	}
 	return list
 }

@@ -69,9 +69,9 @@ func isText(v asn1.RawValue) bool {
 }
 
 func escapeValue(b *strings.Builder, text string) {
-	const blanks = " \r"
-	first := len(text) - len(strings.TrimLeft(text, blanks))
-	last := len(strings.TrimRight(text, blanks))
+	const whitespace = " \r"
+	first := len(text) - len(strings.TrimLeft(text, whitespace))
+	last := len(strings.TrimRight(text, whitespace))
 	for i, r := range text {
 		switch {
 		case r == 0:

@@ -11,9 +11,9 @@ import (
 
 // commitActor is the actor that drives the Processor.
 type commitActor struct {
-	env   *stage.Env
-	core  *Processor
-	began int64 // start of the current batch, in monotonic microseconds; 0 between batches
+	env        *stage.Env
+	core       *Processor
+	batchStart int64 // start of the current batch, in monotonic microseconds; 0 between batches
 }
 
 // NewStage returns the actor of the commit stage.
@@ -27,17 +27,17 @@ func NewStage(env *stage.Env) actor.Actor {
 func (a *commitActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *messages.Requests:
-		a.came(m.Sent)
+		a.noteArrival(m.Sent)
 		a.core.Submit(m.Items)
 		a.env.DoneWith(m)
 	case *messages.Committed:
-		began := a.came(m.Sent)
+		began := a.noteArrival(m.Sent)
 		a.core.Committed(m.Items)
 		a.env.Metrics.Timeline.Note(timeline.Committed, m.Items, began)
 		a.env.Metrics.CommitWritesTime.Observe(a.env.Clock.MonoUs()-began, 1)
 		a.measure(m.Items)
 	case *messages.Completions:
-		a.came(0)
+		a.noteArrival(0)
 		a.core.Completed(m.Items)
 	case *messages.Revalidate:
 		// Revalidation must see everything committed so far, so it follows the same path as the transactions.
@@ -52,28 +52,28 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		a.resubmit(ctx)
 	case engine.Drained:
 		a.flush(ctx)
-		a.rest()
+		a.endBatch()
 	default:
 		a.env.Unexpected(ctx, &a.env.Log)
 	}
 }
 
 // noteArrival records the current time and the time at which the current message was sent.
-func (a *commitActor) came(sent int64) (now int64) {
+func (a *commitActor) noteArrival(sent int64) (now int64) {
 	now = a.env.Clock.MonoUs()
-	if a.began == 0 {
-		a.began = now
+	if a.batchStart == 0 {
+		a.batchStart = now
 	}
 	a.core.Came(now, sent)
 	return now
 }
 
 // endBatch reports the metrics of the current batch.
-func (a *commitActor) rest() {
-	if a.began != 0 {
+func (a *commitActor) endBatch() {
+	if a.batchStart != 0 {
 		a.core.Report()
-		a.env.Metrics.CommitTime.Observe(a.env.Clock.MonoUs()-a.began, 1)
-		a.began = 0
+		a.env.Metrics.CommitTime.Observe(a.env.Clock.MonoUs()-a.batchStart, 1)
+		a.batchStart = 0
 	}
 }
 

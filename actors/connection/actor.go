@@ -34,7 +34,7 @@ type connActor struct {
 	id        messages.ConnID
 
 	handshake engine.Timer
-	stranger  *stranger
+	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
 	step      runningStep
 	counted   int64     // this connection's share of the server's outstanding requests
@@ -73,7 +73,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 		stats: &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t)},
 	}
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
-	a.core.vouch(t)
+	a.core.adoptIdentities(t)
 	return a
 }
 
@@ -96,13 +96,13 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.relinked(ctx, m)
 	case handshakeLate:
 		a.handshakeLate(ctx)
-	case crowded:
-		a.giveWay()
+	case evictSessionless:
+		a.evict()
 	case closeLate:
 		a.closeLate(ctx)
 	case restWritten:
 		a.restWritten(m.err)
-	case *saslStep, saslLate, *actor.Terminated:
+	case *saslStep, saslTimedOut, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
 		a.core.close("the client is not reading, and its pending output uses too much memory", false)
@@ -124,7 +124,7 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	a.rt.Metrics.BytesReceived.Add(int64(len(chunk)))
 	a.stats.BytesIn.Add(int64(len(chunk)))
 	if a.core.phase == phaseFirstBytes {
-		a.core.shown(engine.PeerCertificate(a.transport))
+		a.core.setCertificate(engine.PeerCertificate(a.transport))
 	}
 	a.send(ctx, a.core.Bytes(chunk, a.rt.Clock.MonoUs()))
 	a.becomeKnown()

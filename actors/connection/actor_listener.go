@@ -47,7 +47,7 @@ type listenerActor struct {
 	kept      *listenerState
 	hosts     map[string]int    // connections by address
 	children  map[string]string // address by child
-	strangers strangers
+	strangers sessionlessConns
 }
 
 // listenerState outlives a restart of the actor: the socket goes on listening, and the pipeline is still there.
@@ -65,7 +65,7 @@ func NewListener(rt *engine.Runtime, acceptor engine.Acceptor, o ListenerOptions
 			Supervisor: engine.Supervisor{Rt: rt, Class: func(*actor.PID) engine.FailureClass { return engine.Private }},
 			log:        rt.Log.With().Str("component", "listener").Str("address", acceptor.Addr()).Logger(),
 			acceptor:   acceptor, opts: o, kept: kept,
-			hosts: map[string]int{}, children: map[string]string{}, strangers: strangers{most: o.Sessionless},
+			hosts: map[string]int{}, children: map[string]string{}, strangers: sessionlessConns{limit: o.Sessionless},
 		}
 	})
 	return props.Configure(actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
@@ -179,7 +179,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		return
 	}
 	s, id := a.kept.serve, a.Rt.Conns.NextID()
-	next := &stranger{all: &a.strangers.count}
+	next := &sessionlessConn{all: &a.strangers.count}
 	inbox := new(engine.Inbox)
 	props := a.Rt.InboxProps(inbox, "connection", a.Rt.Dispatchers.Conn(uint64(id)), func() actor.Actor {
 		c := newConnActor(a.Rt, s.Links, s.Options, s.Auth, id, t)
@@ -194,7 +194,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	}
 	next.pid = pid
 	if oldest := a.strangers.add(next); oldest != nil {
-		ctx.Send(oldest.pid, crowded{})
+		ctx.Send(oldest.pid, evictSessionless{})
 	}
 	a.hosts[host]++
 	a.children[pid.Id] = host

@@ -27,13 +27,13 @@ func (a *connActor) write(ctx actor.Context) {
 			}
 			left = turnSize
 		}
-		asked, n, err := a.writeSome(left)
+		offered, n, err := a.writeSome(left)
 		a.out.wrote(n)
 		if err != nil {
 			a.core.close("write failed: "+err.Error(), true)
 			return
 		}
-		if left -= n; n < asked {
+		if left -= n; n < offered {
 			a.writeRest(ctx)
 			return
 		}
@@ -64,16 +64,16 @@ func (a *connActor) takeOutput() bool {
 }
 
 // writeSome tries to write up to limit bytes. It returns how many bytes it offered to the socket and how many were written.
-func (a *connActor) writeSome(most int) (asked, n int, err error) {
+func (a *connActor) writeSome(limit int) (offered, n int, err error) {
 	if len(a.out.pieces) == 0 {
 		part := a.out.Next()
-		part = part[:min(len(part), most)]
+		part = part[:min(len(part), limit)]
 		n, err = a.transport.TryWrite(part)
 		return len(part), n, err
 	}
-	parts, asked := a.out.parts(most)
+	parts, offered := a.out.parts(limit)
 	n, err = engine.TryWriteParts(a.transport, parts)
-	return asked, n, err
+	return offered, n, err
 }
 
 // yield lets other connections run, if the transport knows of any that are waiting. A restWritten message resumes writing.

@@ -9,10 +9,10 @@ import (
 )
 
 // saslStepTimeout limits one step of a SASL exchange. A session outlasts it, since the minimum session timeout is two ticks.
-const saslStepTime = 3 * time.Second
+const saslStepTimeout = 3 * time.Second
 
 // saslTimedOut signals that a step has exceeded saslStepTimeout.
-type saslLate struct{ step *saslStep }
+type saslTimedOut struct{ step *saslStep }
 
 // saslActor runs one slow step of a SASL exchange, so that the step does not block a connection loop. The connection stops the actor.
 type saslActor struct{ step *saslStep }
@@ -20,24 +20,24 @@ type saslActor struct{ step *saslStep }
 // Receive implements actor.Actor.
 func (a *saslActor) Receive(ctx actor.Context) {
 	if _, ok := ctx.Message().(*actor.Started); ok {
-		a.step.take()
+		a.step.run()
 		ctx.Send(ctx.Parent(), a.step)
 	}
 }
 
 // runningStep is the step that a connection is waiting for. The zero value means none.
 type runningStep struct {
-	step *saslStep
-	pid  *actor.PID
-	late engine.Timer
+	step    *saslStep
+	pid     *actor.PID
+	timeout engine.Timer
 }
 
 func (a *connActor) startStep(ctx actor.Context, step *saslStep) {
 	self, root := ctx.Self(), a.rt.System.Root
 	a.step = runningStep{
-		step: step,
-		pid:  ctx.Spawn(a.rt.PinnedProps("sasl", func() actor.Actor { return &saslActor{step} })),
-		late: a.rt.Clock.After(saslStepTime, func() { root.Send(self, saslLate{step}) }),
+		step:    step,
+		pid:     ctx.Spawn(a.rt.PinnedProps("sasl", func() actor.Actor { return &saslActor{step} })),
+		timeout: a.rt.Clock.After(saslStepTimeout, func() { root.Send(self, saslTimedOut{step}) }),
 	}
 }
 
@@ -47,9 +47,9 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		ctx.Stop(a.step.pid)
 		a.endStep()
 		a.send(ctx, a.core.resumeSASL(m, a.rt.Clock.MonoUs()))
-	case saslLate:
+	case saslTimedOut:
 		if m.step == a.step.step {
-			a.core.close("SASL step timed out after "+saslStepTime.String(), false)
+			a.core.close("SASL step timed out after "+saslStepTimeout.String(), false)
 		}
 	case *actor.Terminated:
 		if a.step.pid != nil && a.step.pid.Equal(m.Who) {
@@ -60,8 +60,8 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 }
 
 func (a *connActor) endStep() {
-	if a.step.late != nil {
-		a.step.late.Stop()
+	if a.step.timeout != nil {
+		a.step.timeout.Stop()
 	}
 	a.step = runningStep{}
 }

@@ -12,7 +12,7 @@ import (
 // number, bytes and time, so that clients that never send a request cannot take resources from others.
 
 // sessionlessConn is a connection that has not sent a request yet.
-type stranger struct {
+type sessionlessConn struct {
 	pid   *actor.PID
 	all   *atomic.Int64 // shared count of sessionless connections
 	known atomic.Bool   // set once the connection has sent a request or closed
@@ -20,19 +20,19 @@ type stranger struct {
 
 // sessionlessConns tracks the sessionless connections of a listener. Above the limit, the oldest one is evicted to make room for the
 // new one. A burst of real clients still gets in, because each of them sends its request immediately.
-type strangers struct {
-	most  int // 0 means no limit
-	queue engine.FIFO[*stranger]
+type sessionlessConns struct {
+	limit int // 0 means no limit
+	queue engine.FIFO[*sessionlessConn]
 	count atomic.Int64 // connections in the queue that are still sessionless
 }
 
 // add registers a new connection and returns the connection to evict, or nil.
-func (s *strangers) add(next *stranger) (oldest *stranger) {
+func (s *sessionlessConns) add(next *sessionlessConn) (oldest *sessionlessConn) {
 	s.queue.Add(next)
 	for s.queue.Len() > 0 && (*s.queue.First()).known.Load() {
 		s.queue.Drop(1)
 	}
-	if s.count.Add(1) <= int64(s.most) || s.most == 0 || s.queue.Len() == 0 {
+	if s.count.Add(1) <= int64(s.limit) || s.limit == 0 || s.queue.Len() == 0 {
 		return nil
 	}
 	oldest = *s.queue.First()
@@ -41,24 +41,24 @@ func (s *strangers) add(next *stranger) (oldest *stranger) {
 }
 
 // evictSessionless asks a sessionless connection to close in favor of a newer one.
-type crowded struct{}
+type evictSessionless struct{}
 
 // becomeKnown stops counting the connection as sessionless once the client has sent a request.
 func (a *connActor) becomeKnown() {
-	if !a.stranger.known.Load() && !a.core.isStranger() {
+	if !a.stranger.known.Load() && !a.core.isSessionless() {
 		a.stranger.leave()
 	}
 }
 
-func (s *stranger) leave() {
+func (s *sessionlessConn) leave() {
 	if s.known.CompareAndSwap(false, true) {
 		s.all.Add(-1)
 	}
 }
 
 // evict closes the connection if the server is waiting for the client, but not if the client is waiting for the server.
-func (a *connActor) giveWay() {
-	if a.core.isStranger() && !engine.ComputesHandshake(a.transport) {
+func (a *connActor) evict() {
+	if a.core.isSessionless() && !engine.ComputesHandshake(a.transport) {
 		a.core.close("too many connections have not sent a request, and this is the oldest (maxSessionlessCnxns)", false)
 		a.rt.Metrics.SessionlessExpired.Inc()
 	}

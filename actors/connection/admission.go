@@ -14,7 +14,7 @@ type admission struct{ state atomic.Pointer[throttle] }
 // admitSession reports whether a client may open or reattach a session.
 func (a *connActor) admitSession(reattached bool) bool {
 	o, now := a.core.opts.Throttle, engine.MonoMs(a.rt.Clock)
-	need, dice := o.Opened, a.dice()
+	need, random := o.Opened, a.randomFraction()
 	if reattached {
 		need = o.Reattached
 	}
@@ -25,7 +25,7 @@ func (a *connActor) admitSession(reattached bool) bool {
 		if before != nil {
 			*next = *before
 		}
-		admitted := next.admit(need, now, dice)
+		admitted := next.admit(need, now, random)
 		if shared.state.CompareAndSwap(before, next) {
 			a.noteAdmission(admitted, next)
 			return admitted
@@ -34,7 +34,7 @@ func (a *connActor) admitSession(reattached bool) bool {
 }
 
 // randomFraction returns a random number in [0, 1).
-func (a *connActor) dice() float64 {
+func (a *connActor) randomFraction() float64 {
 	var b [8]byte
 	if _, err := io.ReadFull(a.rt.Random, b[:]); err != nil {
 		panic("failed to read random bytes: " + err.Error())

@@ -11,7 +11,7 @@ import (
 const firstFrameMax = 4 << 10
 
 // isSessionless reports whether the client has not sent a request yet.
-func (c *Conn) isStranger() bool { return c.phase == phaseFirstBytes || c.phase == phaseConnect }
+func (c *Conn) isSessionless() bool { return c.phase == phaseFirstBytes || c.phase == phaseConnect }
 
 // checkFirstFrame validates the first four bytes of a connection, once they are known not to be a four-letter word.
 func (c *Conn) checkFirstFrame(first []byte) {

@@ -11,12 +11,12 @@ import (
 )
 
 // trustedTransport is an in-process transport that supplies its client's identities.
-type vouched interface{ Identities() []messages.Identity }
+type trustedTransport interface{ Identities() []messages.Identity }
 
 // adoptIdentities takes the client's identities from the transport, if it supplies them. Such a client does not have to authenticate.
 // It also gets a higher frame limit: a put has more fields than a create, and must be able to restore a node whose data only just fit.
-func (c *Conn) vouch(t any) {
-	if v, ok := t.(vouched); ok {
+func (c *Conn) adoptIdentities(t any) {
+	if v, ok := t.(trustedTransport); ok {
 		c.identities, c.opts.RequireScheme = v.Identities(), nil
 		c.split.Limit += 4 << 10
 	}
@@ -31,7 +31,7 @@ func (c *Conn) allowed() bool {
 }
 
 // setCertificate records the client's TLS certificate and authenticates the client with it. cert is nil if the client presented none.
-func (c *Conn) shown(cert *x509.Certificate) {
+func (c *Conn) setCertificate(cert *x509.Certificate) {
 	if cert == nil || c.peer.Certificate != nil {
 		return
 	}

@@ -7,14 +7,14 @@ const largeRequest = 16 << 10
 
 // input tracks a connection's unanswered large requests.
 type input struct {
-	asked, answered int64 // total number of requests received and answered
-	large           []asked
-	bytes           int // total size of the requests in large that have at least largeRequest bytes
-	limited         int // total size of the requests that exceed the configured large-request threshold
+	received, answered int64 // total number of requests received and answered
+	large              []pendingRequest
+	bytes              int // total size of the requests in large that have at least largeRequest bytes
+	limited            int // total size of the requests that exceed the configured large-request threshold
 }
 
 // pendingRequest is an unanswered large request, identified by its sequence number.
-type asked struct {
+type pendingRequest struct {
 	number  int64
 	size    int
 	limited bool
@@ -22,9 +22,9 @@ type asked struct {
 
 // request records a request. limited indicates that it exceeds the configured large-request threshold.
 func (i *input) request(size int, limited bool) {
-	i.asked++
+	i.received++
 	if size >= largeRequest || limited {
-		i.large = append(i.large, asked{i.asked, size, limited})
+		i.large = append(i.large, pendingRequest{i.received, size, limited})
 		i.count(size, limited)
 	}
 }

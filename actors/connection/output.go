@@ -6,11 +6,11 @@ import (
 )
 
 // maxCoalesce is the size, in bytes, up to which output is merged into one buffer. A larger buffer is not copied again to make it grow.
-const enough = 32 << 10
+const maxCoalesce = 32 << 10
 
 // Output queues frames produced by the stages.
 func (c *Conn) Output(m *messages.Output) {
-	if len(c.out) >= enough && len(c.out)+len(m.Frames) > cap(c.out) {
+	if len(c.out) >= maxCoalesce && len(c.out)+len(m.Frames) > cap(c.out) {
 		c.full = append(c.full, c.newest())
 		c.fullBytes += c.full[len(c.full)-1].Bytes
 		c.fullMemory += memory(c.out, c.pieces)
@@ -113,14 +113,14 @@ func (u *Unwritten) wrote(n int) {
 }
 
 // maxParts is the maximum number of buffers passed to one system call, counting both pieces and the frame bytes between them.
-const mostParts = 32
+const maxParts = 32
 
 // parts returns the next buffers to write, up to limit bytes, and their total size.
-func (u *Unwritten) parts(most int) (parts [][]byte, size int) {
-	parts = make([][]byte, 0, min(2*len(u.pieces)+1, mostParts))
-	for next := *u; next.Bytes > 0 && size < most && len(parts) < mostParts; {
+func (u *Unwritten) parts(limit int) (parts [][]byte, size int) {
+	parts = make([][]byte, 0, min(2*len(u.pieces)+1, maxParts))
+	for next := *u; next.Bytes > 0 && size < limit && len(parts) < maxParts; {
 		part := next.Next()
-		part = part[:min(len(part), most-size)]
+		part = part[:min(len(part), limit-size)]
 		parts, size = append(parts, part), size+len(part)
 		next.wrote(len(part))
 	}

@@ -23,11 +23,11 @@ func TestUnwrittenInAnySteps(t *testing.T) {
 		u := Unwritten{Bytes: len(want), frames: o.Frames, pieces: o.Pieces}
 		var got []byte
 		for u.Bytes > 0 {
-			most := rapid.IntRange(1, 60).Draw(t, "most")
-			parts, size := u.parts(most)
+			limit := rapid.IntRange(1, 60).Draw(t, "limit")
+			parts, size := u.parts(limit)
 			together := bytes.Join(parts, nil)
-			if len(together) != size || size == 0 || size > most {
-				t.Fatalf("%d bytes in parts of %d, at most %d of %d", len(together), size, most, u.Bytes)
+			if len(together) != size || size == 0 || size > limit {
+				t.Fatalf("%d bytes in parts of %d, at most %d of %d", len(together), size, limit, u.Bytes)
 			}
 			taken := rapid.IntRange(0, size).Draw(t, "taken")
 			got = append(got, together[:taken]...)

@@ -34,7 +34,7 @@ type saslStep struct {
 	user  string // set when done is true
 }
 
-func (s *saslStep) take() {
+func (s *saslStep) run() {
 	if s.reply, s.done, s.err = s.exchange.Step(s.token); s.done && s.err == nil {
 		s.user = s.exchange.User()
 	}
@@ -66,7 +66,7 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 			c.phase = phaseProving
 			return messages.Outbox{}.To(slotSASL, step)
 		}
-		step.take()
+		step.run()
 	}
 	return c.stepTaken(step)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // saslConn returns a connection with a session, on a server that knows the user ann.
-func provingConn(t *testing.T, p *auth.SASL, require ...string) *Conn {
+func saslConn(t *testing.T, p *auth.SASL, require ...string) *Conn {
 	t.Helper()
 	c := serving(t)
 	reg, err := auth.NewRegistry(auth.IP{}, p)
@@ -44,7 +44,7 @@ func answer(xid int32, code messages.ErrCode, token []byte) []byte {
 }
 
 // authenticateClient runs a client's SASL exchange and returns the reply to its last token.
-func prove(t *testing.T, c *Conn, password string) ([]byte, messages.Outbox) {
+func authenticateClient(t *testing.T, c *Conn, password string) ([]byte, messages.Outbox) {
 	t.Helper()
 	e, _ := digestmd5.NewClient(digestmd5.Clients, "ann", password).Start("")
 	challenge, _ := send(c, 1, []byte{})
@@ -57,8 +57,8 @@ func prove(t *testing.T, c *Conn, password string) ([]byte, messages.Outbox) {
 }
 
 func TestSASL(t *testing.T) {
-	c := provingConn(t, &auth.SASL{Supers: []string{"ann"}}, auth.SchemeSASL)
-	reply, out := prove(t, c, "secret")
+	c := saslConn(t, &auth.SASL{Supers: []string{"ann"}}, auth.SchemeSASL)
+	reply, out := authenticateClient(t, c, "secret")
 	if !bytes.HasPrefix(reply[24:], []byte("rspauth=")) || binary.BigEndian.Uint32(reply[16:]) != 0 {
 		t.Errorf("the last answer is %q", reply)
 	}
@@ -84,8 +84,8 @@ func TestSASLFailures(t *testing.T) {
 		"kept, but required":   {keep: true, code: messages.ErrSessionClosedNeedsAuth, require: []string{"digest", "sasl"}},
 		"kept, other required": {keep: true, require: []string{"digest"}},
 	} {
-		conn := provingConn(t, &auth.SASL{KeepFailed: c.keep}, c.require...)
-		reply, _ := prove(t, conn, "wrong")
+		conn := saslConn(t, &auth.SASL{KeepFailed: c.keep}, c.require...)
+		reply, _ := authenticateClient(t, conn, "wrong")
 		if want := answer(2, c.code, nil); !bytes.Equal(reply, want) {
 			t.Errorf("%s: answered %x, want %x", name, reply, want)
 		}
@@ -97,7 +97,7 @@ func TestSASLFailures(t *testing.T) {
 
 func TestSASLHasLimits(t *testing.T) {
 	for _, token := range [][]byte{{}, make([]byte, maxSASLToken+1)} {
-		c := provingConn(t, &auth.SASL{KeepFailed: true})
+		c := saslConn(t, &auth.SASL{KeepFailed: true})
 		for range maxSASLTokens + 1 {
 			send(c, 1, token)
 		}

@@ -3,10 +3,10 @@ package connection
 import "testing"
 
 // Above the limit, the oldest sessionless connection is evicted. A connection that has sent a request never is.
-func TestStrangersGiveWayInTheirOrder(t *testing.T) {
-	s := strangers{most: 2}
-	come := func() (next, oldest *stranger) {
-		next = &stranger{all: &s.count}
+func TestOldestSessionlessConnIsEvicted(t *testing.T) {
+	s := sessionlessConns{limit: 2}
+	come := func() (next, oldest *sessionlessConn) {
+		next = &sessionlessConn{all: &s.count}
 		return next, s.add(next)
 	}
 	a, none := come()
@@ -30,9 +30,9 @@ func TestStrangersGiveWayInTheirOrder(t *testing.T) {
 	if n := s.count.Load(); n != 1 {
 		t.Errorf("%d are left instead of one", n)
 	}
-	any := strangers{}
+	any := sessionlessConns{}
 	for range 3 {
-		if oldest := any.add(&stranger{all: &any.count}); oldest != nil {
+		if oldest := any.add(&sessionlessConn{all: &any.count}); oldest != nil {
 			t.Error("somebody has to give way without a limit")
 		}
 	}

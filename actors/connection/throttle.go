@@ -21,9 +21,9 @@ func newThrottle(o stage.ConnThrottle, nowMs int64) *throttle {
 
 // admit reports whether a session may be opened and, if so, takes its tokens. random is a number in [0, 1).
 func (t *throttle) admit(need int, nowMs int64, random float64) bool {
-	most := float64(t.o.Tokens)
+	capacity := float64(t.o.Tokens)
 	if past := nowMs - t.filled; past > t.o.FillTime.Milliseconds() {
-		t.tokens = min(most, t.tokens+float64(past)*float64(t.o.FillCount)/float64(max(t.o.FillTime.Milliseconds(), 1)))
+		t.tokens = min(capacity, t.tokens+float64(past)*float64(t.o.FillCount)/float64(max(t.o.FillTime.Milliseconds(), 1)))
 		t.filled = nowMs
 	}
 	if t.o.FreezeTime >= 0 {

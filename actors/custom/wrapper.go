@@ -125,7 +125,7 @@ func (w *wrapper) handled(items []Item) error {
 	w.busy = false
 	flight := w.flight
 	w.flight = nil
-	if len(w.kept) == 0 && w.whole(flight, items) {
+	if len(w.kept) == 0 && w.releaseUnchanged(flight, items) {
 		return nil
 	}
 	for _, e := range flight {
@@ -136,7 +136,7 @@ func (w *wrapper) handled(items []Item) error {
 
 // releaseUnchanged releases a batch that the stage returned in full and in order. This is the common case and needs no per-item
 // bookkeeping.
-func (w *wrapper) whole(flight []entry, items []Item) bool {
+func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 	n := 0
 	for i := range flight {
 		if flight[i].msg != nil {

@@ -18,8 +18,8 @@ import (
 var ErrFilesKept = errors.New("the remaining file descriptors are reserved for the server's own files")
 
 const (
-	keptFromClients   = 64
-	keptFromOperators = keptFromClients / 2
+	clientFileReserve = 64
+	adminFileReserve  = clientFileReserve / 2
 )
 
 // openFilesMax caches the open file limit. It is 0 until the limit is first read.
@@ -27,21 +27,23 @@ var openFilesMax atomic.Int64
 
 // checkFileReserve returns an error if too few descriptors remain after fd, which was just opened. The kernel assigns the lowest free
 // number, so at least fd files are open.
-func leavesFiles(fd, kept int) error {
-	if isBelow(fd, kept, openFilesMax.Load()) {
+func checkFileReserve(fd, reserve int) error {
+	if isBelow(fd, reserve, openFilesMax.Load()) {
 		return nil
 	}
-	most := openFilesLimit() // it may have been raised
-	openFilesMax.Store(most)
-	if isBelow(fd, kept, most) {
+	limit := openFilesLimit() // it may have been raised
+	openFilesMax.Store(limit)
+	if isBelow(fd, reserve, limit) {
 		return nil
 	}
 	return fmt.Errorf("%w: %d of %d are in use; raise the limit (ulimit -n, or LimitNOFILE in systemd) or lower "+
-		"maxCnxns", ErrFilesKept, fd, most)
+		"maxCnxns", ErrFilesKept, fd, limit)
 }
 
 // isBelow reports whether the reserve, capped at a quarter of the limit, is still free.
-func isBelow(fd, kept int, most int64) bool { return int64(fd)+min(int64(kept), most/4) < most }
+func isBelow(fd, reserve int, limit int64) bool {
+	return int64(fd)+min(int64(reserve), limit/4) < limit
+}
 
 func openFilesLimit() int64 {
 	var limit unix.Rlimit
@@ -54,22 +56,22 @@ func openFilesLimit() int64 {
 // LeaveFiles wraps an admin listener so that it immediately closes connections that would use the reserved file descriptors. rejected
 // is called with the reason, on the accepting goroutine.
 func LeaveFiles(l net.Listener, rejected func(error)) net.Listener {
-	return &sparingListener{l, rejected}
+	return &reservingListener{l, rejected}
 }
 
-type sparingListener struct {
+type reservingListener struct {
 	net.Listener
 	rejected func(error)
 }
 
 // Accept implements net.Listener.
-func (l *sparingListener) Accept() (net.Conn, error) {
+func (l *reservingListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		if err = leavesFilesBehind(c, keptFromOperators); err == nil {
+		if err = checkConnFileReserve(c, adminFileReserve); err == nil {
 			return c, nil
 		}
 		_ = c.Close()
@@ -77,14 +79,14 @@ func (l *sparingListener) Accept() (net.Conn, error) {
 	}
 }
 
-func leavesFilesBehind(c net.Conn, kept int) error {
+func checkConnFileReserve(c net.Conn, reserve int) error {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return nil
 	}
-	var few error
+	var reserveErr error
 	if raw, err := tcp.SyscallConn(); err == nil { // otherwise the connection is already closed, and the next read fails
-		_ = raw.Control(func(fd uintptr) { few = leavesFiles(int(fd), kept) })
+		_ = raw.Control(func(fd uintptr) { reserveErr = checkFileReserve(int(fd), reserve) })
 	}
-	return few
+	return reserveErr
 }

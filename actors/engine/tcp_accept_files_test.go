@@ -40,7 +40,7 @@ func TestListenersLeaveFiles(t *testing.T) {
 		}
 	}()
 	var files []*os.File
-	for len(files) == 0 || int(files[len(files)-1].Fd()) < int(few.Cur)-keptFromOperators {
+	for len(files) == 0 || int(files[len(files)-1].Fd()) < int(few.Cur)-adminFileReserve {
 		f, err := os.Open(os.DevNull)
 		if err != nil {
 			t.Fatal(err)

@@ -112,7 +112,7 @@ func acceptNow(listener int) (fd int, from netip.AddrPort, err error) {
 
 // clientSocket wraps an accepted socket in a transport, or closes it to protect the reserve of file descriptors.
 func clientSocket(fd int, from netip.AddrPort) (Transport, error) {
-	if err := leavesFiles(fd, keptFromClients); err != nil {
+	if err := checkFileReserve(fd, clientFileReserve); err != nil {
 		_ = unix.Close(fd)
 		return nil, err
 	}

@@ -66,7 +66,7 @@ func ComputesHandshake(t Transport) bool {
 //
 // It also limits how many handshakes may wait for their clients. Above that limit, the one that has waited longest is aborted.
 type Handshakes struct {
-	most int // 0 means no limit
+	maxIdle int // 0 means no limit
 
 	mu    sync.Mutex
 	free  int
@@ -79,8 +79,8 @@ type Handshakes struct {
 
 // NewHandshakes lets half of the CPUs compute handshakes, and lets up to maxIdle handshakes wait for their clients. Zero means no
 // limit.
-func NewHandshakes(most int) *Handshakes {
-	return &Handshakes{free: max(runtime.GOMAXPROCS(0)/2, 1), most: most, idle: list.New()}
+func NewHandshakes(maxIdle int) *Handshakes {
+	return &Handshakes{free: max(runtime.GOMAXPROCS(0)/2, 1), maxIdle: maxIdle, idle: list.New()}
 }
 
 // Running returns the number of handshakes in progress.
@@ -125,14 +125,14 @@ func (h *Handshakes) wait(t *tlsTransport) (oldest *tlsTransport) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	t.idle = h.idle.PushBack(t)
-	if h.most == 0 || h.idle.Len() <= h.most {
+	if h.maxIdle == 0 || h.idle.Len() <= h.maxIdle {
 		return nil
 	}
 	return h.idle.Remove(h.idle.Front()).(*tlsTransport)
 }
 
 // stopWaiting records that a handshake is no longer waiting for its client.
-func (h *Handshakes) goOn(t *tlsTransport) {
+func (h *Handshakes) stopWaiting(t *tlsTransport) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t.idle != nil {
@@ -151,14 +151,14 @@ func (h *Handshakes) Outside(fn func() error) error {
 }
 
 // runHandshake is the body of the handshake goroutine.
-func (t *tlsTransport) shake() {
+func (t *tlsTransport) runHandshake() {
 	err := net.ErrClosed
 	if !t.gone.Load() {
 		t.conn = tls.Server(&t.wire, t.port.Config)
 		err = t.conn.Handshake()
 	}
 	t.port.Handshakes.leave()
-	t.post(func() { t.shaken(err) })
+	t.post(func() { t.handshakeDone(err) })
 }
 
 // await hands the goroutine's output to the connection and sleeps until more input arrives.
@@ -176,13 +176,13 @@ func (t *tlsTransport) asleep() {
 		return
 	}
 	if oldest := t.port.Handshakes.wait(t); oldest != nil {
-		oldest.post(oldest.giveWay)
+		oldest.post(oldest.evict)
 	}
 }
 
 // evict aborts the handshake if it is still waiting for its client.
-func (t *tlsTransport) giveWay() {
-	if t.phase == tlsShaking && !t.running.Load() {
+func (t *tlsTransport) evict() {
+	if t.phase == tlsHandshaking && !t.running.Load() {
 		t.fail(ErrHandshakes)
 	}
 }
@@ -193,7 +193,7 @@ func (t *tlsTransport) resume() {
 		return
 	}
 	t.running.Store(true)
-	t.port.Handshakes.goOn(t)
+	t.port.Handshakes.stopWaiting(t)
 	t.wire.in, t.arrived = t.arrived, nil
 	switch {
 	case t.closing:

@@ -14,11 +14,11 @@ import (
 type tlsPhase uint8
 
 const (
-	tlsFirstByte tlsPhase = iota // no bytes received yet
-	tlsShaking                   // the handshake is in progress
-	tlsOpen                      // input is decrypted
-	tlsPlain                     // the client uses plaintext, and the port allows it
-	tlsOver                      // the handshake has failed
+	tlsFirstByte   tlsPhase = iota // no bytes received yet
+	tlsHandshaking                 // the handshake is in progress
+	tlsOpen                        // input is decrypted
+	tlsPlain                       // the client uses plaintext, and the port allows it
+	tlsFailed                      // the handshake has failed
 )
 
 // tlsTransport adds TLS to another transport. It decrypts and encrypts on the goroutine of its actor, and needs an extra goroutine only
@@ -31,20 +31,20 @@ type tlsTransport struct {
 	loop  *Loop // if nil, turns is used
 	turns turns
 
-	phase    tlsPhase
-	received func(chunk []byte, err error)
-	arrived  []byte        // input received since the last handshake step
-	ended    bool          // the input has ended
-	endErr   error         // why it ended; nil if the client closed its side
-	told     bool          // the end of input was passed to received
-	running  atomic.Bool   // the handshake goroutine is running or waiting for a slot
-	idle     *list.Element // its entry in Handshakes.idle
-	more     chan struct{}
-	silent   *time.Timer // closes a connection that sends nothing
-	closing  bool
-	gone     atomic.Bool // closing or ended, so a queued handshake can be skipped
-	paused   bool        // paused by the actor
-	full     bool        // reading is paused because too much arrived during the handshake
+	phase          tlsPhase
+	received       func(chunk []byte, err error)
+	arrived        []byte        // input received since the last handshake step
+	ended          bool          // the input has ended
+	endErr         error         // why it ended; nil if the client closed its side
+	endReported    bool          // the end of input was passed to received
+	running        atomic.Bool   // the handshake goroutine is running or waiting for a slot
+	idle           *list.Element // its entry in Handshakes.idle
+	more           chan struct{}
+	firstByteTimer *time.Timer // closes a connection that sends nothing
+	closing        bool
+	gone           atomic.Bool // closing or ended, so a queued handshake can be skipped
+	paused         bool        // paused by the actor
+	full           bool        // reading is paused because too much arrived during the handshake
 
 	conn *tls.Conn
 	wire tlsWire
@@ -62,7 +62,7 @@ type tlsTransport struct {
 const sealSize = 16 << 10
 
 // maxHandshakeInput is how much input is buffered during a handshake before reading is paused. No handshake message is longer.
-const tlsArrived = 64 << 10
+const maxHandshakeInput = 64 << 10
 
 // moveTo moves the connection to the loop of its actor; see OnConnLoop.
 func (t *tlsTransport) moveTo(loop *Loop) {
@@ -96,7 +96,7 @@ func (t *tlsTransport) Remote() string { return t.inner.Remote() }
 func (t *tlsTransport) Start(received func(chunk []byte, err error)) {
 	t.received = received
 	if limit := t.port.FirstByte; limit > 0 {
-		t.silent = time.AfterFunc(limit, func() { t.post(t.spokeLate) })
+		t.firstByteTimer = time.AfterFunc(limit, func() { t.post(t.firstByteTimedOut) })
 	}
 	t.inner.Start(func(chunk []byte, err error) {
 		if t.loop != nil {
@@ -118,9 +118,9 @@ func (t *tlsTransport) take(chunk []byte, err error) {
 	switch t.phase {
 	case tlsFirstByte:
 		t.firstByte(chunk)
-	case tlsShaking:
+	case tlsHandshaking:
 		t.arrived = append(t.arrived, chunk...)
-		if len(t.arrived) > tlsArrived && !t.full {
+		if len(t.arrived) > maxHandshakeInput && !t.full {
 			t.full = true
 			t.inner.Pause(true)
 		}
@@ -130,30 +130,30 @@ func (t *tlsTransport) take(chunk []byte, err error) {
 		t.decrypt()
 	case tlsPlain:
 		t.received(chunk, err)
-	case tlsOver:
+	case tlsFailed:
 	}
 }
 
-func (t *tlsTransport) spokeLate() {
+func (t *tlsTransport) firstByteTimedOut() {
 	if t.phase == tlsFirstByte && !t.closing {
-		t.tell(errSilent)
+		t.reportEnd(errFirstByteTimeout)
 	}
 }
 
 func (t *tlsTransport) firstByte(chunk []byte) {
-	if t.silent != nil {
-		t.silent.Stop()
+	if t.firstByteTimer != nil {
+		t.firstByteTimer.Stop()
 	}
 	switch {
-	case t.told: // the first byte has already timed out
+	case t.endReported: // the first byte has already timed out
 	case len(chunk) == 0:
-		t.tell(t.endErr)
+		t.reportEnd(t.endErr)
 	case chunk[0] == RecordHandshake:
-		t.phase = tlsShaking
+		t.phase = tlsHandshaking
 		t.running.Store(true)
 		t.port.Handshakes.running.Add(1)
 		t.wire = tlsWire{in: chunk, await: t.await, remote: t.Remote()}
-		t.port.Handshakes.enter(false, func() { go t.shake() })
+		t.port.Handshakes.enter(false, func() { go t.runHandshake() })
 	case t.port.AcceptPlain:
 		t.phase = tlsPlain
 		t.plain.Store(true)
@@ -167,13 +167,13 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 // RecordHandshake is the first byte that a TLS client sends.
 const RecordHandshake = 22
 
-var errSilent = errors.New("timed out waiting for the client's first byte (ssl.handshakeDetectionTimeoutMillis)")
+var errFirstByteTimeout = errors.New("timed out waiting for the client's first byte (ssl.handshakeDetectionTimeoutMillis)")
 
-func (t *tlsTransport) shaken(err error) {
+func (t *tlsTransport) handshakeDone(err error) {
 	t.running.Store(false)
 	t.port.Handshakes.running.Add(-1)
 	t.wire.await = nil
-	if t.closing || t.phase != tlsShaking {
+	if t.closing || t.phase != tlsHandshaking {
 		return
 	}
 	t.flush() // sends the TLS alert, if there is one
@@ -196,21 +196,21 @@ func (t *tlsTransport) fail(err error) {
 	if t.port.Failed != nil {
 		t.port.Failed(t.Remote(), err)
 	}
-	t.phase, t.broken = tlsOver, err
-	t.tell(err)
+	t.phase, t.broken = tlsFailed, err
+	t.reportEnd(err)
 }
 
 // reportEnd reports the end of the client's input. The client may still be reading.
-func (t *tlsTransport) tell(err error) {
-	if !t.told && !t.closing {
-		t.told = true
+func (t *tlsTransport) reportEnd(err error) {
+	if !t.endReported && !t.closing {
+		t.endReported = true
 		t.received(nil, err)
 	}
 }
 
 // decrypt decrypts and delivers all received input.
 func (t *tlsTransport) decrypt() {
-	if t.told {
+	if t.endReported {
 		return
 	}
 	if t.ended {
@@ -233,13 +233,13 @@ func (t *tlsTransport) decrypt() {
 	t.wire.in = nil
 	t.flush() // the client may have requested a key update
 	switch {
-	case errors.Is(err, errNothingYet) && len(t.wire.out) > tlsArrived:
-		t.tell(errors.New("the client is not reading the server's TLS responses"))
+	case errors.Is(err, errNothingYet) && len(t.wire.out) > maxHandshakeInput:
+		t.reportEnd(errors.New("the client is not reading the server's TLS responses"))
 	case err == nil, errors.Is(err, errNothingYet):
 	case errors.Is(err, io.EOF):
-		t.tell(nil)
+		t.reportEnd(nil)
 	default:
-		t.tell(err)
+		t.reportEnd(err)
 	}
 }
 
@@ -352,8 +352,8 @@ func (t *tlsTransport) Close() {
 		if t.canWrite() {
 			_ = t.conn.CloseWrite() // sends close_notify
 		}
-		if t.closing = true; t.silent != nil {
-			t.silent.Stop()
+		if t.closing = true; t.firstByteTimer != nil {
+			t.firstByteTimer.Stop()
 		}
 		t.gone.Store(true)
 		t.rest, t.done, t.arrived = nil, nil, nil

@@ -67,7 +67,7 @@ func (a *finalActor) Receive(ctx actor.Context) {
 		a.core.Written(m, a.env.Clock.MonoUs())
 	case *messages.WatchQuery:
 		ctx.Respond(a.core.WatchReport(m.List, a.sessionOf))
-	case watchQuestion:
+	case watchAdminQuery:
 		ctx.Respond(m.answer(a.core))
 	case beginSnapshot:
 		a.env.Tree.Write(func(t *tree.Tree) { a.image = t.BeginSnapshot() })

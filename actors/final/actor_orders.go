@@ -18,7 +18,7 @@ type (
 )
 
 const (
-	sortPause    = 100 * time.Microsecond
+	sortInterval = 100 * time.Microsecond
 	dropInterval = 20 * time.Second
 )
 
@@ -50,7 +50,7 @@ func (a *finalActor) other(ctx actor.Context) {
 // keepOrders does one step of sorting and schedules the next step and the next cleanup.
 func (a *finalActor) keepOrders(ctx actor.Context) {
 	if a.sorting == nil && a.core.Sort() {
-		a.sorting = a.later(ctx, sortPause, sortMore{})
+		a.sorting = a.later(ctx, sortInterval, sortMore{})
 	}
 	if a.unused == nil {
 		a.unused = a.later(ctx, dropInterval, dropOrders{})

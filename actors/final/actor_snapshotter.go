@@ -197,8 +197,8 @@ func (a *snapshotterActor) next(ctx actor.Context) {
 		return
 	}
 	self, root := ctx.Self(), a.env.System.Root
-	rest := a.pace.rest(spell{
-		worked: a.worked, written: a.written, grown: a.bytes, most: a.env.Options.SnapSizeLimit,
+	rest := a.pace.rest(workPeriod{
+		worked: a.worked, written: a.written, grown: a.bytes, maxLogBytes: a.env.Options.SnapSizeLimit,
 		awaited: len(a.served)+len(a.wanted) > 0, fsyncs: a.fsyncs(),
 	})
 	a.timer = a.env.Clock.After(rest, func() { root.Send(self, nextPortion{}) })

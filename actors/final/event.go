@@ -57,7 +57,7 @@ func appendEvent(dst []byte, zxid int64, e messages.EventType, path string) []by
 
 // eventBufferSize is the size of a buffer of shared event frames. The whole buffer stays alive until every connection has written its
 // frames from it.
-const eventsTogether = 16 << 10
+const eventBufferSize = 16 << 10
 
 // events holds the frames of the latest events in a burst. Connections that watch the same changes reference these frames.
 type events struct {
@@ -76,7 +76,7 @@ func (s *events) add(zxid int64, e messages.EventType, path string) {
 	}
 	s.zxid, s.kind = zxid, e
 	if cap(s.frames)-len(s.frames) < size {
-		s.frames = make([]byte, 0, max(size, eventsTogether))
+		s.frames = make([]byte, 0, max(size, eventBufferSize))
 	}
 	s.start = len(s.frames)
 	s.frames = appendEvent(s.frames, zxid, e, path)

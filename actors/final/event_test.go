@@ -26,7 +26,7 @@ func TestEventsAreSentWholeAndInOrder(t *testing.T) {
 			zxid, kind := int64(step/2), messages.EventNodeCreated+messages.EventType(rnd.IntN(3))
 			path := fmt.Sprintf("/%04d/%s", step, strings.Repeat("n", rnd.IntN(3)*150))
 			if rnd.IntN(1000) == 0 {
-				path += strings.Repeat("long", eventsTogether)
+				path += strings.Repeat("long", eventBufferSize)
 			}
 			for i, c := range conns {
 				if rnd.IntN(6) < i { // the first connection gets no events, the last one most of them

@@ -28,9 +28,9 @@ const (
 
 // flow is the flow-control state of one connection's output.
 type flow struct {
-	cost  int                 // cost of the replies in flight, as far as final knows
-	asked int                 // the part of cost that the awaited OutputWritten covers; 0 if none is awaited
-	held  []messages.Delivery // requests waiting for the window, in order
+	cost    int                 // cost of the replies in flight, as far as final knows
+	awaited int                 // the part of cost that the awaited OutputWritten covers; 0 if none is awaited
+	held    []messages.Delivery // requests waiting for the window, in order
 }
 
 // full reports whether requests must wait.
@@ -45,15 +45,15 @@ func (f *Processor) spend(c *connState, cost int) {
 // report reports whether the connection should acknowledge this output once it is written. The acknowledgment is requested before the
 // window is full, so that a fast reader never waits.
 func (w *flow) report() bool {
-	if w.asked > 0 || w.cost < window/2 {
+	if w.awaited > 0 || w.cost < window/2 {
 		return false
 	}
-	w.asked = w.cost
+	w.awaited = w.cost
 	return true
 }
 
 // written records that the connection has acknowledged the awaited output.
-func (w *flow) written() { w.cost, w.asked = w.cost-w.asked, 0 }
+func (w *flow) written() { w.cost, w.awaited = w.cost-w.awaited, 0 }
 
 func (f *Processor) hold(c *connState, d *messages.Delivery) {
 	c.flow.held = append(c.flow.held, *d)

@@ -7,7 +7,7 @@ import "time"
 const (
 	workTime = 500
 	// The pause multipliers: when a caller is waiting for the snapshot or the log grows too fast, normally, and while the disk is slow.
-	restInHaste, restUsually, restOfDisk = 3, 12, 48
+	restUrgent, restNormal, restSlowDisk = 3, 12, 48
 	// maxRest limits a pause, in microseconds, so that a disk stall does not cause a much longer one. A snapshot of a million nodes pauses
 	// about 1,000 times.
 	maxRest = 100_000
@@ -16,10 +16,10 @@ const (
 // The disk counts as slow when recent log fsyncs take, on average, more than twice as long as without a snapshot and more than
 // slowFsync microseconds.
 const (
-	slowFsync  = 2000
-	fewFsyncs  = 8  // fsyncs needed to assess the disk
-	manyFsyncs = 64 // fsyncs needed for the baseline without a snapshot
-	fewRests   = 16 // assess the disk after this many pauses even with too few fsyncs
+	slowFsync             = 2000
+	minRecentFsyncs       = 8  // fsyncs needed to assess the disk
+	minBaselineFsyncs     = 64 // fsyncs needed for the baseline without a snapshot
+	maxRestsPerAssessment = 16 // assess the disk after this many pauses even with too few fsyncs
 )
 
 // fsyncs holds the number of log fsyncs and their total duration in microseconds.
@@ -36,16 +36,16 @@ func (f fsyncs) since(earlier fsyncs) fsyncs {
 // pace decides how long the snapshotter pauses, so that it uses only the disk bandwidth that requests leave. It speeds up once the log
 // has grown by half the size of the snapshot, because recovery after a crash has to replay that log.
 type pace struct {
-	usual int64  // fsync duration without a snapshot, in microseconds; 0 if unknown
-	last  fsyncs // reading at the last assessment
-	rests int    // pauses since the last assessment
-	slow  bool
+	baseline int64  // fsync duration without a snapshot, in microseconds; 0 if unknown
+	last     fsyncs // reading at the last assessment
+	rests    int    // pauses since the last assessment
+	slow     bool
 }
 
 // begin is called at the start of each snapshot. Since the previous snapshot, this server has used the disk only for the log.
 func (p *pace) begin(now fsyncs) {
-	if idle := now.since(p.last); idle.count >= manyFsyncs {
-		p.usual = idle.time / idle.count
+	if idle := now.since(p.last); idle.count >= minBaselineFsyncs {
+		p.baseline = idle.time / idle.count
 	}
 	p.last, p.rests, p.slow = now, 0, false
 }
@@ -53,34 +53,34 @@ func (p *pace) begin(now fsyncs) {
 func (p *pace) end(now fsyncs) { p.last = now }
 
 // workPeriod describes the snapshotter's work since its last pause, and the current conditions.
-type spell struct {
-	worked  int64 // microseconds
-	written int64 // bytes of the snapshot so far
-	grown   int64 // bytes of log since the snapshot began
-	most    int64 // maximum bytes of log between two snapshots
-	awaited bool  // a caller is waiting for this snapshot or the next one
-	fsyncs  fsyncs
+type workPeriod struct {
+	worked      int64 // microseconds
+	written     int64 // bytes of the snapshot so far
+	grown       int64 // bytes of log since the snapshot began
+	maxLogBytes int64 // maximum bytes of log between two snapshots
+	awaited     bool  // a caller is waiting for this snapshot or the next one
+	fsyncs      fsyncs
 }
 
 // rest returns the duration of the next pause.
-func (p *pace) rest(s spell) time.Duration {
-	p.judge(s.fsyncs)
-	times := int64(restUsually)
+func (p *pace) rest(s workPeriod) time.Duration {
+	p.assessDisk(s.fsyncs)
+	times := int64(restNormal)
 	switch {
-	case s.awaited, s.grown > min(s.written, s.most)/2:
-		times = restInHaste
+	case s.awaited, s.grown > min(s.written, s.maxLogBytes)/2:
+		times = restUrgent
 	case p.slow:
-		times = restOfDisk
+		times = restSlowDisk
 	}
 	return time.Duration(min(s.worked*times, maxRest)) * time.Microsecond
 }
 
-func (p *pace) judge(now fsyncs) {
+func (p *pace) assessDisk(now fsyncs) {
 	p.rests++
 	latest := now.since(p.last)
-	if latest.count < fewFsyncs && p.rests < fewRests {
+	if latest.count < minRecentFsyncs && p.rests < maxRestsPerAssessment {
 		return
 	}
-	p.slow = latest.count > 0 && latest.time/latest.count > max(2*p.usual, slowFsync)
+	p.slow = latest.count > 0 && latest.time/latest.count > max(2*p.baseline, slowFsync)
 	p.last, p.rests = now, 0
 }

@@ -12,23 +12,23 @@ func TestPace(t *testing.T) {
 	p := pace{}
 	sync(100, 1500)
 	p.begin(disk)
-	s := spell{worked: 500, written: 10 << 20, most: 4 << 30}
+	s := workPeriod{worked: 500, written: 10 << 20, maxLogBytes: 4 << 30}
 	for _, step := range []struct {
 		what string
 		do   func()
 		want int64
 	}{
-		{"a disk as usual", func() { sync(fewFsyncs, 1600) }, 12},
-		{"too few fsyncs to tell", func() { sync(fewFsyncs-1, 9000) }, 12},
+		{"a disk as usual", func() { sync(minRecentFsyncs, 1600) }, 12},
+		{"too few fsyncs to tell", func() { sync(minRecentFsyncs-1, 9000) }, 12},
 		{"a slow one", func() { sync(1, 9000) }, 48},
 		{"somebody waits", func() { s.awaited = true }, 3},
 		{"nobody does", func() { s.awaited = false }, 48},
 		{"the log grows faster than half of the snapshot", func() { s.grown = 5<<20 + 1 }, 3},
 		{"the snapshot has caught up", func() { s.written += 2 }, 48},
-		{"the log may grow by little", func() { s.most = 8 << 20 }, 3},
-		{"it may grow again", func() { s.most = 4 << 30 }, 48},
-		{"the disk has recovered", func() { sync(fewFsyncs, 2900) }, 12},
-		{"counters were reset", func() { disk = fsyncs{}; sync(fewFsyncs, 9000) }, 48},
+		{"the log may grow by little", func() { s.maxLogBytes = 8 << 20 }, 3},
+		{"it may grow again", func() { s.maxLogBytes = 4 << 30 }, 48},
+		{"the disk has recovered", func() { sync(minRecentFsyncs, 2900) }, 12},
+		{"counters were reset", func() { disk = fsyncs{}; sync(minRecentFsyncs, 9000) }, 48},
 	} {
 		step.do()
 		s.fsyncs = disk
@@ -36,7 +36,7 @@ func TestPace(t *testing.T) {
 			t.Errorf("%s: it rests for %v after %d µs of work, want %d times as long", step.what, got, s.worked, step.want)
 		}
 	}
-	for range fewRests { // no writes
+	for range maxRestsPerAssessment { // no writes
 		s.worked = 1e9
 		p.rest(s)
 	}
@@ -44,9 +44,9 @@ func TestPace(t *testing.T) {
 		t.Errorf("without fsyncs: slow %v, it rests for %v", p.slow, got)
 	}
 	p.end(disk)
-	sync(manyFsyncs, 40_000)
+	sync(minBaselineFsyncs, 40_000)
 	p.begin(disk)
-	if p.usual != 40_000 {
-		t.Errorf("without a snapshot an fsync took 40 ms, it takes %d µs for usual", p.usual)
+	if p.baseline != 40_000 {
+		t.Errorf("without a snapshot an fsync took 40 ms, it takes %d µs for usual", p.baseline)
 	}
 }

@@ -13,10 +13,10 @@ import (
 // requests a page: immediately for a small node, and for a large node in steps (Sort) between which other requests are served. The
 // sorted order of a large node is kept for as long as pages are being requested.
 const (
-	pageDefault = 200
-	pageMost    = 1000 // maximum children per page
-	sortAtOnce  = 2500 // sort steps done within a page request; enough for 1,000 children
-	sortStep    = 1000 // sort steps done between other requests; about 0.5 milliseconds
+	defaultPageSize = 200
+	maxPageSize     = 1000 // maximum children per page
+	sortAtOnce      = 2500 // sort steps done within a page request; enough for 1,000 children
+	sortStep        = 1000 // sort steps done between other requests; about 0.5 milliseconds
 	// orderUnused is how long a sorted order is kept after its last use, in microseconds.
 	orderUnused = 60e6
 )
@@ -40,9 +40,9 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 		return
 	}
 	if q.Limit <= 0 {
-		q.Limit = pageDefault
+		q.Limit = defaultPageSize
 	}
-	q.Limit = min(q.Limit, pageMost)
+	q.Limit = min(q.Limit, maxPageSize)
 	order, done, keep := f.orderOf(n)
 	p := page{f: f, r: r, q: &q, first: -1, matching: -1}
 	start := f.ok(c, r)
@@ -145,14 +145,14 @@ func (p *page) sorted(order *tree.ChildOrder) {
 
 // unsorted appends children in the order in which the tree stores them.
 func (p *page) unsorted(n tree.Node) {
-	looked := 0
+	visited := 0
 	n.Children(func(child tree.Node) bool {
 		name := child.Name()
 		if bytes.HasPrefix(name, []byte(p.q.Prefix)) && string(name) > p.q.After && (p.q.Before == "" || string(name) < p.q.Before) {
 			p.add(name, child)
 		}
-		looked++
-		return p.found < p.q.Limit && looked < pageMost
+		visited++
+		return p.found < p.q.Limit && visited < maxPageSize
 	})
 }
 

@@ -19,12 +19,12 @@ const (
 
 const (
 	// maxWalks is the maximum number of concurrent walks per connection. Starting another one closes the least recently used.
-	walksMost = 16
+	maxWalks = 16
 	// maxUsages is the maximum number of subtrees in one list of a usage report.
-	usagesMost = 1000
+	maxUsages = 1000
 	// Longer patterns and names are not matched on the server, because the time grows with the product of their lengths. Clients filter
 	// the results themselves.
-	patternMost, matchedName = 256, 4096
+	maxPatternLen, maxMatchedNameLen = 256, 4096
 )
 
 // walk is a client's incremental traversal of a subtree.
@@ -35,9 +35,9 @@ type walk struct {
 	usage  *messages.UsageCounter // nil if the client wants the nodes themselves
 	seen   int64
 
-	searched int           // bytes of a node's data already searched without a match
-	of       tree.Node     // the node being searched
-	version  messages.Zxid // its mzxid when the search started
+	searched   int           // bytes of a node's data already searched without a match
+	searchNode tree.Node     // the node being searched
+	version    messages.Zxid // its mzxid when the search started
 }
 
 // walkStep is the state of one walk request.
@@ -104,7 +104,7 @@ func (f *Processor) beginWalk(q *jute.WalkRequest) *walk {
 	w := &walk{id: f.lastWalk, path: q.Path}
 	w.walker, _ = f.tree.NewWalker(q.Path)
 	if q.Usage {
-		w.usage = messages.NewUsageCounter(int(q.Depth), int(min(max(q.Most, 0), usagesMost)))
+		w.usage = messages.NewUsageCounter(int(q.Depth), int(min(max(q.Most, 0), maxUsages)))
 	}
 	return w
 }
@@ -121,7 +121,7 @@ func (c *connState) takeWalk(id int64, path string) *walk {
 }
 
 func (c *connState) keepWalk(w *walk) {
-	if len(c.walks) == walksMost {
+	if len(c.walks) == maxWalks {
 		c.walks[0].walker.Close()
 		c.walks = slices.Delete(c.walks, 0, 1)
 	}
@@ -131,7 +131,7 @@ func (c *connState) keepWalk(w *walk) {
 // visit processes one node and reports whether the step has budget for another.
 func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.nodes--
-	goOn := s.nodes > 0
+	more := s.nodes > 0
 	if !s.mayRead(n) {
 		s.seen++
 		s.walker.Skip()
@@ -141,13 +141,13 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 			s.c.pending.Frames = jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), true)
 			s.found++
 		}
-		return goOn && s.room(0)
+		return more && s.hasRoom(0)
 	}
 	stat := n.Stat()
 	if s.usage != nil {
 		s.seen++
 		s.usage.Add(path, &stat)
-		return goOn
+		return more
 	}
 	fits := s.q.Find.FitsStat(&stat) && s.fitsName(path)
 	if fits && len(s.q.Find.Value) > 0 {
@@ -159,19 +159,19 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	}
 	if !fits {
 		s.seen++
-		return goOn && s.search > 0
+		return more && s.search > 0
 	}
 	data := n.Data()
 	if !s.q.Data {
 		data = nil
 	}
-	if s.found > 0 && !s.room(len(data)) {
+	if s.found > 0 && !s.hasRoom(len(data)) {
 		s.walker.Stay()
 		return false
 	}
 	s.seen++
-	s.tell(path, n, &stat, data)
-	return goOn && s.search > 0 && s.room(0)
+	s.appendNode(path, n, &stat, data)
+	return more && s.search > 0 && s.hasRoom(0)
 }
 
 // mayRead reports whether the client may read n. It reuses the result for consecutive nodes with the same ACL.
@@ -186,19 +186,19 @@ func (s *walkStep) mayRead(n tree.Node) bool {
 func (s *walkStep) fitsName(path []byte) bool {
 	pattern := &s.q.Find
 	name := path[bytes.LastIndexByte(path, '/')+1:]
-	return pattern.Name == "" || len(pattern.Name) > patternMost || len(name) > matchedName || pattern.FitsName(string(name))
+	return pattern.Name == "" || len(pattern.Name) > maxPatternLen || len(name) > maxMatchedNameLen || pattern.FitsName(string(name))
 }
 
 // fitsValue searches the node's data as far as this step's budget allows. known is false if part of the data remains to be searched.
 func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
-	if s.of != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore can change a node's data but keep an old zxid
-		s.searched, s.of, s.version = 0, n, n.Mzxid()
+	if s.searchNode != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore can change a node's data but keep an old zxid
+		s.searched, s.searchNode, s.version = 0, n, n.Mzxid()
 	}
 	wanted, data := s.q.Find.Value, n.Data()[s.searched:]
 	part := data[:min(len(data), max(s.search, 0)+len(wanted)-1)]
 	s.search -= len(part)
 	if bytes.Contains(part, wanted) || len(part) == len(data) {
-		s.of = tree.Node{}
+		s.searchNode = tree.Node{}
 		return bytes.Contains(part, wanted), true
 	}
 	s.searched += len(part) - len(wanted) + 1
@@ -206,11 +206,11 @@ func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
 }
 
 // hasRoom reports whether size more bytes fit into the reply.
-func (s *walkStep) room(size int) bool {
+func (s *walkStep) hasRoom(size int) bool {
 	return len(s.c.pending.Frames)-s.start+s.f.lent+size < walkReply
 }
 
-func (s *walkStep) tell(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
+func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
 	dst := jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), false)
 	dst = jute.AppendInt(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), n.Creates())
 	var acl []messages.ACL

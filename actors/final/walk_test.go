@@ -172,7 +172,7 @@ func TestWalksEndWithTheirConnection(t *testing.T) {
 		k.create(fmt.Sprintf("/%d", i), "", messages.PermAll)
 	}
 	first := k.step(&jute.WalkRequest{Path: "/"})
-	for range walksMost {
+	for range maxWalks {
 		k.step(&jute.WalkRequest{Path: "/"})
 	}
 	if r := k.step(&jute.WalkRequest{Path: "/", Cursor: first.Cursor}); !r.Lost {

@@ -29,7 +29,7 @@ type (
 	}
 )
 
-type watchQuestion interface{ answer(f *Processor) any }
+type watchAdminQuery interface{ answer(f *Processor) any }
 
 // ConnWatches holds the number of watched paths per connection. Connections without watches are omitted.
 type ConnWatches struct{ Paths map[messages.ConnID]int }

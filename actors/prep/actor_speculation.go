@@ -35,7 +35,7 @@ func (a *speculatingActor) receive(ctx actor.Context, msg any) {
 		stage.HoldPrep, stage.ReleasePrep, stage.ChangeMembers:
 		a.waiting = append(a.waiting, m)
 	case *stage.Validation:
-		a.verdict(ctx, m)
+		a.handleResults(ctx, m)
 	case engine.Drained:
 		a.step(ctx)
 	default:
@@ -59,11 +59,11 @@ func (a *speculatingActor) step(ctx actor.Context) {
 			a.held = false
 			a.endSessions()
 			a.flush(ctx)
-			a.bringBack()
+			a.requeuePostponed()
 		case *messages.Applied:
 			a.applied(m)
 			a.flush(ctx)
-			a.bringBack()
+			a.requeuePostponed()
 		default:
 			a.handle(ctx, msg)
 		}
@@ -74,7 +74,7 @@ func (a *speculatingActor) step(ctx actor.Context) {
 }
 
 // requeuePostponed moves the postponed batches to the front of the waiting messages once they no longer have to wait.
-func (a *speculatingActor) bringBack() {
+func (a *speculatingActor) requeuePostponed() {
 	if len(a.postponed) == 0 || a.postpones() {
 		return
 	}
@@ -134,7 +134,7 @@ func (a *speculatingActor) speculate(ctx actor.Context) {
 }
 
 // handleResults processes the stages' results for some transactions. The last result ends the speculation.
-func (a *speculatingActor) verdict(ctx actor.Context, m *stage.Validation) {
+func (a *speculatingActor) handleResults(ctx actor.Context, m *stage.Validation) {
 	if m.Round != a.round || a.unanswered < len(m.Items) {
 		panic("prep: received a result for a speculation that has already finished")
 	}

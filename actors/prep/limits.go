@@ -62,14 +62,14 @@ func (p *Processor) checkLength(r *messages.Request, what string, bytes int) mes
 
 // maxExtraACLBytes is how far the ACLs in a transaction may exceed twice the size of its request. A multi may create thousands of
 // nodes.
-const mostGranted = 1 << 20
+const maxExtraACLBytes = 1 << 20
 
 // fixACL wraps auth.Registry.FixACL. It returns an error code for the client and limits the total size of all ACLs in a request.
 func (p *Processor) fixACL(r *messages.Request, list []messages.ACL) ([]messages.ACL, messages.ErrCode) {
 	acl, err := p.auth.FixACL(list, r.Identities)
 	if err == nil {
 		p.granted += messages.ACLSize(acl)
-		err = auth.Over(messages.ErrInvalidACL, "bytes of ACLs in the transaction", "", int64(p.granted), int64(2*len(r.Body)+mostGranted))
+		err = auth.Over(messages.ErrInvalidACL, "bytes of ACLs in the transaction", "", int64(p.granted), int64(2*len(r.Body)+maxExtraACLBytes))
 	}
 	if err != nil {
 		return nil, p.atLimit(r, err)

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	errTransfers = errors.New("a leadership transfer is in progress, or too many writes are pending")
-	errNoChange  = errors.New("cannot reconfigure: the server has no disk space for its log, or is standalone")
+	errLeaderBusy          = errors.New("a leadership transfer is in progress, or too many writes are pending")
+	errReconfigUnavailable = errors.New("cannot reconfigure: the server has no disk space for its log, or is standalone")
 )
 
 // changeMembers validates a reconfiguration requested by this server itself.
@@ -18,14 +18,14 @@ func (a *prepActor) changeMembers(m stage.ChangeMembers) {
 	e := a.core.ensemble
 	switch {
 	case e == nil:
-		m.Done(0, errNoChange)
+		m.Done(0, errReconfigUnavailable)
 		return
 	case a.postpones():
-		m.Done(0, errTransfers)
+		m.Done(0, errLeaderBusy)
 		return
 	}
 	was := e.Members.Version
-	a.rejection = errNoChange
+	a.rejection = errReconfigUnavailable
 	q := jute.ReconfigRequest{Joining: m.Change.Joining, Leaving: m.Change.Leaving, NewMembers: m.Change.Members, ConfigID: m.Change.Expected}
 	a.validate([]messages.Request{{Op: messages.OpReconfig, Body: q.Append(nil)}})
 	if e.Members.Version == was {

@@ -26,7 +26,7 @@ type lostMember struct {
 }
 
 // readmitBackoff is the delay before a rejected readmission is retried, in milliseconds. Without it, each batch of writes would retry.
-const readmitPause = 10_000
+const readmitBackoff = 10_000
 
 // findLost reads from the recovery mark which members were lost.
 func (a *prepActor) findLost() {
@@ -65,7 +65,7 @@ func (a *prepActor) readmit() {
 			return
 		}
 		if slices.Contains(e.followers, m.ID) && a.env.Clock.WallMs() >= r.next {
-			r.next = a.env.Clock.WallMs() + readmitPause
+			r.next = a.env.Clock.WallMs() + readmitBackoff
 			a.env.Log.Info().Uint8("server", uint8(m.ID)).Msg("a server that was lost before the ensemble was recovered has returned and " +
 				"synchronized; adding it back as a member")
 			next := e.Members.With(m.Member).String()

@@ -14,11 +14,11 @@ import (
 )
 
 // manualClock advances only when the test sets it.
-type stillClock struct{ ms int64 }
+type manualClock struct{ ms int64 }
 
-func (c *stillClock) WallMs() int64                            { return c.ms }
-func (c *stillClock) MonoUs() int64                            { return c.ms * 1000 }
-func (c *stillClock) After(time.Duration, func()) engine.Timer { return nil }
+func (c *manualClock) WallMs() int64                            { return c.ms }
+func (c *manualClock) MonoUs() int64                            { return c.ms * 1000 }
+func (c *manualClock) After(time.Duration, func()) engine.Timer { return nil }
 
 // A lost member that follows again is readmitted. A rejected reconfiguration is not retried on every write, and lines of the mark that
 // name no server are skipped.
@@ -34,7 +34,7 @@ func TestReadmission(t *testing.T) {
 		t.Fatal(err)
 	}
 	members.Version = messages.MakeZxid(131072, 1)
-	clock, quorum, tries := &stillClock{ms: 5}, false, 0
+	clock, quorum, tries := &manualClock{ms: 5}, false, 0
 	rt := &engine.Runtime{World: engine.World{Clock: clock}, Metrics: &engine.Metrics{}}
 	a := newPrepActor(&stage.Env{
 		Runtime: rt, Options: &stage.Options{}, Auth: actortest.Auth(t),
@@ -52,7 +52,7 @@ func TestReadmission(t *testing.T) {
 	if tries != 1 {
 		t.Errorf("a change that is rejected was tried %d times in a moment", tries)
 	}
-	clock.ms, quorum = clock.ms+readmitPause, true
+	clock.ms, quorum = clock.ms+readmitBackoff, true
 	a.readmit()
 	if _, member := a.core.ensemble.Members.Member(4); !member {
 		t.Fatalf("server 4 follows, and the members are %v", a.core.ensemble.Members)

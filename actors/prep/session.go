@@ -13,7 +13,7 @@ func (p *Processor) createSession(r *messages.Request, timeout int32, password [
 }
 
 // maxCloseBytes is the default for the maximum size of the paths in one CloseSessionTxn.
-const mostEnded = 8 << 20
+const maxCloseBytes = 8 << 20
 
 // ending is a closed session that has more ephemerals than fit into one transaction. The first transaction closes the session, so that
 // its client cannot reattach to a partly deleted session. Further transactions delete the remaining ephemerals, each after the previous
@@ -33,10 +33,10 @@ func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, message
 		defer p.timeClose()()
 	}
 	var paths []string
-	if count, bytes := p.pending.ephemeralUse(r.Session); bytes+messages.PathSize*count <= int64(p.mostEnded()) {
+	if count, bytes := p.pending.ephemeralUse(r.Session); bytes+messages.PathSize*count <= int64(p.maxCloseBytes()) {
 		paths = p.pending.ephemerals(r.Session)
 	} else {
-		paths, _ = p.pending.someEphemerals(r.Session, p.mostEnded()) // proposed ones are applied before the next part
+		paths, _ = p.pending.someEphemerals(r.Session, p.maxCloseBytes()) // proposed ones are applied before the next part
 		p.endings = append(p.endings, ending{
 			Request: messages.Request{Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: r.Op, Origin: r.Origin}, latest: p.zxid,
 		})
@@ -56,8 +56,8 @@ func (p *Processor) enterEnd(paths []string) messages.TxnBody {
 	return &messages.CloseSessionTxn{Paths: paths}
 }
 
-func (p *Processor) mostEnded() int {
-	return min(cmp.Or(p.opts.MaxEnded, mostEnded), p.opts.TxnLimit()-messages.TxnSize(&messages.CloseSessionTxn{}))
+func (p *Processor) maxCloseBytes() int {
+	return min(cmp.Or(p.opts.MaxEnded, maxCloseBytes), p.opts.TxnLimit()-messages.TxnSize(&messages.CloseSessionTxn{}))
 }
 
 // FindEndings finds the sessions that a previous leader, or this server before it restarted, closed without deleting all their
@@ -79,7 +79,7 @@ func (p *Processor) EndSessions(t *tree.Tree, nowMs int64) {
 	}
 	e := &p.endings[0]
 	p.pending.tree, p.now, p.time, p.zxid = t, nowMs, nowMs, p.next()
-	paths, all := p.pending.someEphemerals(e.Session, p.mostEnded())
+	paths, all := p.pending.someEphemerals(e.Session, p.maxCloseBytes())
 	e.latest = p.zxid
 	r := e.Request
 	if all {

@@ -189,7 +189,7 @@ func (a *syncActor) finishRepair(ctx actor.Context, m snapshotTaken) {
 	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleFollower {
 		ctx.Send(a.env.Leader, &messages.Ack{Server: a.env.Options.SessionServer, Zxid: m.zxid})
 	}
-	a.space(ctx)
+	a.reportSpace(ctx)
 }
 
 // repairFailed causes writes to be rejected until a later attempt succeeds.
@@ -203,5 +203,5 @@ func (a *syncActor) repairFailed(ctx actor.Context, err error) {
 		a.env.Log.Error().Err(err).Msg("failed to write the state to disk; this server acknowledges no writes until a retry succeeds. " +
 			"Do not stop it: its memory may be the only copy")
 	}
-	a.space(ctx)
+	a.reportSpace(ctx)
 }

@@ -46,10 +46,10 @@ type syncActor struct {
 	repair   repair
 	relieved bool // this server follows in memory only, and disk space has become available
 
-	came   []arrival // arrival times of the transactions in the batch
-	delay  delay
-	synced int64        // when the last fsync finished, in monotonic microseconds
-	wait   engine.Timer // flush delay timer; nil if the batch is not being delayed
+	arrivals []arrival // arrival times of the transactions in the batch
+	delay    delay
+	synced   int64        // when the last fsync finished, in monotonic microseconds
+	wait     engine.Timer // flush delay timer; nil if the batch is not being delayed
 }
 
 // NewSync returns the actor of the sync stage, which writes the transaction log.
@@ -65,7 +65,7 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		a.checkAfter(ctx, 0) // the disk may already be full
-		a.attest(ctx)        // a learner has just logged its leader's history
+		a.markDurable(ctx)   // a learner has just logged its leader's history
 	case *messages.Proposals:
 		a.received(m.Items)
 		a.write(ctx, m)
@@ -78,7 +78,7 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	case delayOver:
 		a.sync(ctx)
 	case batchEnded:
-		a.attest(ctx)
+		a.markDurable(ctx)
 	case stage.RollLog:
 		a.roll(ctx)
 	case checkDisk:
@@ -90,7 +90,7 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	case stage.Relink:
 		a.env.Relink(m)
 		a.full = a.full || len(a.waiting) > 0
-		a.space(ctx)
+		a.reportSpace(ctx)
 	case engine.Drained:
 		a.syncOrWait(ctx)
 	case *actor.Stopping, *actor.Restarting:
@@ -117,7 +117,7 @@ func (a *syncActor) write(ctx actor.Context, m *messages.Proposals) {
 	metrics, n, began := a.env.Metrics, int64(len(m.Items)), a.env.Clock.MonoUs()
 	if m.Sent != 0 {
 		metrics.SyncQueueTime.Observe(max(began-m.Sent, 0), n)
-		a.came = append(a.came, arrival{m.Sent, n})
+		a.arrivals = append(a.arrivals, arrival{m.Sent, n})
 	}
 	metrics.Timeline.Note(timeline.Proposed, m.Items, m.Sent)
 	a.append(ctx, m.Items)
@@ -175,7 +175,7 @@ func (a *syncActor) check(ctx actor.Context) {
 	} else if !a.noticeLoss(ctx) {
 		a.retry(ctx)
 	}
-	a.space(ctx)
+	a.reportSpace(ctx)
 }
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }
@@ -207,7 +207,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	}
 	if len(a.batch) == 0 || a.repair.needed {
 		if len(a.waiting) > 0 && !a.full {
-			a.space(ctx)
+			a.reportSpace(ctx)
 		}
 		return
 	}
@@ -232,7 +232,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	}
 	a.pass(ctx)
 	a.batch = nil
-	a.space(ctx)
+	a.reportSpace(ctx)
 	ctx.Send(ctx.Self(), batchEnded{})
 }
 
@@ -241,15 +241,15 @@ func (a *syncActor) measure() {
 	m, n := a.env.Metrics, int64(len(a.batch))
 	m.SyncBatch.Observe(n, 1)
 	m.SyncQueue.Observe(n, 1)
-	for _, c := range a.came {
+	for _, c := range a.arrivals {
 		m.SyncTotalTime.Observe(max(a.synced-c.sent, 0), c.count)
 	}
-	a.came = a.came[:0]
+	a.arrivals = a.arrivals[:0]
 }
 
 // markDurable records in the log that its last batch is durable, unless the next batch is about to do so. Otherwise, after a crash,
 // damage to that batch would be mistaken for an unacknowledged partial write and truncated.
-func (a *syncActor) attest(ctx actor.Context) {
+func (a *syncActor) markDurable(ctx actor.Context) {
 	if a.stopped || len(a.batch) > 0 || a.repair.needed {
 		return
 	}
@@ -287,7 +287,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 	}
 	if err := a.log.Reserve(); err != nil {
 		a.env.Log.Warn().Err(err).Msg("no space for a new transaction log segment; continuing in the current one")
-		a.space(ctx)
+		a.reportSpace(ctx)
 		return
 	}
 	if err := a.log.Roll(); err != nil {
@@ -296,7 +296,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 }
 
 // reportSpace notifies the actor that rejects writes when the log is about to run out of space, and when space is available again.
-func (a *syncActor) space(ctx actor.Context) {
+func (a *syncActor) reportSpace(ctx actor.Context) {
 	room, err := a.log.Headroom()
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
 	if shortage := a.env.Recovery.Full; shortage != nil { // this server follows in memory only

@@ -10,14 +10,14 @@ import (
 )
 
 // checkStale is sent periodically while requests are waiting in front of a full pipeline.
-type lookForStale struct{}
+type checkStale struct{}
 
 // throttled handles the messages that only a server with a request throttle receives.
 func (a *requestActor) throttled(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case stage.Delivered:
 		a.throttle.Delivered(m.Requests, a.env.Clock.MonoUs())
-	case lookForStale:
+	case checkStale:
 		a.stall = nil
 		a.throttle.release(a.env.Clock.MonoUs())
 	case *actor.Stopping:
@@ -56,5 +56,5 @@ func (a *requestActor) stalled(ctx actor.Context) {
 		return
 	}
 	self, root := ctx.Self(), a.env.System.Root
-	a.stall = a.env.Clock.After(t.opts.StallTime, func() { root.Send(self, lookForStale{}) })
+	a.stall = a.env.Clock.After(t.opts.StallTime, func() { root.Send(self, checkStale{}) })
 }

@@ -36,9 +36,9 @@ type waitingRequests struct {
 
 // The reasons why requests are dropped or rejected.
 var (
-	errEnded  = errors.New("the connection closed while the request was waiting to enter the pipeline (request_throttle_drop_stale)")
-	errLate   = errors.New("the request waited longer than its session timeout (request_stale_latency_check)")
-	errWaited = errors.New("the request waited too long to enter the pipeline (throttled_op_wait_time)")
+	errConnClosed    = errors.New("the connection closed while the request was waiting to enter the pipeline (request_throttle_drop_stale)")
+	errStale         = errors.New("the request waited longer than its session timeout (request_stale_latency_check)")
+	errWaitedTooLong = errors.New("the request waited too long to enter the pipeline (throttled_op_wait_time)")
 )
 
 func newThrottle(p *Processor, o stage.ThrottleOptions, m *engine.Metrics) *throttle {
@@ -46,12 +46,12 @@ func newThrottle(p *Processor, o stage.ThrottleOptions, m *engine.Metrics) *thro
 }
 
 // capacity returns how many more requests may enter the pipeline.
-func (t *throttle) room() int { return t.opts.MaxRequests - int(t.p.passed-t.delivered) }
+func (t *throttle) capacity() int { return t.opts.MaxRequests - int(t.p.passed-t.delivered) }
 
 // Requests accepts a batch of one connection's requests. now is in monotonic microseconds. The caller keeps ownership of items.
 func (t *throttle) Requests(items []messages.Request, now int64) {
 	if t.waiting.Len() == 0 {
-		n := max(min(t.room(), len(items)), 0)
+		n := max(min(t.capacity(), len(items)), 0)
 		t.pass(items[:n], now, now)
 		items = items[n:]
 	}
@@ -83,7 +83,7 @@ func (t *throttle) ConnClosed(m *messages.ConnClosed, now int64) {
 			t.add(&waitingRequests{conn: m.Conn, since: now, ended: m})
 			return
 		}
-		t.drop(m.Conn, errEnded)
+		t.drop(m.Conn, errConnClosed)
 	}
 	t.p.ConnClosed(m)
 }
@@ -101,7 +101,7 @@ func (t *throttle) release(now int64) {
 			t.closeLate(w)
 			continue
 		}
-		n := min(t.room(), len(w.items))
+		n := min(t.capacity(), len(w.items))
 		if n <= 0 {
 			return
 		}
@@ -135,7 +135,7 @@ func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	items = slices.Clone(items)
 	for i := range items {
 		if op := items[i].Op; op != messages.OpCloseSession && op != messages.OpPing && op != messages.OpCheck && op.Known() {
-			t.log(&items[i], errWaited)
+			t.log(&items[i], errWaitedTooLong)
 			t.metrics.ThrottledOps.Inc()
 			items[i] = stage.Rejected(&items[i], messages.ErrThrottledOp)
 		}
@@ -162,12 +162,12 @@ func (t *throttle) ended(conn messages.ConnID) bool {
 // that arrive later must not be executed without the dropped ones.
 func (t *throttle) closeLate(w *waitingRequests) {
 	conn, session := w.conn, w.items[0].Session
-	t.drop(conn, errLate)
+	t.drop(conn, errStale)
 	if t.p.bound[session] == conn {
 		delete(t.p.bound, session)
 	}
 	t.p.out = t.p.out.To(messages.SlotConn, &messages.CloseConn{
-		Conn: conn, Reason: "a request was dropped: " + errLate.Error(),
+		Conn: conn, Reason: "a request was dropped: " + errStale.Error(),
 	})
 }
 

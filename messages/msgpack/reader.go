@@ -46,9 +46,9 @@ func (r *Reader) Array(want int) {
 }
 
 // List reads the header of an array of any length and returns the length. Each element must occupy at least minSize bytes.
-func (r *Reader) List(least int) int {
+func (r *Reader) List(minSize int) int {
 	n := r.arrayLen()
-	if n > uint64(len(r.left)/least) {
+	if n > uint64(len(r.left)/minSize) {
 		r.Fail(fmt.Errorf("a list of %d items does not fit into the remaining %d bytes, before byte %d: "+
 			"%w", n, len(r.left), r.offset(), io.ErrUnexpectedEOF))
 		return 0

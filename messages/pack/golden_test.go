@@ -97,7 +97,7 @@ func (f *filler) next(n int) int {
 }
 
 // length returns the length of the next list, or -1 for a nil list.
-func (f *filler) length(most int) int {
+func (f *filler) length(longest int) int {
 	if f.variant < 2 {
 		return f.variant - 1
 	}
@@ -105,7 +105,7 @@ func (f *filler) length(most int) int {
 		f.long = false
 		return 16
 	}
-	return []int{-1, 0, 1, 1, most, most}[f.next(6)]
+	return []int{-1, 0, 1, 1, longest, longest}[f.next(6)]
 }
 
 func (f *filler) number() int64 {

@@ -27,7 +27,7 @@ var (
 )
 
 // maxAuditScan is how many bytes Sessions reads from the end of the audit log.
-const mostAudited = 256 << 20
+const maxAuditScan = 256 << 20
 
 // Sessions searches the audit log file for the users of the given sessions. Sessions that it does not find are omitted.
 func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID) ([]AuditedSession, error) {
@@ -45,8 +45,8 @@ func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID
 		return nil, fmt.Errorf("failed to read the audit log: %w", err)
 	}
 	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > mostAudited {
-		if _, err := f.Seek(-mostAudited, io.SeekEnd); err != nil {
+	if info, err := f.Stat(); err == nil && info.Size() > maxAuditScan {
+		if _, err := f.Seek(-maxAuditScan, io.SeekEnd); err != nil {
 			return nil, fmt.Errorf("failed to read the audit log: %w", err)
 		}
 	}

@@ -15,7 +15,7 @@ type SummarySet struct {
 
 // A set has at most maxKeys keys, because each uses memory here and in Prometheus. All further keys are merged into otherKeys.
 const (
-	mostKeys  = 256
+	maxKeys   = 256
 	otherKeys = "(others)"
 )
 
@@ -27,7 +27,7 @@ func (s *SummarySet) Of(key string) *Summary {
 		s.all = map[string]*Summary{}
 	}
 	one := s.all[key]
-	if one == nil && len(s.all) >= mostKeys {
+	if one == nil && len(s.all) >= maxKeys {
 		key = otherKeys
 		one = s.all[key]
 	}

@@ -97,14 +97,14 @@ func TestManyObserveWhileOthersRead(t *testing.T) {
 
 func TestASetOfSummariesIsBounded(t *testing.T) {
 	var s SummarySet
-	for i := range 3 * mostKeys {
+	for i := range 3 * maxKeys {
 		s.Of(string(rune('一'+i))).Observe(1, 1)
 	}
 	keys, sum := 0, int64(0)
 	for _, one := range s.Each() {
 		keys, sum = keys+1, sum+one.Values().Count
 	}
-	if keys != mostKeys+1 || sum != 3*mostKeys {
-		t.Errorf("%d keys with %d values, want %d with %d", keys, sum, mostKeys+1, 3*mostKeys)
+	if keys != maxKeys+1 || sum != 3*maxKeys {
+		t.Errorf("%d keys with %d values, want %d with %d", keys, sum, maxKeys+1, 3*maxKeys)
 	}
 }

@@ -19,7 +19,7 @@ type slowest struct {
 }
 
 // qualifies reports whether a write with this latency belongs in the list.
-func (s *slowest) takes(us int64) bool { return us > s.above.Load() }
+func (s *slowest) qualifies(us int64) bool { return us > s.above.Load() }
 
 func (s *slowest) add(w Way) {
 	s.mu.Lock()

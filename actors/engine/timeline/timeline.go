@@ -115,7 +115,7 @@ func (t *Timeline) Applied(clock func() int64) {
 	}
 	at := clock()
 	t.memory().stages[Applied].add(t.now.last, at)
-	if w := t.now.write; w != nil && t.slowest.takes(at-w.received.Load()) {
+	if w := t.now.write; w != nil && t.slowest.qualifies(at-w.received.Load()) {
 		path := messages.TxnPath(t.now.txn)
 		w.path.Store(&path)
 	}
