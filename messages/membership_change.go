@@ -213,7 +213,7 @@ func (r ChangeRules) check(m Membership) error {
 		least = 2
 	}
 	if n := len(m.Voters()); n < least {
-		return badChange("the change would leave %d participants, but at least %d are required", n, least)
+		return badChange("the change would leave %d participants, but the minimum is %d", n, least)
 	}
 	if problems := m.GroupProblems(); len(problems) > 0 {
 		return badChange("%s", strings.Join(problems, "; "))

@@ -50,7 +50,7 @@ func ParseMembership(text string) (Membership, error) {
 		return Membership{}, errors.New("invalid membership: no server.N line")
 	}
 	if problems := m.GroupProblems(); len(problems) > 0 {
-		return Membership{}, errors.New("membership: " + strings.Join(problems, "; "))
+		return Membership{}, errors.New("invalid membership: " + strings.Join(problems, "; "))
 	}
 	return m, nil
 }

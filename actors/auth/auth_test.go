@@ -166,7 +166,7 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%.5s: %d identities, %v", c.user, len(ids), err)
 		}
 	}
-	if len(told) != 2 || !strings.HasPrefix(told[1], "127.0.0.1:1 identities of a connection: 4, at most 3 are allowed") {
+	if len(told) != 2 || !strings.HasPrefix(told[1], "127.0.0.1:1 too many identities on one connection: 4 exceeds the limit of 3") {
 		t.Errorf("told %q", told)
 	}
 	list := func(n int, id string) (list []messages.ACL) {

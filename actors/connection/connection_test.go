@@ -159,7 +159,7 @@ func TestConnRejectsNonsense(t *testing.T) {
 	}{
 		"negative length":      {[]byte{0xff, 0xff, 0xff, 0xff}, "negative"},
 		"too long":             {[]byte{0x7f, 0, 0, 0}, "jute.maxbuffer"},
-		"no room for a header": {frame([]byte{1, 2, 3}), "no room"},
+		"no room for a header": {frame([]byte{1, 2, 3}), "too short"},
 		"broken auth":          {requestFrame(1, messages.OpAuth, 0, 0), "auth"},
 		"sasl without token":   {requestFrame(1, messages.OpSASL, 0xff, 0xff, 0xff, 0xff), "SASL"},
 	} {
@@ -274,7 +274,7 @@ func TestConnOfAReadOnlyServer(t *testing.T) {
 		if out := c.Bytes(frame(r.Append(nil)), 0); out != nil || len(c.out) > 0 {
 			t.Errorf("%+v got an answer", r)
 		}
-		wantClosed(t, c, "reads")
+		wantClosed(t, c, "read-only mode")
 	}
 	c := NewConn(7, "127.0.0.1:4000", o, actortest.Auth(t), func() messages.Zxid { return 100 })
 	r := jute.ConnectRequest{HasReadOnly: true, ReadOnly: true}

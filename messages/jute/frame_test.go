@@ -98,8 +98,8 @@ func TestSplitterRefusesLengths(t *testing.T) {
 		negative bool
 		text     string
 	}{
-		{"above the limit", 101, false, "101, the limit is 0 to 100"},
-		{"negative", 0xffffffff, true, "-1, the limit is 0 to 100"},
+		{"above the limit", 101, false, "101 (must be from 0 to 100 bytes)"},
+		{"negative", 0xffffffff, true, "-1 (must be from 0 to 100 bytes)"},
 		{"most negative", 0x80000000, true, "-2147483648"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

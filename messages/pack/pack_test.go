@@ -158,27 +158,27 @@ func TestDecodeRefuses(t *testing.T) {
 		goesOn   bool
 		contains string
 	}{
-		"version 0":           {frameOf(0, closed, []byte{0x91, 1}), ErrVersion, false, "0, this server knows 1"},
-		"version 2":           {frameOf(2, closed, []byte{0x91, 1}), ErrVersion, false, "2, this server knows 1"},
+		"version 0":           {frameOf(0, closed, []byte{0x91, 1}), ErrVersion, false, "0, this server supports 1"},
+		"version 2":           {frameOf(2, closed, []byte{0x91, 1}), ErrVersion, false, "2, this server supports 1"},
 		"type 0":              {frameOf(1, 0, []byte{0x91, 1}), ErrType, true, ": 0"},
 		"type 65535":          {frameOf(1, 65535, nil), ErrType, true, "65535"},
 		"empty body":          {frameOf(1, closed, nil), ErrBody, true, "SessionClosed"},
-		"field too many":      {frameOf(1, closed, []byte{0x92, 1, 2}), ErrBody, true, "2 fields instead of 1"},
-		"field too few":       {frameOf(1, touch, []byte{0x91, 1}), ErrBody, true, "1 fields instead of 2"},
+		"field too many":      {frameOf(1, closed, []byte{0x92, 1, 2}), ErrBody, true, "2 fields, expected 1"},
+		"field too few":       {frameOf(1, touch, []byte{0x91, 1}), ErrBody, true, "1 fields, expected 2"},
 		"a map":               {frameOf(1, closed, []byte{0x81, 0xa3, 'N', 'o', 'w', 1}), ErrBody, true, ""},
 		"nil":                 {frameOf(1, closed, []byte{0xc0}), ErrBody, true, ""},
 		"a float":             {frameOf(1, closed, []byte{0x91, 0xca, 0, 0, 0, 0}), ErrBody, true, "an integer"},
 		"an integer of nil":   {frameOf(1, closed, []byte{0x91, 0xc0}), ErrBody, true, "an integer"},
 		"an unsigned of -1":   {frameOf(1, applied, []byte{0x93, 0xff, 1, 1}), ErrBody, true, "an unsigned"},
-		"beyond 63 bits":      {frameOf(1, closed, []byte{0x91, 0xcf, 0x80, 0, 0, 0, 0, 0, 0, 0}), ErrBody, true, "does not fit"},
-		"beyond 32 bits":      {frameOf(1, 35, []byte{0x92, 1, 0xce, 0x80, 0, 0, 0}), ErrBody, true, "does not fit"},
-		"a string of nil":     {frameOf(1, closeConn, []byte{0x92, 1, 0xc0}), ErrBody, true, "nil where a string"},
+		"beyond 63 bits":      {frameOf(1, closed, []byte{0x91, 0xcf, 0x80, 0, 0, 0, 0, 0, 0, 0}), ErrBody, true, "overflows"},
+		"beyond 32 bits":      {frameOf(1, 35, []byte{0x92, 1, 0xce, 0x80, 0, 0, 0}), ErrBody, true, "overflows"},
+		"a string of nil":     {frameOf(1, closeConn, []byte{0x92, 1, 0xc0}), ErrBody, true, "nil, expected a string"},
 		"a boolean of 1":      {frameOf(1, 51, []byte{0x91, 1}), ErrBody, true, "a boolean"},
-		"bytes left over":     {frameOf(1, closed, []byte{0x91, 1, 1}), ErrBody, true, "1 bytes left over"},
-		"string of 4 GB":      {frameOf(1, closeConn, []byte{0x92, 1, 0xdb, 0xff, 0xff, 0xff, 0xff}), ErrBody, true, "announced"},
+		"bytes left over":     {frameOf(1, closed, []byte{0x91, 1, 1}), ErrBody, true, "1 trailing bytes"},
+		"string of 4 GB":      {frameOf(1, closeConn, []byte{0x92, 1, 0xdb, 0xff, 0xff, 0xff, 0xff}), ErrBody, true, "0 remain"},
 		"list of 4 G":         {frameOf(1, 2, []byte{0x91, 0xdd, 0xff, 0xff, 0xff, 0xff}), ErrBody, true, "a list of"},
 		"proposal of nothing": {frameOf(1, 3, []byte{0x93, 0, 1, 0xc4, 0}), ErrBody, true, "transaction"},
-		"another transaction": {frameOf(1, 82, bodyOf(t, &messages.CloseSessionTxn{})), ErrBody, true, "holds a *messages.CloseSessionTxn"},
+		"another transaction": {frameOf(1, 82, bodyOf(t, &messages.CloseSessionTxn{})), ErrBody, true, "type *messages.CloseSessionTxn"},
 	} {
 		got, rest, err := Decode(append(c.frame, 9))
 		if got != nil || !errors.Is(err, c.want) || !bytes.Contains([]byte(err.Error()), []byte(c.contains)) {
