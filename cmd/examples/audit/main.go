@@ -13,10 +13,10 @@ func main() { os.Exit(server.Main(os.Args[1:], stage)) }
 
 var stage = custom.Spec{
 	ID:     "audit-file",
-	Help:   "Writes a line to a file for each write.",
+	Help:   "Appends a line to a file for each write.",
 	Place:  custom.BeforeReply,
 	Policy: custom.Refuse, // no write is acknowledged that isn't written down
-	Keys:   []custom.Key{{Name: "file", Default: "audit.log", Help: "The file, which is appended to."}},
+	Keys:   []custom.Key{{Name: "file", Default: "audit.log", Help: "File to append to."}},
 	New: func(env *custom.Env) (custom.Stage, error) {
 		file, err := os.OpenFile(env.Settings.Text("file"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 		return &audit{env: env, file: file}, err

@@ -1,2 +1,2 @@
-// Command first is the server of the manual's page stages: nobody writes below a path.
+// Command first is the example from the manual page custom-actors: a server that rejects all writes at and below a path.
 package main

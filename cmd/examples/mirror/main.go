@@ -17,11 +17,11 @@ import (
 )
 
 func main() {
-	feed := flag.String("feed", "127.0.0.1:8080", "admin ports of the source, separated by commas; their key stages names feed")
-	source := flag.String("source", "127.0.0.1:2181", "the source's servers, for the copy that the mirror begins with")
-	target := flag.String("target", "127.0.0.1:2191", "the target's servers")
-	path := flag.String("path", "/app", "the subtree")
-	place := flag.String("position", "/mirror-position", "node of the target that says how far the mirror has come")
+	feed := flag.String("feed", "127.0.0.1:8080", "comma-separated admin addresses of the source servers, which need stages=feed")
+	source := flag.String("source", "127.0.0.1:2181", "client addresses of the source servers, for the initial copy")
+	target := flag.String("target", "127.0.0.1:2191", "client addresses of the target servers")
+	path := flag.String("path", "/app", "root of the subtree to mirror")
+	place := flag.String("position", "/mirror-position", "node on the target that stores the mirror's position")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -51,7 +51,7 @@ func (m *mirror) run(ctx context.Context, source, target string) (err error) {
 		return err
 	}
 	after := messages.Zxid(binary.BigEndian.Uint64(data))
-	fmt.Printf("mirroring %s behind %v\n", m.path, after)
+	fmt.Printf("mirroring %s after zxid %v\n", m.path, after)
 	return client.Feed(ctx, client.FeedOptions{Servers: m.feed, Path: m.path, After: after, Resume: true},
 		func(e *client.FeedEvent) error { return m.apply(ctx, e) })
 }

@@ -144,7 +144,7 @@ func await(t *testing.T, ctx context.Context, holds func() bool) {
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
-			t.Fatal("the mirror is not the same in time")
+			t.Fatal("timed out waiting for the mirror to catch up")
 		}
 	}
 }

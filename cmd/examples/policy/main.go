@@ -14,12 +14,12 @@ func main() { os.Exit(server.Main(os.Args[1:], stage)) }
 
 var stage = custom.Spec{
 	ID:     "policy",
-	Help:   "Takes values below a prefix only if they are JSON objects with the required fields.",
+	Help:   "Accepts values below a prefix only if they are JSON objects with the required fields.",
 	Place:  custom.BeforeProposal, // what comes here is valid otherwise, so a refusal has one reason alone
 	Policy: custom.Refuse,         // better no write than one that breaks the rule
 	Keys: []custom.Key{
-		{Name: "prefix", Kind: custom.KeyPath, Default: "/config", Help: "Where the rule holds."},
-		{Name: "required", Default: "owner", Help: "Fields that must be there, separated by commas."},
+		{Name: "prefix", Kind: custom.KeyPath, Default: "/config", Help: "Path below which the rule applies."},
+		{Name: "required", Default: "owner", Help: "Comma-separated list of required fields."},
 	},
 	New: func(env *custom.Env) (custom.Stage, error) {
 		prefix, required := env.Settings.Text("prefix"), strings.Split(env.Settings.Text("required"), ",")
@@ -28,7 +28,7 @@ var stage = custom.Spec{
 				for _, c := range batch[i].Changes() {
 					below := c.Path != prefix && messages.HasPathPrefix(c.Path, prefix)
 					if below && (c.Op == messages.OpCreate || c.Op == messages.OpSetData) && !fits(c.Data, required) {
-						env.Log.Info().Str("path", c.Path).Msg("refused: the value is not what the policy asks for")
+						env.Log.Info().Str("path", c.Path).Msg("rejected a write: the value violates the policy")
 						batch[i].Refuse(messages.ErrBadArguments)
 					}
 				}

@@ -14,11 +14,11 @@ func main() { os.Exit(server.Main(os.Args[1:], stage)) }
 
 var stage = custom.Spec{
 	ID:     "tenants",
-	Help:   "Lets each tenant do so many writes a second.",
+	Help:   "Limits the writes per second of each tenant.",
 	Place:  custom.BeforeRequest,
 	Policy: custom.PassOn, // a limit that has failed is no reason to refuse everybody
 	Keys: []custom.Key{
-		{Name: "writes", Kind: custom.KeyWhole, Default: "3", Min: 1, Max: 1e6, Help: "Writes a second of each tenant."},
+		{Name: "writes", Kind: custom.KeyWhole, Default: "3", Min: 1, Max: 1e6, Help: "Maximum writes per second for each tenant."},
 	},
 	New: func(env *custom.Env) (custom.Stage, error) {
 		return &limit{env: env, most: env.Settings.Whole("writes"), used: map[string]int64{}, refused: env.Counter("over_limit")}, nil

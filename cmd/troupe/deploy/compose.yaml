@@ -1,5 +1,5 @@
-# One standalone server. From this folder: docker compose up --build
-# Clients on this machine then reach 127.0.0.1:2181. To let others in, publish the port on the address they use.
+# A standalone server. Run this in the current directory: docker compose up --build
+# Clients on this machine connect to 127.0.0.1:2181. For remote clients, publish the port on an address that they can reach.
 services:
   troupe:
     build: ../../..
@@ -18,11 +18,11 @@ services:
       - data:/data
     healthcheck:
       test: ["CMD", "troupe", "cli", "ls", "/"]
-      # Each look opens and closes a session, which is written to the log: not too often.
+      # Each check opens and closes a session, which writes to the transaction log, so keep the interval long.
       interval: 30s
       timeout: 5s
       retries: 3
-      # Recovery of a large tree takes a while; failures within this time do not count.
+      # Loading a large tree takes time. Failed checks during this period are ignored.
       start_period: 60s
 
 volumes:

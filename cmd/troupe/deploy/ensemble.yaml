@@ -1,10 +1,10 @@
-# Three servers that find each other, on one machine: to try an ensemble out. From this folder:
+# A test ensemble of three servers on one machine. Run this in the current directory:
 #   docker compose -f ensemble.yaml up --build
-# Clients on this machine reach 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183.
+# Clients on this machine connect to 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183.
 x-server: &server
   build: ../../..
   image: troupe:dev
-  # The ensemble is created when all three have met and are empty.
+  # The ensemble is bootstrapped when three empty servers have found each other.
   command: [serve, --join, "zk1,zk2,zk3", --bootstrap-expect, "3"]
   restart: on-failure
   stop_grace_period: 30s

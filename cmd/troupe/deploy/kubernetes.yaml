@@ -1,9 +1,9 @@
-# An ensemble of three. Build the image, push it where your cluster finds it, put its name below, then
+# An ensemble of three. Build the image, push it to your cluster's registry, set its name below, then run
 #   kubectl apply -f kubernetes.yaml
-# Clients in the cluster reach troupe-client:2181. To add members:
+# Clients in the cluster connect to troupe-client:2181. To add members:
 #   kubectl scale statefulset troupe --replicas 5
-# To remove some, run `troupe leave` for each before scaling down: a stopped pod remains a member (see "Change members" in the manual).
-# For a single server set both replicas and --bootstrap-expect to 1, and raise both when it grows.
+# To remove members, run `troupe leave` for each one before scaling down, because a stopped pod remains a member (troupe help membership).
+# For a single server, set both replicas and --bootstrap-expect to 1, and raise both when you add members.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
   ports:
     - {name: client, port: 2181, targetPort: client}
 ---
-# The members find each other by the names of this service, also before they are ready.
+# Members discover each other through the DNS names of this headless service, even before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -29,8 +29,8 @@ spec:
     - {name: quorum, port: 2888, targetPort: quorum}
     - {name: election, port: 3888, targetPort: election}
 ---
-# Who reaches the ports between members can become one: only pods of this set do. The admin port is for kubelet's probes and for
-# monitoring; who asks it for a restart from another machine needs a password.
+# Any host that can reach the quorum and election ports can become a member, so only pods of this StatefulSet may connect to them. The
+# admin port is open for kubelet's probes and for monitoring. A restart request from another machine requires a password.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -51,7 +51,7 @@ spec:
         - {port: quorum}
         - {port: election}
 ---
-# Drains of nodes take one member at a time.
+# Node drains evict one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -70,7 +70,7 @@ metadata:
 spec:
   serviceName: troupe
   replicas: 3
-  # At the first start and after a stop of all, each pod needs the others to become ready, so none may wait for its predecessor.
+  # At the first start and after a full stop, a pod needs the other pods to become ready, so it must not wait for its predecessor.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: troupe}
@@ -78,9 +78,9 @@ spec:
     metadata:
       labels: {app: troupe}
     spec:
-      # The hook before the stop takes up to 20 of these seconds.
+      # The preStop hook uses up to 20 of these seconds.
       terminationGracePeriodSeconds: 60
-      # The variables that Kubernetes makes from services begin with TROUPE_ too and are not meant as settings.
+      # The environment variables that Kubernetes generates for services also start with TROUPE_, and would be read as settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -101,11 +101,11 @@ spec:
       containers:
         - name: troupe
           image: troupe:dev
-          # The name of the service above: by it the pods find each other. They create an ensemble only when pods 0 to 2 have met and
-          # all are empty, so a pod with a new volume never starts a second one.
+          # --join names the headless service above. The ensemble is bootstrapped only when pods 0 to 2 have found each other and all
+          # are empty, so a pod with a new volume never bootstraps a second ensemble.
           args: [serve, --join, troupe, --bootstrap-expect, "3"]
           env:
-            # A folder of its own: some volumes have a folder lost+found.
+            # Use a subdirectory, because the root of some volumes contains lost+found.
             - {name: TROUPE_DATA_DIR, value: /data/troupe}
           ports:
             - {name: client, containerPort: 2181}
@@ -116,12 +116,12 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-          # Clients are sent here while they are served, for which there must be a quorum.
+          # Clients are routed to the pod only while it can serve them, which requires a quorum.
           readinessProbe:
             httpGet: {path: /readyz, port: admin}
             periodSeconds: 5
             timeoutSeconds: 5
-          # Only a process that hangs is ended, never one that recovers or looks for a quorum.
+          # This probe fails only if the process hangs, never while it loads its data or waits for a quorum.
           livenessProbe:
             httpGet: {path: /livez, port: admin}
             periodSeconds: 10
@@ -129,7 +129,7 @@ spec:
             failureThreshold: 6
           lifecycle:
             preStop:
-              # Waits while another member is away, so that a majority goes on. After 20 seconds the stop goes on in any case.
+              # Delays the stop while another member is down, to preserve the quorum. After 20 seconds the pod stops anyway.
               httpGet: {path: "/safe-to-stop?wait=20", port: admin}
           resources:
             requests: {cpu: 500m, memory: 512Mi}

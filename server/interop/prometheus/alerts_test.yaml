@@ -1,4 +1,4 @@
-# What each alert needs to fire, and a healthy ensemble of three for which none does. promtool plays it.
+# Unit tests for promtool: the conditions that fire each alert, and a healthy ensemble of three that fires none.
 rule_files: [../../../cmd/troupe/deploy/monitoring/alerts.yaml]
 evaluation_interval: 1m
 
@@ -201,5 +201,5 @@ tests:
         exp_alerts:
           - exp_labels: {job: troupe, instance: c, server: "3", reason: digest_mismatch, severity: critical}
             exp_annotations:
-              summary: "The tree of server 3 (c) differs from that of the other members, and it serves no clients."
-              action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the remedy in troupe status"
+              summary: "Server 3 (c) has a different tree than the other members and is not serving clients."
+              action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the advice of troupe status"

@@ -1,5 +1,5 @@
-# Alerts for Prometheus. The job that scrapes the members of an ensemble is called troupe here; each ensemble needs a job of its own.
-# What to do stands in the annotation "action" of each alert.
+# Prometheus alerting rules. They assume that the scrape job of the ensemble is named troupe. Each ensemble needs its own job.
+# The annotation "action" of each alert describes what to do.
 groups:
   - name: troupe
     rules:
@@ -8,17 +8,17 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} doesn't answer."
-          action: "Look at its log (journalctl -u troupe) and start it. The others go on as long as a majority is up: troupe status --server OTHER:2181"
+          summary: "{{ $labels.instance }} is down or cannot be scraped."
+          action: "Check its log (journalctl -u troupe) and start it. The ensemble keeps serving while a majority is up; verify with troupe status --server OTHER:2181"
 
-      # Without any server there are no metrics, so no other critical alert can fire.
+      # If all servers are down there are no metrics, so no other critical alert can fire.
       - alert: TroupeAllServersDown
         expr: max by (job) (up{job="troupe"}) == 0 or absent(up{job="troupe"})
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "No server of the ensemble can be scraped."
-          action: "Start the servers with their data directories, and check that Prometheus reaches them: troupe status --server HOST:2181"
+          action: "Start the servers with their data directories, and check that Prometheus can reach them. Run troupe status --server HOST:2181"
 
       # A deposed leader steps down within syncLimit ticks.
       - alert: TroupeTwoLeaders
@@ -26,15 +26,15 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} servers lead: clients may see different data."
-          action: "Name all servers in troupe status --server, and stop the side that clients should not use. Save a backup from it first"
+          summary: "{{ $value }} servers act as leader, so clients may see different data."
+          action: "Run troupe status --server with all servers. Save a backup from the side that clients should not use, then stop that side"
 
       - alert: TroupeSecondLeaderAfterRecovery
         expr: max by (job) (troupe_ensemble_second_leaders{job="troupe"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A server that troupe recover gave up serves clients under another leader."
-          action: "troupe status names it. Stop it, and save a backup from it first if its writes are needed"
+          summary: "A server that troupe recover dropped is serving clients under another leader."
+          action: "Run troupe status to identify the server. Save a backup from it if you need its writes, then stop it"
 
       - alert: TroupeEnsembleConflict
         expr: >
@@ -43,24 +43,24 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Servers have different ensemble ids, or a replaced data directory has returned."
-          action: "troupe status names the server. Stop it, and start it with its own data directory or an empty one"
+          summary: "Servers have different ensemble ids, or a replaced data directory is in use again."
+          action: "Run troupe status to identify the server. Stop it, and start it with its own data directory or an empty one"
 
       - alert: TroupeDigestMismatch
         expr: troupe_member_excluded{job="troupe",reason="digest_mismatch"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The tree of server {{ $labels.server }} ({{ $labels.instance }}) differs from that of the other members, and it serves no clients."
-          action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the remedy in troupe status"
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) has a different tree than the other members and is not serving clients."
+          action: "Keep its data directory and the output of troupe status --bundle for a bug report, then follow the advice of troupe status"
 
-      # A new data directory is excluded while it synchronises.
+      # A new data directory is excluded while it synchronizes.
       - alert: TroupeMemberExcluded
         expr: troupe_member_excluded{job="troupe",reason!="digest_mismatch"} == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) does not vote: {{ $labels.reason }}."
-          action: "troupe status gives the reason and the remedy"
+          summary: "Server {{ $labels.server }} ({{ $labels.instance }}) is excluded and does not vote: {{ $labels.reason }}."
+          action: "Run troupe status for the cause and the fix"
 
       - alert: TroupeFewerVotersThanExpected
         expr: >
@@ -77,8 +77,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No server leads: there are no writes."
-          action: "Start members until a majority is up, and see that they reach each other: troupe status. If a majority is lost for good: troupe help operating, lost majority"
+          summary: "The ensemble has no leader and cannot accept writes."
+          action: "Start members until a majority is up, and check with troupe status that they can reach each other. If a majority is permanently lost, see troupe help disaster-recovery"
 
       - alert: TroupeOneMoreLossStopsWrites
         expr: >
@@ -89,82 +89,82 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} followers are in step: if one more server goes, nothing can be written."
-          action: "Bring the missing member back before anything else, and restart nothing: troupe status names it"
+          summary: "Followers in sync: {{ $value }}. One more server failure will stop writes."
+          action: "Run troupe status to identify the missing member, and bring it back first. Do not restart any other member"
 
       - alert: TroupeFollowerBehind
         expr: ack_latency{job="troupe",quantile="0.99"} > 1000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Server {{ $labels.key }} needs more than a second to acknowledge a transaction."
-          action: "Look at the disk and the network of that server; a leader drops it after syncLimit: troupe status"
+          summary: "Server {{ $labels.key }} takes more than a second to acknowledge a transaction."
+          action: "Check that server's disk and network, and run troupe status. The leader drops a follower that lags by more than syncLimit"
 
       - alert: TroupeRequestsWait
         expr: troupe_requests_outstanding{job="troupe"} > 1000
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} requests wait at {{ $labels.instance }}."
-          action: "If fsync is slow, help the disk. Else see who asks so much: write_per_namespace, read_per_namespace, /commands/connections"
+          summary: "{{ $labels.instance }} has {{ $value }} outstanding requests."
+          action: "If fsync is slow, reduce the load on the disk. Otherwise find the source of the requests with write_per_namespace, read_per_namespace and /commands/connections"
 
       - alert: TroupeFsyncSlow
         expr: rate(troupe_fsync_seconds_sum{job="troupe"}[5m]) / rate(troupe_fsync_seconds_count{job="troupe"}[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "An fsync takes {{ $value | humanizeDuration }} at {{ $labels.instance }}, and each write waits for it."
-          action: "Give the transaction log a disk of its own (dataLogDir), and see who else writes to this one: iostat -x 1"
+          summary: "Fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}, which delays every write."
+          action: "Put the transaction log on its own disk (dataLogDir), and check for other disk activity with iostat -x 1"
 
       - alert: TroupeDiskFull
         expr: troupe_disk_full{job="troupe"} == 1
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full, and that server acknowledges no writes."
-          action: "Free space or enlarge the disk; the server resumes by itself. Never delete log files by hand"
+          summary: "The disk of {{ $labels.instance }} is full, so that server acknowledges no writes."
+          action: "Free space or enlarge the disk. The server resumes automatically. Never delete transaction log files manually"
 
       - alert: TroupeDiskFullInADay
         expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) < 0
         for: 30m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full within 24 hours, and writes are rejected then."
-          action: "See what takes the room (troupe_disk_used_bytes, du). Lower autopurge.snapRetainCount, or enlarge the disk; never delete log files by hand"
+          summary: "The disk of {{ $labels.instance }} will be full within 24 hours, and writes will then be rejected."
+          action: "Find out what uses the space (troupe_disk_used_bytes, du). Lower autopurge.snapRetainCount, or enlarge the disk. Never delete transaction log files manually"
 
       - alert: TroupeBackupTooOld
         expr: time() - max by (job) (troupe_backup_last_success_timestamp_seconds{job="troupe"}) > 36 * 3600
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The last good backup is older than 36 hours."
-          action: "Make one now: troupe backup save FILE. Then see in the leader's log why the scheduled one fails (backup.dir)"
+          summary: "The last successful backup is older than 36 hours."
+          action: "Run troupe backup save FILE now. Then check the leader's log to find out why scheduled backups to backup.dir fail"
 
       - alert: TroupeCertificateEnds
         expr: troupe_certificate_expiry_timestamp_seconds{job="troupe"} - time() < 14 * 24 * 3600
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
-          action: "Put the renewed file in its place; it is read without a restart"
+          summary: "The certificate {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          action: "Replace the file with a renewed certificate. It is reloaded without a restart; for the client port this requires client.certReload=true"
 
       - alert: TroupeFewFilesLeft
         expr: process_open_fds{job="troupe"} / process_max_fds{job="troupe"} > 0.85
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its files open, and then turns clients away."
-          action: "Raise LimitNOFILE in the unit and restart the server (troupe roll); see whose connections these are: /commands/connections"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its file descriptors, and will reject clients at the limit."
+          action: "Raise LimitNOFILE in the systemd unit and restart the server (troupe roll). Find the source of the connections with /commands/connections"
 
       - alert: TroupeManyElections
         expr: increase(troupe_ensemble_lookings_total{job="troupe"}[1h]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has looked for a leader {{ $value | humanize }} times within an hour."
-          action: "Search the log for why the last leader ended. Usual causes: a slow disk, a network that loses packets, a machine that stands still"
+          summary: "{{ $labels.instance }} has entered leader election {{ $value | humanize }} times within an hour."
+          action: "Search the log for the reason why the last leader stepped down. Common causes are a slow disk, packet loss and a paused machine"
 
       - alert: TroupeActorsFail
         expr: increase(troupe_actor_panics_total{job="troupe"}[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A part of {{ $labels.instance }} has failed and was started anew."
-          action: "It goes on by itself, but it is a bug: report it with what troupe status --bundle packs"
+          summary: "An actor on {{ $labels.instance }} panicked and was restarted."
+          action: "The server recovers automatically, but this is a bug. Report it, and attach the output of troupe status --bundle"
