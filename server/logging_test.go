@@ -92,7 +92,7 @@ func TestLinesObeyNobody(t *testing.T) {
 
 func TestLoggerRefusesUnknownWords(t *testing.T) {
 	for _, c := range []config.Logging{{Level: "loud", Format: "json"}, {Format: "json"}, {Level: "info", Format: "xml"}} {
-		if _, err := NewLogger(&bytes.Buffer{}, c, false, fixedNow); err == nil || !strings.Contains(err.Error(), "allowed:") {
+		if _, err := NewLogger(&bytes.Buffer{}, c, false, fixedNow); err == nil || !strings.Contains(err.Error(), ": use ") {
 			t.Errorf("%+v: error %v", c, err)
 		}
 	}

@@ -41,10 +41,10 @@ func TestAssessFollowing(t *testing.T) {
 		}, Degraded, "serves no clients: its data differ", "troupe help migration"},
 		"one is configured wrongly": {func(w *world) {
 			w.facts(3).Following = nil
-		}, Degraded, "doesn't follow ZooKeeper", "troupe takeover --dry-run"},
+		}, Degraded, "does not follow ZooKeeper", "troupe takeover --dry-run"},
 		"one is gone": {func(w *world) {
 			w.answers[3] = &Answer{ID: 3, Problem: "connection refused"}
-		}, Degraded, "server 3 (zk3:2181) doesn't answer", "troupe status 3"},
+		}, Degraded, "server 3 (zk3:2181) does not respond", "troupe status 3"},
 		"ZooKeeper elects": {func(w *world) {
 			for id := range w.answers {
 				w.facts(id).Following.Phase = zookeeper.PhaseLooking

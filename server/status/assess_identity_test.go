@@ -72,7 +72,7 @@ func TestFindingsOfIdentityAndSize(t *testing.T) {
 			"degraded one_more_loss 0, degraded member_excluded 3", "does not vote: the remedy"},
 		"as many voters as expected": {func(w *world) { w.facts(3).ExpectedVoters = 3 }, "", ""},
 		"too few voters":             {func(w *world) { w.facts(3).ExpectedVoters = 5 }, "degraded few_voters 0", "3 of 5 expected voters"},
-		"a full follower":            {func(w *world) { w.facts(2).LogFull = true }, "degraded log_full 2", "one more loss stops writes"},
+		"a full follower":            {func(w *world) { w.facts(2).LogFull = true }, "degraded log_full 2", "one more failure would stop writes"},
 		"two full followers": {func(w *world) { w.facts(2).LogFull, w.facts(3).LogFull = true, true },
 			"down log_full 2, down log_full 3", "is full"},
 		"no backup of its own": {func(w *world) {

@@ -138,7 +138,7 @@ func TestFindings(t *testing.T) {
 				f := w.facts(id)
 				f.State, f.Phase, f.Leader, f.StateSeconds, f.Serving = Looking, "election", 0, 12, false
 			}
-		}, Down, "down no_leader 0", "nobody leads for 12 s"},
+		}, Down, "down no_leader 0", "no leader for 12 s"},
 		{"two leaders", three, func(w *world) {
 			f := w.facts(3)
 			f.State, f.Leader, f.Epoch = Leader, 3, 6
@@ -146,7 +146,7 @@ func TestFindings(t *testing.T) {
 		{"a follower that looks", three, func(w *world) {
 			f := w.facts(3)
 			f.State, f.Phase, f.Leader, f.StateSeconds = Looking, "election", 0, 90
-		}, Degraded, "degraded one_more_loss 0, degraded member_out 3", "it has been looking for 90 s"},
+		}, Degraded, "degraded one_more_loss 0, degraded member_out 3", "its state has been looking for 90 s"},
 		{"a follower that copies", three, func(w *world) { w.facts(3).Phase = "synchronization" }, Degraded,
 			"degraded one_more_loss 0, degraded member_out 3", "syncing with the leader"},
 		{"a pipeline that hangs", three, func(w *world) { w.facts(3).Responsive = false }, Degraded,
@@ -156,7 +156,7 @@ func TestFindings(t *testing.T) {
 		{"a little behind", three, func(w *world) { w.learner(2).LagSeconds, w.learner(2).LagZxids = 5, 900 }, OK, "", ""},
 		{"another membership", three, func(w *world) { w.facts(2).Membership = strings.Replace(w.members, "version=0", "version=500", 1) },
 			Degraded,
-			"degraded memberships_differ 2", "version 500 (1, 2, 3) rather than version 0"},
+			"degraded memberships_differ 2", "version 500 (1, 2, 3) instead of version 0"},
 		{"a stranger", three, func(w *world) {
 			f := *w.facts(2)
 			f.ID, f.ClientAddress = 9, "zk9:2181"
@@ -164,7 +164,7 @@ func TestFindings(t *testing.T) {
 		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) is not a member"},
 		{"an earlier release", three, func(w *world) { w.earlier(3) }, OK, "note earlier_release 3", "earlier release"},
 		{"an earlier release that is gone", three, func(w *world) { w.gone(2); w.earlier(3) }, Degraded,
-			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more loss stops writes"},
+			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more failure would stop writes"},
 		{"a leader of an earlier release", three, func(w *world) { w.earlier(1) }, OK, "note earlier_release 1", ""},
 		{"half an upgrade", three, func(w *world) { w.facts(3).Release = "1.1" }, OK, "note releases_differ 0", "1.0: 1, 2; 1.1: 3"},
 		{"the leader's disk is full", three, func(w *world) { w.facts(1).LogFull = true }, Down, "down log_full 1", "df -h /data"},
@@ -186,7 +186,7 @@ func TestFindings(t *testing.T) {
 		{"a certificate for months", three, func(w *world) { w.facts(2).Certificates = expiresIn(31*24*time.Hour, Key) }, OK, "", ""},
 		{"a list for a day", three, func(w *world) { w.facts(2).Certificates = expiresIn(24*time.Hour, Revocations) }, OK, "", ""},
 		{"a certificate that has ended", three, func(w *world) { w.facts(2).Certificates = expiresIn(-time.Hour, Key) }, Degraded,
-			"degraded certificate_ends 2", "has ended"},
+			"degraded certificate_ends 2", "has expired"},
 		{"a good backup", three, func(w *world) { w.facts(2).Backup = Backup{true, 86400, 0, ptr(noon.Add(-26 * time.Hour))} }, OK, "", ""},
 		{"an old backup", three, func(w *world) {
 			w.facts(2).Backup = Backup{true, 86400, 1, ptr(noon.Add(-70 * time.Hour))}

@@ -41,7 +41,7 @@ func TestDecodeEveryRecordedFrame(t *testing.T) {
 		}
 	}
 	if len(scenarios) < 140 || frames < 1300 {
-		t.Errorf("only %d scenarios with %d frames: recordings are missing", len(scenarios), frames)
+		t.Errorf("only %d scenarios with %d frames: recordings cannot read", len(scenarios), frames)
 	}
 }
 
@@ -68,10 +68,10 @@ func TestDecodeRefusesBrokenFrames(t *testing.T) {
 	const ping = "00000010" + "fffffffe" + "00000000000005c2" + "00000000"
 	for name, c := range map[string]struct{ as, frame, want string }{
 		"left over":       {"reply:ping", strings.Replace(ping, "00000010", "00000011", 1) + "00", "1 trailing bytes"},
-		"too short":       {"reply:ping", "00000008" + "fffffffe" + "00000000", "are missing"},
+		"too short":       {"reply:ping", "00000008" + "fffffffe" + "00000000", "cannot read"},
 		"wrong length":    {"reply:ping", strings.Replace(ping, "00000010", "00000012", 1), "specifies 18 bytes, but the frame has 16"},
-		"string too long": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "0000000a", "are missing"},
-		"negative string": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "fffffffe", "are missing"},
+		"string too long": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "0000000a", "cannot read"},
+		"negative string": {"reply:create", "00000014" + "0000000100000000000005c200000000" + "fffffffe", "cannot read"},
 		"unknown result":  {"reply:multi", "00000019" + "0000000100000000000005c200000000" + "0000006300" + "00000000", "unknown result type 99"},
 	} {
 		b, err := hex.DecodeString(c.frame)

@@ -180,7 +180,7 @@ func (r *reader) number(size int64) uint64 {
 
 func (r *reader) take(n int64) []byte {
 	if r.err == nil && (n < 0 || n > int64(len(r.rest))) {
-		r.err = fmt.Errorf("need %d bytes, but only %d remain", n, len(r.rest))
+		r.err = fmt.Errorf("cannot read %d bytes: %d remain", n, len(r.rest))
 	}
 	if r.err != nil {
 		return nil

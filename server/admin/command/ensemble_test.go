@@ -174,11 +174,11 @@ func TestMoveLeader(t *testing.T) {
 	}{
 		{"leader", "2", true, nil, 2, ""},
 		{"leader", "1", true, nil, 0, ""},
-		{"leader", "2", true, errors.New("it lags behind"), 2, "server 2 does not lead: it lags behind"},
+		{"leader", "2", true, errors.New("it lags behind"), 2, "failed to transfer leadership to server 2: it lags behind"},
 		{"leader", "2", false, nil, 0, "leadership transfer is not supported by this version"},
 		{"leader", "4", true, nil, 0, "server 4 cannot become leader: it is not one of the voters [1 2 3]"},
 		{"leader", "9", true, nil, 0, "server 9 cannot become leader"},
-		{"leader", "two", true, nil, 0, `to="two" is not the id of a server`},
+		{"leader", "two", true, nil, 0, `invalid server id to="two"`},
 		{"leader", "", true, nil, 0, `invalid server id to=""`},
 		{"follower", "2", true, nil, 0, "this server is not the leader; send the request to the leader, server 3"},
 		{"read-only", "2", true, nil, 0, "server is not initialized"},
