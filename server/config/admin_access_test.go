@@ -24,7 +24,8 @@ func TestAdminRoles(t *testing.T) {
 			map[string]string{"admin.viewers": "x509:CN=ann,OU=a b,O=Example , " + annHash + ",ip:::1"}, true,
 			[]string{"x509:CN=ann,OU=a b,O=Example", annHash, "ip:::1"}, "",
 		},
-		{map[string]string{"admin.viewers": "world:anyone", "admin.auth": "false"}, false, []string{"world:anyone"}, "authentication is disabled"},
+		{map[string]string{"admin.viewers": "world:anyone", "admin.auth": "false"}, false, []string{"world:anyone"},
+			"authentication is disabled"},
 	} {
 		conf, warnings, err := loadText("dataDir=/d\nclientPort=1\n", memoryFiles{}, nil, c.keys)
 		if err != nil {

@@ -53,7 +53,8 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=": "",
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=y": "environment TROUPE_STAGE_AUDIT_SESSIONS_FILES: stage.audit-sessions.files = \"y\": " +
 			"it has no such key",
-		"TROUPE_STAGE_MY_STAGE_RATE=3": "environment TROUPE_STAGE_MY_STAGE_RATE: ambiguous name: it matches stage.my-stage.rate and stage.my.stage-rate",
+		"TROUPE_STAGE_MY_STAGE_RATE=3": "environment TROUPE_STAGE_MY_STAGE_RATE: ambiguous name: " +
+			"it matches stage.my-stage.rate and stage.my.stage-rate",
 		"TROUPE_STAGE_MY_MOST_ITEMS=10": "environment TROUPE_STAGE_MY_MOST_ITEMS: stage.my.most-items = \"10\": " +
 			"allowed: 1 to 9",
 		"TROUPE_STAGE_MY_MOST=1": "environment TROUPE_STAGE_MY_MOST: stage.my.most = \"1\": it has no such key; " +

@@ -70,7 +70,7 @@ func TestParseSavedByWindows(t *testing.T) {
 
 func TestErrorsNameThePlace(t *testing.T) {
 	for text, want := range map[string]string{
-		"{":                                      `f:1: expected a context name of a section, found "{"`,
+		"{":                                      `f:1: expected the name of a section, found "{"`,
 		"A":                                      "f:1: expected { after the name of a section, found end of file",
 		"A {\r\n m\r\n secret;\r\n};":            "f:3: expected a flag after the class of a login module: required,",
 		"A { m required\n/*\n*/\nsecret; };":     `f:4: expected = after the name of an option, found ";"`,

@@ -48,7 +48,7 @@ func TestStoreNamesWhatIsWrong(t *testing.T) {
 		key, trust tlsconfig.Store
 		words      []string
 	}{
-		{key: tlsconfig.Store{Path: stores + "java.p12"}, words: []string{"java.p12", "none is set"}},
+		{key: tlsconfig.Store{Path: stores + "java.p12"}, words: []string{"java.p12", "no password is set"}},
 		{key: tlsconfig.Store{Path: stores + "java.p12", Password: "hush"}, words: []string{"java.p12", "wrong or missing password"}},
 		{key: tlsconfig.Store{Path: stores + "java.p12", PasswordPath: "/no/such"}, words: []string{"java.p12", "/no/such"}},
 		{key: tlsconfig.Store{Path: stores + "java-trust.p12", Password: password}, words: []string{"no private key"}},

@@ -168,8 +168,9 @@ func TestClientRefuses(t *testing.T) {
 			answer[len(answer)-1]++
 			return answer
 		}, "invalid AP-REP"},
-		"a wrong offer": {nil, func(step int, answer []byte) []byte { answer[len(answer)-1] += byte(step); return answer }, "invalid token signature"},
-		"nothing":       {nil, func(int, []byte) []byte { return nil }, "not a GSSAPI token"},
+		"a wrong offer": {nil, func(step int, answer []byte) []byte { answer[len(answer)-1] += byte(step); return answer },
+			"invalid token signature"},
+		"nothing": {nil, func(int, []byte) []byte { return nil }, "not a GSSAPI token"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, _ := holding(t, issue(t, alice, zk, present, test.change)).Start("")

@@ -107,7 +107,7 @@ var (
 func (s confSections) read(file string, depth int) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return fmt.Errorf("Kerberos configuration: %w", err)
+		return fmt.Errorf("read Kerberos configuration: %w", err)
 	}
 	section := ""
 	for _, line := range strings.Split(string(text), "\n") {
@@ -123,7 +123,7 @@ func (s confSections) read(file string, depth int) error {
 			continue
 		}
 		if depth == includeDepth {
-			return fmt.Errorf("Kerberos configuration: %s: includes are cyclic or nested too deeply", file)
+			return fmt.Errorf("read Kerberos configuration: %s: includes are cyclic or nested too deeply", file)
 		}
 		included := []string{words[1]}
 		if words[0] == "includedir" {
@@ -145,7 +145,7 @@ func (s confSections) read(file string, depth int) error {
 func includedFiles(dir string) (files []string, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("Kerberos configuration: %w", err)
+		return nil, fmt.Errorf("read Kerberos configuration: %w", err)
 	}
 	for _, entry := range entries {
 		if includedName.MatchString(entry.Name()) && !entry.IsDir() {

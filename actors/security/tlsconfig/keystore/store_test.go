@@ -73,7 +73,7 @@ func TestStoresOfOpensslAndKeytool(t *testing.T) {
 			}
 			for _, wrong := range []string{"", "wrong"} {
 				_, err := keystore.Parse(read(t, name), wrong)
-				if !errors.Is(err, keystore.ErrPassword) || strings.Contains(err.Error(), "none is set") != (wrong == "") {
+				if !errors.Is(err, keystore.ErrPassword) || strings.Contains(err.Error(), "no password is set") != (wrong == "") {
 					t.Errorf("%q: %v", wrong, err)
 				}
 			}
