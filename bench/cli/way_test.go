@@ -56,10 +56,10 @@ func TestLatency(t *testing.T) {
 
 func TestLatencyRejects(t *testing.T) {
 	for arguments, want := range map[string]string{
-		"--admin 127.0.0.1":                   "expected host:port",
-		"--admin 127.0.0.1:8080,":             "the list contains an empty address",
+		"--admin 127.0.0.1":                       "expected host:port",
+		"--admin 127.0.0.1:8080,":                 "the list contains an empty address",
 		"--admin 127.0.0.1:1 --html latency.html": "use --json for the full results",
-		"-c 0":                                "sessions 0: must be 1",
+		"-c 0": "sessions 0: must be 1",
 	} {
 		_, err := execute(append([]string{"latency"}, strings.Fields(arguments)...)...)
 		var usage UsageError
