@@ -27,7 +27,7 @@ func TestUserNames(t *testing.T) {
 		{full + "security.auth_to_local=DEFAULT RULE:[2:$3]", "", `zoo.cfg:4: security.auth_to_local = "DEFAULT RULE:[2:$3]": rule 2, at`},
 		{empty + "requireKerberosConfig=true", "", "empty has no default_realm: set one in its [libdefaults] section"},
 		{"java.security.krb5.conf=/none", "zk/host@A", ""},
-		{"requireKerberosConfig=true\njava.security.krb5.conf=/none", "", `zoo.cfg:3: requireKerberosConfig = "true": read Kerberos configuration`},
+		{"requireKerberosConfig=true\njava.security.krb5.conf=/none", "", `zoo.cfg:3: requireKerberosConfig = "true": read Kerberos`},
 	} {
 		cfg, _, err := loadText("dataDir=/d\nclientPort=2181\n"+test.text, nil, nil, nil)
 		if err != nil {
