@@ -17,7 +17,7 @@ func TestEpochFiles(t *testing.T) {
 		t.Errorf("missing: %v, %v", ok, err)
 	}
 	disktest.Must(t, WriteEpoch(m, "/epochs", AcceptedEpochFile, 7))
-	// A crash at any change leaves the old number or the new one.
+	// A crash at any point leaves either the old epoch or the new one.
 	for changes := 0; ; changes++ {
 		base := m.CrashClone(nil)
 		f := disk.NewFaultFS(base)
@@ -64,16 +64,16 @@ func TestEpochFiles(t *testing.T) {
 	}
 }
 
-// TestEpochsOfTheHistory has lost an epoch file, or got an older copy of it back.
+// TestEpochsOfTheHistory covers epoch files that were lost or replaced by an older copy.
 func TestEpochsOfTheHistory(t *testing.T) {
 	for _, c := range []struct {
-		accepted, current, log         uint32 // 0: there is no file
+		accepted, current, log         uint32 // 0 means that the file is missing
 		wantAccepted, wantCurrent, say uint32
 	}{
 		{0, 0, 0, 0, 0, 0},
 		{3, 3, 3, 3, 3, 0},
-		{4, 2, 3, 4, 2, 0}, // the power went within a synchronisation
-		{0, 0, 1, 1, 1, 1}, // the server ran alone before, or both were lost
+		{4, 2, 3, 4, 2, 0}, // power failure during synchronization
+		{0, 0, 1, 1, 1, 1}, // the server was standalone before, or both files were lost
 		{0, 4, 3, 4, 4, 1},
 		{5, 0, 3, 5, 3, 0},
 		{2, 2, 4, 4, 2, 1},

@@ -12,30 +12,30 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// FollowingFile is the name of the file that says how these data stand to a ZooKeeper ensemble.
+// FollowingFile is the name of the file that records how this server's data relates to a ZooKeeper ensemble.
 const FollowingFile = "following"
 
 const followingLimit = 4096
 
-// FollowingState is how this server's data stand to the ZooKeeper ensemble that it follows, or has followed.
+// FollowingState describes how this server's data relates to the ZooKeeper ensemble that it follows or has followed.
 type FollowingState string
 
-// The states. Data without the file never were a copy of a running ZooKeeper.
+// Values of FollowingState. If the file does not exist, the data was never replicated from a running ZooKeeper.
 const (
-	FollowingCopy    FollowingState = "copy"    // they are its history, as far as this server has it
-	FollowingOver    FollowingState = "over"    // that history has ended, and the ensemble of this server goes on with it
-	FollowingDiffers FollowingState = "differs" // they aren't what ZooKeeper has: nobody may use them
+	FollowingCopy    FollowingState = "copy"    // the data is a prefix of ZooKeeper's history
+	FollowingOver    FollowingState = "over"    // the takeover is complete, and this ensemble continues the history
+	FollowingDiffers FollowingState = "differs" // the data differs from ZooKeeper's and must not be used
 )
 
-// Following is what a server must know of that after a restart.
+// Following is the state of following a ZooKeeper that must survive a restart.
 type Following struct {
 	State  FollowingState `json:"state"`
-	Epoch  uint32         `json:"epoch,omitempty"`  // ZooKeeper's last one, when it is over
-	Zxid   messages.Zxid  `json:"zxid,omitempty"`   // where its history ended, or the first transaction after which the data differed
-	Reason string         `json:"reason,omitempty"` // what differed
+	Epoch  uint32         `json:"epoch,omitempty"`  // ZooKeeper's last epoch, in state FollowingOver
+	Zxid   messages.Zxid  `json:"zxid,omitempty"`   // the end of ZooKeeper's history, or the first transaction after which the data differed
+	Reason string         `json:"reason,omitempty"` // description of the difference
 }
 
-// Following reads what SetFollowing has written; the zero value: it never has.
+// Following returns the state that SetFollowing stored, or the zero value if there is none.
 func (s *Store) Following() (f Following, err error) {
 	file := path.Join(s.dir.EpochDir, FollowingFile)
 	b, err := disk.ReadSmallFile(s.o.FS, file, followingLimit)
@@ -62,9 +62,9 @@ func (s *Store) Following() (f Following, err error) {
 	return f, nil
 }
 
-// SetFollowing replaces it, durably.
+// SetFollowing durably replaces the stored state.
 func (s *Store) SetFollowing(f Following) error {
-	const longest = 1024 // so that the file stays below its limit
+	const longest = 1024 // keeps the file below followingLimit
 	if len(f.Reason) > longest {
 		f.Reason = f.Reason[:longest]
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// FollowingPeerPath returns the path of the file that names a member which follows a ZooKeeper while this server is not configured to.
+// FollowingPeerPath returns the path of the file that records another member that follows a ZooKeeper, when this server is not
+// configured to follow one.
 func (s *Store) FollowingPeerPath() string { return path.Join(s.dir.EpochDir, "followingPeer") }
 
 // FollowingPeer returns the member that SetFollowingPeer has recorded, or 0 if there is none.

@@ -13,16 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// The file format says to which database the files of a data folder belong, and whether there ever was a snapshot.
+// The file named "format" records which database the files in a data directory belong to, and whether a snapshot was ever written.
 
 const (
 	dataFormatVersion = 1
 	formatName        = "format"
-	stateNew          = "new"   // made, but the first snapshot may not be written yet
-	stateReady        = "ready" // a snapshot was durable at least once
+	stateNew          = "new"   // the directory exists, but the first snapshot may not be written yet
+	stateReady        = "ready" // at least one snapshot has been made durable
 )
 
-// readFormat reads the format file. On a first start it is written, and where it was lost it is made anew from the other files.
+// readFormat reads the format file. It creates the file on the first start, and rebuilds it from the other files if it is missing or
+// damaged.
 func (d *DataDir) readFormat(newID uint64) error {
 	id, state, err := readFormatFile(d.fs, d.format)
 	if err == nil {
@@ -51,7 +52,7 @@ func (d *DataDir) readFormat(newID uint64) error {
 	return d.writeFormat(stateReady)
 }
 
-// findDatabase reads the database's id from the files that carry it. Each whole one must have the same.
+// findDatabase reads the database id from the snapshots and log segments. All files with an intact header must have the same id.
 func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segment) (id uint64, err error) {
 	var from string
 	found := func(name string, other uint64) error {
@@ -84,11 +85,12 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 	return id, nil
 }
 
-// restoreFolder is the remedy where a data folder has lost what nothing else in it can replace.
+// restoreDirRemedy is the remedy when a data directory has lost a file that cannot be rebuilt from its other files.
 const restoreFolder = "restore the folder from a backup; in an ensemble set it aside instead, and " + txnlog.CopyRemedy
 
-// ReadDatabaseID returns the id of the database in a data folder: what its snapshots and log segments carry. It takes
-// no lock and changes nothing. A folder without a database gives fs.ErrNotExist, a damaged format file a *disk.DamageError.
+// ReadDatabaseID returns the database id of a data directory, which is also stored in its snapshots and log segments. It takes no lock
+// and modifies nothing. It returns fs.ErrNotExist if the directory has no database, and a *disk.DamageError if the format file is
+// damaged.
 func ReadDatabaseID(fsys disk.FS, dataDir string) (uint64, error) {
 	id, _, err := readFormatFile(fsys, path.Join(dataDir, ownFolder, formatName))
 	return id, err

@@ -23,7 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// What the files quoted in FORMAT.md hold.
+// Contents of the example files in FORMAT.md.
 const (
 	exampleFolder   = "/data/troupe"
 	exampleLog      = "log/log.0000000100000001"
@@ -64,8 +64,8 @@ func exampleMemberships(t *testing.T) persistence.Memberships {
 	return persistence.Memberships{Configured: configured, Current: current}
 }
 
-// documentedFiles are the blocks of FORMAT.md that have a file's name behind the language. A line of a hex block is an offset, the
-// bytes there, and what they mean.
+// documentedFiles returns the contents of the code blocks in FORMAT.md that have a file name after the language tag. Each line of a hex
+// block has an offset, the bytes at that offset and a description.
 func documentedFiles(t *testing.T) map[string][]byte {
 	t.Helper()
 	text, err := os.ReadFile("FORMAT.md")
@@ -106,7 +106,7 @@ func openExample(t *testing.T, fsys disk.FS) (*persistence.Store, *persistence.R
 	return s, r
 }
 
-// TestFormatIsWritten writes what the document's files hold, and compares the bytes.
+// TestFormatIsWritten writes the example data and compares the resulting files with FORMAT.md, byte for byte.
 func TestFormatIsWritten(t *testing.T) {
 	fsys := disk.NewMemFS()
 	s, r := openExample(t, fsys)
@@ -141,7 +141,7 @@ func TestFormatIsWritten(t *testing.T) {
 	}
 }
 
-// TestFormatIsRead makes a data folder of the document's files, and recovers from it.
+// TestFormatIsRead builds a data directory from the example files in FORMAT.md and recovers from it.
 func TestFormatIsRead(t *testing.T) {
 	fsys := disk.NewMemFS()
 	for name, b := range documentedFiles(t) {

@@ -15,22 +15,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// Guard notices when files that recovery needs are deleted, moved or replaced under a running server, and rebuilds the state on disk from
-// memory. A repair has three steps: Prepare, a snapshot of the tree, Finish. It may be repeated from the first step after any error. After
-// a crash between two steps, a start finds everything that was acknowledged or is refused.
+// Guard detects when files that recovery needs are deleted, moved or replaced while the server is running, and rebuilds the on-disk
+// state from memory. A repair has three steps: call Prepare, write a snapshot of the tree, and call Finish. After any error the repair
+// can be restarted from the first step. After a crash between two steps, the server either recovers all acknowledged writes or refuses
+// to start.
 //
-// A Guard belongs to the owner of the log.
+// Only the owner of the log may use a Guard.
 type Guard struct {
 	store   *Store
 	log     *txnlog.Log
-	logLost bool   // the log must be written again
-	synced  uint64 // where it ended when that was noticed
+	logLost bool   // the log must be rewritten
+	synced  uint64 // the last synced zxid when the loss was detected
 }
 
-// Guard creates the guard of the log that a recovery has returned.
+// Guard creates a guard for the log that Recover or Resume returned.
 func (s *Store) Guard(log *txnlog.Log) *Guard { return &Guard{store: s, log: log} }
 
-// Lost returns the path of a file that recovery needs and that is gone, or "". It costs a few system calls and no allocation.
+// Lost returns the path of a missing file that recovery needs, or "" if there is none. It makes a few system calls and does not
+// allocate.
 func (g *Guard) Lost() string {
 	name, segment := g.store.files.lost()
 	if current := g.log.Lost(); current != "" {
@@ -95,14 +97,14 @@ func (s *Store) recreateDirectories() error {
 	return errors.Join(s.dir.Close(), s.dir.lock(o))
 }
 
-// restoreSmallFiles writes those that are missing and, if the directory was replaced by a copy, those that differ. The format file is
-// first: without it and without a snapshot, a start would take the directory for a new one.
+// restoreSmallFiles rewrites the small files that are missing. If the directory was replaced by a copy, it also rewrites those that
+// differ. The format file is written first, because a directory without it and without a snapshot would look new at startup.
 func (s *Store) restoreSmallFiles() error {
 	replaced := false
 	s.files.locked(func() { replaced = s.files.anchors[0].lost() })
 	names := slices.Sorted(maps.Keys(s.files.smallFiles()))
 	for _, name := range append([]string{s.dir.format}, names...) {
-		want, kept := s.files.smallFiles()[name] // the peer may have changed it meanwhile
+		want, kept := s.files.smallFiles()[name] // the quorum peer may have changed the file in the meantime
 		have, err := disk.ReadSmallFile(s.o.FS, name, maxSmallFile)
 		if !kept || err == nil && (!replaced || bytes.Equal(have, want) || path.Dir(name) != s.dir.EpochDir) {
 			continue
@@ -114,8 +116,8 @@ func (s *Store) restoreSmallFiles() error {
 	return nil
 }
 
-// Finish makes the log continue after the durable snapshot of a zxid. logged has all transactions after that zxid that were appended to the
-// log, in order, and may have earlier ones. When Finish returns nil they are durable.
+// Finish makes the log continue after the durable snapshot at the given zxid. logged must contain, in order, all transactions after
+// that zxid that were appended to the log. It may also contain earlier ones. If Finish returns nil, the transactions are durable.
 func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) error {
 	if g.Lost(); !g.logLost {
 		return errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))
@@ -139,8 +141,9 @@ func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) err
 	return nil
 }
 
-// Defer is for a pipeline that stops before it could repair a loss. The store repairs it from the tree, and closes the log, at the next
-// Recover, Resume or Close, when no stage uses the tree any more. Defer returns false, and does nothing, if no file is lost.
+// Defer postpones a repair when the pipeline stops before it can perform one. At the next Recover, Resume or Close, when no stage uses
+// the tree any more, the store repairs the files from the tree and closes the log. If no file is lost, Defer does nothing and returns
+// false.
 func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 	if g.Lost() == "" && !g.logLost {
 		return false

@@ -12,12 +12,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// OtherHistory says what has happened when two servers of an ensemble have different histories, and what a person can do.
+// OtherHistory explains why two members of an ensemble have different histories, and how the operator can resolve the conflict.
 const OtherHistory = "a majority was once started without its data. None of what is there now is changed. Stop all members, decide " +
 	"whose data counts, set the folder troupe in the dataDir and dataLogDir of those aside who have the other, start one who has it, " +
 	"and then the others"
 
-// nextLogged is the first transaction behind a zxid in the log, 0 if there is none.
+// nextLogged returns the zxid of the first logged transaction after the given zxid, or 0 if there is none.
 func (s *Store) nextLogged(after messages.Zxid) (messages.Zxid, error) {
 	reader, err := s.ReadLog(after)
 	if err == nil {
@@ -28,13 +28,13 @@ func (s *Store) nextLogged(after messages.Zxid) (messages.Zxid, error) {
 		}
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, disk.ErrDamaged) {
-		err = nil // what can't be read there is for who removes it to complain about
+		err = nil // the truncation that follows reports any damage
 	}
 	return 0, err
 }
 
-// Truncate removes everything beyond a zxid, durably, and recovers what is left. Both the tree and the log of r are
-// given up. The result ends before the zxid if the log has no such transaction.
+// Truncate durably removes all transactions after a zxid and recovers the remaining state. The tree and the log of r must not be used
+// afterward. If the log has no transaction with that zxid, the result ends before it.
 func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) (*Recovered, error) {
 	if without, err := s.givesUpImport(r, after); err != nil || without {
 		if err == nil {
@@ -60,7 +60,7 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 	return s.Recover(clock, nil)
 }
 
-// refuseTruncation keeps what this server knows to be committed.
+// refuseTruncation returns an error if the truncation would remove transactions that this server knows to be committed.
 func (s *Store) refuseTruncation(r *Recovered, after messages.Zxid) error {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	if err != nil {
@@ -78,8 +78,8 @@ func (s *Store) refuseTruncation(r *Recovered, after messages.Zxid) error {
 	return err
 }
 
-// ApplyHistory applies transactions of the leader's history that follow the tree, and appends them to the log; Log.Sync
-// makes them durable.
+// ApplyHistory appends transactions from the leader to the log and applies them to the tree. They must directly follow the tree's last
+// transaction. Call Log.Sync to make them durable.
 func (r *Recovered) ApplyHistory(items []messages.Proposal) error {
 	var result tree.Result
 	for i := range items {

@@ -15,10 +15,10 @@ import (
 // IdentityFile is the name of the file that records which ensemble a data directory belongs to.
 const IdentityFile = "identity"
 
-// identityLimit bounds the file, in bytes. A roster of 255 servers is far below it.
+// identityLimit is the maximum size of the file in bytes. A roster of 255 servers is far smaller.
 const identityLimit = 1 << 20
 
-// Identity is what a data directory records about its ensemble and its own place in it.
+// Identity records which ensemble a data directory belongs to, and its status in that ensemble.
 type Identity struct {
 	// Directory is the directory that wrote the record. The store sets it.
 	Directory messages.DirectoryID `json:"directory"`
@@ -39,7 +39,7 @@ func (s *Store) Identity() Identity { return *s.identity.Load() }
 // EnsembleID returns the id of the ensemble that the data belongs to, or 0 if there is none yet. Any goroutine may call it.
 func (s *Store) EnsembleID() messages.EnsembleID { return s.identity.Load().Roster.Ensemble }
 
-// SetIdentity replaces the directory's identity, durably. It writes nothing if the file is up to date. Only one goroutine may call it.
+// SetIdentity durably replaces the directory's identity. It writes nothing if the file is up to date. Only one goroutine may call it.
 func (s *Store) SetIdentity(id Identity) error {
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID)
 	text, err := json.Marshal(id)
@@ -65,15 +65,15 @@ func (s *Store) loadIdentity() error {
 		s.identityText = string(text)
 	}
 	switch {
-	case !found: // a new directory, or one of a release that had no identities
+	case !found: // a new directory, or one written by a release without identity files
 		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
-	case id.Directory != directory: // the data was removed, and this file was left
+	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}
 	}
 	id.Directory = directory
 	id.Trusted = id.Trusted || s.dir.permitted
 	s.identity.Store(&id)
-	if err := s.SetIdentity(id); !errors.Is(err, disk.ErrFull) { // with a full disk the server still starts, and writes the file later
+	if err := s.SetIdentity(id); !errors.Is(err, disk.ErrFull) { // on a full disk the server still starts, and writes the file later
 		return err
 	}
 	return nil

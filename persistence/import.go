@@ -16,41 +16,44 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// A folder with a ZooKeeper's database and without a transaction of ours is imported by the first recovery. Its tree becomes a snapshot,
-// and the log begins behind that. Epochs and the mark of the import are durable before the snapshot has its name, so wherever the power
-// goes, the next start begins the import again or finds it done. ZooKeeper's files are only read.
+// The first recovery imports a directory that contains a ZooKeeper database and no Troupe transaction. The imported tree becomes a
+// snapshot, and the log starts after it. The epochs and the import mark are made durable before the snapshot gets its final name, so
+// after a power failure at any point the next start either repeats the import or finds it complete. ZooKeeper's files are never
+// modified.
 
-// ImportOptions say how a ZooKeeper's database is imported.
+// ImportOptions configures the import of a ZooKeeper database.
 type ImportOptions struct {
 	Member        bool          // this server is a member of an ensemble
-	Follows       bool          // it is to follow the running ZooKeeper whose data these are
-	Emulate353TTL bool          // TTL nodes are written as ZooKeeper 3.5.3 did
-	IgnoreDigests bool          // the tree isn't compared with ZooKeeper's digests
-	Done          func(*Import) // hears what was imported; may be nil
+	Follows       bool          // this server will follow the running ZooKeeper that the data came from
+	Emulate353TTL bool          // TTL nodes use the encoding of ZooKeeper 3.5.3
+	IgnoreDigests bool          // do not check the tree against ZooKeeper's digests
+	Done          func(*Import) // called with the result of the import; may be nil
 	// RefusePartial makes an import fail with ErrPartialImport if the files show that transactions may be missing.
 	RefusePartial bool
 }
 
-// Import is what was imported from a ZooKeeper.
+// Import is the result of importing a ZooKeeper database.
 type Import struct {
 	*zookeeper.State
-	Zxid   messages.Zxid // with which this server goes on; see beginning
-	Digest uint64        // of the tree: members with the same tree have the same one
-	Took   time.Duration // to read it
-	// Changed names a file that a running ZooKeeper has written to meanwhile, so that there is more by now; "": none.
+	Zxid   messages.Zxid // the zxid from which this server continues; see importStart
+	Digest uint64        // digest of the tree; members with the same tree have the same digest
+	Took   time.Duration // time spent reading the database
+	// Changed is the path of a file that a running ZooKeeper modified during the import, which means that newer data exists. It is "" if
+	// no file changed.
 	Changed string
 }
 
-// beginning is where a server goes on behind a ZooKeeper's history, and which epochs it has promised and taken over.
+// importStart returns the zxid from which a server continues after a ZooKeeper history, and its accepted and current epochs.
 //
-// Clients may have seen the first zxid of an epoch, which is no transaction, and only a server that is as far lets them in. Whoever has
-// taken over an epoch has all that was before it, so its history reaches that zxid. A server that runs alone has nobody to agree with: it
-// begins an epoch that no member of the old ensemble has seen.
+// Clients may have seen the first zxid of an epoch, which is not a transaction, and a server accepts such clients only if it has
+// reached that zxid. A member whose current epoch is that epoch has all earlier transactions, so it can start at that zxid. A
+// standalone server needs no agreement with others, so it starts an epoch that no member of the old ensemble has seen.
 //
-// What a ZooKeeper that ran alone has left is of epoch 0. So a member that brings it wins against members without data, and loses against
-// every ensemble that has had a leader: nobody's data give way to those of a server that was added with a used folder.
+// The data of a standalone ZooKeeper is in epoch 0. A member that imports it therefore wins an election against members without data,
+// but loses against any ensemble that has had a leader. This way, a server added with an old data directory never overwrites the
+// ensemble's data.
 //
-// Whoever follows a running ZooKeeper tells it the last transaction that there really is.
+// A server that follows a running ZooKeeper must report the zxid of its last real transaction.
 func beginning(st *zookeeper.State, o ImportOptions) (last messages.Zxid, accepted, current uint32) {
 	current = max(st.Current, st.Last.Epoch())
 	accepted = max(st.Accepted, current)
@@ -65,7 +68,7 @@ func beginning(st *zookeeper.State, o ImportOptions) (last messages.Zxid, accept
 	return messages.MakeZxid(accepted+1, 0), 0, 0
 }
 
-// importZooKeeper imports a ZooKeeper's database if there is one to be imported; nil: there is none.
+// importZooKeeper imports a ZooKeeper database and returns its tree, or nil if there is nothing to import.
 func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*tree.Tree, error) {
 	snapshots, segments, err := s.dir.list()
 	if err != nil {
@@ -91,12 +94,12 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	return p.Tree, s.keepImport(p)
 }
 
-// JustImported tells whether this process has imported the history that ends at last, and nothing has followed.
+// JustImported reports whether this process imported the history that ends at last, with no transaction after it.
 func (s *Store) JustImported(last messages.Zxid) bool {
 	return last != 0 && s.imported.Load() == uint64(last)
 }
 
-// readImport reads ZooKeeper's database, and changes nothing.
+// readImport reads the ZooKeeper database without modifying anything.
 func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import, error) {
 	start := clock()
 	before, err := s.dir.zookeeper.files(s.o.FS)
@@ -119,13 +122,13 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 		return nil, err
 	}
 	p := &Import{State: st, Changed: before.changed(after)}
-	if p.Changed != "" { // the end of a file that is being written shows nothing
+	if p.Changed != "" { // a truncated file is not a sign of data loss while it is being written
 		st.Missing = slices.DeleteFunc(st.Missing, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
 	}
 	p.Zxid, p.Accepted, p.Current = beginning(st, s.o.Import)
 	config := st.Tree.ConfigNode()
 	if !s.o.Import.Member {
-		config = tree.New().ConfigNode() // it has left the ensemble that is named there, and clients would go to its members
+		config = tree.New().ConfigNode() // the server has left the old ensemble, and clients must not be directed to its members
 	}
 	st.Tree.Continue(p.Zxid, config)
 	p.Digest = st.Tree.Digest()
@@ -133,7 +136,7 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 	return p, nil
 }
 
-// keepImport makes what was read this server's state, durably. Its log is empty.
+// saveImport durably makes the imported data this server's state. The log must be empty.
 func (s *Store) keepImport(p *Import) error {
 	for name, epoch := range map[string]uint32{AcceptedEpochFile: p.Accepted, CurrentEpochFile: p.Current} {
 		kept, err := s.Epoch(name)
@@ -169,8 +172,8 @@ func (s *Store) keepImport(p *Import) error {
 	return nil
 }
 
-// PreviewImport reads what the first start with these options would import. It takes no lock and changes nothing, so
-// ZooKeeper may run. Errors are those of CheckImport, and what is wrong with ZooKeeper's files.
+// PreviewImport reads the data that the first start with these options would import. It takes no lock and modifies nothing, so
+// ZooKeeper may be running. It returns the same errors as CheckImport, and any error in ZooKeeper's files.
 func PreviewImport(o StoreOptions, clock func() int64, progress func(Progress)) (*Import, error) {
 	s, err := importable(o)
 	if err != nil {
@@ -179,19 +182,19 @@ func PreviewImport(o StoreOptions, clock func() int64, progress func(Progress)) 
 	return s.readImport(clock, progress)
 }
 
-// CheckImport tells why the first start with these options would import nothing: there is no ZooKeeper's database, or a server of ours has
-// used the folder (ErrHasData).
+// CheckImport returns an error if the first start with these options would import nothing, either because there is no ZooKeeper
+// database or because Troupe has already used the directory (ErrHasData).
 func CheckImport(o StoreOptions) error {
 	_, err := importable(o)
 	return err
 }
 
-// importable gives a store that is only good to read what is to be imported.
+// importable returns a store that can only be used to read the data to import.
 func importable(o StoreOptions) (*Store, error) {
 	if o.LogDir == "" {
 		o.LogDir = o.DataDir
 	}
-	o.Notice = func(string) {} // the result has them
+	o.Notice = func(string) {} // the result already contains the notices
 	own := path.Join(o.DataDir, ownFolder)
 	d := &DataDir{
 		SnapshotDir: path.Join(own, "snapshots"), LogDir: path.Join(o.LogDir, ownFolder, logFolder), EpochDir: own, fs: o.FS,

@@ -15,15 +15,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// importMarkName is the file that says what was imported from a ZooKeeper. Its database stays beside ours. A ZooKeeper that is started on
-// it again goes on there, and nobody could tell later which of the two histories counts; so a start looks whether that has happened.
+// importMarkName is the name of the file that records what was imported from ZooKeeper. The ZooKeeper database stays next to Troupe's.
+// If ZooKeeper is restarted on it, the two histories diverge and neither is clearly the right one, so the server checks for this at
+// startup.
 const importMarkName = "imported"
 
-// importMark is what it says; without the file nothing.
+// importMark is the content of the import mark file. It is the zero value if the file does not exist.
 type importMark struct {
 	last      messages.Zxid // ZooKeeper's last transaction
-	begin     messages.Zxid // of the snapshot with which this server has begun
-	newestLog uint64        // zxid in the name of ZooKeeper's newest log file; 0: it had none
+	begin     messages.Zxid // zxid of the snapshot that this server started from
+	newestLog uint64        // zxid in the name of ZooKeeper's newest log file; 0 if it had none
 }
 
 func (d *DataDir) writeImportMark(m importMark) error {
@@ -34,7 +35,7 @@ func (d *DataDir) writeImportMark(m importMark) error {
 	return nil
 }
 
-// readImportMark reads it. A damaged one is as good as none: what it protects from is rare.
+// readImportMark reads the import mark. A damaged mark is treated as missing, because it guards against a rare case.
 func (d *DataDir) readImportMark() (m importMark, ok bool, err error) {
 	b, err := disk.ReadSmallFile(d.fs, path.Join(d.EpochDir, importMarkName), 256)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -48,18 +49,18 @@ func (d *DataDir) readImportMark() (m importMark, ok bool, err error) {
 	return m, n == 3 && string(b) == checkedLine(text), nil
 }
 
-// FromZooKeeper tells whether this server's data come from a ZooKeeper: they were imported, or copied while it ran.
+// FromZooKeeper reports whether this server's data was imported from ZooKeeper or replicated from a running ZooKeeper.
 func (s *Store) FromZooKeeper() bool {
 	return exists(s.o.FS, path.Join(s.dir.EpochDir, importMarkName)) || exists(s.o.FS, path.Join(s.dir.EpochDir, FollowingFile))
 }
 
-// zookeeperPlace is where a ZooKeeper with this server's configuration has its database.
+// zookeeperPlace holds the directories where a ZooKeeper with this server's configuration keeps its database.
 type zookeeperPlace struct{ dataDir, logDir string }
 
-// zookeeperFolder is the folder within dataDir and dataLogDir.
+// zookeeperSubdir is ZooKeeper's subdirectory of dataDir and dataLogDir.
 const zookeeperFolder = "version-2"
 
-// zookeeperFiles are the files of a database with their sizes and times.
+// zookeeperFiles maps the files of a ZooKeeper database to their sizes and modification times.
 type zookeeperFiles map[string]disk.FileInfo
 
 func (z zookeeperPlace) files(fsys disk.FS) (zookeeperFiles, error) {
@@ -83,7 +84,7 @@ func (z zookeeperPlace) files(fsys disk.FS) (zookeeperFiles, error) {
 	return found, nil
 }
 
-// changed names a file that somebody has made, removed or written to since; "" if there is none.
+// changed returns a file that was created, removed or modified between f and now, or "" if there is none.
 func (f zookeeperFiles) changed(now zookeeperFiles) string {
 	for file, info := range now {
 		if was, ok := f[file]; !ok || was.Size != info.Size || !was.ModTime.Equal(info.ModTime) {
@@ -98,7 +99,7 @@ func (f zookeeperFiles) changed(now zookeeperFiles) string {
 	return ""
 }
 
-// newestLog is the zxid in the name of the newest log file, 0 if there is none.
+// newestLog returns the zxid in the name of the newest log file, or 0 if there is none.
 func (z zookeeperPlace) newestLog(fsys disk.FS) (newest uint64, err error) {
 	files, err := z.files(fsys)
 	for file := range files {
@@ -110,11 +111,11 @@ func (z zookeeperPlace) newestLog(fsys disk.FS) (newest uint64, err error) {
 	return newest, err
 }
 
-// findImport tells whether a ZooKeeper's database is to be imported: one is there, and this server has no transaction of its own. It is an
-// error if both have gone on since an import.
+// findImport reports whether a ZooKeeper database should be imported, which is the case if one exists and this server has no
+// transaction of its own. It returns an error if both ZooKeeper and this server have written transactions since an import.
 func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segment) (bool, error) {
 	if len(snapshots) == 0 && d.state == stateReady {
-		return false, nil // it has lost them
+		return false, nil // the directory was in use and has lost its snapshots
 	}
 	holds, err := zookeeper.Holds(d.fs, d.zookeeper.dataDir, d.zookeeper.logDir)
 	if err != nil || !holds {
@@ -145,7 +146,7 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	return true, nil
 }
 
-// hasLogged reports whether this server has logged a transaction, also in a directory that is no longer its dataLogDir.
+// hasLogged reports whether this server has logged a transaction, including in a directory that is no longer its dataLogDir.
 func (d *DataDir) hasLogged(segments []txnlog.Segment) (bool, error) {
 	end, err := d.readLogEnd()
 	if err != nil || len(segments) > 0 || end.First != 0 || end.Last != 0 {

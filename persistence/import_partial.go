@@ -9,13 +9,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// ErrPartialImport reports that only a part of a ZooKeeper's data may have been found.
+// ErrPartialImport indicates that some of ZooKeeper's data may be missing.
 var ErrPartialImport = errors.New("ZooKeeper's data look incomplete")
 
 const findLogRemedy = "Set dataDir and dataLogDir as ZooKeeper had them and mount both (its official image keeps the log in /datalog), " +
 	"or use the files of another member"
 
-// Partial returns an ErrPartialImport with the signs and the remedy if transactions may be missing, and nil otherwise.
+// Partial returns an ErrPartialImport with the evidence and the remedy if transactions may be missing, and nil otherwise.
 func (p *Import) Partial() error {
 	if len(p.Missing) == 0 {
 		return nil
@@ -24,7 +24,7 @@ func (p *Import) Partial() error {
 		ErrPartialImport, strings.Join(p.Missing, "; "), findLogRemedy)
 }
 
-// refuseEpochsAlone refuses a first start next to the epoch of a ZooKeeper member whose snapshots and logs are all missing.
+// refuseEpochsAlone refuses a first start if the directory has the epoch file of a ZooKeeper member but none of its snapshots and logs.
 func (s *Store) refuseEpochsAlone() error {
 	if !s.dir.Fresh || s.dir.state != stateNew || !s.o.Import.RefusePartial {
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// zookeeperTree is what a ZooKeeper has after n transactions of epoch 2: a session, its ephemeral node, and nodes.
+// zookeeperTree returns the tree of a ZooKeeper after n transactions in epoch 2. It has a session, its ephemeral node and other nodes.
 func zookeeperTree(t *testing.T, n int) *tree.Tree {
 	t.Helper()
 	fsys := disk.NewMemFS()
@@ -26,7 +26,8 @@ func zookeeperTree(t *testing.T, n int) *tree.Tree {
 	return st.Tree
 }
 
-// leaveZooKeeper puts a tree into a folder as an ensemble's member leaves it; epoch 0: as a ZooKeeper that runs alone does.
+// writeZooKeeperData writes a tree to a data directory as a ZooKeeper ensemble member would, or as a standalone ZooKeeper if epoch is
+// 0.
 func leaveZooKeeper(t *testing.T, fsys disk.FS, left *tree.Tree, epoch int) {
 	t.Helper()
 	var b bytes.Buffer
@@ -62,7 +63,7 @@ func mustOpenMember(t *testing.T, fsys disk.FS) (*Store, *Recovered) {
 	return s, r
 }
 
-// Whenever the power goes during an import, the next start ends with all of ZooKeeper's data and its epochs.
+// After a power failure at any point of an import, the next start has all of ZooKeeper's data and its epochs.
 func TestImportSurvivesPowerCuts(t *testing.T) {
 	left := zookeeperTree(t, 9)
 	for cut := 0; ; cut++ {
@@ -117,8 +118,8 @@ func TestBeginningBehindZooKeeper(t *testing.T) {
 	}
 }
 
-// A member's folder ends in transactions that the others have never committed. Whenever the power goes while it gets a copy instead, the
-// next start finds the one state or the other.
+// A member's imported data ends in transactions that were never committed, so it gets a snapshot from the leader instead. After a power
+// failure at any point, the next start finds either the old state or the new one.
 func TestImportedEndIsGivenUp(t *testing.T) {
 	leader, tail := zookeeperTree(t, 6), zookeeperTree(t, 9)
 	giveUp := func(s *Store, r *Recovered) (*Recovered, error) {
@@ -157,7 +158,7 @@ func TestImportedEndIsGivenUp(t *testing.T) {
 	}
 }
 
-// A leader whose history ends elsewhere has other data, and so has one that has nothing: what was imported stays.
+// A leader whose history ends in an earlier epoch, or is empty, has different data. The imported data must be kept.
 func TestImportIsKeptFromOtherHistories(t *testing.T) {
 	for _, after := range []messages.Zxid{0, messages.MakeZxid(1, 5)} {
 		fsys := disk.NewMemFS()
@@ -173,7 +174,7 @@ func TestImportIsKeptFromOtherHistories(t *testing.T) {
 	}
 }
 
-// A member has the only copy of what a ZooKeeper that ran alone has left, and the others have elected each other without it.
+// A member has the only copy of a standalone ZooKeeper's data, and the other members have elected a leader without it.
 func TestLoneImportIsNotReplaced(t *testing.T) {
 	fsys := disk.NewMemFS()
 	leaveZooKeeper(t, fsys, backupTree(t, 0, 7), 0)
@@ -190,7 +191,7 @@ func TestLoneImportIsNotReplaced(t *testing.T) {
 	if _, err := s.Install(r, messages.MakeZxid(1, 3)); !errors.Is(err, ErrLoneImport) || r.Tree.LastZxid() != last || !s.MayVote() {
 		t.Errorf("others' data would replace them: %v", err)
 	}
-	disktest.Must(t, s.SetEpoch(CurrentEpochFile, 1)) // an ensemble has begun with them
+	disktest.Must(t, s.SetEpoch(CurrentEpochFile, 1)) // an ensemble has started with the imported data
 	p, err := s.Install(r, messages.MakeZxid(1, 3))
 	if err != nil {
 		t.Fatalf("a copy of its own ensemble's data: %v", err)
@@ -198,7 +199,7 @@ func TestLoneImportIsNotReplaced(t *testing.T) {
 	p.Abort()
 }
 
-// A server was added to an ensemble in use with a folder that a ZooKeeper of a later epoch has left.
+// A server was added to a running ensemble with a directory that contains ZooKeeper data from a later epoch.
 func TestImportHasNoVoteBesideAnEnsemble(t *testing.T) {
 	fsys := disk.NewMemFS()
 	leaveZooKeeper(t, fsys, zookeeperTree(t, 5), 57)
@@ -212,7 +213,7 @@ func TestImportHasNoVoteBesideAnEnsemble(t *testing.T) {
 	}
 }
 
-// Somebody has gone back to ZooKeeper after an import, and now starts this server again.
+// The operator switched back to ZooKeeper after an import, and now starts this server again.
 func TestZooKeeperHasGoneOn(t *testing.T) {
 	for _, used := range []bool{false, true} {
 		fsys := disk.NewMemFS()
@@ -242,7 +243,7 @@ func TestZooKeeperHasGoneOn(t *testing.T) {
 	}
 }
 
-// Nothing is imported from files that somebody writes to.
+// Nothing is imported from files that are being written.
 func TestImportFromAUsedFolder(t *testing.T) {
 	fsys := disk.NewMemFS()
 	leaveZooKeeper(t, fsys, zookeeperTree(t, 5), 2)

@@ -10,12 +10,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A ZooKeeper's log may end in transactions that were never committed. With others of its ensemble it would have cut them off; an imported
-// tree can't go back. So the whole import is given up, and the leader sends a copy.
+// A ZooKeeper log may end in transactions that were never committed. ZooKeeper would truncate them when it synchronizes with its
+// leader, but an imported tree cannot be rolled back. The server therefore discards the entire import, and the leader sends a snapshot.
 
-// givesUpImport tells whether this server can do without what it has, because it has logged nothing since it has imported a ZooKeeper's
-// data, and the leader goes on behind the same ZooKeeper's history. That one has taken over the last epoch which may have brought a
-// transaction to any member, so its history ends in that epoch or later. A leader whose history ends in an earlier one has other data.
+// shouldDiscardImport reports whether this server can discard its data. That is the case if it has logged nothing since the import and
+// the leader continues the same ZooKeeper history. Such a leader has reached the last epoch in which any member can have received a
+// transaction, so its history ends in that epoch or later. A leader whose history ends in an earlier epoch has different data.
 func (s *Store) givesUpImport(r *Recovered, after messages.Zxid) (bool, error) {
 	mark, marked, err := s.dir.readImportMark()
 	if err != nil || !marked {
@@ -30,11 +30,11 @@ func (s *Store) givesUpImport(r *Recovered, after messages.Zxid) (bool, error) {
 		r.Tree.LastZxid() == newest, nil
 }
 
-// ErrLoneImport says that an ensemble lacks what this server has imported from a ZooKeeper that ran alone.
+// ErrLoneImport indicates that the ensemble lacks the data that this server imported from a standalone ZooKeeper.
 var ErrLoneImport = errors.New("the ensemble has been founded without the data that this server has imported from a ZooKeeper")
 
-// onlyImported tells whether a history that ends at last is what a ZooKeeper has left, and has been no ensemble's of ours: that would have
-// begun an epoch with it.
+// onlyImported reports whether the history that ends at last was imported from ZooKeeper and never used by a Troupe ensemble. An
+// ensemble that used it would have started a new epoch.
 func (s *Store) onlyImported(last messages.Zxid) (bool, error) {
 	mark, marked, err := s.dir.readImportMark()
 	if err != nil || !marked || last != mark.begin {
@@ -44,7 +44,7 @@ func (s *Store) onlyImported(last messages.Zxid) (bool, error) {
 	return current == mark.begin.Epoch(), err
 }
 
-// keepsLoneImport refuses to replace imported data of epoch 0, of which there may be no other copy in use.
+// keepsLoneImport refuses to replace imported data of epoch 0, because it may be the only copy in use.
 func (s *Store) keepsLoneImport(r *Recovered) error {
 	last := r.Tree.LastZxid()
 	if only, err := s.onlyImported(last); last.Epoch() != 0 || !only || err != nil {
@@ -55,9 +55,9 @@ func (s *Store) keepsLoneImport(r *Recovered) error {
 		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
 }
 
-// TellsEpoch is the epoch that this server tells a leader to have accepted; its history ends at last. It is 0 while these are data that a
-// ZooKeeper has left: a leader of an earlier epoch would give way, and its ensemble's data to the imported ones. Nothing is promised by
-// that. This server still follows nobody of an epoch before the one that it has accepted.
+// TellsEpoch returns the accepted epoch that this server reports to a leader, given that its history ends at last. It returns 0 while
+// the server has only imported data. Otherwise a leader of an earlier epoch would step down, and the imported data would replace its
+// ensemble's data. Reporting 0 promises nothing: the server still does not follow a leader whose epoch is below its accepted epoch.
 func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) {
 	if only, err := s.onlyImported(last); only || err != nil {
 		return 0, err
@@ -65,9 +65,10 @@ func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) 
 	return accepted, nil
 }
 
-// FoundEnsemble is called when this server can't follow a leader because its own epoch is later. If its history ends at last with what it
-// has imported from a ZooKeeper, that leader's ensemble may have data of its own, which must not give way to the imported ones. So
-// this server has no vote until it has a leader's data. The error says so; nil: nothing was imported.
+// FoundEnsemble is called when this server cannot follow a leader because its own epoch is later. If its history, which ends at last,
+// consists only of imported data, that leader's ensemble may have data of its own, which the imported data must not replace.
+// FoundEnsemble then disables voting until the server has synchronized with a leader, and returns an error that explains this. It
+// returns nil if the history is not just an import.
 func (s *Store) FoundEnsemble(last messages.Zxid) error {
 	if only, err := s.onlyImported(last); !only || err != nil {
 		return err
@@ -80,16 +81,16 @@ func (s *Store) FoundEnsemble(last messages.Zxid) error {
 		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
 }
 
-// giveUpImport leaves this server without data, since the leader sends a copy of its own. Until it is there a restart imports ZooKeeper's
-// data again.
+// discardImport removes this server's data so that the leader can send a snapshot. Until the snapshot is installed, a restart imports
+// ZooKeeper's data again.
 func (s *Store) giveUpImport(r *Recovered) (*Recovered, error) {
 	s.o.Notice(fmt.Sprintf("the data that were imported from ZooKeeper end in transactions that never became part of history (%v): "+
 		"they are given up, and the leader sends a copy of its own", r.Tree.LastZxid()))
 	return s.Clear(r)
 }
 
-// Clear removes all data of this server, durably. r is given up. The server has no vote until it has a leader's data: it may have
-// acknowledged what others lack.
+// Clear durably removes all data of this server. r must not be used afterward. The server does not vote until it has synchronized with
+// a leader, because it may have acknowledged transactions that other members lack.
 func (s *Store) Clear(r *Recovered) (*Recovered, error) {
 	if err := s.dir.distrust(); err != nil {
 		return nil, err
@@ -105,7 +106,7 @@ func (s *Store) Clear(r *Recovered) (*Recovered, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range snapshots { // the newest first
+	for _, f := range snapshots { // newest first
 		if f.Zxid == 0 {
 			continue
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A snapshot from the leader replaces everything: whenever the power goes, a start finds the old state or the new one.
+// A snapshot from the leader replaces all state. After a power failure at any point, the next start finds either the old state or the
+// new one.
 func TestInstallSurvivesPowerCuts(t *testing.T) {
 	_, leader := historyStore(t, disk.NewMemFS(), 10)
 	if err := leader.ApplyHistory(history(5, 1, 4)); err != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 )
 
-// LastSnapshot is the newest snapshot on disk: the transaction up to which it goes, and when it was written. False: there is
-// none yet.
+// LastSnapshot returns the zxid and the modification time of the newest snapshot on disk. It returns false if there is none yet.
 func (s *Store) LastSnapshot() (messages.Zxid, time.Time, bool) {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	if err != nil || len(files) == 0 {

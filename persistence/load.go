@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// LoadSnapshot reads one snapshot into a tree. databaseID 0 accepts any. A second goroutine reads, unpacks and decodes ahead; it reads the
-// file to its end, or to the first damage, whatever the loader thinks of the records.
+// LoadSnapshot reads a snapshot into a tree. A databaseID of 0 accepts any database. A second goroutine reads, decompresses and decodes
+// ahead. It always reads to the end of the file or to the first damage, even if the loader rejects a record.
 func LoadSnapshot(fs disk.FS, path string, databaseID uint64, progress func(Progress)) (*tree.Tree, error) {
 	r, err := snapshot.Open(fs, path, databaseID)
 	if err != nil {
@@ -47,14 +47,14 @@ func LoadSnapshot(fs disk.FS, path string, databaseID uint64, progress func(Prog
 	return t, nil
 }
 
-// snapshotBatch is a part of a snapshot, decoded.
+// snapshotBatch is a batch of decoded snapshot records.
 type snapshotBatch struct {
 	records     tree.Records
-	done, total int64 // bytes of the file
-	err         error // behind the records
+	done, total int64 // progress through the file, in bytes
+	err         error // the error that occurred after these records
 }
 
-// fill reads the next batch and tells whether there are more.
+// fill reads the next batch and reports whether more batches follow.
 func (b *snapshotBatch) fill(r *snapshot.Reader) (more bool) {
 	b.records.Reset()
 	b.err = nil

@@ -13,16 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// The data folder knows where the log was and how far it went at least. So a log that has stayed elsewhere, or on a disk that isn't
-// mounted, is missed: without it the server would begin at its newest snapshot and forget what it had acknowledged since.
+// The data directory records where the log was and a zxid that it had reached. This detects a log that was left in another directory or
+// is on an unmounted disk. Without the check, the server would start from its newest snapshot and lose the writes that it acknowledged
+// after that.
 
-// logEndName is the file that says so.
+// logEndName is the name of the file that records the location and the end of the log.
 const logEndName = "endOfLog"
 
-// logEnd is what it says; without the file nothing.
+// logEnd is the content of the endOfLog file. It is the zero value if the file does not exist.
 type logEnd struct {
 	txnlog.End
-	folder string // of the segments
+	folder string // directory of the log segments
 }
 
 const (
@@ -30,8 +31,8 @@ const (
 	logClosed = "closed"
 )
 
-// ReadLogEnd tells up to which zxid a server's log had everything when it last said so, 0 if it never did. It takes no lock and changes
-// nothing.
+// ReadLogEnd returns the zxid that a server last recorded as the end of its log, or 0 if it never recorded one. It takes no lock and
+// modifies nothing.
 func ReadLogEnd(fsys disk.FS, dataDir string) (messages.Zxid, error) {
 	end, err := (&DataDir{fs: fsys, EpochDir: path.Join(dataDir, ownFolder)}).readLogEnd()
 	return messages.Zxid(end.Last), err
@@ -48,18 +49,18 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 	text := string(b)
 	i := strings.LastIndex(text, " crc32c=")
 	if i < 0 || checkedLine(text[:i]) != text {
-		return end, nil // it is written anew, and all that is lost is one comparison
+		return end, nil // the file is rewritten later; only one check is skipped
 	}
 	var state string
 	if n, _ := fmt.Sscanf(text, "%x %x %s ", &end.First, &end.Last, &state); n < 3 {
-		return logEnd{}, nil // likewise
+		return logEnd{}, nil // as above
 	}
 	end.Closed = state == logClosed
 	end.folder = strings.SplitN(text[:i], " ", 4)[3]
 	return end, nil
 }
 
-// writeLogEnd notes how far the log goes, durably.
+// writeLogEnd durably records the end of the log.
 func (s *Store) writeLogEnd(now txnlog.End) error {
 	was, err := s.dir.readLogEnd()
 	if err != nil || was == (logEnd{now, s.dir.LogDir}) {
@@ -72,7 +73,7 @@ func (s *Store) writeLogEnd(now txnlog.End) error {
 	line := checkedLine(fmt.Sprintf("%016x %016x %s %s", now.First, now.Last, state, s.dir.LogDir))
 	file := path.Join(s.dir.EpochDir, logEndName)
 	if err = disk.WriteFileAtomic(s.o.FS, file, []byte(line)); errors.Is(err, disk.ErrFull) {
-		// The log itself has its space, and goes on. Without the file nothing wrong is said of it.
+		// The log has preallocated space and can continue. Remove the file so that it does not give outdated information.
 		err = errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir))
 	}
 	if err != nil {
@@ -81,8 +82,9 @@ func (s *Store) writeLogEnd(now txnlog.End) error {
 	return nil
 }
 
-// GiveUpLogEnd is for who removes the end of the log on purpose. The next start doesn't miss it, and a member of an ensemble doesn't
-// vote until it has copied what it has forgotten. Without a database in dataDir nothing is done.
+// GiveUpLogEnd must be called by a tool that deliberately truncates the log. The next start then accepts the shorter log, and an
+// ensemble member does not vote until it has copied the removed transactions from a leader. GiveUpLogEnd does nothing if dataDir has no
+// database.
 func GiveUpLogEnd(fsys disk.FS, dataDir string) error {
 	d := &DataDir{fs: fsys, EpochDir: path.Join(dataDir, ownFolder)}
 	if !exists(fsys, path.Join(d.EpochDir, formatName)) {
@@ -94,12 +96,12 @@ func GiveUpLogEnd(fsys disk.FS, dataDir string) error {
 	return errors.Join(disk.RemoveIfExists(fsys, path.Join(d.EpochDir, logEndName)), disk.SyncNames(fsys, d.EpochDir))
 }
 
-// refuseWithoutLog refuses a folder that has snapshots and whose log folder has vanished as a whole. A server makes both before it
-// writes anything. Nothing is made then, so that a second start says the same.
+// refuseWithoutLog returns an error if the directory has snapshots but the log directory does not exist. A server creates both
+// directories before it writes any data. Nothing is created in this case, so a second start fails with the same error.
 func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 	snapshots, err := snapshot.List(d.fs, d.SnapshotDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // a first start
+		return nil // first start
 	}
 	if err != nil || len(snapshots) == 0 || exists(d.fs, d.LogDir) {
 		return err
@@ -109,7 +111,7 @@ func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 		return err
 	}
 	if other := d.otherLog(o.DataDir, end); other != "" && exists(d.fs, other) {
-		return nil // compareLog tells what is missing
+		return nil // compareLog reports what is missing
 	}
 	where := ""
 	if end.folder != "" && end.folder != d.LogDir {
@@ -127,10 +129,10 @@ func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 		ErrLogMissing, d.LogDir, where, d.SnapshotDir, txnlog.CopyRemedy)
 }
 
-// otherLog is the folder in which the log was before dataLogDir was changed, "" if it wasn't.
+// otherLog returns the directory that held the log before dataLogDir was changed, or "" if it was not changed.
 func (d *DataDir) otherLog(dataDir string, end logEnd) string {
 	folder := end.folder
-	if folder == "" { // a release that writes no such file had it there, or nobody knows
+	if folder == "" { // the file is missing, as with older releases: assume the default location
 		folder = path.Join(dataDir, ownFolder, logFolder)
 	}
 	if folder == d.LogDir {
@@ -139,7 +141,8 @@ func (d *DataDir) otherLog(dataDir string, end logEnd) string {
 	return folder
 }
 
-// compareLog refuses a state that ends before what this server has had. reached is where snapshots and log end.
+// compareLog returns an error if the recovered state ends before a zxid that this server is known to have reached. reached is the last
+// zxid in the snapshots and the log.
 func (s *Store) compareLog(reached uint64) error {
 	d := s.dir
 	end, err := d.readLogEnd()

@@ -25,7 +25,7 @@ func moveLog(t *testing.T, m *disk.MemFS, from, to string) {
 	}
 }
 
-// killed is a life whose process has ended with some writes behind its newest snapshot.
+// killed returns a life whose process was killed with some writes after its newest snapshot.
 func killed(t *testing.T, logDir string) *life {
 	t.Helper()
 	l := newLife(21, disk.NewMemFS())
@@ -39,7 +39,7 @@ func killed(t *testing.T, logDir string) *life {
 
 func wantMissing(t *testing.T, l *life, what string, words ...string) {
 	t.Helper()
-	for range 2 { // the first start must not make what the second one takes for the log
+	for range 2 { // the first start must not create anything that the second one mistakes for the log
 		_, r, err := l.open()
 		if err == nil {
 			t.Fatalf("%s: the server starts at %v, and had 0x32", what, r.Tree.LastZxid())
@@ -52,7 +52,7 @@ func wantMissing(t *testing.T, l *life, what string, words ...string) {
 	}
 }
 
-// TestLogLeftBehind sets dataLogDir, changes it and takes it away, without the files and then with them.
+// TestLogLeftBehind sets, changes and unsets dataLogDir, first without moving the log files and then after moving them.
 func TestLogLeftBehind(t *testing.T) {
 	for _, c := range [][2]string{{"", "/fast"}, {"/fast", ""}, {"/fast", "/faster"}} {
 		for _, noted := range []bool{true, false} {
@@ -61,7 +61,7 @@ func TestLogLeftBehind(t *testing.T) {
 			if c[0] != "" {
 				from = path.Join(c[0], ownFolder, logFolder)
 			}
-			if !noted { // as a release leaves it that knows no such file
+			if !noted { // as left by a release that does not write this file
 				disktest.Must(t, l.o.FS.Remove("/data/troupe/"+logEndName))
 			}
 			l.o.LogDir = c[1]
@@ -82,11 +82,11 @@ func TestLogLeftBehind(t *testing.T) {
 	}
 }
 
-// TestLogNotMounted starts on the empty folder that a disk is to be mounted on, and with an older copy of the log.
+// TestLogNotMounted starts a server on an empty mount point, and then with an older copy of the log.
 func TestLogNotMounted(t *testing.T) {
 	l := killed(t, "/fast")
 	m := l.o.FS.(*disk.MemFS)
-	l.live(t, 0) // notes where the log ends
+	l.live(t, 0) // records the end of the log
 	moveLog(t, m, "/fast/troupe/log", "/unmounted")
 	wantMissing(t, l, "no log", "/fast/troupe/log", "0x32", "mount")
 	moveLog(t, m, "/unmounted", "/fast/troupe/log")
@@ -107,7 +107,7 @@ func contentsOf(t *testing.T, fsys disk.FS, name string) []byte {
 	return b
 }
 
-// TestLogGivenUp follows the remedies for a log that is lost for good.
+// TestLogGivenUp follows the remedies for a permanently lost log.
 func TestLogGivenUp(t *testing.T) {
 	l := killed(t, "/fast")
 	m := l.o.FS.(*disk.MemFS)
@@ -120,7 +120,7 @@ func TestLogGivenUp(t *testing.T) {
 	}
 }
 
-// TestLogMissingOfNonvoter lets a member start that doesn't vote until it has copied what it has forgotten.
+// TestLogMissingOfNonvoter checks that a member without its log can start, but does not vote until it has copied the lost transactions.
 func TestLogMissingOfNonvoter(t *testing.T) {
 	for _, folder := range []bool{true, false} {
 		l := killed(t, "/fast")
@@ -147,7 +147,8 @@ func TestLogMissingOfNonvoter(t *testing.T) {
 	}
 }
 
-// TestLogGoesOnWithoutItsNote fills the disk: what has its space in the log is written, and the next start works.
+// TestLogGoesOnWithoutItsNote fills the disk so that endOfLog cannot be written. Writes to preallocated log space must succeed, and so
+// must the next start.
 func TestLogGoesOnWithoutItsNote(t *testing.T) {
 	l := newLife(22, disk.NewMemFS())
 	m := l.o.FS.(*disk.MemFS)
@@ -166,7 +167,8 @@ func TestLogGoesOnWithoutItsNote(t *testing.T) {
 	}
 }
 
-// TestCopyOfALiveFolder starts a copy on the machine of the original, which has gone on: the copy isn't to have what came later.
+// TestCopyOfALiveFolder starts a copy of a data directory on the same machine after the original has advanced. The copy must not
+// contain the later transactions.
 func TestCopyOfALiveFolder(t *testing.T) {
 	for _, dirs := range [][2]string{{"", ""}, {"/fast", "/copy/fast"}} {
 		l := killed(t, dirs[0])

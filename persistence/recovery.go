@@ -14,28 +14,29 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// RecoveryFile is the name of the order to go on without the lost majority. It exists until the order is carried out or withdrawn.
+// RecoveryFile is the name of the file that holds a recovery order, which tells the server to continue without the lost majority. The
+// file exists until the order is executed or withdrawn.
 const RecoveryFile = "recovery"
 
 const recoveryLimit = 4 << 20
 
-// RecoveryOrder lets this server's data become those of an ensemble that has lost its majority. What is on disk then is what a change of
-// members would have left: two transactions in a new epoch, the membership and the epochs.
+// RecoveryOrder instructs this server to recover an ensemble from quorum loss, using its own data. Executing the order leaves the same
+// state on disk as a reconfiguration would: two transactions in a new epoch, the membership and the epoch files.
 type RecoveryOrder struct {
 	Mark    messages.RecoveryMark
-	Members messages.Membership // of the ensemble from now on; Version is (Mark.Epoch, 1)
-	// Clients are client addresses, host:port, that the operator named. They are checked again before a stored order runs.
+	Members messages.Membership // the new membership; its Version is the zxid (Mark.Epoch, 1)
+	// Clients lists the client addresses (host:port) that the operator specified. They are checked again before a stored order runs.
 	Clients []string `json:",omitempty"`
 }
 
-// recoveryText is the order as a file.
+// recoveryText is the JSON form of a RecoveryOrder on disk.
 type recoveryText struct {
 	Mark    messages.RecoveryMark `json:"mark"`
 	Members string                `json:"members"`
 	Clients []string              `json:"clients,omitempty"`
 }
 
-// OrderRecovery stores the order durably, for FinishRecovery to carry out. After an error nothing has changed.
+// OrderRecovery durably stores the order for FinishRecovery to execute. If it returns an error, nothing has changed.
 func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	if accepted, err := s.Epoch(AcceptedEpochFile); err != nil || accepted >= o.Mark.Epoch {
 		return errors.Join(err, fmt.Errorf("recover the ensemble in epoch %d: this server has promised epoch %d", o.Mark.Epoch, accepted))
@@ -80,9 +81,9 @@ func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 	return o, nil
 }
 
-// FinishRecovery carries out the order that there is, if any, on what was recovered from disk. Each step leaves a state from which it
-// goes on. An order is dropped if this server has logged something else since: then it has found a majority after all. configured is what
-// this server's configuration says of the members: the recovered ones count until a person changes that.
+// FinishRecovery executes the stored order, if any, on the state recovered from disk. It can resume after a crash at any step. The
+// order is discarded if this server has since logged other transactions, because that means it regained a quorum. configured is the
+// membership in this server's configuration. The recovered membership takes precedence until the operator changes the configured one.
 func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*RecoveryOrder, error) {
 	o, err := s.StoredRecovery()
 	if o == nil || err != nil {
@@ -118,7 +119,8 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 	return o, nil
 }
 
-// WithdrawRecovery removes an order, unless another one has replaced it. The caller must know that it has not begun to run.
+// WithdrawRecovery removes an order, unless another order has replaced it. The caller must ensure that the order has not started to
+// run.
 func (s *Store) WithdrawRecovery(o *RecoveryOrder) error {
 	stored, err := s.StoredRecovery()
 	if err != nil || stored == nil || stored.Mark.Epoch != o.Mark.Epoch {
@@ -134,7 +136,7 @@ func (s *Store) dropRecoveryOrder(file string) error {
 	return disk.SyncNames(s.o.FS, s.dir.EpochDir)
 }
 
-// remaining are the order's transactions that a tree doesn't have yet. fits is false if the tree is of another history.
+// remaining returns the order's transactions that the tree does not have yet. fits is false if the tree has a different history.
 func (o *RecoveryOrder) remaining(t *tree.Tree) (items []messages.Proposal, fits bool, err error) {
 	first := messages.MakeZxid(o.Mark.Epoch, 1)
 	if last := t.LastZxid(); last != o.Mark.LastZxid && last != first && last != first+1 {
@@ -157,7 +159,7 @@ func (o *RecoveryOrder) remaining(t *tree.Tree) (items []messages.Proposal, fits
 	return items, true, nil
 }
 
-// markTxn writes the mark.
+// markTxn returns the transaction that writes the recovery mark.
 func (o *RecoveryOrder) markTxn(t *tree.Tree) (messages.TxnBody, messages.OpCode) {
 	if n, ok := t.LookupString(messages.RecoveryPath); ok {
 		return &messages.SetDataTxn{Path: messages.RecoveryPath, Data: o.Mark.Encode(), Version: n.Version() + 1}, messages.OpSetData
@@ -168,7 +170,7 @@ func (o *RecoveryOrder) markTxn(t *tree.Tree) (messages.TxnBody, messages.OpCode
 	}, messages.OpCreate
 }
 
-// RecoveryMarkOf reads the mark of the last recovery from a tree; nil: the ensemble never lost its majority.
+// RecoveryMarkOf returns the mark of the last recovery from quorum loss in a tree, or nil if there was no such recovery.
 func RecoveryMarkOf(t *tree.Tree) (*messages.RecoveryMark, error) {
 	n, ok := t.LookupString(messages.RecoveryPath)
 	if !ok {
@@ -177,10 +179,10 @@ func RecoveryMarkOf(t *tree.Tree) (*messages.RecoveryMark, error) {
 	return messages.ParseRecoveryMark(n.Data())
 }
 
-// keepsRecovered refuses to replace a tree by a leader's if it was written to after a recovery that is not in the leader's history.
-// Those writes were acknowledged, and may exist nowhere else.
+// keepsRecovered refuses to replace this server's tree with the leader's if it has writes from after a recovery that is not in the
+// leader's history. Those writes were acknowledged and may exist nowhere else.
 func keepsRecovered(own, leaders *tree.Tree) error {
-	mark, _ := RecoveryMarkOf(own) // the peer logs a mark that is unreadable
+	mark, _ := RecoveryMarkOf(own) // the quorum peer logs an unreadable mark
 	other, _ := RecoveryMarkOf(leaders)
 	if other.Continues(mark) || own.LastZxid().Epoch() <= mark.Epoch {
 		return nil
@@ -189,7 +191,7 @@ func keepsRecovered(own, leaders *tree.Tree) error {
 		"to discard them, stop it and move the directory troupe out of its dataDir and dataLogDir", mark.Epoch)
 }
 
-// TxnTime is when a transaction was made, in milliseconds since 1970; 0 if the log doesn't have it any more.
+// TxnTime returns the time of a transaction in milliseconds since 1970, or 0 if it is no longer in the log.
 func (s *Store) TxnTime(zxid messages.Zxid) int64 {
 	body, ok, err := txnlog.Find(s.o.FS, s.dir.LogDir, s.dir.DatabaseID, uint64(zxid))
 	if err != nil || !ok {

@@ -11,25 +11,26 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Stopped is what the data folder of a stopped member says. It stays locked until Close, and only OrderRecovery and
-// WithdrawRecovery change it.
+// Stopped describes the data directory of a stopped member. The directory stays locked until Close. Only OrderRecovery and
+// WithdrawRecovery modify it.
 type Stopped struct {
-	Accepted, Current uint32 // epochs, as Store.Epochs gives them
+	Accepted, Current uint32 // the epochs, as returned by Store.Epochs
 	Last              messages.Zxid
-	LastMs            int64 // when that transaction was made, since 1970; 0: it isn't in the log any more
+	LastMs            int64 // time of the last transaction in milliseconds since 1970; 0 if it is no longer in the log
 	Members           messages.Membership
-	Proposed          messages.Membership // may be in effect; Version 0: there are none
-	DataLost          bool                // it has lost data, and doesn't vote
+	Proposed          messages.Membership // a membership that may have been committed; Version is 0 if there is none
+	DataLost          bool                // the member has lost data and does not vote
 
 	Identity Identity
-	Kept     Memberships            // as the server last stored them; they have the addresses of former members
-	Mark     *messages.RecoveryMark // of the last recovery in its history; nil: there was none
+	Kept     Memberships            // as the server last stored them, including the addresses of former members
+	Mark     *messages.RecoveryMark // mark of the last recovery from quorum loss; nil if there was none
 
 	store *Store
 	lock  io.Closer
 }
 
-// Inspect reads the folders of a member that doesn't run. logDir is "" if it is dataDir. notice hears of damage that costs nothing.
+// Inspect reads the directories of a stopped member. logDir is "" if the log is in dataDir. notice is called for damage that causes no
+// data loss.
 func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stopped, error) {
 	s, err := openStopped(fsys, dataDir, logDir, notice)
 	if err != nil {
@@ -48,8 +49,8 @@ func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stoppe
 	return s, nil
 }
 
-// LoadStopped is Inspect for who needs the tree, too: the one with which the server would start. A log that lacks its end is an error. The
-// folder stays locked until Close.
+// LoadStopped is like Inspect, but also returns the tree that the server would start with. It returns an error if the end of the log is
+// missing. The directory stays locked until Close.
 func LoadStopped(fsys disk.FS, dataDir, logDir string, notice func(string), progress func(Progress)) (*tree.Tree, *Stopped, error) {
 	s, err := openStopped(fsys, dataDir, logDir, notice)
 	if err != nil {
@@ -65,7 +66,7 @@ func LoadStopped(fsys disk.FS, dataDir, logDir string, notice func(string), prog
 	return t, s, nil
 }
 
-// openStopped locks the folders.
+// openStopped locks the data directory and returns a Stopped for it.
 func openStopped(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stopped, error) {
 	if logDir == "" {
 		logDir = dataDir
@@ -90,7 +91,7 @@ func openStopped(fsys disk.FS, dataDir, logDir string, notice func(string)) (*St
 	}}, nil
 }
 
-// read fills in what the files say, and returns the tree.
+// read fills in s from the files and returns the tree.
 func (s *Stopped) read(progress func(Progress)) (*tree.Tree, error) {
 	t, skipped, err := s.store.loadNewest(progress)
 	if err != nil {
@@ -118,7 +119,7 @@ func (s *Stopped) read(progress func(Progress)) (*tree.Tree, error) {
 	return t, s.readMembers(r)
 }
 
-// readMembers takes the newer of what the server has kept and what its data say.
+// readMembers selects the newer of the stored membership and the membership in the tree.
 func (s *Stopped) readMembers(r *Recovered) error {
 	kept, _, err := s.store.Membership()
 	if err != nil {
@@ -142,7 +143,7 @@ func (s *Stopped) readMembers(r *Recovered) error {
 // OrderRecovery stores an order for the next start of this server, which checks it again.
 func (s *Stopped) OrderRecovery(o *RecoveryOrder) error { return s.store.OrderRecovery(o) }
 
-// WithdrawRecovery removes the stored order, and reports whether there was one. An order that has begun to run cannot be withdrawn.
+// WithdrawRecovery removes the stored order and reports whether there was one. An order that has started to run cannot be withdrawn.
 func (s *Stopped) WithdrawRecovery() (found bool, err error) {
 	o, err := s.store.StoredRecovery()
 	if o == nil || err != nil {
@@ -154,5 +155,5 @@ func (s *Stopped) WithdrawRecovery() (found bool, err error) {
 	return true, s.store.WithdrawRecovery(o)
 }
 
-// Close unlocks the folder.
+// Close unlocks the data directory.
 func (s *Stopped) Close() error { return s.lock.Close() }

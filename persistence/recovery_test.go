@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// orderFor gives a server's history to an ensemble of servers 1 and 2.
+// orderFor returns an order that recovers the history ending at last as an ensemble of servers 1 and 2.
 func orderFor(t *testing.T, last messages.Zxid) *RecoveryOrder {
 	t.Helper()
 	epoch := messages.RecoveryEpoch(max(last.Epoch(), 1))
@@ -21,7 +21,7 @@ func orderFor(t *testing.T, last messages.Zxid) *RecoveryOrder {
 	}
 }
 
-// checkRecovered tells whether the data are those of the recovered ensemble, whole; else they must be what they were.
+// checkRecovered reports whether the recovery was fully applied. Otherwise it checks that the data is unchanged.
 func checkRecovered(t *testing.T, s *Store, r *Recovered, o *RecoveryOrder, configured messages.Membership) bool {
 	t.Helper()
 	mark, err := RecoveryMarkOf(r.Tree)
@@ -46,8 +46,8 @@ func checkRecovered(t *testing.T, s *Store, r *Recovered, o *RecoveryOrder, conf
 	return true
 }
 
-// TestRecoveryOrderCrash cuts the power at each change of the disk: the next start has the ensemble as it was or the recovered one, and a
-// second order goes through. Twice, as an ensemble may lose its majority again.
+// TestRecoveryOrderCrash simulates a power failure at every disk change. The next start must find either the old ensemble or the
+// recovered one, and a second order must succeed. The test runs twice, because an ensemble may lose its quorum again.
 func TestRecoveryOrderCrash(t *testing.T) {
 	configured := members(t, "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2", 0)
 	l := newLife(5, disk.NewMemFS())
@@ -110,7 +110,8 @@ func TestRecoveryOrderCrash(t *testing.T) {
 	}
 }
 
-// TestOutdatedRecoveryOrder: a server that has logged something else since the order has found its majority after all.
+// TestOutdatedRecoveryOrder checks that an order is discarded if the server has logged other transactions since, which means that it
+// regained a quorum.
 func TestOutdatedRecoveryOrder(t *testing.T) {
 	configured := members(t, "server.1=a:1:2", 0)
 	l := newLife(6, disk.NewMemFS())

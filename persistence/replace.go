@@ -14,21 +14,23 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// A restore is one transaction of the server that carries it out, the last one of its epoch, and its effect is a whole new tree. It is in
-// no log: the snapshot of its zxid has it. What was before it stays in snapshots and log until it is purged, so that a restore that never
-// became part of history can be cut off as any other transaction.
+// A restore is a single transaction that replaces the entire tree and is the last transaction of its epoch. It is not written to the
+// log. It exists only as the snapshot with its zxid. The earlier state stays in the snapshots and the log until it is purged, so a
+// restore that was never committed can be truncated like any other transaction.
 
-// restoreCounters is where the zxids of restores begin within an epoch. A leader ends its epoch long before it gives out any of these.
+// restoreCounters is the first zxid counter within an epoch that is reserved for restores. A leader ends its epoch long before it
+// reaches this range.
 const restoreCounters = 0xffff_0000
 
-// RestoreZxid is the zxid of a restore by the leader of an epoch. newest is the last transaction that is in the backup: no transaction
-// that comes later may have a lower zxid than one that a restored node names. With a backup from elsewhere the epoch is that one's, and
-// the counter keeps the restores of two leaders apart.
+// RestoreZxid returns the zxid for a restore by the leader of the given epoch. newest is the last transaction in the backup. Later
+// transactions must not have a lower zxid than any restored node, so the result uses the backup's epoch if that is higher, as it can be
+// for a backup of another ensemble. The counter then distinguishes restores by different leaders.
 func RestoreZxid(epoch uint32, newest messages.Zxid) messages.Zxid {
 	return messages.MakeZxid(max(epoch, newest.Epoch()), restoreCounters|epoch&0xffff)
 }
 
-// RestoreZxidAlone is the same for a server that runs alone and is at last: its next transaction begins an epoch.
+// RestoreZxidAlone is like RestoreZxid for a standalone server whose last zxid is last. The next transaction after the restore starts a
+// new epoch.
 func RestoreZxidAlone(last, newest messages.Zxid) messages.Zxid {
 	zxid := messages.MakeZxid(max(last.Epoch(), newest.Epoch()), math.MaxUint32)
 	if zxid <= last {
@@ -37,35 +39,35 @@ func RestoreZxidAlone(last, newest messages.Zxid) messages.Zxid {
 	return zxid
 }
 
-// IsRestore tells whether a zxid is that of a restore.
+// IsRestore reports whether zxid belongs to a restore.
 func IsRestore(zxid messages.Zxid) bool { return zxid.Counter() >= restoreCounters }
 
-// Replacement is a tree that is about to replace all state of a server. Install raises its counters above those of the state that it
-// replaces, so that no client sees a counter go back.
+// Replacement is a tree that is about to replace the entire state of a server. Install raises its node counters above those of the
+// replaced state, so that no client sees a counter decrease.
 type Replacement struct {
 	store  *Store
 	zxid   messages.Zxid
-	tree   *tree.Tree // the server's own after Install, so it moves on
+	tree   *tree.Tree // becomes the server's live tree after Install, so its zxid advances
 	config tree.ConfigNode
 	writer *snapshot.Writer
 	ended  atomic.Bool
 
 	supersession *tree.Supersession
-	anticipated  bool  // the file may be good as it is
+	anticipated  bool  // the counters were raised in advance, so the file may not need rewriting
 	minDelay     int32 // see DelaySessions
 }
 
-// ErrReplacing says that a restore is under way.
+// ErrReplacing indicates that a restore is in progress.
 var ErrReplacing = errors.New("another restore is under way on this server; wait for its end")
 
-// ErrMembersChanged says that the members aren't those with which a restore was prepared.
+// ErrMembersChanged indicates that the membership changed after the restore was prepared.
 var ErrMembersChanged = errors.New("the ensemble's members have changed since the restore was prepared; begin it again")
 
-// newestEpoch is that of the newest backup that can be restored. Behind it there must be room for later epochs, and clients take zxids for
-// signed numbers.
+// maxRestoreEpoch is the highest epoch that a restorable backup may have. It leaves room for later epochs, given that clients treat
+// zxids as signed numbers.
 const newestEpoch = math.MaxInt32 - 1<<20
 
-// checkEpoch tells why a backup's tree can't be restored anywhere.
+// checkEpoch returns an error if a backup's epoch is too high to be restored.
 func checkEpoch(t *tree.Tree) error {
 	if epoch := t.LastZxid().Epoch(); epoch > newestEpoch {
 		return fmt.Errorf("the backup ends in epoch %d, and at most %d leaves room for new transactions", epoch, newestEpoch)
@@ -73,15 +75,16 @@ func checkEpoch(t *tree.Tree) error {
 	return nil
 }
 
-// PrepareReplacement makes a backup's tree the state of this server's ensemble at a zxid, and writes it beside the present state. config
-// is the present /zookeeper/config. The tree is the result's from now on. Any goroutine may call it while the server serves. Abort must
-// follow, after Install too.
+// PrepareReplacement adapts a backup's tree to this server's ensemble at the given zxid, and writes it to disk next to the current
+// state. config is the current /zookeeper/config. The Replacement takes ownership of the tree. Any goroutine may call
+// PrepareReplacement while the server is serving. The caller must always call Abort, even after Install.
 func (s *Store) PrepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree.ConfigNode) (*Replacement, error) {
 	return s.prepareReplacement(t, zxid, config, nil)
 }
 
-// PrepareReplacementOf is PrepareReplacement for a caller that has the live tree. A large replacement gets its counters now,
-// with room for the writes that are still to come, so that Install need not write it again while clients and followers wait.
+// PrepareReplacementOf is like PrepareReplacement for a caller that has the live tree. It raises the counters of a large replacement in
+// advance, with a margin for writes that arrive before Install. Install then does not have to rewrite the file while clients and
+// followers wait.
 func (s *Store) PrepareReplacementOf(live *tree.Shared, t *tree.Tree, zxid messages.Zxid) (*Replacement, error) {
 	var config tree.ConfigNode
 	live.Read(func(t *tree.Tree) { config = t.ConfigNode() })
@@ -91,10 +94,10 @@ func (s *Store) PrepareReplacementOf(live *tree.Shared, t *tree.Tree, zxid messa
 	return s.prepareReplacement(t, zxid, config, live)
 }
 
-// replacementCost estimates the time that it takes to write a tree, in the time that one small node takes.
+// replacementCost estimates the time to write a tree, in units of the time to write one small node.
 func replacementCost(t *tree.Tree) int64 { return int64(t.NodeCount()) + t.DataSize()/1024 }
 
-// largeReplacement is the cost up to which writing a tree again takes a fraction of a second.
+// largeReplacement is the cost below which rewriting a tree takes a fraction of a second.
 const largeReplacement = 50_000
 
 func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree.ConfigNode, live *tree.Shared) (*Replacement, error) {
@@ -107,7 +110,7 @@ func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree
 	p := &Replacement{store: s, zxid: zxid, tree: t, config: config, supersession: t.Supersede(t.LastZxid()), anticipated: live != nil}
 	t.Restore(zxid, config)
 	if live != nil {
-		// A write takes much longer than saving a node does, so hardly any node is written that often meanwhile.
+		// A client write takes much longer than saving one node, so hardly any node is modified this many times during the save.
 		p.supersession.Anticipate(live, int32(min(replacementCost(t)/4, tree.UnknownWrites)))
 	}
 	if err := p.write(); err != nil {
@@ -117,7 +120,7 @@ func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree
 	return p, nil
 }
 
-// write writes the tree to a snapshot without a name, in place of an earlier one.
+// write writes the tree to a temporary snapshot file, replacing any earlier one.
 func (p *Replacement) write() error {
 	if p.writer != nil {
 		p.writer.Abort()
@@ -138,16 +141,16 @@ func (p *Replacement) write() error {
 	return nil
 }
 
-// DelaySessions is for the leader of an ensemble, before Install. memberTimeout is how long a member that is cut off may still serve the
-// replaced state. See tree.Tree.SessionDelay.
+// DelaySessions must be called by the leader of an ensemble before Install. memberTimeout is how long a disconnected member may still
+// serve the replaced state. See tree.Tree.SessionDelay.
 func (p *Replacement) DelaySessions(memberTimeout time.Duration) {
 	p.minDelay = int32(min(memberTimeout.Milliseconds(), math.MaxInt32))
 }
 
-// Zxid is the restore's.
+// Zxid returns the zxid of the restore.
 func (p *Replacement) Zxid() messages.Zxid { return p.zxid }
 
-// Abort ends the replacement. If it hasn't been installed it is dropped, and the state stays what it was.
+// Abort releases the replacement. If it was not installed, it is discarded and the server's state is unchanged.
 func (p *Replacement) Abort() {
 	if p.ended.CompareAndSwap(false, true) {
 		p.writer.Abort()
@@ -155,7 +158,7 @@ func (p *Replacement) Abort() {
 	}
 }
 
-// check tells why the replacement can't follow a state.
+// check returns an error if the replacement cannot follow the given state.
 func (p *Replacement) check(was *tree.Tree) error {
 	switch {
 	case p.Zxid() <= was.LastZxid():
@@ -166,11 +169,11 @@ func (p *Replacement) check(was *tree.Tree) error {
 	return nil
 }
 
-// ErrNotReplaced says that a replacement was given up and the state is what it was.
+// ErrNotReplaced indicates that a replacement was abandoned and the state is unchanged.
 var ErrNotReplaced = errors.New("nothing was restored")
 
-// Install makes the replacement this server's state, durably. It takes the log of r over; the tree of r is the caller's. After
-// ErrNotReplaced r is still good. After any other error only a start can tell which of the two states is on disk.
+// Install durably makes the replacement this server's state. It takes ownership of the log of r, and the caller keeps the tree of r.
+// After ErrNotReplaced, r is still valid. After any other error, only a recovery can determine which of the two states is on disk.
 func (p *Replacement) Install(r *Recovered) (*Recovered, error) {
 	if err := p.check(r.Tree); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReplaced, err)
@@ -183,7 +186,7 @@ func (p *Replacement) Install(r *Recovered) (*Recovered, error) {
 	return p.commit(r)
 }
 
-// commit gives the snapshot its name.
+// commit gives the snapshot its final name and makes the log continue after it.
 func (p *Replacement) commit(r *Recovered) (*Recovered, error) {
 	if _, err := p.writer.Commit(); err != nil {
 		if named, listErr := p.store.Replaced(p.Zxid()); errors.Is(err, disk.ErrFull) && !named && listErr == nil {
@@ -197,7 +200,7 @@ func (p *Replacement) commit(r *Recovered) (*Recovered, error) {
 	return &Recovered{Tree: p.tree, Log: r.Log, SnapshotZxid: p.Zxid()}, nil
 }
 
-// Replaced tells whether the state that a restore has brought is still part of this server's history.
+// Replaced reports whether the restore with this zxid is still part of this server's history.
 func (s *Store) Replaced(zxid messages.Zxid) (bool, error) {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	for _, f := range files {
@@ -208,7 +211,7 @@ func (s *Store) Replaced(zxid messages.Zxid) (bool, error) {
 	return false, err
 }
 
-// tentativeRestore is the snapshot of a restore that may never have become part of history, because nothing was logged behind it.
+// tentativeRestore returns the snapshot of a restore that may never have been committed, because nothing was logged after it.
 func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, err error) {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	if err != nil || len(files) == 0 {
@@ -218,12 +221,12 @@ func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, er
 	return files[0], IsRestore(newest) && r.Tree.LastZxid() == newest, nil
 }
 
-// giveUpRestore goes back to the state before a restore that never became part of history. r is given up.
+// undoRestore returns to the state before a restore that was never committed. r must not be used afterward.
 func (s *Store) giveUpRestore(r *Recovered, restored snapshot.File, clock func() int64) (*Recovered, error) {
 	s.o.Notice(fmt.Sprintf("the restore of %v never became part of history: the state before it counts", messages.Zxid(restored.Zxid)))
 	_, err := r.Log.TruncateAfter(restored.Zxid - 1)
 	if errors.Is(err, txnlog.ErrTruncatePurged) {
-		// A release that didn't know restores has removed the log, and with it what this server had acknowledged.
+		// A release without restore support removed the log, including transactions that this server had acknowledged.
 		if err = s.dir.distrust(); err == nil {
 			err = r.Log.Reset(0)
 		}

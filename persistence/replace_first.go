@@ -9,17 +9,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// ErrHasData says that a data folder isn't that of a first start.
+// ErrHasData indicates that a data directory has already been used.
 var ErrHasData = errors.New("there are data already")
 
-// BeginWith lets a server that has no data begin with a backup's tree, which is the store's from now on. alone: it is no member of an
-// ensemble.
+// BeginWith initializes a server that has no data from a backup's tree. The store takes ownership of the tree. alone is true for a
+// standalone server.
 //
-// The counters stay those of the backup: nothing here tells how far the backup's ensemble has come since. The tree records that, so that a
-// later restore of the backup into the running ensemble adds a reserve.
+// The node counters keep their values from the backup, because this server cannot know how far the original ensemble has advanced. The
+// tree records this, so that a later restore of the same backup into the running ensemble adds a reserve to the counters.
 //
-// A member's restored state has a zxid of epoch 0, and its acceptedEpoch is the backup's. So it wins against members of a new ensemble
-// without data and loses against each ensemble that has had a leader; and the first epoch lies above every zxid in the backup.
+// On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the backup's epoch. The member therefore
+// wins an election against members without data, but loses against any ensemble that has had a leader. The first new epoch is above
+// every zxid in the backup.
 func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err error) {
 	if err := checkEpoch(t); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// backupTree is a tree as a backup may hold it: from another history, with a session and its ephemeral.
+// backupTree returns a tree as it might be in a backup. It has a different history, and a session with an ephemeral node.
 func backupTree(t *testing.T, epoch uint32, nodes int) *tree.Tree {
 	t.Helper()
 	_, r := historyStore(t, disk.NewMemFS(), 0)
@@ -46,7 +46,7 @@ func reopen(t *testing.T, fsys disk.FS) (*Store, *Recovered) {
 	return s, recoverStore(t, s)
 }
 
-// Whenever the power goes, a start finds the old state or the restored one.
+// After a power failure at any point, the next start finds either the old state or the restored one.
 func TestReplacementSurvivesPowerCuts(t *testing.T) {
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
@@ -69,7 +69,7 @@ func TestReplacementSurvivesPowerCuts(t *testing.T) {
 	}
 }
 
-// The log goes on behind a restore, and no learner can be led across it by the log alone.
+// The log continues after a restore, and a learner cannot be synchronized across the restore from the log alone.
 func TestLogBehindARestore(t *testing.T) {
 	fsys := disk.NewMemFS()
 	s, r := historyStore(t, fsys, 3)
@@ -96,7 +96,7 @@ func TestLogBehindARestore(t *testing.T) {
 	}
 }
 
-// A restore that others know nothing of is cut off, and nothing is missing of what was before.
+// A restore that the other members do not have is truncated, and the earlier state is fully preserved.
 func TestRestoreIsGivenUp(t *testing.T) {
 	for name, forget := range map[string]bool{"with the log": false, "after a release that has removed the log": true} {
 		fsys := disk.NewMemFS()
@@ -137,7 +137,7 @@ func TestRestoreIsGivenUp(t *testing.T) {
 	}
 }
 
-// A learner has installed one restore, which is history, and a second one that comes to nothing: the first stays.
+// A learner has installed a committed restore and then a second restore that is never committed. The first restore must remain.
 func TestSecondRestoreIsGivenUp(t *testing.T) {
 	fsys := disk.NewMemFS()
 	s, r := historyStore(t, fsys, 3)

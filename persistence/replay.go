@@ -12,16 +12,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// logTail is what replaying found at the end of the log.
+// logTail describes the end of the log as found by replay.
 type logTail struct {
-	last    uint64 // zxid of the last record; the snapshot's if there is no log
+	last    uint64 // zxid of the last record, or of the snapshot if there is no log
 	notices []txnlog.Notice
 }
 
-// replay applies what follows the snapshot. It changes nothing on disk.
+// replay applies the logged transactions that follow the snapshot. It modifies nothing on disk.
 //
-// A second goroutine reads and decodes ahead, about half of the work. It reads the log to its end even if a transaction can't be
-// applied, so what it does with the disk never depends on which goroutine is faster.
+// A second goroutine reads and decodes ahead, which is about half of the work. It reads to the end of the log even if a transaction
+// cannot be applied, so its disk operations never depend on goroutine scheduling.
 func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
 	reader, err := txnlog.OpenReader(txnlog.ReaderOptions{
 		FS: s.o.FS, Dir: s.dir.LogDir, DatabaseID: s.dir.DatabaseID, After: uint64(r.SnapshotZxid),
@@ -43,15 +43,15 @@ func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
 	return logTail{last: reader.LastZxid(), notices: reader.Notices()}, nil
 }
 
-// logBatch is a part of the log, decoded.
+// logBatch is a batch of decoded log records.
 type logBatch struct {
 	items       []logItem
-	bodies      []byte // has the data of the items
-	done, total int64  // bytes of the log
-	err         error  // behind the items; nil: there are more, or it was the last batch
+	bodies      []byte // backing storage for the items
+	done, total int64  // progress through the log, in bytes
+	err         error  // the error that occurred after these items; nil at the normal end of the log
 }
 
-// logItem is a record whose body is decoded, or the reason why it can't be.
+// logItem is a log record with its decoded transaction or the decoding error.
 type logItem struct {
 	txnlog.Record
 	header messages.TxnHeader
@@ -59,14 +59,14 @@ type logItem struct {
 	err    error
 }
 
-// A batch ends with the record that reaches one of these. It should be long enough to make the change of goroutines cheap, and short enough
-// for the processor's cache.
+// A batch ends with the record that reaches either limit. Batches should be large enough to amortize the handoff between goroutines,
+// and small enough to fit in the CPU cache.
 const (
 	batchRecords = 512
 	batchBytes   = 128 << 10
 )
 
-// fill reads the next batch and tells whether there are more.
+// fill reads the next batch and reports whether more batches follow.
 func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 	clear(b.items)
 	b.items, b.bodies, b.err = b.items[:0], b.bodies[:0], nil
@@ -91,7 +91,7 @@ func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 	return true
 }
 
-// apply makes a batch part of the tree.
+// apply applies a batch to the tree.
 func (r *Recovered) apply(b *logBatch, progress func(Progress)) error {
 	var result tree.Result
 	var hints tree.Hints

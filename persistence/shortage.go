@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// minSpaceGain is how many more bytes must be free before work that has failed for lack of space is retried.
+	// minSpaceGain is the number of additional bytes that must be free before work that failed for lack of space is retried.
 	minSpaceGain = 1 << 20
-	// shortageRetryUs is the time after which it is retried without such a gain: the work may need less space by now, and free space does
-	// not reflect quotas.
+	// shortageRetryUs is the time after which the work is retried even if no space was freed. The work may need less space by then, and
+	// the reported free space does not reflect quotas.
 	shortageRetryUs = 5 * 60 * 1_000_000
 )
 
-// Shortage records how much disk space was too little for some work, so that the work is not retried in vain. Its methods use the log,
-// so only the log's owner may call them.
+// Shortage records the free disk space at the time that an operation failed for lack of space, to avoid pointless retries. Its methods
+// use the log, so only the log's owner may call them.
 type Shortage struct {
 	store *Store
 	log   *txnlog.Log
-	free  int64 // bytes; -1: not even a small file or the log had space
+	free  int64 // in bytes; -1 if there was no space even for a small file or the log
 	since int64 // monotonic microseconds
 }
 
@@ -42,9 +42,9 @@ func (f *Shortage) Over(now int64) bool {
 	return free >= 0 && (f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
 }
 
-// SaveLater is for a member that has followed in memory and has space again. At the next Recover, Resume or Close, when no stage uses the
-// tree any more, the store installs the tree as if the leader had sent it, and closes the log. The leader might otherwise send its whole
-// log since the disk filled up, which can be far larger. After a failure the state on disk is the earlier one.
+// SaveLater is called when a member that followed in memory has disk space again. At the next Recover, Resume or Close, when no stage
+// uses the tree any more, the store installs the tree as if the leader had sent it, and closes the log. Otherwise the leader might send
+// its entire log since the disk filled up, which can be far larger. If saving fails, the earlier state remains on disk.
 func (f *Shortage) SaveLater(shared *tree.Shared) {
 	s := f.store
 	s.files.locked(func() {
@@ -60,7 +60,7 @@ func (f *Shortage) save(t *tree.Tree) error {
 	have, last := messages.Zxid(f.log.LastZxid()), t.LastZxid()
 	imported, err := f.store.onlyImported(have)
 	if err != nil || imported || last <= have || IsRestore(have) || IsRestore(last) {
-		return err // these need the checks of a synchronisation
+		return err // these cases need the checks of a regular synchronization
 	}
 	if err := f.store.WriteSnapshot(t); err != nil {
 		return err

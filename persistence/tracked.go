@@ -13,26 +13,26 @@ import (
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 )
 
-// maxSmallFile is the size in bytes up to which a file next to the snapshot directory is kept in memory.
+// maxSmallFile is the maximum size in bytes of a small file (such as an epoch file) that is copied into memory.
 const maxSmallFile = 1 << 20
 
-// trackedFS is the store's file system. Every file of the store gets its name by Rename and loses it by Remove, so trackedFS knows which
-// files the next recovery needs, and that any other change to them has come from outside. It is safe for concurrent use.
+// trackedFS is the store's file system. The store publishes every file with Rename and deletes it with Remove, so trackedFS knows which
+// files the next recovery needs. Any other change to those files must be external. It is safe for concurrent use.
 type trackedFS struct {
 	disk.FS
 
 	mu       sync.Mutex
 	dir      *DataDir          // nil before the first recovery
-	base     *trackedFile      // the snapshot that was loaded or written last; nil: none
-	segments []*trackedFile    // that recovery reads after base, oldest first
+	base     *trackedFile      // the snapshot that was loaded or written last; nil if there is none
+	segments []*trackedFile    // the segments that recovery reads after base, oldest first
 	anchors  []*trackedFile    // the format file and the log directory
 	small    map[string][]byte // contents of myid, the epochs and the other small files, by path
-	deferred func()            // a repair that waits until the pipeline has stopped; nil: none
+	deferred func()            // a repair that waits until the pipeline has stopped; nil if there is none
 }
 
 type trackedFile struct {
 	path    string
-	zxid    uint64 // in its name
+	zxid    uint64 // the zxid in the file name
 	minSize int64
 	probe   disk.Probe
 }
@@ -45,7 +45,7 @@ func (f *trackedFile) lost() bool {
 // Probe implements disk.Prober.
 func (t *trackedFS) Probe(name string) disk.Probe { return disk.NewProbe(t.FS, name) }
 
-// Rename implements disk.FS. The lock is not held during the call, which may be slow; so the names are not tracked meanwhile.
+// Rename implements disk.FS. The rename may be slow, so it runs without the lock, and neither name is tracked during it.
 func (t *trackedFS) Rename(oldName, newName string) error {
 	t.forget(oldName, true)
 	t.forget(newName, false)
@@ -66,7 +66,7 @@ func (t *trackedFS) Remove(name string) error {
 	return t.FS.Remove(name)
 }
 
-// forget stops probing a file and, with contents, also discards the copy in memory.
+// forget stops probing a file. If contents is true, it also discards the copy in memory.
 func (t *trackedFS) forget(name string, contents bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,9 +80,9 @@ func (t *trackedFS) forget(name string, contents bool) {
 	}
 }
 
-// track starts from the files that a recovery has just found sufficient. base is the zxid of the snapshot that it has loaded.
+// track starts tracking the files that a successful recovery has just used. base is the zxid of the loaded snapshot.
 func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) error {
-	if t == nil { // the store of a stopped server
+	if t == nil { // the store of a stopped server tracks nothing
 		return nil
 	}
 	snapshots, segments, err := dir.list()
@@ -147,7 +147,8 @@ func (t *trackedFS) keep(name string) {
 	}
 }
 
-// lost returns the path of a needed file that is gone, "" if there is none, and whether it is a log segment. Segments are checked first.
+// lost returns the path of a needed file that is missing, or "" if there is none, and reports whether it is a log segment. Segments are
+// checked first.
 func (t *trackedFS) lost() (name string, segment bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -177,7 +178,7 @@ func (t *trackedFS) locked(f func()) {
 	f()
 }
 
-// runDeferred runs the repair that a stopped pipeline has left, if there is one.
+// runDeferred runs the repair that a stopped pipeline has postponed, if there is one.
 func (t *trackedFS) runDeferred() {
 	if t == nil {
 		return

@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// unsyncedName is the file that says that this server has lost data which it may have acknowledged.
+	// unsyncedName is the name of the marker file for a server that has lost data that it may have acknowledged.
 	unsyncedName = "unsynced"
-	// permitName is ZooKeeper's: it permits an empty folder to vote, and is removed when it is read.
+	// permitName is the name of ZooKeeper's marker file that allows a server with an empty directory to vote. It is removed once used.
 	permitName = "initialize"
 )
 
-// decideVote notes durably, before there is any data, that a folder without data is distrusted. empty: nothing was ever logged here,
-// or all of it is lost.
+// decideVote decides whether the server may vote. If a directory without data must not be trusted, it records that durably before any
+// data is written. empty means that nothing was ever logged here, or that all of it is lost.
 func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
-	for _, dir := range []string{o.DataDir, o.LogDir} { // ZooKeeper's script writes it to the one, its server reads it in the other
+	for _, dir := range []string{o.DataDir, o.LogDir} { // ZooKeeper's script creates the file in one, but its server reads it from the other
 		if name := path.Join(dir, permitName); exists(d.fs, name) {
 			d.permits = append(d.permits, name)
 		}
@@ -41,7 +41,7 @@ func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
 	return nil
 }
 
-// distrust takes the vote from this server until Synced.
+// distrust prevents this server from voting until Synced is called.
 func (d *DataDir) distrust() error {
 	if !d.MayVote() {
 		return nil
@@ -54,7 +54,7 @@ func (d *DataDir) distrust() error {
 	return nil
 }
 
-// spendPermits removes the files initialize, once the folder isn't empty any more.
+// spendPermits removes the "initialize" files once the directory has data.
 func (d *DataDir) spendPermits() error {
 	for _, name := range d.permits {
 		if err := disk.RemoveIfExists(d.fs, name); err != nil {
@@ -68,16 +68,16 @@ func (d *DataDir) spendPermits() error {
 	return nil
 }
 
-// MayVote is false for a server that may have forgotten what it has acknowledged: its vote could elect a leader without acknowledged
-// writes, and its promise could let two leaders lead in one epoch.
+// MayVote returns false if the server may have lost transactions that it acknowledged. Its vote could elect a leader that lacks
+// acknowledged writes, and its acceptance of an epoch could allow two leaders in that epoch.
 func (d *DataDir) MayVote() bool { return !d.unsynced.Load() }
 
-// Synced gives this server its vote: it has, durably, all that its leader has.
+// Synced allows this server to vote again. Call it once the server has durably stored its leader's entire history.
 func (d *DataDir) Synced() error {
 	if d.MayVote() {
 		return nil
 	}
-	for _, name := range []string{logEndName, unsyncedName} { // what was missing isn't missed any more
+	for _, name := range []string{logEndName, unsyncedName} { // the recorded end of the log no longer applies
 		if err := disk.RemoveIfExists(d.fs, path.Join(d.EpochDir, name)); err != nil {
 			return err
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// TestEmptyFolderVotes goes through what db.autocreate and the file initialize say of folders with and without data.
+// TestEmptyFolderVotes checks how db.autocreate and the "initialize" file affect voting, for directories with and without data.
 func TestEmptyFolderVotes(t *testing.T) {
 	votes := func(l *life) bool {
 		t.Helper()
@@ -69,7 +69,7 @@ func TestEmptyFolderVotes(t *testing.T) {
 	}
 	l = newLife(35, disk.NewMemFS())
 	l.o.DistrustEmpty = true
-	l.live(t, 5) // a part of a leader's history
+	l.live(t, 5) // part of a leader's history
 	l.o.DistrustEmpty = false
 	if votes(l) {
 		t.Error("it has a part of a leader's history, and votes")

@@ -20,7 +20,7 @@ const (
 	file   = folder + "/monday"
 )
 
-// grown is a tree with a session, an ephemeral and some other nodes.
+// sampleTree returns a tree with a session, an ephemeral node and a persistent node.
 func grown(t *testing.T) *tree.Tree {
 	t.Helper()
 	tr := tree.New()
@@ -63,7 +63,7 @@ func TestTreeComesBack(t *testing.T) {
 	}
 }
 
-// TestStreamIsSaved copies a snapshot file as a server does, and saves what arrives.
+// TestStreamIsSaved streams a snapshot file as a server does, and saves the stream as a backup.
 func TestStreamIsSaved(t *testing.T) {
 	fsys := disktest.New(t, folder)
 	tr := grown(t)
@@ -109,7 +109,7 @@ type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
-// TestDamageIsFoundEverywhere flips a bit of every byte.
+// TestDamageIsFoundEverywhere flips one bit in each byte of a backup in turn, and expects every flip to be detected.
 func TestDamageIsFoundEverywhere(t *testing.T) {
 	fsys := disktest.New(t, folder)
 	_, info := save(t, fsys)
@@ -118,7 +118,7 @@ func TestDamageIsFoundEverywhere(t *testing.T) {
 		disktest.Flip(t, fsys, file, at, bit)
 		_, err := backup.Verify(fsys, file)
 		var damage *disk.DamageError
-		if at < 8 && err != nil { // it isn't known as a backup any more
+		if at < 8 && err != nil { // the file is no longer recognized as a backup
 			err = &disk.DamageError{File: file}
 		}
 		if !errors.As(err, &damage) || damage.File != file || damage.Offset > at {
@@ -133,7 +133,7 @@ func TestDamageIsFoundEverywhere(t *testing.T) {
 	disktest.Must(t, err)
 }
 
-// TestFullDiskLeavesTheOldBackup saves over a backup while the disk has less and less room.
+// TestFullDiskLeavesTheOldBackup tries to overwrite a backup with various amounts of free space, all too small.
 func TestFullDiskLeavesTheOldBackup(t *testing.T) {
 	fsys := disktest.New(t, folder)
 	tr, info := save(t, fsys)

@@ -1,9 +1,11 @@
-// Package backup is the file that a person keeps to have an ensemble's data back: a head that tells what is in it, and the bytes of a
-// snapshot behind it. persistence/FORMAT.md describes the bytes.
+// Package backup reads and writes backup files, from which an operator can restore an ensemble's data. A backup consists of a header
+// that describes its contents, followed by a snapshot. persistence/FORMAT.md specifies the format.
 //
-// What must always hold:
+// Invariants:
 //
-//   - A backup has its name only when it is whole, durable, and has been read back. An interrupted one is a temporary file.
-//   - Every byte is under a checksum. What was read is believed only when Next has returned io.EOF.
-//   - The head is written by who knows the tree at the snapshot's zxid, so that a stream begins with it. Reading compares the two.
+//   - A backup gets its final name only after it is complete, durable and verified by reading it back. An interrupted backup is a
+//     temporary file.
+//   - A checksum covers every byte. Records can be trusted only after Next has returned io.EOF.
+//   - The writer computes the header from the tree at the snapshot's zxid, so the header can be streamed first. The reader checks the
+//     header against the snapshot.
 package backup

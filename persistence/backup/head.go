@@ -13,52 +13,52 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// The head's layout; persistence/FORMAT.md has it in words. All numbers are big-endian.
+// Layout of the backup header; see also persistence/FORMAT.md. All numbers are big-endian.
 //
 //	 0  magic "TRPEBKP\n"
-//	 8  format version             uint32
-//	12  length of the record       uint32
-//	16  CRC32C of the record       uint32
+//	 8  format version          uint32
+//	12  length of the record    uint32
+//	16  CRC32C of the record    uint32
 //	20  zeros
-//	60  CRC32C of 0..59            uint32
-//	64  record; the snapshot is behind it
+//	60  CRC32C of 0..59         uint32
+//	64  record, followed by the snapshot
 const (
 	magic         = "TRPEBKP\n"
 	formatVersion = 1
 	headerSize    = 64
-	maxRecord     = 1 << 20 // bytes; the members' text is the longest part
+	maxRecord     = 1 << 20 // in bytes; the membership text is the largest part
 )
 
-// Info is what a person may want to know of a backup.
+// Info describes a backup.
 type Info struct {
-	Zxid       messages.Zxid // the last transaction that is in it; everything before is, too
-	Time       time.Time     // when it was taken, by the clock of the server that took it; to the millisecond
-	Release    string        // of that server
-	Members    string        // of the ensemble, as clients read them from /zookeeper/config; "" for a server that runs alone
+	Zxid       messages.Zxid // the last transaction in the backup, which includes all earlier ones
+	Time       time.Time     // when the backup was taken, by the server's clock, to the millisecond
+	Release    string        // version of the server that took the backup
+	Members    string        // the membership as clients read it from /zookeeper/config; "" for a standalone server
 	Nodes      uint64
-	Ephemerals uint64 // among the nodes
+	Ephemerals uint64 // included in Nodes
 	Sessions   uint64
-	DataSize   uint64 // bytes of all paths and all data, as ZooKeeper's approximate_data_size counts them
-	// FileBytes is the size of the file. It isn't written.
+	DataSize   uint64 // total bytes of paths and data, like ZooKeeper's approximate_data_size
+	// FileBytes is the size of the file. It is not stored in the header.
 	FileBytes int64
 
 	Ensemble messages.EnsembleID // 0 if the ensemble had no id yet
-	Timeline Timeline            // the one that Zxid belongs to
+	Timeline Timeline            // the timeline that Zxid belongs to
 	// Incomplete marks a backup that no quorum has confirmed. It may lack acknowledged writes, and contain writes that were never
 	// acknowledged.
 	Incomplete bool
 }
 
-// Timeline is a part of an ensemble's history that starts at a recovery from the loss of its majority, or at a restore. The zero value
-// is the initial timeline.
+// Timeline is a part of an ensemble's history that starts with a recovery from quorum loss or with a restore. The zero value is the
+// initial timeline.
 type Timeline struct {
-	Start  messages.Zxid `json:"start"`   // its first zxid, which also identifies it
+	Start  messages.Zxid `json:"start"`   // first zxid of the timeline, which also identifies it
 	Parent messages.Zxid `json:"parent"`  // Start of the preceding timeline
-	Fork   messages.Zxid `json:"fork"`    // the last transaction of the parent that precedes it; 0 if unknown, or if there is none
-	TimeMs int64         `json:"time_ms"` // when it started, in milliseconds since 1970; 0 if unknown
+	Fork   messages.Zxid `json:"fork"`    // last transaction inherited from the parent; 0 if unknown or if there is none
+	TimeMs int64         `json:"time_ms"` // start time in milliseconds since 1970; 0 if unknown
 }
 
-// Of is the Info of a tree, or of an image of one.
+// Of returns the Info for the summary of a tree or of a tree image.
 func Of(s tree.Summary, at time.Time, release, members string) Info {
 	return Info{
 		Zxid: s.Zxid, Time: at.Truncate(time.Millisecond).UTC(), Release: release, Members: members,
@@ -66,13 +66,13 @@ func Of(s tree.Summary, at time.Time, release, members string) Info {
 	}
 }
 
-// The record of version 1 has infoValues values, optionally followed by originValues more. A reader skips values that it does not know.
+// In format version 1, the header record has infoValues values, optionally followed by originValues more. Readers skip unknown values.
 const (
 	infoValues   = 8
 	originValues = 6
 )
 
-// AppendHead appends what a backup begins with. The bytes of the snapshot of the same zxid belong behind it.
+// AppendHead appends a backup header to dst. The snapshot with the same zxid must follow it.
 func AppendHead(dst []byte, i Info) []byte {
 	values := infoValues
 	if i.Ensemble != 0 || i.Timeline != (Timeline{}) || i.Incomplete {
@@ -93,7 +93,7 @@ func AppendHead(dst []byte, i Info) []byte {
 	return append(append(dst, head...), record...)
 }
 
-// ReadHead reads what a backup begins with, from a file or a stream of this name, and the bytes that it takes.
+// ReadHead reads a backup header, and returns its contents and its length in bytes. name identifies the file or stream in errors.
 func ReadHead(in io.Reader, name string) (Info, int64, error) {
 	head := make([]byte, headerSize)
 	n, err := io.ReadFull(in, head)

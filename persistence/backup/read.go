@@ -19,13 +19,13 @@ func damage(name string, offset int64, what string) error {
 	return &disk.DamageError{File: name, Offset: offset, What: what, Remedy: remedy}
 }
 
-// Reader reads the records of one backup and verifies all of it. A user must not believe what it built until Next has returned io.EOF.
+// Reader reads and verifies the records of a backup. The caller must not trust the records until Next has returned io.EOF.
 type Reader struct {
 	info     Info
 	snapshot *snapshot.Reader
 }
 
-// Open opens a backup and checks its head. Damage is a *disk.DamageError, here and later.
+// Open opens a backup and checks its header. Open and the Reader's methods report damage as a *disk.DamageError.
 func Open(fsys disk.FS, path string) (*Reader, error) {
 	f, err := fsys.Open(path)
 	if err != nil {
@@ -34,7 +34,8 @@ func Open(fsys disk.FS, path string) (*Reader, error) {
 	return OpenSource(f, path)
 }
 
-// OpenSource is Open for a file, or a stream, of this name. The reader closes it, also if there is an error.
+// OpenSource is like Open for an open file or stream; path identifies it in errors. The reader takes ownership of f, and f is closed if
+// OpenSource fails.
 func OpenSource(f snapshot.Source, path string) (*Reader, error) {
 	info, size, err := ReadHead(f, path)
 	if err == nil {
@@ -56,7 +57,7 @@ func OpenSource(f snapshot.Source, path string) (*Reader, error) {
 	return r, nil
 }
 
-// ofBackup gives damage that the snapshot's reader has found the remedy that holds here.
+// withBackupRemedy replaces the remedy in a snapshot damage error with the remedy for backups.
 func ofBackup(err error) error {
 	var d *disk.DamageError
 	if errors.As(err, &d) {
@@ -65,7 +66,7 @@ func ofBackup(err error) error {
 	return err
 }
 
-// Info is what the head says.
+// Info returns the contents of the header.
 func (r *Reader) Info() Info { return r.info }
 
 // Directory returns the id of the data directory whose snapshot the backup contains.
@@ -73,11 +74,11 @@ func (r *Reader) Directory() messages.DirectoryID {
 	return messages.DirectoryID(r.snapshot.Info().DatabaseID)
 }
 
-// Progress tells how many bytes of how many have been read.
+// Progress returns the number of bytes read and the total size.
 func (r *Reader) Progress() (done, total int64) { return r.snapshot.Progress() }
 
-// Next returns the next record, valid until the following call; tree.DecodeRecord and tree.Loader take it. io.EOF says that the backup
-// was read whole and is valid; any other error, that what was read must be thrown away.
+// Next returns the next record, for use with tree.DecodeRecord or tree.Loader. The record is valid until the next call. io.EOF means
+// that the entire backup was read and is valid. After any other error the caller must discard all records.
 func (r *Reader) Next() (kind byte, record []byte, err error) {
 	kind, record, err = r.snapshot.Next()
 	return kind, record, ofBackup(err)
@@ -86,7 +87,7 @@ func (r *Reader) Next() (kind byte, record []byte, err error) {
 // Close releases the file. It may be called more than once.
 func (r *Reader) Close() error { return r.snapshot.Close() }
 
-// each passes all records of a backup to add, and closes it. progress may be nil; it hears of bytes.
+// each passes every record to add and then closes the reader. If progress is not nil, it is called with byte counts.
 func (r *Reader) each(path string, progress func(done, total int64), add func(kind byte, record []byte) error) (Info, error) {
 	defer r.Close()
 	for n := 0; ; n++ {
@@ -110,7 +111,7 @@ func (r *Reader) each(path string, progress func(done, total int64), add func(ki
 // progressEvery is the number of records between two reports of progress.
 const progressEvery = 16384
 
-// Verify reads all of a backup: the checksums, each record, and whether they are what the head counts.
+// Verify reads an entire backup. It checks the checksums, decodes every record and compares the counts with the header.
 func Verify(fsys disk.FS, path string) (Info, error) {
 	in, err := Open(fsys, path)
 	if err != nil {
@@ -133,11 +134,11 @@ func Verify(fsys disk.FS, path string) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	found.DataSize = info.DataSize // paths are only known when the tree is built
+	found.DataSize = info.DataSize // the size includes full paths, which requires building the tree
 	return info, compare(path, info, found)
 }
 
-// LoadTree builds the tree of a backup, which verifies all of it. progress may be nil; it hears of bytes.
+// LoadTree builds the tree from a backup, which verifies the entire file. If progress is not nil, it is called with byte counts.
 func LoadTree(fsys disk.FS, path string, progress func(done, total int64)) (*tree.Tree, Info, error) {
 	r, err := Open(fsys, path)
 	if err != nil {
@@ -146,7 +147,7 @@ func LoadTree(fsys disk.FS, path string, progress func(done, total int64)) (*tre
 	return r.Tree(path, progress)
 }
 
-// Tree reads all of a backup, of which nothing has been read yet, and builds its tree, as LoadTree does. Then the reader is closed.
+// Tree reads the entire backup, builds its tree like LoadTree, and closes the reader. Next must not have been called before.
 func (r *Reader) Tree(path string, progress func(done, total int64)) (*tree.Tree, Info, error) {
 	loader := tree.NewLoader()
 	info, err := r.each(path, progress, loader.Add)
@@ -160,7 +161,7 @@ func (r *Reader) Tree(path string, progress func(done, total int64)) (*tree.Tree
 	return t, info, compare(path, info, Of(t.Summary(), info.Time, "", ""))
 }
 
-// compare tells whether a head counts what was found.
+// compare returns a damage error if the counts in the header differ from the actual counts.
 func compare(path string, head, found Info) error {
 	if head.Nodes == found.Nodes && head.Ephemerals == found.Ephemerals && head.Sessions == found.Sessions && head.DataSize == found.DataSize {
 		return nil

@@ -11,12 +11,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// syncBytes is how much is written between two fsyncs: a server's log may be on the same disk, and would wait for a large one.
+// syncBytes is the number of bytes written between fsyncs. A server's transaction log may be on the same disk, and a large fsync would
+// stall it.
 const syncBytes = 4 << 20
 
-// Save makes a backup of a stream that CopySnapshot has written, here or elsewhere. It is durable and was read back when Save returns
-// without error; otherwise nothing has changed under its name, nor is anything left beside it. progress may be nil; it hears how many
-// bytes have been written.
+// Save writes a stream produced by CopySnapshot, on this machine or another, to a backup file. If Save succeeds, the file is durable
+// and has been verified. If it fails, an existing file with that name is unchanged and no temporary file remains. If progress is not
+// nil, it is called with the number of bytes written.
 func Save(fsys disk.FS, name string, stream io.Reader, progress func(bytes int64)) (Info, error) {
 	temp := name + disk.TempSuffix
 	f, err := disk.CreateFresh(fsys, temp)
@@ -37,7 +38,7 @@ func Save(fsys disk.FS, name string, stream io.Reader, progress func(bytes int64
 	return info, err
 }
 
-// fill writes, syncs and closes a file.
+// fill copies the stream to f, then syncs and closes f.
 func fill(f disk.File, name string, stream io.Reader, progress func(bytes int64)) error {
 	part := make([]byte, 256<<10)
 	for written, unsynced := int64(0), 0; ; {
@@ -71,7 +72,8 @@ func closed(f disk.File, name string) error {
 	return nil
 }
 
-// SaveTree makes a backup of a tree that nobody changes meanwhile. info is Of its summary. What Save promises holds.
+// SaveTree writes a backup of a tree, with the same guarantees as Save. The tree must not change during the call. info must be the
+// result of Of for the tree's summary.
 func SaveTree(fsys disk.FS, name string, t *tree.Tree, databaseID uint64, info Info) (Info, error) {
 	w, err := snapshot.Create(snapshot.Options{
 		FS: fsys, Dir: path.Dir(name), Name: path.Base(name), DatabaseID: databaseID, Zxid: uint64(info.Zxid), Compress: true,
@@ -96,8 +98,8 @@ func SaveTree(fsys disk.FS, name string, t *tree.Tree, databaseID uint64, info I
 	return info, err
 }
 
-// CopySnapshot writes a backup of a finished snapshot file, open at its beginning, to a stream. info is Of the image from which the file
-// was written.
+// CopySnapshot writes a backup stream from a complete snapshot file, which must be positioned at its start. info must be the result of
+// Of for the tree image that the snapshot was written from.
 func CopySnapshot(to io.Writer, snapshot io.Reader, info Info) error {
 	_, err := to.Write(AppendHead(nil, info))
 	if err == nil {
@@ -106,7 +108,7 @@ func CopySnapshot(to io.Writer, snapshot io.Reader, info Info) error {
 	return err
 }
 
-// Size is how many bytes CopySnapshot writes for a snapshot file of so many.
+// Size returns the number of bytes that CopySnapshot writes for a snapshot file of the given size.
 func Size(snapshotBytes int64, info Info) int64 {
 	return int64(len(AppendHead(nil, info))) + snapshotBytes
 }

@@ -1,16 +1,16 @@
-// Package disk is the seam between what must survive a power cut and the file system. Names and bytes come in; errors go out that
-// say whether they are durable.
+// Package disk is the file system abstraction for all data that must survive a power failure. The errors that it returns indicate
+// whether names and contents are durable.
 //
-// FS has three implementations: OSFS is the real file system, MemFS one in memory that knows what a power cut would leave
-// (CrashClone), and FaultFS fails chosen operations of either, traces them, or cuts the power after some. The simulation of an
-// ensemble stands on the latter two, so they are ordinary parts of the package.
+// FS has three implementations. OSFS is the real file system. MemFS is an in-memory file system that tracks what would survive a power
+// failure (CrashClone). FaultFS wraps either one to fail selected operations, trace them, or simulate a power failure after a number of
+// changes. The ensemble simulation uses MemFS and FaultFS, so they are not test-only code.
 //
-// What must always hold:
+// Invariants:
 //
-//   - A file has its final name only when its contents are durable (WriteFileAtomic, Publish), and counts as removed only when its
-//     folder is synced.
-//   - A failed write or fsync is final. Reads may go on to show what the disk doesn't have, so a new start writes again what it reads
-//     and nothing proves to be durable (SyncNames for names).
-//   - A file that does not hold what was once durable in it is a DamageError, which names the file, the byte and the remedy.
-//   - Nothing here has a clock or a random source of its own: the same calls give the same disk.
+//   - A file gets its final name only after its contents are durable (WriteFileAtomic, Publish). It counts as removed only after its
+//     directory is synced.
+//   - A failed write or fsync is never retried. Later reads may return data that is not on disk, so after a restart the server rewrites
+//     any data that it cannot prove to be durable (SyncNames does this for names).
+//   - A file that has lost contents that were once durable causes a DamageError, which names the file, the offset and the remedy.
+//   - The package has no clock or random source of its own, so the same calls produce the same disk contents.
 package disk

@@ -11,11 +11,11 @@ import (
 
 const (
 	filesPause = 20 * time.Millisecond
-	filesTries = 100 // two seconds: connections and snapshots end all the time
+	filesTries = 100 // two seconds in total; connections and snapshots release descriptors frequently
 )
 
-// openFolder opens a folder to sync or list it. If this process, or the machine, has as many files open as it may, it waits a while for
-// one to be closed: without that sync the log could not go on. Who opens a file tries again by himself.
+// openDir opens a directory to sync or list it. If the process or the machine is out of file descriptors, openDir retries for a while,
+// because the log cannot continue without the sync. Callers that open regular files do their own retries.
 func openFolder(name string) (*os.File, error) {
 	return openPatiently(func() (*os.File, error) { return os.Open(name) }, func() { time.Sleep(filesPause) })
 }
@@ -32,7 +32,7 @@ func openPatiently(open func() (*os.File, error), pause func()) (f *os.File, err
 
 func noMoreFiles(err error) bool { return errors.Is(err, unix.EMFILE) || errors.Is(err, unix.ENFILE) }
 
-// openError marks the system's errors with those of this package.
+// openError wraps a system error with the matching error of this package.
 func openError(err error) error {
 	if noMoreFiles(err) {
 		return fmt.Errorf("%w: %w", ErrFiles, err)

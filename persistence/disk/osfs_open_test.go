@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestOpenWaitsForFiles: a lack of open files passes, and is no full disk when it doesn't.
+// TestOpenWaitsForFiles checks that opening is retried while descriptors are exhausted, and that a lasting shortage is not reported as
+// a full disk.
 func TestOpenWaitsForFiles(t *testing.T) {
 	for _, c := range []struct {
 		failures int

@@ -9,17 +9,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// While a file system frees the space of a large file, every fsync on it waits, those of the log too. So a large file loses its name at
-// once and its space from the end, piece by piece, with pauses in which others have the disk. When the process ends, the system frees
-// the rest.
+// While a file system frees the blocks of a large file, every fsync on it stalls, including those of the transaction log. A large file
+// is therefore unlinked immediately and then truncated in steps, with pauses that let other I/O proceed. If the process exits first,
+// the operating system frees the rest.
 const (
 	removePiece = 2 << 20
 	removePause = 10 * time.Millisecond
-	// removeFiles bounds how many files are open for that. More are freed at once.
+	// maxPendingRemovals limits the number of files that are kept open for gradual truncation. Further files are freed immediately.
 	removeFiles = 64
 )
 
-// removed has the files that have lost their names. All are freed one after the other, since they may be on one disk.
+// removed queues the unlinked files. They are freed one at a time because they may share a disk.
 var removed removedFiles
 
 type removedFiles struct {
@@ -28,7 +28,7 @@ type removedFiles struct {
 	freeing bool
 }
 
-// Remove implements FS. The space of a large file is free a little later.
+// Remove implements FS. The space of a large file becomes free shortly after Remove returns.
 func (OSFS) Remove(name string) error {
 	f := openLarge(name)
 	err := os.Remove(name)
@@ -41,7 +41,7 @@ func (OSFS) Remove(name string) error {
 	return err
 }
 
-// openLarge opens a file that is too large to be freed in one go; nil if it isn't, or can't be opened.
+// openLarge opens a file that is too large to free in one step. It returns nil if the file is small or cannot be opened.
 func openLarge(name string) *os.File {
 	if info, err := os.Lstat(name); err != nil || !info.Mode().IsRegular() || info.Size() <= removePiece {
 		return nil
@@ -82,8 +82,9 @@ func (r *removedFiles) free() {
 	}
 }
 
-// freeInPieces closes a file that has lost its name. Its contents are cut only where nobody can miss them: another name, or whoever reads
-// the file, a backup say, keeps them whole. And they are cut after the name is gone for good, or a power cut could bring back half a file.
+// freeInPieces truncates an unlinked file in steps and closes it. It does not truncate a file that has another hard link or is open
+// elsewhere, for example in a backup tool. It makes the unlink durable first, because a power failure could otherwise bring back a
+// partial file.
 func freeInPieces(f *os.File, pause func()) {
 	defer f.Close()
 	var s unix.Stat_t

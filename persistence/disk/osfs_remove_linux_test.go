@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestRemovedFileIsFreedInPieces: nobody else may miss what is cut.
+// TestRemovedFileIsFreedInPieces checks that a removed file is truncated in steps, unless it is still open or linked elsewhere.
 func TestRemovedFileIsFreedInPieces(t *testing.T) {
 	const size = 2*removePiece + 5
 	for name, c := range map[string]struct {
-		user func(t *testing.T, name string) // of the same file
+		user func(t *testing.T, name string) // sets up another user of the same file
 		want []int64
 	}{
 		"alone":        {func(*testing.T, string) {}, []int64{removePiece + 5, 5}},

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestZeroFill covers the stand-in for file systems that cannot preallocate.
+// TestZeroFill covers the fallback for file systems that cannot preallocate.
 func TestZeroFill(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "f")
 	if err := os.WriteFile(name, []byte("keep"), fileMode); err != nil {

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Probe reports whether a name still refers to the file or directory that it referred to when the probe was created, and returns the
-// size in bytes. If the file system cannot answer, the file counts as present and as large as expected: size is math.MaxInt64.
-// A probe belongs to one goroutine at a time.
+// A Probe reports whether a name still refers to the same file or directory as when the probe was created, and returns its size in
+// bytes. If the file system returns an inconclusive error, the file counts as present and size is math.MaxInt64. A Probe is not safe
+// for concurrent use.
 type Probe func() (size int64, present bool)
 
 // Prober is an optional interface of an FS that can distinguish a file from another one with the same name.

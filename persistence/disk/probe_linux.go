@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identifier returns a function that looks up a name without allocating. It uses statx and requests no times: since Linux 6.13 reading
-// them makes the next write update the inode, which would add a journal entry to each batch of the log.
+// identifier returns a function that looks up a name without allocating. It uses statx and does not request timestamps. Since Linux
+// 6.13, reading timestamps makes the next write update the inode, which would add a journal entry to every log batch.
 func identifier(name string) func() (id fileID, size int64, err error) {
 	byStat := func() (fileID, int64, error) { return identifyByStat(name) }
 	text, err := unix.BytePtrFromString(name)
@@ -23,7 +23,7 @@ func identifier(name string) func() (id fileID, size int64, err error) {
 		}
 		return fileID{device: unix.Mkdev(s.Dev_major, s.Dev_minor), inode: s.Ino}, int64(s.Size), nil
 	}
-	if _, _, err := byStatx(); err != nil { // old kernels and seccomp profiles have no statx
+	if _, _, err := byStatx(); err != nil { // old kernels and some seccomp profiles do not support statx
 		return byStat
 	}
 	return byStatx

@@ -1,13 +1,13 @@
 package disk
 
-// steadyBytes is how much a SteadyWriter leaves in the system's memory.
+// writeBackBytes is the number of dirty bytes that a SteadyWriter may leave in the page cache.
 const steadyBytes = 1 << 20
 
-// SteadyWriter writes a new file from its beginning to its end, and moves it to the disk as it grows. Otherwise the system keeps all of it
-// until it is synced, or until there is too much, and whoever syncs a small file then waits for the large one too.
+// SteadyWriter writes a new file sequentially and starts writeback as the file grows. Otherwise the kernel would cache the file until
+// it is synced or memory runs low, and an fsync of a small file would then also wait for the large one.
 type SteadyWriter struct {
 	File    File
-	Written int64 // bytes so far
+	Written int64 // bytes written so far
 	moved   int64
 }
 

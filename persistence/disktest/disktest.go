@@ -5,19 +5,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// DatabaseID is the id of the database that files of tests belong to.
+// DatabaseID is the database id that tests use for their files.
 const DatabaseID = 0x1122334455667788
 
-// ErrIO is what a broken disk says.
+// ErrIO simulates an I/O error from a failing disk.
 var ErrIO = errors.New("input/output error")
 
-// T is what the kit needs of a test, a benchmark, a fuzz target or a property.
+// T is the subset of testing.TB that this package needs. Tests, benchmarks, fuzz targets and property tests all implement it.
 type T interface {
 	Helper()
 	Fatal(args ...any)
 }
 
-// Must ends the test if there is an error.
+// Must fails the test immediately if err is not nil.
 func Must(t T, err error) {
 	t.Helper()
 	if err != nil {
@@ -25,7 +25,7 @@ func Must(t T, err error) {
 	}
 }
 
-// New returns a disk with one durable folder.
+// New returns an in-memory file system that contains one durable directory.
 func New(t T, dir string) *disk.MemFS {
 	t.Helper()
 	m := disk.NewMemFS()
@@ -33,7 +33,7 @@ func New(t T, dir string) *disk.MemFS {
 	return m
 }
 
-// LeaveFree gives a disk the capacity with which so many bytes are free.
+// LeaveFree sets the capacity of m so that the given number of bytes is free.
 func LeaveFree(t T, m *disk.MemFS, bytes int64) {
 	t.Helper()
 	const plenty = 1 << 50
@@ -43,7 +43,7 @@ func LeaveFree(t T, m *disk.MemFS, bytes int64) {
 	m.Capacity = plenty - free + bytes
 }
 
-// Flip inverts bits of one byte of a file, durably.
+// Flip inverts the given bits in one byte of a file and syncs the file.
 func Flip(t T, fsys disk.FS, name string, off int64, bits byte) {
 	t.Helper()
 	f, err := fsys.OpenRW(name)

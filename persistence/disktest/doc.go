@@ -1,3 +1,3 @@
-// Package disktest is the kit of tests that need a disk: one in memory with a durable folder, one that is almost full, a flipped
-// bit, and the check of an error. Nothing but tests imports it.
+// Package disktest provides helpers for tests that need a disk. They create an in-memory file system, limit its free space, flip bits
+// and check errors. Only tests import this package.
 package disktest

@@ -1,5 +1,5 @@
-// Package readahead lets one goroutine read and decode while another one uses what was read before.
+// Package readahead lets one goroutine read and decode data while another goroutine consumes the earlier results.
 //
-// In comes a function that fills a batch, and out go batches, in their order. What comes out doesn't depend on which goroutine is
-// faster, so a recovery can be played again from the same disk.
+// The caller provides a function that fills a batch, and receives the batches in order. The result does not depend on goroutine
+// scheduling, so recovery from the same disk is reproducible.
 package readahead

@@ -1,15 +1,15 @@
 package readahead
 
-// Batches passes batches from the goroutine that fills them to the one that uses them. The user takes batches from Full until it is closed,
-// and gives each of them back to Free.
+// Batches passes batches from the producer goroutine to the consumer. The consumer receives from Full until it is closed, and must
+// return each batch to Free.
 type Batches[T any] struct {
 	Full, Free chan *T
 }
 
-// ahead is how many batches may wait to be used.
+// ahead is the maximum number of batches that can wait for the consumer.
 const ahead = 3
 
-// Start calls fill on a goroutine of its own until there is no more. A batch that was used comes again.
+// Start calls fill in a new goroutine until fill returns false. Batches are reused.
 func Start[T any](fill func(*T) (more bool)) Batches[T] {
 	b := Batches[T]{Full: make(chan *T, ahead), Free: make(chan *T, ahead)}
 	for range ahead {

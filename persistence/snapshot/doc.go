@@ -1,13 +1,14 @@
-// Package snapshot is the container in which a tree is written to disk: records come in as bytes, and a Reader gives back the same
-// bytes in the same order. What the records mean is the tree's affair. persistence/FORMAT.md describes the bytes.
+// Package snapshot implements the container format of snapshot files. A Writer stores records as opaque bytes, and a Reader returns the
+// same bytes in the same order. Package tree defines the meaning of the records. persistence/FORMAT.md specifies the format.
 //
-// What must always hold:
+// Invariants:
 //
-//   - A snapshot has its name only when it is whole and durable. An interrupted one is a temporary file.
-//   - Every byte is under a checksum, and each block's continues that of the block before. What was read is believed only when
-//     Next has returned io.EOF.
-//   - A damaged length takes no more memory than the file has bytes.
+//   - A snapshot gets its final name only after it is complete and durable. An interrupted snapshot is a temporary file.
+//   - A checksum covers every byte, and each block's checksum continues from that of the previous block. Records can be trusted only
+//     after Next has returned io.EOF.
+//   - A damaged length field cannot cause an allocation larger than the file.
 //
-// A snapshot is written while the log is in use, often on the same disk, and an fsync of the log waits for one of the snapshot. So the
-// Writer calls fsync every few megabytes instead of once at the end, and moves the bytes to the disk even before that.
+// A snapshot is written while the transaction log is in use, often on the same disk, where an fsync of the log waits for an fsync of
+// the snapshot. The Writer therefore calls fsync every few megabytes instead of once at the end, and starts writeback between those
+// calls.
 package snapshot

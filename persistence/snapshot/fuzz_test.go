@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// withChecksums returns a copy of a would-be snapshot in which every checksum is
-// right as far as lengths lead, so that fuzzing reaches what lies behind them.
+// withChecksums returns a copy of b with the checksums corrected, as far as its length fields can be followed, so that fuzzing reaches
+// the code after the checksum checks.
 func withChecksums(b []byte) []byte {
 	b = bytes.Clone(b)
 	if len(b) < headerSize {
@@ -41,8 +41,7 @@ func withChecksums(b []byte) []byte {
 	return b
 }
 
-// FuzzReader hands the reader any bytes, once as they are and once with
-// right checksums up to the first block, and bounds what comes out.
+// FuzzReader feeds arbitrary bytes to the reader, both unchanged and with corrected checksums, and checks that the output is bounded.
 func FuzzReader(f *testing.F) {
 	for _, compress := range []bool{false, true} {
 		fsys := disktest.New(f, snapDir)

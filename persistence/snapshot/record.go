@@ -2,16 +2,16 @@ package snapshot
 
 import "encoding/binary"
 
-// AppendRecord adds a record to a payload as a block holds it: kind, length as a uvarint, bytes. A leader sends its
-// snapshot in chunks of the same form.
+// AppendRecord appends a record to a block payload: the kind, the length as a uvarint, and the bytes. A leader uses the same encoding
+// for the chunks of a snapshot transfer.
 func AppendRecord(payload []byte, kind byte, record []byte) []byte {
 	payload = append(payload, kind)
 	payload = binary.AppendUvarint(payload, uint64(len(record)))
 	return append(payload, record...)
 }
 
-// SplitRecord returns the first record of a payload and the bytes that it takes, 0
-// if there is none that is whole.
+// SplitRecord returns the first record of a payload and its encoded length n. If the payload does not start with a complete record, n
+// is 0.
 func SplitRecord(b []byte) (kind byte, record []byte, n int) {
 	if len(b) < 2 {
 		return 0, nil, 0

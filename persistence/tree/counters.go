@@ -2,9 +2,11 @@ package tree
 
 import "math"
 
-// Counters are the numbers of a node that clients compare to detect a change. Creates determines cversion and the next sequence number.
+// Counters holds the values of a node that clients compare to detect a change. Creates determines cversion and the next sequence
+// number.
 //
-// Versions wrap around as they do in ordinary writes, so a negative one is higher than every positive one. Creates stops at its maximum.
+// Versions wrap around as they do in ordinary writes, so a negative version counts as higher than every positive one. Creates saturates
+// at its maximum.
 type Counters struct {
 	Version, Aversion, Creates int32
 }
@@ -21,8 +23,9 @@ func (c Counters) Max(o Counters) Counters {
 	}
 }
 
-// Above returns the lowest counters with which a node that has that many children shows a higher version, aversion and cversion than any
-// node with the counters c. An Aversion or Creates of 0 stays 0: most nodes never have another value, and another value costs memory.
+// Above returns the lowest counters that give a node with the given number of children a higher version, aversion and cversion than any
+// node with the counters c. An Aversion or Creates of 0 stays 0, because most nodes never have another value and a nonzero value costs
+// memory.
 func (c Counters) Above(children int) Counters {
 	next := Counters{Version: nextVersion(c.Version)}
 	if c.Aversion != 0 {
@@ -34,7 +37,7 @@ func (c Counters) Above(children int) Counters {
 	return next
 }
 
-// nextVersion skips -1, which matches every version in a request.
+// nextVersion returns the version after v. It skips -1, which matches any version in a request.
 func nextVersion(v int32) int32 {
 	if v == -2 {
 		return 0
@@ -45,7 +48,7 @@ func nextVersion(v int32) int32 {
 // reserveLimit is the value beyond which no reserve is added to a counter, so that a precaution never causes an overflow.
 const reserveLimit = math.MaxInt32 - 1<<24
 
-// Plus adds a reserve to each counter, for changes that may have happened and are not known.
+// Plus adds a reserve to each counter, to cover changes that may have happened but are unknown.
 func (c Counters) Plus(reserve int32) Counters {
 	add := func(v int32) int32 {
 		if v < 0 || v > reserveLimit {

@@ -7,11 +7,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree/order"
 )
 
-// cursors are the places in the tree where somebody will go on reading after it has changed. Only the one writer has such places, so they
-// need no lock, and a tree without them asks for one pointer when a node comes or goes.
+// cursors tracks the positions at which incremental readers will resume after the tree changes. Only the tree's single writer has
+// cursors, so they need no lock. Without cursors, creating or deleting a node costs one nil check.
 type cursors struct {
-	walkers map[uint32]*Walker     // by the node where they go on; those of one node are a list
-	orders  map[uint32]*ChildOrder // by the parent
+	walkers map[uint32]*Walker     // keyed by the node at which they resume; walkers at the same node form a linked list
+	orders  map[uint32]*ChildOrder // keyed by the parent's slot
 }
 
 func (t *Tree) needCursors() *cursors {
@@ -21,21 +21,21 @@ func (t *Tree) needCursors() *cursors {
 	return t.cursors
 }
 
-// dropCursors forgets them if there are none any more.
+// dropCursors sets t.cursors to nil if no cursor remains.
 func (t *Tree) dropCursors() {
 	if c := t.cursors; c != nil && len(c.walkers)+len(c.orders) == 0 {
 		t.cursors = nil
 	}
 }
 
-// comes is called when a node has become its parent's last child.
+// nodeAdded is called after a node is added as its parent's last child.
 func (c *cursors) comes(parent, slot uint32) {
 	if o := c.orders[parent]; o != nil {
 		o.comes(slot)
 	}
 }
 
-// goes is called before a node without children is taken out.
+// nodeRemoved is called just before a node without children is removed.
 func (c *cursors) goes(t *Tree, parent, slot uint32) {
 	if o := c.orders[parent]; o != nil {
 		o.goes(slot)
@@ -55,21 +55,21 @@ func (c *cursors) goes(t *Tree, parent, slot uint32) {
 	t.dropCursors()
 }
 
-// Walker visits a node and all below it, each node before its children, in portions between which the tree may change: a node that is there
-// from the first portion to the last is visited once, one that comes or goes meanwhile once or never. Only the tree's writer may use it,
-// and has to Close it if it leaves it before the end.
+// Walker visits a subtree in pre-order, in batches between which the tree may change. A node that exists from the first batch to the
+// last is visited exactly once. A node that is created or deleted during the walk is visited at most once. Only the tree's writer may
+// use a Walker, and it must call Close if it stops before the end.
 type Walker struct {
 	t     *Tree
 	root  uint32
-	at    uint32 // where it goes on; none: the end
-	left  bool   // the node there and all below it have been visited
-	path  []byte // of the parent of that node, without a slash at its end
-	ends  []int  // where the paths of the nodes above end in path
+	at    uint32 // the node at which the walk resumes; none at the end
+	left  bool   // that node and its descendants have been visited
+	path  []byte // path of that node's parent, without a trailing slash
+	ends  []int  // offsets in path at which the ancestors' paths end
 	stay  bool
 	other *Walker
 }
 
-// NewWalker begins at a node.
+// NewWalker returns a walker for the subtree at path, or false if the node does not exist.
 func (t *Tree) NewWalker(path string) (*Walker, bool) {
 	slot := t.find(path)
 	if slot == none {
@@ -86,8 +86,8 @@ func (t *Tree) NewWalker(path string) (*Walker, bool) {
 	return w, true
 }
 
-// Visit goes on until yield returns false or all is visited, and tells whether there may be more. The path of the root is empty; its bytes
-// are good for the moment of the call.
+// Visit continues the walk until yield returns false or all nodes are visited, and reports whether more nodes may remain. The root's
+// path is empty. The path is valid only during the call to yield.
 func (w *Walker) Visit(yield func(path []byte, n Node) bool) (more bool) {
 	if w.at == none {
 		return false
@@ -123,13 +123,13 @@ func (w *Walker) Visit(yield func(path []byte, n Node) bool) (more bool) {
 	}
 }
 
-// Skip is for yield: what is below the node isn't visited.
+// Skip may be called from yield to skip the descendants of the current node.
 func (w *Walker) Skip() { w.left = true }
 
-// Stay is for yield, which returns false then: the next portion begins with the same node.
+// Stay may be called from yield, which must then return false. The next batch starts with the same node.
 func (w *Walker) Stay() { w.stay = true }
 
-// Close ends it.
+// Close ends the walk.
 func (w *Walker) Close() {
 	if w.at != none {
 		w.unpark()
@@ -137,7 +137,7 @@ func (w *Walker) Close() {
 	}
 }
 
-// forward goes from a node that is done to the next one, or up if there is none.
+// forward moves from a finished node to its next sibling, or to its parent if there is none.
 func (w *Walker) forward() {
 	if next := w.t.nodes.at(w.at).next; next != none {
 		w.at, w.left = next, false
@@ -148,7 +148,7 @@ func (w *Walker) forward() {
 	w.path, w.ends = w.path[:w.ends[last]], w.ends[:last]
 }
 
-// nodeGoes is called before the node where it goes on is taken out.
+// nodeRemoved is called just before the node at which the walk resumes is removed.
 func (w *Walker) nodeGoes() {
 	if w.at == w.root {
 		w.at = none
@@ -157,7 +157,7 @@ func (w *Walker) nodeGoes() {
 	w.forward()
 }
 
-// park lets the tree know where it goes on.
+// park registers the walker's resume position with the tree.
 func (w *Walker) park() {
 	if w.at != none {
 		c := w.t.needCursors()
@@ -167,7 +167,7 @@ func (w *Walker) park() {
 
 func (w *Walker) unpark() {
 	c := w.t.cursors
-	if c == nil { // another writer has the tree now
+	if c == nil { // another writer has taken over the tree
 		return
 	}
 	if first := c.walkers[w.at]; first != w {
@@ -186,14 +186,14 @@ func (w *Walker) unpark() {
 	w.t.dropCursors()
 }
 
-// HasCursors tells whether somebody will go on reading.
+// HasCursors reports whether any Walker or ChildOrder is open.
 func (t *Tree) HasCursors() bool { return t.cursors != nil }
 
-// Walk visits every node, each before its children, until yield returns false. The path is that of the node, and the root's is empty; its
-// bytes are good for the moment of the call alone. The tree must not change meanwhile.
+// Walk visits every node in pre-order until yield returns false. The root's path is empty. The path is valid only during the call to
+// yield. The tree must not change during the walk.
 func (t *Tree) Walk(yield func(path []byte, n Node) bool) {
 	path := make([]byte, 0, 256)
-	ends := make([]int, 0, 32) // where the path of each level above ends
+	ends := make([]int, 0, 32) // offsets in path at which the ancestors' paths end
 	for s := uint32(rootSlot); yield(path, Node{t, s}); {
 		if first := t.dirOf(t.nodes.at(s)).first; first != none {
 			ends = append(ends, len(path))
@@ -212,20 +212,20 @@ func (t *Tree) Walk(yield func(path []byte, n Node) bool) {
 	}
 }
 
-// ChildOrder has the children of one node in the order of their names. It is built in steps, and kept up to date from then on. Its copy of
-// the names takes some 40 bytes for each child; without it each comparison would fetch a node and its entry from memory. Only the tree's
-// writer may use it, and has to Close it.
+// ChildOrder holds the children of one node, sorted by name. It is built incrementally and then kept up to date. It copies the names,
+// at about 40 bytes per child, because otherwise each comparison would have to load a node and its arena entry. Only the tree's writer
+// may use a ChildOrder, and it must call Close.
 type ChildOrder struct {
 	t       *Tree
 	parent  uint32
-	next    uint32 // the first child that the list hasn't got yet
+	next    uint32 // the first child that has not been added to the list
 	got     int
 	done    bool
 	list    order.Builder
-	changed []string // names of children that came or went before it was done
+	changed []string // names of children created or deleted during the build
 }
 
-// OrderOf is the order of a node's children, if there is one already.
+// OrderOf returns the existing ChildOrder of a node, or nil if there is none.
 func (t *Tree) OrderOf(n Node) *ChildOrder {
 	if t.cursors == nil {
 		return nil
@@ -233,14 +233,14 @@ func (t *Tree) OrderOf(n Node) *ChildOrder {
 	return t.cursors.orders[n.slot]
 }
 
-// OrderChildren begins to put a node's children in order. It must have no order yet.
+// OrderChildren starts sorting a node's children. The node must not have a ChildOrder yet.
 func (t *Tree) OrderChildren(n Node) *ChildOrder {
 	o := &ChildOrder{t: t, parent: n.slot, next: n.dir().first}
 	t.needCursors().orders[n.slot] = o
 	return o
 }
 
-// Close forgets the order.
+// Close discards the order.
 func (o *ChildOrder) Close() {
 	if c := o.t.cursors; c != nil && c.orders[o.parent] == o {
 		delete(c.orders, o.parent)
@@ -249,7 +249,8 @@ func (o *ChildOrder) Close() {
 	o.list, o.changed, o.done = order.Builder{}, nil, true
 }
 
-// Build takes some short steps, three at most for each child, and tells whether there are more.
+// Build performs up to the given number of short steps and reports whether more remain. A complete build takes at most three steps per
+// child.
 func (o *ChildOrder) Build(steps int) (more bool) {
 	for ; steps > 0 && !o.done; steps-- {
 		switch {
@@ -269,7 +270,7 @@ func (o *ChildOrder) Build(steps int) (more bool) {
 	return !o.done
 }
 
-// correct makes the list right about one name, whatever has happened to it.
+// correct updates the list to match the tree for one name, whether that child was created, deleted or both.
 func (o *ChildOrder) correct(name string) {
 	for o.list.Remove(name) {
 	}
@@ -278,7 +279,7 @@ func (o *ChildOrder) correct(name string) {
 	}
 }
 
-// Len is how many children are in order. Until all are, it tells how far that is.
+// Len returns the number of sorted children. During the build it indicates the progress.
 func (o *ChildOrder) Len() int {
 	if o.done {
 		return o.list.Len()
@@ -286,10 +287,10 @@ func (o *ChildOrder) Len() int {
 	return (o.got + o.list.Len()) / 2
 }
 
-// Before is how many names come before that one.
+// Before returns the number of names that sort before name.
 func (o *ChildOrder) Before(name string) int { return o.list.Before(name) }
 
-// From goes through the children in their order, from the one that has that many before it. The tree must not change meanwhile.
+// From iterates over the children in sorted order, starting at index first. The tree must not change during the iteration.
 func (o *ChildOrder) From(first int, yield func(name []byte, child Node) bool) {
 	o.list.From(first, func(name []byte, slot uint32) bool { return yield(name, Node{o.t, slot}) })
 }
@@ -304,7 +305,7 @@ func (o *ChildOrder) comes(slot uint32) {
 	}
 }
 
-// goes is called before a child is taken out of the tree.
+// nodeRemoved is called just before a child is removed from the tree.
 func (o *ChildOrder) goes(slot uint32) {
 	if slot == o.next {
 		o.next = o.t.nodes.at(slot).next

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// grove changes a tree by chance, and knows its nodes.
+// randomTree makes random changes to a tree and keeps track of its paths.
 type grove struct {
 	*testTree
 	rand  *rand.Rand
@@ -26,7 +26,7 @@ func newGrove(t *testing.T, seed uint64, nodes int) *grove {
 	return g
 }
 
-// grow creates a node, more often below the older ones.
+// grow creates a node, preferring older nodes as the parent.
 func (g *grove) grow() {
 	path := messages.JoinPath(g.paths[g.rand.IntN(g.rand.IntN(len(g.paths))+1)], fmt.Sprint(g.rand.IntN(1000)))
 	if !slices.Contains(g.paths, path) {
@@ -35,7 +35,7 @@ func (g *grove) grow() {
 	}
 }
 
-// cut deletes a node that has no children.
+// prune picks a random node and deletes it if it has no children.
 func (g *grove) cut() {
 	i := g.rand.IntN(len(g.paths))
 	if path := g.paths[i]; i > 0 && g.node(path).NumChildren() == 0 {
@@ -52,12 +52,12 @@ func (g *grove) change() {
 	}
 }
 
-// TestWalkerVisitsWhatStays lets several walkers go through a tree that changes between their portions.
+// TestWalkerVisitsWhatStays runs several walkers over a tree that changes between their batches.
 func TestWalkerVisitsWhatStays(t *testing.T) {
 	type walk struct {
 		w    *Walker
 		root string
-		all  map[string]messages.Zxid // the nodes at the beginning, by their creation
+		all  map[string]messages.Zxid // czxid of each node that existed at the start, by path
 		seen map[messages.Zxid]int
 	}
 	for seed := range uint64(40) {
@@ -133,7 +133,7 @@ func TestWalkerGoesNoFurther(t *testing.T) {
 	}
 }
 
-// TestChildOrderFollowsTheTree puts children in order while they come and go.
+// TestChildOrderFollowsTheTree sorts children while they are being created and deleted.
 func TestChildOrderFollowsTheTree(t *testing.T) {
 	for seed := range uint64(4) {
 		g := newGrove(t, seed, 0)
@@ -214,7 +214,7 @@ func TestWalkerComesAgainToANode(t *testing.T) {
 	}
 }
 
-// TestWalkerOfAnEarlierWriter ends after the tree has been handed on.
+// TestWalkerOfAnEarlierWriter closes cursors after the tree has been handed to another writer.
 func TestWalkerOfAnEarlierWriter(t *testing.T) {
 	g := newGrove(t, 5, 10)
 	w, _ := g.NewWalker("/")

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The newest digest comes first, then those of each 128th transaction, of which the last thousand or so are kept.
+// Digests returns the newest digest first, followed by the digest of every 128th transaction. About the last thousand are kept.
 func TestDigestsOfEarlierTransactions(t *testing.T) {
 	tr, at := New(), map[messages.Zxid]uint64{}
 	var out Result

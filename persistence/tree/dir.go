@@ -1,18 +1,18 @@
 package tree
 
-// dirFor gives the node's dir, adding one if it has none.
+// dirFor returns the node's dir, and adds one if it has none.
 func (t *Tree) dirFor(slot uint32) *dir {
 	nd := t.nodes.at(slot)
 	if nd.dir() == none {
 		t.addDir(nd)
-		if slot != rootSlot && nd.ref != noRef { // otherwise its record is yet to come, and it becomes a child only then
+		if slot != rootSlot && nd.ref != noRef { // otherwise the node's record is not loaded yet, and it is linked when it is
 			t.linkDir(t.parent(slot), nd.dir())
 		}
 	}
 	return t.dirs.at(nd.dir())
 }
 
-// addDir gives a node a dir that isn't linked yet.
+// addDir allocates a dir for a node without linking it.
 func (t *Tree) addDir(nd *node) {
 	i := t.dirs.alloc()
 	d := t.dirs.at(i)
@@ -21,7 +21,7 @@ func (t *Tree) addDir(nd *node) {
 	nd.meta = hasDir | meta(i)
 }
 
-// linkDir adds the dir of a child to those below the parent's, which has one because of this child.
+// linkDir adds a child's dir to the list under its parent's dir. The parent has a dir because it has this child.
 func (t *Tree) linkDir(parent, i uint32) {
 	up := t.nodes.at(parent).dir()
 	above, d := t.dirs.at(up), t.dirs.at(i)
@@ -32,7 +32,7 @@ func (t *Tree) linkDir(parent, i uint32) {
 	above.firstDir = i
 }
 
-// dropDir gives up the dir of a node that is taken out.
+// dropDir unlinks and frees the dir of a node that is being removed.
 func (t *Tree) dropDir(i uint32) {
 	d := t.dirs.at(i)
 	if d.prev == none {
@@ -46,7 +46,8 @@ func (t *Tree) dropDir(i uint32) {
 	t.dirs.free(i)
 }
 
-// Descendants counts the nodes below path: what getAllChildrenNumber answers. It looks at the nodes that had a child, not at each leaf.
+// Descendants returns the number of nodes below path, for getAllChildrenNumber. It visits only nodes that have had a child, not the
+// leaves.
 func (t *Tree) Descendants(path []byte) (int, bool) {
 	n, ok := t.Lookup(path)
 	if !ok {

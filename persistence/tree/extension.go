@@ -10,9 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/messages/msgpack"
 )
 
-// extension is the state of a tree that earlier releases do not know. They reject unknown records and fields, but they accept and drop an
-// ACL that no node uses. So a snapshot stores the extension as such an ACL, and it travels wherever the tree does: to learners and into
-// backups. A snapshot has none if there is nothing to store.
+// extension is tree state that earlier releases do not support. They reject unknown records and fields, but they accept and drop an ACL
+// that no node uses. A snapshot therefore stores the extension as such an ACL, which also carries it to learners and into backups. The
+// record is omitted if there is nothing to store.
 type extension struct {
 	tombstones   tombstones
 	sessionDelay int32 // see Tree.SessionDelay
@@ -23,20 +23,20 @@ const (
 	extensionScheme = "troupe-extension-1"
 )
 
-// extensionRecord is how an extension is written.
+// extensionRecord is the serialized form of an extension.
 type extensionRecord struct {
 	Since, Forked  messages.Zxid
 	SessionDelay   int32
 	Paths, Buckets []tombstoneRecord
 }
 
-// tombstoneRecord has the hash of a path, or the index of a bucket, as its key.
+// tombstoneRecord is a serialized tombstone. Its key is the hash of a path or the index of a bucket.
 type tombstoneRecord struct {
 	Key                        uint64
 	Version, Aversion, Creates int32
 }
 
-// IsExtension reports whether the record is no list of permissions, but carries other state of the tree.
+// IsExtension reports whether the record carries additional tree state instead of an ACL.
 func (r *ACLRecord) IsExtension() bool { return r.ID == extensionID }
 
 // cloneForSnapshot returns nil if there is nothing to store.
@@ -65,7 +65,7 @@ func (e *extension) aclRecord() *ACLRecord {
 	return &ACLRecord{ID: extensionID, List: []messages.ACL{{ID: id}}}
 }
 
-// readRecord reads the entries of the record that this release knows.
+// readRecord loads the extension from an ACL record, and ignores entries with an unknown scheme.
 func (e *extension) readRecord(acl *ACLRecord) error {
 	for _, entry := range acl.List {
 		if entry.ID.Scheme != extensionScheme {

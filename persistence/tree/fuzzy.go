@@ -7,17 +7,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// FuzzyLoader builds a tree from an image that was written while transactions went on, as ZooKeeper's snapshots are, and from these
-// transactions. Parts of their work may be in the image. Applied all, in order, they make the tree exact.
+// FuzzyLoader builds a tree from a fuzzy snapshot and the transactions that ran while it was written. ZooKeeper's snapshots are fuzzy:
+// they may contain some effects of those transactions. Applying all of the transactions in order makes the tree exact.
 //
-// First come the ACLs, sessions and nodes, then the transactions, then Finish. Errors wrap ErrRecord or ErrBroken, and after one the loader
-// is of no use. The memory that it takes is bounded by the size of what it was given.
+// Add the ACLs, sessions and nodes first, then apply the transactions, then call Finish. Errors wrap ErrRecord or ErrBroken, and the
+// loader must not be used after an error. Its memory use is bounded by the size of its input.
 type FuzzyLoader struct {
 	t       *Tree
-	path    []byte     // of the node that came last
-	line    []ancestor // that node, and those above it from the root on
-	acls    []uint32   // each has a use that Finish takes back
-	missing uint32     // stands for the ACLs that the image refers to and doesn't have
+	path    []byte     // path of the last node added
+	line    []ancestor // the ancestors of that node, starting at the root, and the node itself
+	acls    []uint32   // each holds a reference that Finish releases
+	missing uint32     // placeholder for ACLs that the snapshot refers to but does not contain
 }
 
 // ancestor is a node with the length of its path.
@@ -26,30 +26,30 @@ type ancestor struct {
 	slot   uint32
 }
 
-// missingACL can't be the ACL of any node: its scheme is empty.
+// missingACL cannot be the ACL of a real node, because its scheme is empty.
 var missingACL = []messages.ACL{{ID: messages.Identity{ID: "missing"}}}
 
-// NewFuzzyLoader returns a loader without any node.
+// NewFuzzyLoader returns an empty loader.
 func NewFuzzyLoader() *FuzzyLoader {
 	l := &FuzzyLoader{t: newEmpty()}
 	l.missing = l.AddACL(missingACL)
 	return l
 }
 
-// Tree is for reading what there is so far. Its digest, size and quotas are not kept until Finish.
+// Tree returns the partially built tree, for reading only. Its digest, size and quotas are not maintained until Finish.
 func (l *FuzzyLoader) Tree() *Tree { return l.t }
 
-// AddACL returns the number by which nodes refer to the list.
+// AddACL adds an ACL and returns the id by which nodes refer to it.
 func (l *FuzzyLoader) AddACL(list []messages.ACL) uint32 {
 	id := l.t.acls.intern(list)
 	l.acls = append(l.acls, id)
 	return id
 }
 
-// MissingACL is the number for a node whose ACL the image doesn't have. A transaction has to bring it.
+// MissingACL returns the ACL id to use for a node whose ACL is not in the snapshot. A later transaction must supply the ACL.
 func (l *FuzzyLoader) MissingACL() uint32 { return l.missing }
 
-// AddSession adds an open session; its password is kept.
+// AddSession adds an open session. The loader retains the password slice.
 func (l *FuzzyLoader) AddSession(r SessionRecord) error {
 	if _, ok := l.t.sessions.byID[r.ID]; ok || r.ID == 0 {
 		return fmt.Errorf("%w: session %v comes twice or has no id", ErrRecord, r.ID)
@@ -58,9 +58,9 @@ func (l *FuzzyLoader) AddSession(r SessionRecord) error {
 	return nil
 }
 
-// AddNode adds a node behind its parent. The root's path is empty, and it comes first. Slot, Parent and Name of the record are the
-// loader's; all others are the caller's, and ACL is what AddACL has returned. Path and data are copied. To add nodes depth first is
-// fastest.
+// AddNode adds a node after its parent has been added. The root comes first and has an empty path. The loader sets Slot, Parent and
+// Name in the record. The caller sets all other fields, with ACL set to an id from AddACL. The path and the data are copied. Adding
+// nodes in depth-first order is fastest.
 func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 	t := l.t
 	if len(path) == 0 {
@@ -93,7 +93,7 @@ func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 	return nil
 }
 
-// parentSlot finds the node of a path among those that the last one lies below, and searches the tree only if it isn't there.
+// parentSlot returns the slot for a path. It checks the last node and its ancestors first, and searches the tree only if that fails.
 func (l *FuzzyLoader) parentSlot(path []byte) uint32 {
 	if len(l.line) == 0 {
 		return none
@@ -105,6 +105,6 @@ func (l *FuzzyLoader) parentSlot(path []byte) uint32 {
 	if last.length == len(path) && bytes.HasPrefix(l.path, path) {
 		return last.slot
 	}
-	l.line = l.line[:1] // the path's ancestors are not those of the last node
+	l.line = l.line[:1] // the cached ancestors do not apply to this path
 	return l.t.find(text(path))
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Apply makes a transaction part of the tree, whatever of it is there already: a node that exists isn't created again, one that is gone
-// isn't changed, and the counters of parents only rise. A create whose count of the parent's creates is negative adds one to it. A
-// session's end deletes the listed nodes, then what else the session owns.
+// Apply applies a transaction idempotently. An existing node is not created again, a missing node is not modified, and the counters of
+// a parent only increase. A create with a negative ParentCreates increments the parent's count. Closing a session deletes the listed
+// nodes and then any other nodes that the session owns.
 func (l *FuzzyLoader) Apply(h *messages.TxnHeader, body messages.TxnBody) error {
-	l.line = nil // no node may come any more
+	l.line = nil // no more nodes may be added
 	var err error
 	switch b := body.(type) {
-	case nil: // a check
+	case nil: // a check operation
 	case *messages.CreateTxn:
 		err = l.create(h, b)
 	case *messages.DeleteTxn:
@@ -65,7 +65,8 @@ func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error
 	return nil
 }
 
-// delete takes the node out with all below it: what is there is of a later node of this name, which a later transaction creates anew.
+// delete removes a node and its descendants. Any descendants belong to a later node with the same path, and later transactions create
+// them again.
 func (l *FuzzyLoader) delete(h *messages.TxnHeader, path string) error {
 	if !messages.ValidPath(path) || messages.IsBuiltIn(path) {
 		return fmt.Errorf("apply %v: delete %q: not a node that can go: %w", h.Zxid, path, ErrBroken)

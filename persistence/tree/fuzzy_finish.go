@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Finish returns the tree as it is at a zxid, that of the last transaction. Ephemerals whose session isn't open are deleted by this zxid,
-// the statistics of quotas are counted anew, and nodes that every tree has are added where they are missing. The loader is of no use then.
+// Finish returns the tree as of zxid, which must be the last transaction. Ephemeral nodes without an open session are deleted at this
+// zxid, quota statistics are recomputed, and missing built-in nodes are added. The loader must not be used afterward.
 func (l *FuzzyLoader) Finish(zxid messages.Zxid) (*Tree, error) {
 	t := l.t
 	if err := l.settleOwners(zxid); err != nil {
@@ -38,8 +38,8 @@ func (l *FuzzyLoader) Finish(zxid messages.Zxid) (*Tree, error) {
 	return t, nil
 }
 
-// settleOwners deletes the ephemerals without a session. Sessions whose id would be taken for a time to live can't be kept: their
-// ephemerals would stay for years.
+// settleOwners deletes ephemeral nodes that have no session. It rejects sessions whose id would be mistaken for a TTL, because their
+// ephemeral nodes would remain for years.
 func (l *FuzzyLoader) settleOwners(zxid messages.Zxid) error {
 	t := l.t
 	h := &messages.TxnHeader{Zxid: zxid}
@@ -72,8 +72,8 @@ func (l *FuzzyLoader) missingError() error {
 	return err
 }
 
-// AddBuiltIn adds those nodes that every tree has and this one lacks: all of them where there was no image, /zookeeper/config where the
-// server was too old for it. They are never counted as creates; see New.
+// AddBuiltIn adds any missing built-in nodes: all of them if there was no snapshot, or /zookeeper/config if the ZooKeeper release
+// predates it. They do not count as creates of their parents; see New.
 func (l *FuzzyLoader) AddBuiltIn() {
 	t, open := l.t, messages.WorldACL(messages.PermAll)
 	if t.nodes.live == 0 {
@@ -91,13 +91,14 @@ func (l *FuzzyLoader) AddBuiltIn() {
 	}
 }
 
-// settleConfig gives /zookeeper/config a time that is the same on all members: each writes the node by its own clock when it starts.
+// settleConfig sets the mtime of /zookeeper/config to its ctime, so that it is the same on all members. Each ZooKeeper member rewrites
+// the node with its own clock at startup.
 func (l *FuzzyLoader) settleConfig() {
 	nd := l.t.nodes.at(l.t.find(messages.ConfigPath))
 	nd.times = l.t.timesOf(l.t.ctime(nd), l.t.ctime(nd))
 }
 
-// countQuotas writes what is used of each quota into its statistics, as a server does when it starts: no transaction tells of them.
+// countQuotas recomputes the usage statistics of each quota, as ZooKeeper does at startup. No transaction records these statistics.
 func (l *FuzzyLoader) countQuotas() {
 	t := l.t
 	var stats []uint32
@@ -107,7 +108,7 @@ func (l *FuzzyLoader) countQuotas() {
 			stats = append(stats, s)
 		}
 	})
-	// A quota may count the statistics of others, so the order must be the same on all members.
+	// A quota may cover the statistics nodes of other quotas, so the order must be the same on all members.
 	slices.SortFunc(stats, func(a, b uint32) int { return strings.Compare(t.path(a), t.path(b)) })
 	for _, s := range stats {
 		path := t.path(s)

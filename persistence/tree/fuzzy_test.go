@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// fuzzy is a loader with the nodes of these paths below the root. Each has the data "old" and one create of a child.
+// fuzzy returns a loader that has the root and nodes at the given paths. Each node has the data "old" and a Creates count of 1.
 func fuzzy(t *testing.T, paths ...string) *FuzzyLoader {
 	t.Helper()
 	l := NewFuzzyLoader()
@@ -21,18 +21,18 @@ func fuzzy(t *testing.T, paths ...string) *FuzzyLoader {
 	return l
 }
 
-// TestWorkThatIsDone applies transactions to an image that has them, or parts of what came later, already.
+// TestWorkThatIsDone applies transactions to a snapshot that already contains their effects, or some effects of later transactions.
 func TestWorkThatIsDone(t *testing.T) {
 	l := fuzzy(t, "/a", "/a/b", "/a/b/c", "/d")
 	readOnly := messages.WorldACL(messages.PermRead)
 	for i, body := range []messages.TxnBody{
-		&messages.CreateTxn{Path: "/a", ACL: readOnly, ParentCreates: 1},   // exists: only the ACL is taken
-		&messages.CreateTxn{Path: "/d/e", ACL: readOnly, ParentCreates: 2}, // is new
+		&messages.CreateTxn{Path: "/a", ACL: readOnly, ParentCreates: 1},   // exists: only the ACL is updated
+		&messages.CreateTxn{Path: "/d/e", ACL: readOnly, ParentCreates: 2}, // does not exist yet
 		&messages.CreateTxn{Path: "/gone/x", ACL: readOnly, ParentCreates: 1},
-		&messages.DeleteTxn{Path: "/d/gone"}, // the parent still tells of it
+		&messages.DeleteTxn{Path: "/d/gone"}, // still updates the parent
 		&messages.SetDataTxn{Path: "/gone", Version: 7},
 		&messages.SetACLTxn{Path: "/gone", Version: 7},
-		&messages.DeleteTxn{Path: "/a/b"}, // what is below it belongs to a later /a/b
+		&messages.DeleteTxn{Path: "/a/b"}, // its children belong to a later /a/b
 		&messages.CreateTxn{Path: "/a/b", ACL: readOnly, ParentCreates: -1},
 	} {
 		if err := l.Apply(&messages.TxnHeader{Zxid: messages.Zxid(i + 1)}, body); err != nil {

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write "+goldenFile+" if it is not there
 
 const goldenFile = "testdata/records.txt"
 
-// goldenRecords run over the borders of the encoding: both sides of each length of a number, a string, a buffer and a list.
+// goldenRecords returns records on both sides of every size boundary in the encoding of numbers, strings, buffers and lists.
 func goldenRecords() (all []interface{ encode([]byte) []byte }) {
 	long := bytes.Repeat([]byte{'n'}, 300)
 	acl := messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "digest", ID: "super:x"}}
@@ -47,7 +47,8 @@ func goldenRecords() (all []interface{ encode([]byte) []byte }) {
 	return all
 }
 
-// TestRecordsNeverChange compares snapshot records with recorded ones, and reads those: snapshots outlive releases.
+// TestRecordsNeverChange compares encoded records with a golden file and decodes that file, because snapshots must stay readable across
+// releases.
 func TestRecordsNeverChange(t *testing.T) {
 	kinds := map[string]byte{"HeaderRecord": KindHeader, "ACLRecord": KindACL, "SessionRecord": KindSession, "NodeRecord": KindNode,
 		"EndRecord": KindEnd}

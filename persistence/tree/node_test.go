@@ -6,7 +6,7 @@ import (
 	"unsafe"
 )
 
-// TestNodeSize guards the memory of trees with millions of nodes.
+// TestNodeSize guards the size of a node, which determines the memory use of trees with millions of nodes.
 func TestNodeSize(t *testing.T) {
 	if size := unsafe.Sizeof(node{}); size != 48 {
 		t.Errorf("a node takes %d bytes", size)

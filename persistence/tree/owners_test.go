@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// checkEphemeralUse compares the sums that the tree keeps with a session's paths, and takes the paths in parts.
+// checkEphemeralUse compares the tree's per-session totals with the session's paths, and checks SomeEphemerals with various size
+// limits.
 func checkEphemeralUse(t *rapid.T, got *Tree, id messages.SessionID, paths []string) {
 	bytes := int64(0)
 	for _, path := range paths {

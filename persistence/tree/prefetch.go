@@ -2,29 +2,30 @@ package tree
 
 import "encoding/binary"
 
-// PrefetchGroup is how many paths Prefetch takes at most. What it fetches for them fits into the processor's first cache.
+// PrefetchGroup is the maximum number of paths per call to Prefetch. The data for that many paths fits in the L1 cache.
 const PrefetchGroup = 32
 
 const (
-	// prefetchDepth is how many components of a path are followed. The writer reaches deep nodes from their parents, see position.
+	// prefetchDepth is the number of path components to follow. The writer reaches deeper nodes from their parents; see position.
 	prefetchDepth = 8
-	// prefetchNodes is the size of a tree from which it pays; a smaller one stays in the cache.
+	// prefetchNodes is the minimum tree size at which prefetching pays off. A smaller tree stays in the cache.
 	prefetchNodes = 4096
-	// prefetchEntry is how much of an entry is fetched, in bytes. The processor fetches the rest by itself when it sees it being read.
+	// prefetchEntry is the number of bytes to prefetch from an entry. The hardware prefetcher loads the rest during a sequential read.
 	prefetchEntry = 192
 	cacheLine     = 64
 )
 
-// Hint is where the node of a path probably is; the zero value is none. It is checked before it is used, so one that is outdated, or
-// that of another path, does no harm.
+// Hint is the probable location of the node at a path. The zero value means no hint. A hint is verified before use, so an outdated hint
+// or one for another path is harmless.
 type Hint uint32
 
-// Hints are those of a group of paths, in their order.
+// Hints holds the hints for a group of paths, in the same order.
 type Hints [PrefetchGroup]Hint
 
-// Prefetch brings the nodes of the first PrefetchGroup of n paths into the processor's cache, and tells where they are. In a large tree a
-// lookup mostly waits for memory, several times in a row; lookups that take each step together wait once for all (Chen, Ailamaki, Gibbons,
-// Mowry: "Improving Hash Join Performance through Prefetching", ICDE 2004). It only reads the tree, and takes any string for a path.
+// Prefetch loads the nodes for the first PrefetchGroup of n paths into the CPU cache, and returns their hints. In a large tree, a
+// lookup spends most of its time on several consecutive cache misses. Lookups that advance in lockstep overlap those misses (Chen,
+// Ailamaki, Gibbons, Mowry: "Improving Hash Join Performance through Prefetching", ICDE 2004). Prefetch only reads the tree, and
+// accepts any string as a path.
 func (t *Tree) Prefetch(n int, path func(i int) string) (hints Hints) {
 	if n < 2 || t.nodes.live < prefetchNodes {
 		return hints
@@ -45,12 +46,12 @@ func (t *Tree) Prefetch(n int, path func(i int) string) (hints Hints) {
 	return hints
 }
 
-// LookupHinted is Lookup, and quicker with the right hint.
+// LookupHinted is like Lookup, but faster if the hint is correct.
 func (t *Tree) LookupHinted(path []byte, h Hint) (Node, bool) {
 	return t.LookupStringHinted(text(path), h)
 }
 
-// LookupStringHinted is LookupHinted for a string.
+// LookupStringHinted is like LookupHinted for a string.
 func (t *Tree) LookupStringHinted(path string, h Hint) (Node, bool) {
 	if t.isAt(path, h) {
 		return Node{t, uint32(h)}, true
@@ -58,10 +59,10 @@ func (t *Tree) LookupStringHinted(path string, h Hint) (Node, bool) {
 	return t.LookupString(path)
 }
 
-// Expect gives the next Apply the hint for its transaction's path. Only the writer may call it.
+// Expect sets the hint for the path of the transaction in the next Apply. Only the writer may call it.
 func (t *Tree) Expect(h Hint) { t.expected = h }
 
-// isAt tells whether the hint is the slot of the path's node, by the names from there up to the root.
+// isAt reports whether the hint is the slot of the node at path, by comparing names from that slot up to the root.
 func (t *Tree) isAt(path string, h Hint) bool {
 	slot := uint32(h)
 	if slot == rootSlot || !t.nodes.inUse(slot) {
@@ -79,20 +80,21 @@ func (t *Tree) isAt(path string, h Hint) bool {
 	return path == ""
 }
 
-// descents are lookups that take each step together. The first n of each list count.
+// descents holds lookups that advance in lockstep. Only the first n elements of each array are in use.
 type descents struct {
 	n    int
-	of   [PrefetchGroup]uint8  // the number of its path
-	rest [PrefetchGroup]string // of that path; it begins with a slash
-	slot [PrefetchGroup]uint32 // of the node that it has come to
-	hash [PrefetchGroup]uint64 // of the next component …
-	home [PrefetchGroup]*place // … and where the search for that begins
+	of   [PrefetchGroup]uint8  // index of the path
+	rest [PrefetchGroup]string // remainder of the path, starting with a slash
+	slot [PrefetchGroup]uint32 // slot of the node reached so far
+	hash [PrefetchGroup]uint64 // hash of the next component
+	home [PrefetchGroup]*place // index position at which the search for that component starts
 
 	ends  int
-	found [PrefetchGroup]*place // of the nodes that paths have ended at
+	found [PrefetchGroup]*place // index entries of the nodes at which paths ended
 }
 
-// aim works out where the next component of each path is in the index. Most paths begin as the one before.
+// aim computes the index position of each path's next component. Most paths share a prefix with the previous one, so results are
+// reused.
 func (t *Tree) aim(d *descents) {
 	before := ""
 	for i, rest := range d.rest[:d.n] {
@@ -113,10 +115,10 @@ func (t *Tree) aim(d *descents) {
 	}
 }
 
-// noPlace stands for the places of an empty segment. Nobody changes it.
+// noPlace is the index position used for an empty segment. It is never modified.
 var noPlace place
 
-// descend takes a step with each. It trusts the hash, as the entry that could prove it is another wait.
+// descend advances each lookup by one component. It trusts the hash, because verifying the name would cost another cache miss.
 func (t *Tree) descend(d *descents, hints *Hints) {
 	further := 0
 	for i, p := range d.home[:d.n] {
@@ -136,7 +138,7 @@ func (t *Tree) descend(d *descents, hints *Hints) {
 	d.n = further
 }
 
-// firstWith is the first place with that hash, or an empty one. The segment must have places.
+// firstWith returns the first index entry with the given hash, or an empty entry. The segment must not be empty.
 func (s *indexSegment) firstWith(hash uint32) *place {
 	for i := s.home(hash); ; {
 		if p := &s.places[i]; p.ref1 == 0 || p.hash == hash {
@@ -148,8 +150,8 @@ func (s *indexSegment) firstWith(hash uint32) *place {
 	}
 }
 
-// Go has no instruction for a prefetch, so the next two functions load. No load depends on another, which lets the processor wait for
-// many at once. They return a sum and aren't inlined, or the compiler would leave the loads out.
+// Go has no prefetch instruction, so the next two functions perform ordinary loads. The loads are independent, so the CPU can overlap
+// them. The functions return a sum and are not inlined, to prevent the compiler from eliminating the loads.
 
 //go:noinline
 func touchPlaces(places []*place) (sum uint32) {
@@ -163,7 +165,7 @@ func touchPlaces(places []*place) (sum uint32) {
 func (t *Tree) touchNodes(found []*place) (sum uint32) {
 	for _, p := range found {
 		nd := t.nodes.at(p.slot)
-		sum += uint32(nd.czxid) + uint32(nd.meta) // a node may lie in two lines
+		sum += uint32(nd.czxid) + uint32(nd.meta) // a node may span two cache lines
 		entry := t.arena.bytes(p.ref1 - 1)
 		for at := 0; at < min(len(entry), prefetchEntry); at += cacheLine {
 			sum += uint32(entry[at])

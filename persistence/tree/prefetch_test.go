@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// dirTree has n nodes of 100 bytes in directories of a thousand, and returns their paths.
+// dirTree returns a tree with n nodes of 100 bytes, a thousand per parent, and their paths.
 func dirTree(tb testing.TB, n int) (*Tree, []string) {
 	t, paths := New(), make([]string, n)
 	creates := map[string]int32{}
@@ -38,7 +38,7 @@ func prefetch(t *Tree, paths ...string) Hints {
 	return t.Prefetch(len(paths), func(i int) string { return paths[i] })
 }
 
-// Each path of a group gets the hint of its own node, whatever its depth and its neighbours are; what names no node gets none.
+// Each path in a group gets the hint for its own node, regardless of its depth and its neighbors. A path without a node gets no hint.
 func TestPrefetchFindsNodes(t *testing.T) {
 	tr, paths := dirTree(t, 2*prefetchNodes)
 	group := []string{
@@ -61,7 +61,7 @@ func TestPrefetchFindsNodes(t *testing.T) {
 	}
 }
 
-// No hint changes what a lookup finds.
+// A hint never changes the result of a lookup.
 func TestWrongHints(t *testing.T) {
 	tr, paths := dirTree(t, 1100)
 	ask := []string{
@@ -70,7 +70,7 @@ func TestWrongHints(t *testing.T) {
 	}
 	for _, path := range ask {
 		want, exists := tr.LookupString(path)
-		for hint := range Hint(3 * chunkSize) { // also free slots, and those of chunks that aren't there
+		for hint := range Hint(3 * chunkSize) { // includes free slots and slots in unallocated chunks
 			if got, ok := tr.LookupHinted([]byte(path), hint); got != want || ok != exists {
 				t.Fatalf("%q with the hint %d is at %d, %v; want %d, %v", path, hint, got.slot, ok, want.slot, exists)
 			}
@@ -78,7 +78,7 @@ func TestWrongHints(t *testing.T) {
 	}
 }
 
-// A transaction before it in the group may have deleted the node of a hint, and given its slot to another one.
+// An earlier transaction in the group may have deleted the hinted node and reused its slot for another node.
 func TestOutdatedHints(t *testing.T) {
 	tr, paths := dirTree(t, 2*prefetchNodes)
 	hint := prefetch(tr, paths[0], paths[1])[0]

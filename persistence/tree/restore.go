@@ -6,15 +6,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ConfigNode is /zookeeper/config as it is in a running ensemble: data, counters and ACL, and the mark of the ensemble's last recovery from
-// the loss of its majority, nil if there was none.
+// ConfigNode is a copy of /zookeeper/config in a running ensemble: its data, counters and ACL. It also holds the mark of the ensemble's
+// last recovery from quorum loss, which is nil if there was none.
 type ConfigNode struct {
 	record   NodeRecord
 	acl      []messages.ACL
 	recovery []byte
 }
 
-// ConfigNode copies the node, so that the result is good for as long as it is needed.
+// ConfigNode returns a copy of /zookeeper/config, which remains valid when the tree changes.
 func (t *Tree) ConfigNode() ConfigNode {
 	slot := t.find(messages.ConfigPath)
 	c := ConfigNode{record: t.record(slot), acl: Node{t, slot}.ACL()}
@@ -25,12 +25,12 @@ func (t *Tree) ConfigNode() ConfigNode {
 	return c
 }
 
-// Same tells whether two of them say the same of the members.
+// Same reports whether both nodes contain the same membership text.
 func (c ConfigNode) Same(other ConfigNode) bool { return bytes.Equal(c.record.Data, other.record.Data) }
 
-// Restore makes a backup's tree the state of a running ensemble at a zxid. All sessions are closed by that zxid, which deletes their
-// ephemerals, and /zookeeper/config is the ensemble's own. Everything else stays what it was; Supersede raises the counters.
-// No snapshot may be under way.
+// Restore turns a backup's tree into the state of a running ensemble at the given zxid. It closes all sessions at that zxid, which
+// deletes their ephemeral nodes, and replaces /zookeeper/config with the ensemble's own. Everything else is unchanged; use Supersede to
+// raise the counters. No snapshot may be in progress.
 func (t *Tree) Restore(zxid messages.Zxid, config ConfigNode) {
 	var out Result
 	end := func(id messages.SessionID) {
@@ -49,19 +49,19 @@ func (t *Tree) Restore(zxid messages.Zxid, config ConfigNode) {
 	t.zxid, t.digests = zxid, digestLog{}
 }
 
-// Continue lets the tree of another service be that of a server of ours: the history goes on behind a zxid, and /zookeeper/config is
-// config. No snapshot may be under way.
+// Continue adapts a tree imported from ZooKeeper for use by a Troupe server. The history continues after zxid, and /zookeeper/config is
+// set to config. No snapshot may be in progress.
 func (t *Tree) Continue(zxid messages.Zxid, config ConfigNode) {
 	t.setConfig(config)
 	t.zxid, t.digests = zxid, digestLog{}
 }
 
-// setRecovery makes the mark that of the ensemble: leaders keep lost members out by it.
+// setRecovery replaces the recovery mark with the ensemble's own. Leaders use the mark to exclude lost members.
 func (t *Tree) setRecovery(zxid messages.Zxid, c ConfigNode) {
 	var out Result
 	h := messages.TxnHeader{Zxid: zxid, Time: c.record.Mtime}
 	if _, ok := t.LookupString(messages.RecoveryPath); ok {
-		_ = t.delete(&h, messages.RecoveryPath, &out) // nobody creates anything below it
+		_ = t.delete(&h, messages.RecoveryPath, &out) // the node never has children
 	}
 	if c.recovery != nil {
 		parent, _ := t.LookupString(messages.ConfigPath)
@@ -71,7 +71,7 @@ func (t *Tree) setRecovery(zxid messages.Zxid, c ConfigNode) {
 	}
 }
 
-// NameMembers lets /zookeeper/config of a tree that comes from a ZooKeeper say who this server's members are. Nobody may use the tree yet.
+// NameMembers sets /zookeeper/config to this server's membership in a tree that came from ZooKeeper. The tree must not be in use yet.
 func (t *Tree) NameMembers(text string) { t.setQuietly(messages.ConfigPath, []byte(text)) }
 
 func (t *Tree) setConfig(c ConfigNode) {

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// What a restored tree is: the backup's nodes with all their counters, without sessions and their nodes, and the ensemble's members.
+// A restored tree has the backup's nodes with all their counters and the ensemble's membership, but no sessions or ephemeral nodes.
 func TestRestoredTree(t *testing.T) {
 	d := sampleTree(t)
 	running := newTestTree(t)
@@ -17,7 +17,7 @@ func TestRestoredTree(t *testing.T) {
 
 	a, _ := d.LookupString("/a")
 	after := a.Stat()
-	before.Pzxid, before.NumChildren, before.Cversion = d.LastZxid(), 0, before.Cversion+1 // its ephemeral is deleted
+	before.Pzxid, before.NumChildren, before.Cversion = d.LastZxid(), 0, before.Cversion+1 // its ephemeral child is deleted
 	if after != before || string(a.Data()) != "more" {
 		t.Errorf("/a has %+v, want %+v", after, before)
 	}

@@ -6,17 +6,18 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// position is the parent of the node that the writer looked for last. The next transaction is often about a sibling, a child or the
-// parent of that node, and then its path needn't be walked from the root: a chain of nodes costs what its paths have bytes, not a lookup
-// for each of their components.
+// position caches the parent of the node that the writer looked up last. The next transaction often affects a sibling, a child or the
+// parent of that node, and its path then need not be resolved from the root. The cost of a chain of nodes is thus proportional to the
+// bytes in their paths, instead of one lookup per component.
 //
-// A node keeps its path for life and can't go before what is below it, so only the end of the parent itself makes a position wrong.
+// A node's path never changes and a node cannot be deleted before its descendants, so only deleting the cached parent itself
+// invalidates a position.
 type position struct {
-	path []byte // its own copy; empty for the root
+	path []byte // a private copy; empty for the root
 	slot uint32
 }
 
-// seek is find for the writer alone: it changes the tree's position.
+// seek is like find, but updates the cached position. Only the writer may call it.
 func (t *Tree) seek(path string) uint32 {
 	if len(path) <= 1 || path[0] != '/' {
 		return t.find(path)
@@ -31,7 +32,7 @@ func (t *Tree) seek(path string) uint32 {
 	return t.findChild(parent, messages.BaseName(path))
 }
 
-// seekParent finds the parent of a path that begins with a slash.
+// seekParent returns the slot of a path's parent. The path must start with a slash.
 func (t *Tree) seekParent(path string) uint32 {
 	p := &t.last
 	parent := path[:strings.LastIndexByte(path, '/')]
@@ -45,7 +46,7 @@ func (t *Tree) seekParent(path string) uint32 {
 	return slot
 }
 
-// findNear finds a path from a position or from the root, whichever is fewer steps away.
+// findNear resolves a path from a position or from the root, whichever takes fewer steps.
 func (t *Tree) findNear(p *position, path string) uint32 {
 	common := commonPath(path, text(p.path))
 	up := strings.Count(text(p.path[common:]), "/")
@@ -59,9 +60,9 @@ func (t *Tree) findNear(p *position, path string) uint32 {
 	return t.findBelow(slot, path[common:])
 }
 
-// commonPath is the length of the longest path that is an ancestor of both, or one of them. The root's path is empty.
+// commonPath returns the length of the deepest path that both a and b are equal to or below. The root's path is empty.
 func commonPath(a, b string) int {
-	const stride = 128 // compared at once, which is much faster than byte by byte
+	const stride = 128 // bytes per comparison; much faster than comparing byte by byte
 	n, most := 0, min(len(a), len(b))
 	for n+stride <= most && a[n:n+stride] == b[n:n+stride] {
 		n += stride
@@ -75,7 +76,7 @@ func commonPath(a, b string) int {
 	return max(strings.LastIndexByte(a[:n], '/'), 0)
 }
 
-// leave is called before a node is taken out.
+// leave updates the cached position just before a node is removed.
 func (t *Tree) leave(slot uint32) {
 	if p := &t.last; slot == p.slot && slot != rootSlot {
 		p.path, p.slot = p.path[:strings.LastIndexByte(text(p.path), '/')], t.parent(slot)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestSeekFindsWhatFindDoes goes up and down in deep trees, where the writer's position is used most, and deletes nodes under it.
+// TestSeekFindsWhatFindDoes moves up and down in deep trees, where the cached position matters most, and deletes the cached nodes.
 func TestSeekFindsWhatFindDoes(t *testing.T) {
 	d := newTestTree(t)
 	rng := rand.New(rand.NewPCG(1, 2))

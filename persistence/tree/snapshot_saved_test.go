@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestSnapshotKeepsLittle changes the whole tree many times while a snapshot is taken: what is kept for the snapshot goes with each
-// portion, and so does its memory.
+// TestSnapshotKeepsLittle modifies the entire tree many times during a snapshot. The nodes saved for the snapshot, and their memory,
+// must be released with each batch.
 func TestSnapshotKeepsLittle(t *testing.T) {
 	const nodes = 4 * chunkSize
 	d := newTestTree(t)

@@ -6,9 +6,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Supersession raises the counters of a restored tree above everything that the clients of a running ensemble can have seen: the values
-// of the backup, of the ensemble's tree, and of the nodes that the ensemble has deleted. Each node gets the restore's zxid as its mzxid, as
-// its pzxid if it ever had a child, and as its czxid unless it has existed ever since the backup.
+// Supersession raises the counters of a restored tree above every value that clients of the running ensemble may have seen: the values
+// in the backup, in the ensemble's tree, and in the nodes that the ensemble has deleted. The restore's zxid becomes the mzxid of every
+// node. It also becomes the pzxid of nodes that ever had a child, and the czxid of nodes that have not existed continuously since the
+// backup.
 //
 // No snapshot of the restored tree may be in progress during a call.
 type Supersession struct {
@@ -18,19 +19,19 @@ type Supersession struct {
 	changed     bool
 }
 
-// Supersede starts a supersession by a tree for which Restore has been called. source is the last zxid that it had before.
+// Supersede starts a supersession for a tree on which Restore is called. source is the tree's last zxid before the restore.
 func (t *Tree) Supersede(source messages.Zxid) *Supersession {
 	return &Supersession{t: t, source: source}
 }
 
-// anticipatedAtOnce is how many nodes are looked up while the writer of the live tree waits.
+// anticipateBatch is the number of nodes that are looked up at a time while the live tree's writer is blocked.
 const anticipatedAtOnce = 256
 
 // anticipatedDelay is the minimum session delay that Anticipate sets, in milliseconds.
 const anticipatedDelay = 60_000
 
-// Anticipate raises the counters over a tree that is still being written, with room for that many more writes to each node. A snapshot
-// that is taken afterwards stays usable unless Finish reports otherwise.
+// Anticipate raises the counters above those of a live tree that is still being modified, leaving room for the given number of
+// additional writes to each node. A snapshot taken afterward remains usable unless Finish reports that it is outdated.
 func (s *Supersession) Anticipate(live *Shared, room int32) {
 	t := s.t
 	slots, paths := make([]uint32, 0, anticipatedAtOnce), make([]string, 0, anticipatedAtOnce)
@@ -51,12 +52,12 @@ func (s *Supersession) Anticipate(live *Shared, room int32) {
 	var known tombstones
 	live.Read(func(was *Tree) { known, t.sessionDelay = was.tombstones.clone(), was.delayAfter(anticipatedDelay) })
 	t.tombstones.inherit(&known)
-	t.tombstones.since = t.zxid // the nodes that the restore deletes are recorded by Finish
+	t.tombstones.since = t.zxid // Finish records the nodes that the restore deletes
 	s.anticipated = true
 }
 
-// Finish raises the counters over the final state of the ensemble, and records the nodes that the restore deletes. New sessions are to
-// wait for at least minDelay milliseconds; with 0 they do not wait. It reports whether an earlier snapshot of the tree is outdated.
+// Finish raises the counters above the final state of the ensemble, and records the nodes that the restore deletes. New sessions must
+// wait at least minDelay milliseconds, or not at all if it is 0. Finish reports whether an earlier snapshot of the tree is outdated.
 func (s *Supersession) Finish(was *Tree, minDelay int32) (outdated bool) {
 	t := s.t
 	s.changed = false
@@ -69,7 +70,7 @@ func (s *Supersession) Finish(was *Tree, minDelay int32) (outdated bool) {
 	return s.changed || t.sessionDelay > written
 }
 
-// visit handles a path and all below it. slot and old are its nodes in the restored tree and in was; one of them may be none.
+// visit processes a path and its descendants. slot and old are the path's nodes in the restored tree and in was. Either may be none.
 func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	t, shared := s.t, 0
 	if slot == none {
@@ -102,7 +103,7 @@ func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	}
 }
 
-// raise raises one node. old is the node at the same path in was, or none.
+// raise raises the counters of one node. old is the node at the same path in was, or none.
 func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, room int32) {
 	t, n, hash := s.t, Node{s.t, slot}, hashPath(path)
 	seen, survived := was.tombstones.get(hash), false
@@ -120,7 +121,7 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 	if !survived && (old != none || !s.anticipated) { // a node that was deleted only after Anticipate may keep its czxid
 		czxid = t.zxid
 	}
-	if path == messages.ConfigPath { // it is the ensemble's own, apart from its children
+	if path == messages.ConfigPath { // this node comes from the ensemble; only its child counters change
 		next.Version, next.Aversion, czxid, mzxid = n.Version(), n.Aversion(), n.Czxid(), n.Mzxid()
 	}
 	if next == n.Counters() && czxid == n.Czxid() && mzxid == n.Mzxid() {
@@ -140,8 +141,8 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 	t.digest += t.statDigest(hash, nd)
 }
 
-// delayAfter returns the session delay of this tree's replacement: at least minDelay, the longest session timeout, and the delay of an
-// earlier restore that may not have passed yet.
+// delayAfter returns the session delay for the tree that replaces this one. It is the maximum of minDelay, the longest session timeout,
+// and the delay of an earlier restore, which may not have elapsed yet.
 func (t *Tree) delayAfter(minDelay int32) int32 {
 	delay := max(minDelay, t.sessionDelay)
 	for i := range t.sessions.records {
@@ -150,6 +151,6 @@ func (t *Tree) delayAfter(minDelay int32) int32 {
 	return delay
 }
 
-// SessionDelay returns for how many milliseconds a leader must refuse new sessions unless every member has confirmed that it no longer
-// serves the state before a restore. It is 0 from the first session after the restore on.
+// SessionDelay returns the time in milliseconds for which a leader must refuse new sessions after a restore, unless every member has
+// confirmed that it no longer serves the previous state. It is 0 once the first session after the restore has been created.
 func (t *Tree) SessionDelay() int32 { return t.sessionDelay }

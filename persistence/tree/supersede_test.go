@@ -6,7 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A restored node continues above one that was deleted before a restart, and above writes that came after the restore was prepared.
+// The counters of a restored node must exceed those of a node deleted before a restart, and those of writes made after the restore was
+// prepared.
 func TestSupersession(t *testing.T) {
 	for _, lateWrites := range []int{3, 30} {
 		live := newTestTree(t)
@@ -48,7 +49,7 @@ func TestSupersession(t *testing.T) {
 	}
 }
 
-// Folding loses no bound, and does not spread a counter that is about to overflow.
+// Folding preserves every upper bound, and does not spread a counter that is close to overflow to other paths.
 func TestTombstonesAreBounded(t *testing.T) {
 	var s tombstones
 	s.add(0, Counters{Creates: 1 << 30})

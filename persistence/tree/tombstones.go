@@ -7,18 +7,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// tombstones keep an upper bound of the counters that deleted nodes had, by the hash of the path, so that a node that is restored can
+// tombstones stores an upper bound on the counters of deleted nodes, keyed by the hash of the path, so that a restored node can
 // continue above them. Nodes whose counters were all 0 leave no entry.
 //
-// Memory is bounded: when there are too many exact entries, they are folded into buckets that several paths share. A bound that is too high
-// only makes a restored node skip some numbers. Tombstones are not part of the digest, because members may differ in what they know.
+// Memory use is bounded: when there are too many exact entries, they are folded into buckets that several paths share. A bound that is
+// too high only makes a restored node skip some numbers. Tombstones are not part of the digest, because they may differ between
+// members.
 type tombstones struct {
 	exact   map[uint64]Counters
-	large   map[uint64]Counters // never folded: they would bring the other paths of their bucket close to an overflow
+	large   map[uint64]Counters // never folded, since they would bring the other paths in their bucket close to overflow
 	buckets []Counters          // nil until the first fold
 	// since is the zxid after which every deletion is recorded. Earlier releases and ZooKeeper keep no tombstones.
 	since messages.Zxid
-	// forked is the last zxid of the backup from which this ensemble was bootstrapped; 0: none. The backup's ensemble may have continued.
+	// forked is the last zxid of the backup from which this ensemble was bootstrapped, or 0 if there is none. The backup's original
+	// ensemble may have continued past it.
 	forked messages.Zxid
 }
 
@@ -28,7 +30,7 @@ const (
 	largeCounter       = 1 << 28
 )
 
-// UnknownWrites is how often a node is assumed to have changed at most during a period of which a tree has no record.
+// UnknownWrites is the assumed maximum number of changes to a node during a period of which the tree has no record.
 const UnknownWrites = 10_000_000
 
 func (s *tombstones) add(hash uint64, c Counters) {
@@ -44,7 +46,7 @@ func (s *tombstones) add(hash uint64, c Counters) {
 	}
 	(*entries)[hash] = (*entries)[hash].Max(c)
 	if len(s.exact) > maxExactTombstones {
-		for hash, c := range s.exact { // a maximum: the order makes no difference
+		for hash, c := range s.exact { // each bucket takes the maximum, so the order does not matter
 			s.addToBucket(hash, c)
 		}
 		clear(s.exact)
@@ -75,7 +77,7 @@ func (s *tombstones) clone() tombstones {
 	return c
 }
 
-// inherit adds the entries of an ensemble's tombstones, and takes over the period that they cover.
+// inherit adds the entries of an ensemble's tombstones, and adopts the period that they cover.
 func (s *tombstones) inherit(o *tombstones) {
 	for i, c := range o.buckets {
 		s.addToBucket(uint64(i), c)
@@ -88,11 +90,11 @@ func (s *tombstones) inherit(o *tombstones) {
 	s.since, s.forked = o.since, o.forked
 }
 
-// Deleted returns an upper bound of the counters that deleted nodes at a path had, as far as this tree has recorded them; see Reserve.
+// Deleted returns an upper bound on the counters of deleted nodes at a path, as far as this tree has recorded them; see Reserve.
 func (t *Tree) Deleted(path string) Counters { return t.tombstones.get(hashPath(path)) }
 
-// Reserve returns what must be added to the counters that a node had at the zxid source, because this tree has no record of a period since
-// then: 0 or UnknownWrites. survived means that the node has not been deleted since.
+// Reserve returns the amount to add to the counters that a node had at the zxid source. It is UnknownWrites if this tree has no record
+// of some period since then, and 0 otherwise. survived means that the node has not been deleted since.
 func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
 	if t.ForkedAfter(source) || !survived && source < t.tombstones.since {
 		return UnknownWrites
@@ -100,11 +102,11 @@ func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
 	return 0
 }
 
-// Fork records that this tree comes from a backup that ends at a zxid, and starts a new ensemble.
+// Fork records that this tree starts a new ensemble from a backup that ends at the given zxid.
 func (t *Tree) Fork(backup messages.Zxid) { t.tombstones.forked = backup }
 
-// ForkedAfter reports whether this ensemble was bootstrapped from a backup that has the zxid source. Clients of the backup's ensemble may
-// have seen later changes, of which this tree has no record.
+// ForkedAfter reports whether this ensemble was bootstrapped from a backup that includes the zxid source. Clients of the backup's
+// ensemble may have seen later changes, of which this tree has no record.
 func (t *Tree) ForkedAfter(source messages.Zxid) bool {
 	return t.tombstones.forked != 0 && source <= t.tombstones.forked
 }

@@ -39,7 +39,7 @@ func TestACLsAreThoseOfNodes(t *testing.T) {
 	for id, list := range d.ACLs {
 		lists[id] = list
 	}
-	if len(lists) != 3 { // all, read only of /zookeeper/config, and that of /a
+	if len(lists) != 3 { // the open ACL, the read-only ACL of /zookeeper/config, and the ACL of /a
 		t.Errorf("there are %d lists: %v", len(lists), lists)
 	}
 	for path, n := range d.Walk {

@@ -1,42 +1,43 @@
-// Package txnlog is the transaction log. Transactions come in as bytes with their zxids, in order; after Sync they are durable,
-// and a Reader gives back the same bytes in the same order. Log appends, Reader reads, Check verifies, Cut gives up what follows
-// damage. persistence/FORMAT.md describes the bytes.
+// Package txnlog implements the transaction log. The caller appends transactions as opaque bytes, in zxid order. They are durable after
+// Sync, and a Reader returns the same bytes in the same order. Log appends, Reader reads, Check verifies, and Cut removes everything
+// after a damaged record. persistence/FORMAT.md specifies the format.
 //
-// What must always hold:
+// Invariants:
 //
-//   - A record that Sync has covered is read back after any crash, whole and in its place, or the log is refused with a
-//     disk.DamageError. Bytes that were never durable are cut off and reported in a Notice, never taken for records.
-//   - Zxids have no holes: within an epoch counters follow each other, and a later epoch begins with counter 1.
-//   - After a failed write or fsync every call returns that error.
+//   - After any crash, a record covered by Sync is read back intact and in order, or the log is rejected with a disk.DamageError. Bytes
+//     that were never durable are truncated and reported in a Notice. They are never mistaken for records.
+//   - Zxids have no gaps. Counters are consecutive within an epoch, and a later epoch starts with counter 1.
+//   - After a failed write or fsync, every call returns that error.
 //
-// A Log belongs to one goroutine and has no clock and no goroutine of its own; each call returns when it is done.
+// A Log belongs to one goroutine. It has no clock and starts no goroutine, and every call is synchronous.
 //
-// # Reasons
+// # Design rationale
 //
-// After a failed fsync the system may show records that the disk doesn't have, and no later fsync writes them. So Open writes again what no
-// record attests to be durable. It is the last batch, or nothing but a mark where the owner calls Mark when it has nothing to append.
+// After a failed fsync, the kernel may return records that are not on disk, and no later fsync writes them. Open therefore rewrites
+// every byte that no record proves to be durable. That is the last batch, or only a mark if the owner calls Mark when it is idle.
 //
-// A torn batch must be cut off, and damage must stop the server; see classify. Each record says how much of the segment was durable
-// when the record was made, so a whole record behind a bad spot proves that the spot was once good. A checksum for each batch could
-// not prove that, and a file of durable lengths would need a second fsync. The cost is four bytes a record and segments below 4 GiB.
+// A torn batch must be truncated, but damage must stop the server; see classify. Each record stores how much of the segment was durable
+// when the record was created, so an intact record after a bad offset can prove that the offset was once valid. A checksum per batch
+// could not prove that, and a separate file of durable lengths would need a second fsync. The cost is four bytes per record and a
+// segment limit of 4 GiB.
 //
-// A record's checksum begins with its segment and its offset. Otherwise a search for records behind a bad spot could find one in a
-// value that a client stored. The cost is that records can't be copied to another offset.
+// A record's checksum is seeded with its segment and its offset. Otherwise the search for records after a bad offset could find one
+// inside a value that a client stored. The cost is that records cannot be copied to another offset.
 //
-// A torn end is truncated before anything is appended. Otherwise an old whole record behind the cut could one day stand right behind
-// a new one and be read as its successor.
+// A torn tail is truncated before anything is appended. Otherwise an old intact record in the tail could later end up directly after a
+// new record and be read as its successor.
 //
-// The space for the next segment is reserved in a file of its own, which gets its name with its first record and can be given back.
-// The cost is up to two segments of disk for a small server.
+// Space for the next segment is reserved in a separate file, which gets its final name with its first record and can be released. The
+// cost is up to two segments of disk space, even for a small server.
 //
-// Old segments aren't used again, although their blocks would spare the zeros that are written ahead of small batches. A reader takes what
-// an old segment has behind the new records for an unfinished batch. It searches all of that for whole records, and stops at damage if
-// values that clients have stored look too much like them. Nor do seeds tell all segments apart: a header ends with its own checksum, which
-// leaves 65536 seeds.
+// Old segments are not recycled, although that would avoid writing zeros ahead of small batches. A reader would treat the old contents
+// after the new records as an unfinished batch. It would search all of it for intact records, and report damage if client values
+// resembled records too closely. Seeds also cannot distinguish all segments: a header ends with its own checksum, which leaves only
+// 65536 seeds.
 //
-// The log is written through the system's cache. With O_DIRECT a sync of some kilobytes is about a sixth quicker, and one of a single
-// record not at all; but each mark would wait for the disk, and so would whoever reads the end of the log.
+// The log is written through the page cache. With O_DIRECT, a sync of a few kilobytes is about one sixth faster, and a sync of a single
+// record is no faster. However, every mark would wait for the disk, and so would every reader of the end of the log.
 //
-// Options.NoSync skips the fsync of batches alone. Headers, names and finished segments are durable all the same, so the log stays
-// readable after a power cut and only loses its end.
+// Options.NoSync skips only the fsync of batches. Headers, file names and completed segments are still durable, so after a power
+// failure the log remains readable and loses only its end.
 package txnlog

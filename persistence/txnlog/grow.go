@@ -8,13 +8,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// step is how many bytes are reserved at a time.
+// step returns the number of bytes to reserve at a time.
 func (l *Log) step() int64 { return min(cmp.Or(l.o.GrowBytes, l.o.SegmentBytes), l.o.SegmentBytes) }
 
-// end is where the current segment is to end for now. More may be reserved, if it was begun with other options.
+// end returns the current size limit of the segment. More space may be reserved if the segment was created with different options.
 func (l *Log) end() int64 { return min(l.alloc, l.o.SegmentBytes) }
 
-// makeRoom sees to it that a record of need bytes has its place: in the current segment, which grows for it, or in the next one.
+// makeRoom ensures that there is space for a record of need bytes, by growing the current segment or starting the next one.
 func (l *Log) makeRoom(zxid uint64, need int64) error {
 	end := l.Size() + need + recordSize(0)
 	if l.cur == nil || end > l.o.SegmentBytes || l.alloc >= l.o.SegmentBytes {
@@ -26,13 +26,13 @@ func (l *Log) makeRoom(zxid uint64, need int64) error {
 	}
 	err := l.grow(end, l.o.MinFreeBytes)
 	if errors.Is(err, disk.ErrFull) && l.err == nil {
-		// Whoever has accepted this record was told in time that the disk is full. What must stay free is for such records, too.
+		// This record was accepted before the log reported a full disk. Such records may use the space that MinFreeBytes keeps free.
 		l.fullErr, err = err, l.extend(end, 0)
 	}
 	return err
 }
 
-// grow reserves the next part of the current segment, at least up to an offset.
+// grow reserves the next part of the current segment, at least up to the offset minEnd.
 func (l *Log) grow(least, mustStay int64) error {
 	l.fullErr = l.extend(min(max(l.alloc+l.step(), least), l.o.SegmentBytes), mustStay)
 	return l.fullErr
@@ -54,7 +54,7 @@ func (l *Log) extend(size, mustStay int64) error {
 	return nil
 }
 
-// reserveAhead reserves what comes next: more of the current segment, or the following one.
+// reserveAhead reserves more of the current segment or, if that is fully reserved, the next segment.
 func (l *Log) reserveAhead() error {
 	if l.cur != nil && l.alloc < l.o.SegmentBytes {
 		return l.grow(0, l.o.MinFreeBytes)

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// TestSegmentsGrow: a segment takes its space in steps, ahead of the records, and ends at its limit all the same.
+// TestSegmentsGrow checks that a segment reserves space in steps, ahead of the records, and still ends at its size limit.
 func TestSegmentsGrow(t *testing.T) {
 	m := disktest.New(t, logDir)
 	o := testLogOptions(m, logDir)
@@ -34,13 +34,13 @@ func TestSegmentsGrow(t *testing.T) {
 		t.Errorf("%d segments with %d sizes", len(segments), len(sizes))
 	}
 	wantRange(t, m, logDir, 0, 1, zxid)
-	l = mustOpenLog(t, o) // after a kill
+	l = mustOpenLog(t, o) // reopen as after a crash
 	mustAppend(t, l, zxid+1, zxid+100)
 	disktest.Must(t, l.Close())
 	wantRange(t, m, logDir, 0, 1, zxid+100)
 }
 
-// TestSegmentLimitIsLowered: a segment that has reserved more under other options ends at the new limit.
+// TestSegmentLimitIsLowered checks that a segment that reserved more space under earlier options ends at the new limit.
 func TestSegmentLimitIsLowered(t *testing.T) {
 	m := disktest.New(t, logDir)
 	o := testLogOptions(m, logDir)
@@ -49,7 +49,7 @@ func TestSegmentLimitIsLowered(t *testing.T) {
 	mustAppend(t, l, 1, 10)
 	disktest.Must(t, l.Sync())
 	o.SegmentBytes = 8 << 10
-	l = mustOpenLog(t, o) // after a kill
+	l = mustOpenLog(t, o) // reopen as after a crash
 	mustAppend(t, l, 11, 200)
 	disktest.Must(t, l.Close())
 	segments, err := ListSegments(m, logDir)
@@ -62,7 +62,7 @@ func TestSegmentLimitIsLowered(t *testing.T) {
 	wantRange(t, m, logDir, 0, 1, 200)
 }
 
-// TestAcceptedRecordsMayUseAllSpace: what must stay free is for those that were accepted before the log said that the disk is full.
+// TestAcceptedRecordsMayUseAllSpace checks that records accepted before the log reported a full disk may use the MinFreeBytes reserve.
 func TestAcceptedRecordsMayUseAllSpace(t *testing.T) {
 	m := disktest.New(t, logDir)
 	o := testLogOptions(m, logDir)

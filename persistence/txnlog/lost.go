@@ -14,9 +14,9 @@ func (l *Log) Lost() string {
 	return l.curPath
 }
 
-// Restart abandons a log that has lost files, removes the remaining segments, and begins an empty log after a zxid, whose snapshot must be
-// durable. It also revives a log that has failed, because no earlier write is relied on. Unlike Reset it does not call Options.Ends: until
-// the caller has appended the later records again, the recorded end shows that they are missing.
+// Restart abandons a log that has lost files, removes the remaining segments, and starts an empty log after the given zxid. The
+// snapshot at that zxid must be durable. Restart also resets a failed log, because it does not rely on any earlier write. Unlike Reset,
+// it does not call Options.Ends, so the recorded end shows that records are missing until the caller has appended them again.
 func (l *Log) Restart(zxid uint64) error {
 	if errors.Is(l.err, ErrClosed) {
 		return l.err

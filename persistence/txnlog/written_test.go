@@ -10,9 +10,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// TestWhatBatchesWrite: zeros go ahead of small batches alone, and without fsyncs the disk is still given its work in small parts.
+// TestWhatBatchesWrite checks that zeros are written ahead only for small batches, and that without fsync the log still starts
+// writeback in small pieces.
 func TestWhatBatchesWrite(t *testing.T) {
-	const small, large = 1 << 10, 100 << 10 // with the record's header
+	const small, large = 1 << 10, 100 << 10 // including the record header
 	zeros := DefaultOptions().ZeroAheadBytes
 	for name, c := range map[string]struct {
 		batch   int64
@@ -34,7 +35,7 @@ func TestWhatBatchesWrite(t *testing.T) {
 			for z := uint64(1); z <= c.batches; z++ {
 				disktest.Must(t, l.Append(z, make([]byte, c.batch-recordHeaderSize)))
 				if z == 1 {
-					f.TakeTrace() // the segment begins
+					f.TakeTrace() // ignore the creation of the segment
 				}
 				disktest.Must(t, l.Sync())
 			}

@@ -2,13 +2,14 @@ package watch
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Kinds says how a connection watches a path.
+// Kinds is the set of watch types that a connection has on a path.
 type Kinds = modes
 
-// kindNames are in the order of the bits.
+// kindNames lists the names of the watch types in bit order.
 var kindNames = [...]string{"data", "children", "persistent", "recursive"}
 
-// Names lists them: data and children for watches that fire once, persistent and recursive for those that stay.
+// Names returns the names of the watch types: data and children for one-shot watches, and persistent and recursive for persistent
+// watches.
 func (m modes) Names() []string {
 	var names []string
 	for i, name := range kindNames {
@@ -19,14 +20,14 @@ func (m modes) Names() []string {
 	return names
 }
 
-// EachConn calls yield with each connection that watches something, and with the number of paths that it watches.
+// EachConn calls yield with each connection that has watches, and the number of paths that it watches.
 func (t *Table) EachConn(yield func(conn messages.ConnID, paths int)) {
 	for id, c := range t.byConn {
 		yield(id, t.conns.at(c).paths)
 	}
 }
 
-// OfConn calls yield with what a connection watches, the newest first, until it returns false. It returns the number of paths.
+// OfConn calls yield for each path that a connection watches, newest first, until yield returns false. It returns the number of paths.
 func (t *Table) OfConn(conn messages.ConnID, yield func(path string, kinds Kinds) bool) int {
 	c, ok := t.byConn[conn]
 	if !ok {
@@ -42,8 +43,8 @@ func (t *Table) OfConn(conn messages.ConnID, yield func(path string, kinds Kinds
 	return t.conns.at(c).paths
 }
 
-// OfPath calls yield with the watches that see something of a path: those on the path itself, and the recursive ones above it. at is the
-// path that a watch is on. It goes on until yield returns false.
+// OfPath calls yield for each watch that covers a path, until yield returns false. These are the watches on the path itself and the
+// recursive watches on its ancestors. at is the path on which the watch is set.
 func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, kinds Kinds) bool) {
 	for at := path; ; at = messages.ParentPath(at) {
 		if p, ok := t.byPath[at]; ok && (at == path || t.paths.at(p).recursive > 0) {
@@ -64,8 +65,8 @@ func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, 
 	}
 }
 
-// Below calls yield with the connection of each watch on a path or below it, as far as it is among most watched paths of the table, which
-// it looks at from the one numbered from on. next is where to go on; 0: there are no more.
+// Below calls yield with the connection of each watch at or below path. It scans at most limit of the table's watched paths, starting
+// at index from. It returns the index at which to continue, or 0 if the scan is complete.
 func (t *Table) Below(path string, from, most int, yield func(conn messages.ConnID)) (next int) {
 	end := min(from+most, len(t.paths.items))
 	for i := from; i < end; i++ {

@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// writeLarge writes a snapshot with that many nodes of 100 bytes, a thousand below each folder.
+// writeLarge writes a snapshot with the given number of 100-byte nodes, a thousand per parent.
 func writeLarge(b *testing.B, dir string, nodes int) {
 	if err := os.MkdirAll(filepath.Join(dir, "version-2"), 0o755); err != nil {
 		b.Fatal(err)
@@ -41,7 +41,7 @@ func writeLarge(b *testing.B, dir string, nodes int) {
 		_, _ = w.Write(rec)
 	}
 	head := jute.AppendLong(jute.AppendInt(jute.AppendInt(nil, 0x5a4b534e), 2), -1)
-	_, _ = w.Write(jute.AppendInt(jute.AppendInt(head, 0), 0)) // neither sessions nor ACLs
+	_, _ = w.Write(jute.AppendInt(jute.AppendInt(head, 0), 0)) // no sessions and no ACLs
 	node("", []byte{}, 0, 1)
 	for n := 0; n < nodes; n++ {
 		folder := "/service" + strconv.Itoa(n/1000)
@@ -60,7 +60,8 @@ func writeLarge(b *testing.B, dir string, nodes int) {
 	}
 }
 
-// BenchmarkRead reads a folder with a million nodes. "peak/tree" is the most memory that the process had, by that of the finished tree.
+// BenchmarkRead reads a data directory with a million nodes. "peak/tree" is the ratio of peak memory to the memory of the finished
+// tree.
 func BenchmarkRead(b *testing.B) {
 	dir := b.TempDir()
 	writeLarge(b, dir, 1_000_000)

@@ -11,37 +11,37 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// Builder makes a tree from a snapshot that comes as a stream, and from the transactions that went on while it was written and since then.
-// After an error it is of no use.
+// Builder builds a tree from a streamed ZooKeeper snapshot and the transactions that ran during and after it. It must not be used after
+// an error.
 type Builder struct {
 	loader *tree.FuzzyLoader
-	acls   map[int64]uint32 // key in the snapshot → number in the loader
+	acls   map[int64]uint32 // maps ACL keys in the snapshot to ids in the loader
 	path   []byte
 	record tree.NodeRecord
 	nodes  int64
-	// applied tells that transactions have come.
+	// applied is true once a transaction has been applied.
 	applied bool
-	// newest is the latest transaction whose work the snapshot shows. Without it the tree isn't whole.
+	// newest is the latest transaction whose effects appear in the snapshot. The tree is incomplete until that transaction is applied.
 	newest messages.Zxid
-	// old353 takes owners for what ZooKeeper 3.5.3 made of times to live.
+	// old353 makes the builder decode owners with the TTL encoding of ZooKeeper 3.5.3.
 	old353 bool
-	// incomparable tells that ZooKeeper's digests are those of another tree: it has such times to live as they were, or more transactions.
+	// incomparable is true if ZooKeeper's digests cannot match this tree, because TTLs were converted or transactions are missing.
 	incomparable bool
 	signs        signs
-	// each is called now and then with the number of nodes that there are.
+	// progress is called periodically with the number of nodes read.
 	each func(nodes int64)
 }
 
-// eachNodes is how many nodes come between two calls of Builder.each.
+// progressNodes is the number of nodes between calls to Builder.progress.
 const eachNodes = 16384
 
-// NewBuilder returns a builder that waits for ReadNodes, or, where there never was a snapshot, for Apply.
+// NewBuilder returns an empty builder. Call ReadNodes first or, if there is no snapshot, start with Apply.
 func NewBuilder() *Builder {
 	return &Builder{loader: tree.NewFuzzyLoader(), acls: map[int64]uint32{}, each: func(int64) {}}
 }
 
-// ReadNodes reads sessions, ACLs and nodes up to the "/" that ends them, and no byte beyond it, in many small pieces: r should be buffered.
-// What isn't a snapshot gives an error that wraps txn.ErrFormat or tree.ErrRecord.
+// ReadNodes reads sessions, ACLs and nodes up to and including the terminating "/", and no further. It makes many small reads, so r
+// should be buffered. Invalid input causes an error that wraps txn.ErrFormat or tree.ErrRecord.
 func (b *Builder) ReadNodes(r io.Reader) error { return b.read(&source{r: r}) }
 
 func (b *Builder) read(s *source) error {
@@ -80,7 +80,7 @@ func (b *Builder) sessions(s *source) error {
 	return nil
 }
 
-// lists reads the ACLs. Each may be long, and its length isn't told, so it is read field by field.
+// readACLs reads the ACL table. An ACL may be long and has no byte length, so it is read field by field.
 func (b *Builder) lists(s *source) error {
 	b.acls[openACL] = b.loader.AddACL(messages.WorldACL(messages.PermAll))
 	n, err := s.int32()
@@ -120,7 +120,8 @@ func (b *Builder) lists(s *source) error {
 const (
 	lengthSize = 4
 	statSize   = 60
-	// What stands between a node's data and the path of the next one: the key of its ACL, its stat, and the length of that path.
+	// afterData is the size of the fields between a node's data and the next node's path: the ACL key, the stat and the length of that
+	// path.
 	behindData = 8 + statSize + lengthSize
 )
 
@@ -133,7 +134,7 @@ func (b *Builder) readNodes(s *source) error {
 		if length < 0 {
 			return s.wrong("a path of %d bytes", length)
 		}
-		if length == 1 { // no node has such a path: the root's is empty
+		if length == 1 { // the terminator; no node has a one-byte path, since the root's is empty
 			end, err := s.take(1)
 			if err != nil || end[0] != '/' {
 				return orWrong(err, s, "a path of one byte that isn't /")
@@ -149,7 +150,7 @@ func (b *Builder) readNodes(s *source) error {
 	}
 }
 
-// node reads a node and the length of the next one's path.
+// node reads a node and the length of the next node's path.
 func (b *Builder) node(s *source, length int) (next int32, err error) {
 	raw, err := s.take(length + lengthSize)
 	if err != nil {
@@ -178,7 +179,7 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	if r.ACL, ok = b.acls[key]; !ok {
 		r.ACL = b.loader.MissingACL()
 	}
-	if string(b.path) == messages.ConfigPath { // a member writes it when it starts, and may be told of a change that it hasn't got yet
+	if string(b.path) == messages.ConfigPath { // a member rewrites it at startup, and it may reflect a reconfiguration that is not logged yet
 		b.signs.config = true
 	} else {
 		b.newest = max(b.newest, r.Czxid, r.Mzxid, r.Pzxid)
@@ -186,7 +187,7 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	return next, b.loader.AddNode(b.path, r)
 }
 
-// Apply applies a transaction, of which any part may be in the snapshot already.
+// Apply applies a transaction whose effects may already be partly or fully in the snapshot.
 func (b *Builder) Apply(t *txn.Txn) error {
 	if !b.applied {
 		b.loader.AddBuiltIn()
@@ -196,8 +197,8 @@ func (b *Builder) Apply(t *txn.Txn) error {
 	return b.loader.Apply(&t.Header, t.Body)
 }
 
-// Finish returns the tree after all transactions up to last, which must be all that went on while the snapshot was written. It has what a
-// ZooKeeper makes of its data at a start: ephemerals without a session are deleted, the statistics of quotas counted anew.
+// Finish returns the tree as of last. The applied transactions must include all that ran while the snapshot was written. As ZooKeeper
+// does at startup, Finish deletes ephemeral nodes without a session and recomputes quota statistics.
 func (b *Builder) Finish(last messages.Zxid) (*tree.Tree, error) {
 	if b.newest > last {
 		return nil, fmt.Errorf("%w: it shows work of transaction %v, and the last one that there is is %v", errShort, b.newest, last)

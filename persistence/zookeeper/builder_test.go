@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// follower is a small observer: it builds the tree from what a leader sent, and checks each digest from UPTODATE on.
+// follower is a minimal observer. It builds the tree from a leader's stream, and checks every digest after UPTODATE.
 type follower struct {
 	*testing.T
 	b       *zookeeper.Builder
@@ -84,8 +84,8 @@ func (f *follower) apply(data []byte) {
 	}
 }
 
-// TestLeadersStream builds the tree from what live leaders have sent: a fuzzy snapshot with the transactions that went on meanwhile, and
-// those behind it, which are applied as a server does it.
+// TestLeadersStream builds the tree from streams recorded from real leaders. Each has a fuzzy snapshot, the transactions that ran
+// during it, and later transactions, which are applied as in a running server.
 func TestLeadersStream(t *testing.T) {
 	for _, name := range []string{"peer-3.4.14", "peer-3.8.4", "peer-3.9.5"} {
 		t.Run(name, func(t *testing.T) {

@@ -10,13 +10,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// small leaves a folder with two snapshots and some logs, with digests if the seed is even.
+// small returns a model with two snapshots and a few logs. It has digests if the seed is even.
 func small(t testing.TB, seed uint64) *model {
 	m := newModel(t, seed)
 	m.states[m.tree.Digest()] = true
 	m.digests = seed%2 == 0
 	m.packs = true
-	m.still = !m.digests // nothing else tells up to where the log must go
+	m.still = !m.digests // without digests, nothing shows how far the log must reach
 	for range 2 {
 		for range 6 {
 			m.step()
@@ -49,8 +49,8 @@ func (m *model) files() map[string][]byte {
 	return files
 }
 
-// TestEachCut cuts files at each place, every other one of two folders. The tree is the one that there was, or there is an error. Only the
-// last log may end early: nothing tells that there was more.
+// TestEachCut truncates each file at every second offset, with even offsets in one directory and odd offsets in another. Reading must
+// produce the correct tree or an error. Only the last log may end early, because that cannot be detected.
 func TestEachCut(t *testing.T) {
 	for seed := range uint64(2) {
 		m := small(t, seed)
@@ -77,7 +77,8 @@ func TestEachCut(t *testing.T) {
 	}
 }
 
-// TestEachByteTurned turns a bit in each byte, every other one of two folders. The tree is the one that there was, or there is an error.
+// TestEachByteFlipped flips a bit in every second byte, with even offsets in one directory and odd offsets in another. Reading must
+// produce the correct tree or an error.
 func TestEachByteTurned(t *testing.T) {
 	for seed := range uint64(2) {
 		m := small(t, seed)

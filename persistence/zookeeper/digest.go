@@ -10,10 +10,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// ZooKeeper's digest is the sum, modulo 2⁶⁴, of a checksum of each node: path, data, and stat without the ACL. What lies below /zookeeper
-// doesn't count, since servers write there by themselves.
+// ZooKeeper's digest is the sum, modulo 2⁶⁴, of a checksum of each node's path, data and stat. The ACL is not included. Nodes below
+// /zookeeper are excluded, because servers write there without transactions.
 
-// Digest is ZooKeeper's digest of a tree. It takes a look at each node; Verifier keeps it up to date at the price of what changes.
+// Digest computes ZooKeeper's digest of a tree by visiting every node. Use a Verifier to maintain the digest incrementally.
 func Digest(t *tree.Tree) uint64 {
 	var sum uint64
 	var c checksum
@@ -31,16 +31,16 @@ func counts[T []byte | string](path T) bool {
 	return len(path) < len(below) || string(path[:len(below)]) != below
 }
 
-// checksum has the memory that computing one takes.
+// checksum holds the buffer that is used to compute node checksums.
 type checksum struct{ buf []byte }
 
-// data is the checksum of path and data, with which that of a node begins. The root's path counts as empty.
+// data returns the checksum of a path and its data, which is the first part of a node's checksum. The root's path counts as empty.
 func (c *checksum) data(path string, data []byte) uint32 {
 	c.buf = append(c.buf[:0], strings.TrimSuffix(path, messages.RootPath)...)
 	return crc32.Update(crc32.ChecksumIEEE(c.buf), crc32.IEEETable, data)
 }
 
-// stat continues it to the node's.
+// stat extends the checksum of path and data with the node's stat.
 func (c *checksum) stat(sum uint32, n tree.Node) uint64 {
 	st, b := n.Stat(), c.buf[:0]
 	b = binary.BigEndian.AppendUint64(b, uint64(st.Czxid))
@@ -56,18 +56,18 @@ func (c *checksum) stat(sum uint32, n tree.Node) uint64 {
 	return uint64(crc32.Update(sum, crc32.IEEETable, b))
 }
 
-// Verifier keeps ZooKeeper's digest of a tree up to date while transactions are applied to it. Each application stands between a call of
-// Before and one of After.
+// Verifier maintains ZooKeeper's digest of a tree incrementally. Call Before and After around each transaction that is applied to the
+// tree.
 type Verifier struct {
 	t     *tree.Tree
 	sum   uint64
-	paths []string // that the transaction may change
+	paths []string // the paths that the transaction may change
 	check checksum
-	// large are the checksums of long data, so that a new child doesn't cost reading all that its parent has.
+	// large caches the checksums of large data, so that creating a child does not require reading all of its parent's data.
 	large map[string]dataSum
 }
 
-// dataSum is the checksum of a node's path and data as of a change of them.
+// dataSum is the checksum of a node's path and data at a given mzxid and version.
 type dataSum struct {
 	mzxid   messages.Zxid
 	version int32
@@ -79,15 +79,15 @@ const (
 	mostLarge = 1024
 )
 
-// NewVerifier begins with the digest of the tree as it is.
+// NewVerifier returns a verifier that starts from the tree's current digest.
 func NewVerifier(t *tree.Tree) *Verifier {
 	return &Verifier{t: t, sum: Digest(t), large: map[string]dataSum{}}
 }
 
-// Sum is the digest as of the last After.
+// Sum returns the digest as of the last call to After.
 func (v *Verifier) Sum() uint64 { return v.sum }
 
-// Before notes what the transaction is going to change.
+// Before records the nodes that the transaction will change.
 func (v *Verifier) Before(h *messages.TxnHeader, body messages.TxnBody) {
 	v.paths = v.paths[:0]
 	v.touch(h, body)
@@ -96,7 +96,7 @@ func (v *Verifier) Before(h *messages.TxnHeader, body messages.TxnBody) {
 	v.sum -= v.total()
 }
 
-// After is the digest behind the transaction.
+// After returns the digest after the transaction.
 func (v *Verifier) After() uint64 {
 	v.sum += v.total()
 	return v.sum
@@ -124,7 +124,7 @@ func (v *Verifier) touch(h *messages.TxnHeader, body messages.TxnBody) {
 	}
 }
 
-// add notes paths, the root's as "/".
+// add records paths as changed. The root is recorded as "/".
 func (v *Verifier) add(paths ...string) {
 	for _, p := range paths {
 		if p == "" {
@@ -136,7 +136,8 @@ func (v *Verifier) add(paths ...string) {
 	}
 }
 
-// deleted notes a node and its parent. While a tree isn't exact yet, the node may have children that go with it.
+// deleted records a node, its parent and its descendants as changed. While a tree is still fuzzy, a deleted node may have descendants,
+// which are removed with it.
 func (v *Verifier) deleted(path string) {
 	v.add(path, messages.ParentPath(path))
 	v.descendants(path)
@@ -152,7 +153,7 @@ func (v *Verifier) descendants(path string) {
 	}
 }
 
-// total sums up the nodes of the paths, those that exist.
+// total returns the sum of the checksums of the recorded nodes that exist.
 func (v *Verifier) total() uint64 {
 	var sum uint64
 	for _, p := range v.paths {

@@ -9,18 +9,18 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// nodeRecord is a node as snapshots of ZooKeeper have it.
+// nodeRecord is a node as it is stored in a ZooKeeper snapshot.
 type nodeRecord struct {
 	data                []byte // nil is not the same as empty
-	acl                 int64  // key in the table, or openACL
+	acl                 int64  // key in the ACL table, or openACL
 	czxid, mzxid, pzxid messages.Zxid
 	ctime, mtime        int64 // milliseconds since 1970
 	version, aversion   int32
-	creates             int32 // children ever created; clients are told another number
+	creates             int32 // children ever created; not the cversion that clients see
 	owner               messages.Owner
 }
 
-// sealedWriter encodes values and keeps the sum of all bytes. After an error it writes nothing more; flush returns the error.
+// sealedWriter encodes values and maintains a checksum of all bytes. After an error it stops writing, and flush returns the error.
 type sealedWriter struct {
 	w   io.Writer
 	sum hash.Hash32
@@ -28,7 +28,7 @@ type sealedWriter struct {
 	err error
 }
 
-// writeSize is how many bytes are written at a time, about.
+// writeSize is the approximate number of bytes per write.
 const writeSize = 256 << 10
 
 func newSealedWriter(w io.Writer) *sealedWriter {
@@ -60,7 +60,7 @@ func (s *sealedWriter) node(path []byte, r *nodeRecord) {
 	}
 }
 
-// seal writes the sum of all bytes before it.
+// seal writes the checksum of all preceding bytes.
 func (s *sealedWriter) seal() {
 	if s.flush() == nil {
 		s.long(int64(s.sum.Sum32()))
@@ -68,10 +68,10 @@ func (s *sealedWriter) seal() {
 	}
 }
 
-// flush writes what is buffered.
+// flush writes the buffered bytes.
 func (s *sealedWriter) flush() error {
 	if s.err == nil {
-		_, _ = s.sum.Write(s.buf) // it never fails
+		_, _ = s.sum.Write(s.buf) // never fails
 		_, s.err = s.w.Write(s.buf)
 	}
 	s.buf = s.buf[:0]

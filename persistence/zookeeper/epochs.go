@@ -14,14 +14,14 @@ import (
 const (
 	currentEpoch  = "currentEpoch"
 	acceptedEpoch = "acceptedEpoch"
-	updatingEpoch = "updatingEpoch" // of 3.4: the server ended between a snapshot and the epoch that belongs to it
-	epochLimit    = 1 << 10         // bytes of such a file, far above what one has
+	updatingEpoch = "updatingEpoch" // written by 3.4; the server stopped between saving a snapshot and saving its epoch
+	epochLimit    = 1 << 10         // maximum size of an epoch file in bytes; real files are far smaller
 
 	anotherMember = "begin with the folder of another member"
 )
 
-// epochs reads the epochs of a member. They must fit the last transaction, or ZooKeeper doesn't start: the member may have promised not to
-// follow a leader that it would follow then.
+// epochs reads a member's epoch files. They must be consistent with the last transaction, as ZooKeeper requires at startup. Otherwise
+// the member might follow a leader that it has promised not to follow.
 func (r *reader) epochs() error {
 	dir := path.Join(r.o.DataDir, versionFolder)
 	last := r.state.Last.Epoch()
@@ -47,7 +47,7 @@ func (r *reader) epochs() error {
 	return nil
 }
 
-// interrupted gives the epoch of a server that ended after it had taken over its leader's data, and before it had noted the epoch.
+// interrupted returns the epoch of a server that stopped after it received its leader's data but before it stored the epoch.
 func (r *reader) interrupted(dir string, last uint32) (uint32, error) {
 	epoch, there, err := r.epoch(path.Join(dir, currentEpoch+disk.TempSuffix), 0)
 	if err != nil {
@@ -66,7 +66,7 @@ func (r *reader) interrupted(dir string, last uint32) (uint32, error) {
 	return epoch, nil
 }
 
-// epoch reads a file with a decimal number, and gives usual where there is none.
+// epoch reads a file that contains a decimal epoch. It returns fallback if the file does not exist.
 func (r *reader) epoch(name string, usual uint32) (epoch uint32, there bool, err error) {
 	b, err := disk.ReadSmallFile(r.fs, name, epochLimit)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -2,5 +2,5 @@ package zookeeper
 
 import "errors"
 
-// errShort says that the transactions end before the snapshot does.
+// errShort indicates that the logs end before the last transaction that the snapshot reflects.
 var errShort = errors.New("transactions are missing behind the snapshot")

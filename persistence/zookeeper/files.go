@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// versionFolder is where all releases keep their files, below dataDir and dataLogDir.
+// versionDir is the subdirectory of dataDir and dataLogDir in which all ZooKeeper releases keep their files.
 const versionFolder = "version-2"
 
 const (
@@ -24,14 +24,15 @@ const (
 	snappySuffix   = ".snappy"
 )
 
-// file is a snapshot or a log. A snapshot's zxid is that of the last transaction before its writing began, a log's that of its first one.
+// file is a snapshot or a log. For a snapshot, zxid is the last transaction before the snapshot started. For a log, it is the first
+// transaction.
 type file struct {
 	path   string
 	zxid   messages.Zxid
-	suffix string // how a snapshot is compressed
+	suffix string // the compression suffix of a snapshot
 }
 
-// Holds tells whether there is a ZooKeeper's database. logDir is where the logs are, if they have a folder of their own.
+// Holds reports whether the directories contain a ZooKeeper database. logDir is the log directory, if it is separate.
 func Holds(fsys disk.FS, dataDir, logDir string) (bool, error) {
 	for _, dir := range folders(dataDir, logDir) {
 		for _, prefix := range []string{snapshotPrefix, logPrefix} {
@@ -43,7 +44,7 @@ func Holds(fsys disk.FS, dataDir, logDir string) (bool, error) {
 	return false, nil
 }
 
-// folders gives dataDir and, if it is another one, logDir.
+// dataDirs returns dataDir and, if it is different, logDir.
 func folders(dataDir, logDir string) []string {
 	if logDir == "" || path.Clean(logDir) == path.Clean(dataDir) {
 		return []string{dataDir}
@@ -51,7 +52,7 @@ func folders(dataDir, logDir string) []string {
 	return []string{dataDir, logDir}
 }
 
-// list gives the files of a kind in a folder, by their zxids. Files with other names, and unfinished ones, are none of them.
+// list returns the snapshots or the logs in a directory, sorted by zxid. It ignores unfinished files and files with other names.
 func list(fsys disk.FS, dir, prefix string) ([]file, error) {
 	dir = path.Join(dir, versionFolder)
 	names, err := fsys.ReadDir(dir)
@@ -84,8 +85,8 @@ func list(fsys disk.FS, dir, prefix string) ([]file, error) {
 	return files, nil
 }
 
-// listBoth gives snapshots and logs. Where they have folders of their own, ZooKeeper refuses to start if one has files of the other kind,
-// because it wouldn't read them.
+// listBoth returns the snapshots and the logs. If they have separate directories, it is an error for either to contain files of the
+// other kind. ZooKeeper also refuses to start in that case, because it would not read those files.
 func listBoth(fsys disk.FS, dataDir, logDir string) (snapshots, logs []file, err error) {
 	dirs := folders(dataDir, logDir)
 	if snapshots, err = list(fsys, dirs[0], snapshotPrefix); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 )
 
-// TestFuzzySnapshots reads what a ZooKeeper leaves that has written snapshots amid transactions. The tree must be the exact one, and stay
-// so: through a snapshot of ours, and with all transactions that follow.
+// TestFuzzySnapshots reads the files of a simulated ZooKeeper that wrote snapshots during transactions. The tree must be exact, and
+// must remain exact after a round trip through a Troupe snapshot and after further transactions.
 func TestFuzzySnapshots(t *testing.T) {
 	checked := int64(0)
 	for seed := range uint64(100) {
@@ -49,7 +49,7 @@ func TestFuzzySnapshots(t *testing.T) {
 	}
 }
 
-// same compares the other trees with the model's.
+// same compares the other trees with the model's tree.
 func (m *model) same(seed uint64) {
 	m.Helper()
 	for i, other := range m.others {
@@ -69,7 +69,7 @@ func (m *model) same(seed uint64) {
 	}
 }
 
-// quota limits a subtree.
+// quota sets a quota on a subtree.
 func (m *model) quota(root string) {
 	for _, c := range []struct {
 		path string
@@ -84,7 +84,7 @@ func (m *model) quota(root string) {
 	}
 }
 
-// reloaded is the tree after a round trip through a snapshot of ours.
+// reloaded returns the tree after a round trip through a Troupe snapshot.
 func reloaded(t *testing.T, from *tree.Tree) *tree.Tree {
 	t.Helper()
 	l, s := tree.NewLoader(), from.BeginSnapshot()

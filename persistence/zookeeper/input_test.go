@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// FuzzNodes reads any bytes as a leader's copy. Where a tree comes out, our own snapshots can keep it.
+// FuzzNodes reads arbitrary bytes as a leader's snapshot. Any resulting tree must survive a round trip through a Troupe snapshot.
 func FuzzNodes(f *testing.F) {
 	f.Add(written(f, grown(f), WriteOptions{})[snapshotHeader:])
 	f.Add(written(f, tree.New(), WriteOptions{})[snapshotHeader:])
@@ -29,7 +29,7 @@ func FuzzNodes(f *testing.F) {
 	})
 }
 
-// FuzzTransactions applies any transactions to a tree. Each has its length in front.
+// FuzzTransactions applies arbitrary length-prefixed transactions to a tree.
 func FuzzTransactions(f *testing.F) {
 	for seed := range uint64(3) {
 		m := small(f, seed)
@@ -62,7 +62,7 @@ func FuzzTransactions(f *testing.F) {
 	})
 }
 
-// FuzzFolder reads any bytes as a snapshot and a log.
+// FuzzFolder reads arbitrary bytes as a snapshot and a log.
 func FuzzFolder(f *testing.F) {
 	m := steady(f, 5)
 	m.snapshot()
@@ -79,7 +79,7 @@ func FuzzFolder(f *testing.F) {
 	})
 }
 
-// snappyStream is what snappy-java writes.
+// snappyStream compresses data in the stream format of snappy-java.
 func snappyStream(plain []byte, block int) []byte {
 	b := append([]byte(snappyMagic), 0, 0, 0, 1, 0, 0, 0, 1)
 	for len(plain) > 0 {
@@ -126,10 +126,10 @@ func FuzzSnappy(f *testing.F) {
 	})
 }
 
-// TestLengthsThatLie gives lengths that the stream doesn't have: no memory is taken for them.
+// TestOversizedLengths checks that a length field larger than the stream does not cause a large allocation.
 func TestLengthsThatLie(t *testing.T) {
 	huge := []byte{0x7f, 0xff, 0xff, 0xff}
-	none := make([]byte, 8) // neither sessions nor ACLs
+	none := make([]byte, 8) // no sessions and no ACLs
 	for name, in := range map[string][]byte{
 		"sessions": huge,
 		"ACLs":     append(make([]byte, 4), huge...),

@@ -14,21 +14,21 @@ import (
 const (
 	logMagic    = 0x5a4b4c47 // ZKLG
 	logHeader   = 16
-	recordHead  = 12  // sum and length of the body
-	recordEnd   = 'B' // stands behind the body
-	leastBody   = 32  // a transaction's header
+	recordHead  = 12  // checksum and length of the body
+	recordEnd   = 'B' // terminator after the body
+	leastBody   = 32  // size of a transaction header
 	cutRemedy   = anotherMember + "; or, if you know that the server lost power while it wrote this, cut a copy there: "
 	otherMember = "bring the missing file back, or " + anotherMember
 )
 
-// logFile reads the records of one log. The space behind the last one is laid out in zeros.
+// logFile reads the records of one ZooKeeper log. The preallocated space after the last record contains zeros.
 type logFile struct {
 	file
 	in   disk.File
 	size int64
 	s    source
-	last bool // no newer log follows
-	// notice tells of a torn end, which no client was ever told of.
+	last bool // this is the newest log
+	// notice describes a torn tail, which was never acknowledged to a client.
 	notice string
 	unread bool // there are bytes after the zeros that end the log
 }
@@ -67,7 +67,7 @@ func (l *logFile) header() error {
 	return nil
 }
 
-// next gives the body of the next record, good until the next call, and where the record begins. It is nil at the end.
+// next returns the body and the offset of the next record. The body is valid until the next call, and is nil at the end of the log.
 func (l *logFile) next() (body []byte, at int64, err error) {
 	at = l.s.at
 	left := l.size - at - recordHead
@@ -100,8 +100,8 @@ func (l *logFile) damage(at int64, what string) error {
 		Remedy: fmt.Sprintf("%struncate -s %d %s", cutRemedy, at, l.path)}
 }
 
-// end decides what a spot without a whole record means: the space that was laid out beforehand, a record whose writing was cut off, or a
-// damaged length or end of a record that was whole. ZooKeeper takes all for the end, and would lose what follows without a word.
+// end classifies an offset that has no intact record. It is preallocated space, a partially written record, or a complete record with a
+// damaged length or terminator. ZooKeeper treats all three as the end of the log, and would silently lose the records that follow.
 func (l *logFile) end(at int64, sum *uint64, n int32) error {
 	if sum == nil || *sum == 0 && n == 0 {
 		return l.behind(at)
@@ -117,9 +117,9 @@ func (l *logFile) end(at int64, sum *uint64, n int32) error {
 	return nil
 }
 
-// search looks for the body that a sum belongs to, whatever its length is said to be.
+// search reports whether a body with the given checksum starts at from, regardless of the declared length.
 func (l *logFile) search(from int64, sum uint32, said int32) (bool, error) {
-	const mod = 65521 // Adler-32: two sums, the second one of the first
+	const mod = 65521 // Adler-32 has two running sums; the second accumulates the first
 	r := buffered(io.NewSectionReader(l.in, from, l.size-from), l.size-from)
 	first, second := uint32(1), uint32(0)
 	for n := int64(1); ; n++ {
@@ -155,10 +155,10 @@ func (l *logFile) isTxn(from, n int64) bool {
 	return err == nil
 }
 
-// behind looks at what follows the end of the last log. ZooKeeper never writes there, so anything but zeros is worth a word.
+// checkTail inspects the bytes after the end of the newest log. ZooKeeper never writes there, so nonzero bytes are reported.
 func (l *logFile) behind(at int64) error {
 	if !l.last {
-		return nil // the next log tells whether something is missing
+		return nil // the next log shows whether transactions are missing
 	}
 	buf := make([]byte, min(readAhead, l.size-at))
 	for from := at; from < l.size; from += int64(len(buf)) {

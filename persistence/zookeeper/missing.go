@@ -8,13 +8,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// ZooKeeper does not record where its history ends, so a part of its files looks like an earlier state. These are the signs of that.
+// ZooKeeper does not record where its history ends, so an incomplete set of files looks like an earlier state. This file detects
+// evidence of missing files.
 
 func (r *reader) missing(format string, args ...any) {
 	r.state.Missing = append(r.state.Missing, fmt.Sprintf(format, args...))
 }
 
-// checkEnd looks for signs that the newest logs are not among the files.
+// checkEnd checks for evidence that the newest logs are missing.
 func (r *reader) checkEnd() {
 	s := &r.state
 	dirs := folders(r.o.DataDir, r.o.LogDir)
@@ -26,13 +27,13 @@ func (r *reader) checkEnd() {
 	case s.Replayed == 0 && r.logs[len(r.logs)-1].zxid <= s.SnapshotZxid && !reached(r.logged, s.SnapshotZxid):
 		r.missing("the logs in %s end at %v, before the snapshot of %v, so the newer logs are elsewhere", logDir, r.logged, s.SnapshotZxid)
 	case s.Current > s.Last.Epoch()+1:
-		// One epoch without a transaction is usual: the remaining members elect a leader while an ensemble is being stopped.
+		// One epoch without a transaction is normal: the remaining members elect a leader while an ensemble is being stopped.
 		r.missing("the last transaction is %v, of epoch %d, but this member has reached epoch %d", s.Last, s.Last.Epoch(), s.Current)
 	}
 }
 
-// exported reports whether the snapshot was written by WriteFolder, which writes no log, and no ZooKeeper has run on it: that would have
-// rewritten the snapshot or begun an epoch.
+// exported reports whether the snapshot was written by WriteFolder, which writes no log, and has not been used by ZooKeeper since.
+// ZooKeeper would have rewritten the snapshot or started a new epoch.
 func (r *reader) exported() bool {
 	name := path.Join(r.o.DataDir, recordName)
 	var last record
@@ -48,7 +49,7 @@ func (r *reader) exported() bool {
 	return err == nil && !written.ModTime.After(recorded.ModTime)
 }
 
-// CurrentEpoch returns the epoch that a ZooKeeper member with this dataDir has reached, 0 if it has no such file.
+// CurrentEpoch returns the current epoch of the ZooKeeper member with this dataDir, or 0 if it has no currentEpoch file.
 func CurrentEpoch(fsys disk.FS, dataDir string) (uint32, error) {
 	epoch, _, err := (&reader{fs: fsys}).epoch(path.Join(dataDir, versionFolder, currentEpoch), 0)
 	return epoch, err

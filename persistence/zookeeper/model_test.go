@@ -19,26 +19,26 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// model is a ZooKeeper that does what a seed says: it applies random transactions to a tree, logs them, and writes fuzzy snapshots
-// meanwhile.
+// model simulates a ZooKeeper server from a seed. It applies random transactions to a tree and logs them, and writes fuzzy snapshots in
+// between.
 type model struct {
 	testing.TB
 	rng      *rand.Rand
 	fs       disk.FS
 	tree     *tree.Tree
-	others   []*tree.Tree // get the same transactions
+	others   []*tree.Tree // trees that receive the same transactions
 	verifier *Verifier
 	time     int64
-	digests  bool            // releases from 3.6 on have them, and list the nodes of a session that ends
-	ended    bool            // snapshots tell the zxid at their end, as of 3.9
-	states   map[uint64]bool // the digest of each tree that there was
+	digests  bool            // as in 3.6 and later, which also list the nodes of a closed session
+	ended    bool            // snapshots end with their last zxid, as in 3.9
+	states   map[uint64]bool // the digest of every state that the tree has had
 	log      []byte
-	first    messages.Zxid // of the log
+	first    messages.Zxid // first zxid in the log
 	acls     [][]messages.ACL
-	// writing tells that a snapshot is being written. Releases that don't list the nodes of a session that ends can't make good what such an
-	// end did to a parent meanwhile, so in them none ends then.
+	// writing is true during a snapshot. Releases that do not list a closed session's nodes cannot replay the effect on the parents, so
+	// the model closes no session during a snapshot for those releases.
 	writing bool
-	still   bool // nothing goes on while a snapshot is written
+	still   bool // no transactions run during a snapshot
 	packs   bool // some snapshots are compressed
 }
 
@@ -59,7 +59,7 @@ func newModel(t testing.TB, seed uint64) *model {
 	return m
 }
 
-// do makes a transaction.
+// do applies and logs a transaction.
 func (m *model) do(op messages.OpCode, id messages.SessionID, body messages.TxnBody) {
 	m.Helper()
 	m.time += int64(m.rng.IntN(3))
@@ -91,7 +91,7 @@ func (m *model) do(op messages.OpCode, id messages.SessionID, body messages.TxnB
 	m.log = append(append(jute.AppendInt(m.log, int32(len(b))), b...), recordEnd)
 }
 
-// rollLog begins a new log. Behind the old one is space that was laid out beforehand.
+// rollLog starts a new log. The old log ends with preallocated zeros.
 func (m *model) rollLog() {
 	if m.log != nil {
 		b := jute.AppendLong(jute.AppendInt(jute.AppendInt(nil, logMagic), formatVersion), 0)
@@ -111,7 +111,7 @@ func (m *model) write(name string, b []byte) {
 	}
 }
 
-// path draws one of few paths, so that nodes come and go under the same names.
+// path picks a random path from a small set, so that nodes are repeatedly created and deleted under the same names.
 func (m *model) path() string {
 	p := ""
 	for range 1 + m.rng.IntN(3) {
@@ -120,7 +120,7 @@ func (m *model) path() string {
 	return p
 }
 
-// step makes a random transaction that is allowed.
+// step performs a random valid transaction.
 func (m *model) step() {
 	p := m.path()
 	n, exists := m.tree.LookupString(p)
@@ -176,7 +176,7 @@ func (m *model) multi(p string, creates int32, acl []messages.ACL) {
 	}})
 }
 
-// snapshot writes one as ZooKeeper does: node by node, each with the names of its children, while transactions go on.
+// snapshot writes a snapshot as ZooKeeper does: node by node, listing each node's children while transactions continue.
 func (m *model) snapshot() {
 	from := m.tree.LastZxid()
 	m.rollLog()
@@ -191,7 +191,7 @@ func (m *model) snapshot() {
 		s.long(int64(x.Session))
 		s.int(x.Timeout)
 	}
-	s.int(int32(len(m.acls) - 1)) // the first one lets everybody do everything
+	s.int(int32(len(m.acls) - 1)) // the first one is the open ACL, which is not stored
 	for key, list := range m.acls[1:] {
 		s.long(int64(key) + 1)
 		s.acl(list)

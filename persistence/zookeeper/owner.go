@@ -2,11 +2,11 @@ package zookeeper
 
 import "github.com/troupekeeper/troupe/messages"
 
-// owner is a node's owner as our trees have it. All releases since 3.5.4 store the same; 3.5.3 had another form of times to live, which
-// can't be told from sessions of servers with an id from 128 on.
+// owner converts a stored owner to Troupe's representation. All releases since 3.5.4 use the same encoding. 3.5.3 encoded TTLs
+// differently, in a way that cannot be distinguished from sessions of servers with an id of 128 or more.
 func (b *Builder) owner(stored uint64) messages.Owner {
 	o := messages.Owner(stored)
-	if !b.old353 || o.IsContainer() || stored>>60 != 8 { // the marker has the highest bit, the time to live the lower 60
+	if !b.old353 || o.IsContainer() || stored>>60 != 8 { // the highest bit is the marker, and the low 60 bits are the TTL
 		return o
 	}
 	b.incomparable = true

@@ -10,63 +10,64 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// ErrNone says that there is no ZooKeeper's database.
+// ErrNone indicates that there is no ZooKeeper database.
 var ErrNone = errors.New("no snapshot and no log of a ZooKeeper")
 
-// ReadOptions says where ZooKeeper's data are, and how it was configured.
+// ReadOptions specifies where ZooKeeper's data is and how ZooKeeper was configured.
 type ReadOptions struct {
 	DataDir  string
 	LogDir   string         // dataLogDir; "" means DataDir
 	Progress func(Progress) // may be nil
-	// Extended353 reads the times to live of ZooKeeper 3.5.3, as emulate353TTLNodes=true does.
+	// Extended353 reads TTLs in the encoding of ZooKeeper 3.5.3, as emulate353TTLNodes=true does.
 	Extended353 bool
-	// TrustEmpty takes logs without any snapshot although their first transactions are missing (snapshot.trust.empty=true).
+	// TrustEmpty accepts logs without a snapshot even if the first transactions are missing (snapshot.trust.empty=true).
 	TrustEmpty bool
-	// IgnoreDigests doesn't compare the tree with ZooKeeper's digests (digest.enabled=false).
+	// IgnoreDigests skips the comparison of the tree with ZooKeeper's digests (digest.enabled=false).
 	IgnoreDigests bool
 }
 
-// Progress is how far the reading has come.
+// Progress reports how much has been read.
 type Progress struct {
 	Phase       string // "snapshot" or "log"
 	Done, Total int64  // bytes
 	Records     int64  // nodes or transactions
 }
 
-// State is what a ZooKeeper was when it ended.
+// State is the state of a ZooKeeper server when it stopped.
 type State struct {
 	Tree *tree.Tree
-	Last messages.Zxid // the last transaction, rejected requests included
-	// Accepted and Current are the epochs of an ensemble's member. A lone server has none; both are then that of the last transaction.
+	Last messages.Zxid // the last transaction, including rejected requests
+	// Accepted and Current are the epochs of an ensemble member. A standalone server has no epoch files, so both are the epoch of its last
+	// transaction.
 	Accepted, Current uint32
-	Member            bool          // the folder is that of an ensemble's member
-	Release           string        // which releases may have written it, as far as the files show: "3.5", "3.6 to 3.8"
-	Snapshot          string        // file from which the tree was built; "" if there was none
-	SnapshotZxid      messages.Zxid // the last transaction before it was written
-	Logs              int           // files that were read for what is behind it
-	Replayed          int64         // transactions behind it
-	Checked           int64         // how many of their digests were compared with the tree, and fitted
-	// Notices are what a person may want to know: files that were damaged, or whose writing was cut off, and what was done instead.
+	Member            bool          // the directory belongs to an ensemble member
+	Release           string        // the releases that may have written the files, such as "3.5" or "3.6 to 3.8"
+	Snapshot          string        // the file from which the tree was built; "" if there was none
+	SnapshotZxid      messages.Zxid // the last transaction before the snapshot started
+	Logs              int           // number of log files read
+	Replayed          int64         // number of transactions applied after the snapshot
+	Checked           int64         // number of their digests that were checked and matched the tree
+	// Notices describes damaged or partially written files, and how they were handled, for the operator.
 	Notices []string
-	// Missing lists the signs that ZooKeeper had transactions which are not in Tree. It is empty if the files look complete.
+	// Missing lists the evidence that ZooKeeper had transactions that are not in Tree. It is empty if the files look complete.
 	Missing []string
 }
 
-// reader reads one folder.
+// reader reads one data directory.
 type reader struct {
 	fs    disk.FS
 	o     ReadOptions
 	logs  []file
 	state State
-	// skipped is the newest snapshot that isn't whole, and why.
+	// skipped is the newest unusable snapshot, and skipErr is the reason.
 	skipped file
 	why     error
-	logged  messages.Zxid // the last transaction in the logs that were read, also if the snapshot has it
+	logged  messages.Zxid // the last transaction in the logs that were read, even if the snapshot includes it
 }
 
-// Read builds the tree that a ZooKeeper would start with: from the newest whole snapshot and the transactions behind it. It changes nothing
-// on disk, and a ZooKeeper must not run on the folder. Damage that ZooKeeper refuses, and such as would lose transactions without a word,
-// gives a *disk.DamageError.
+// Read builds the tree that ZooKeeper would start with, from the newest intact snapshot and the transactions after it. It modifies
+// nothing on disk. ZooKeeper must not be running on the directory. Read returns a *disk.DamageError for damage that ZooKeeper rejects,
+// and for damage that would make ZooKeeper silently lose transactions.
 func Read(fsys disk.FS, o ReadOptions) (*State, error) {
 	if o.Progress == nil {
 		o.Progress = func(Progress) {}
@@ -93,8 +94,8 @@ func (r *reader) notice(format string, args ...any) {
 	r.state.Notices = append(r.state.Notices, fmt.Sprintf(format, args...))
 }
 
-// build tries the snapshots from the newest on. One that isn't whole, or whose transactions are not all in the logs, gives way to an older
-// one: the logs behind that one have the same.
+// build tries the snapshots, newest first. If a snapshot is damaged or the logs lack some of its transactions, build falls back to an
+// older one, whose logs contain the same data.
 func (r *reader) build(snapshots []file) error {
 	for i := len(snapshots) - 1; i >= 0; i-- {
 		f := snapshots[i]
@@ -123,7 +124,7 @@ func (r *reader) build(snapshots []file) error {
 	return r.withSkipped(r.withoutSnapshot())
 }
 
-// withSkipped adds why a newer snapshot is of no use, without which the error might not matter.
+// withSkipped adds the reason why a newer snapshot was unusable, since the error might not have mattered otherwise.
 func (r *reader) withSkipped(err error) error {
 	if err == nil || r.why == nil {
 		return err
@@ -131,8 +132,8 @@ func (r *reader) withSkipped(err error) error {
 	return fmt.Errorf("%w; the newer snapshot %s is of no use: %w", err, r.skipped.path, r.why)
 }
 
-// withoutSnapshot builds the tree from logs alone, which must have all transactions then. The releases up to 3.5.2 write the first snapshot
-// only after many of them.
+// withoutSnapshot builds the tree from the logs alone, which must then contain all transactions. Releases up to 3.5.2 write their first
+// snapshot only after many transactions.
 func (r *reader) withoutSnapshot() error {
 	if len(r.logs) == 0 || r.logs[0].zxid.Counter() == 1 {
 		if len(r.logs) > 0 && r.logs[0].zxid.Epoch() > 1 {
@@ -152,8 +153,8 @@ func (r *reader) withoutSnapshot() error {
 	return r.replay(b, first.zxid-1, 0)
 }
 
-// checkSkipped makes sure that nothing is lost with a snapshot that isn't whole. A member may lack transactions, which it gets from the
-// others; but then they know.
+// checkSkipped returns an error if skipping a damaged snapshot loses transactions. For an ensemble member this is only reported,
+// because it can get the transactions from the other members.
 func (r *reader) checkSkipped() error {
 	if r.why == nil || reached(r.state.Last, r.skipped.zxid) {
 		return nil
@@ -167,10 +168,10 @@ func (r *reader) checkSkipped() error {
 	return fmt.Errorf("the logs end at %v, before the damaged snapshot; what lies between is in that file alone: %w", r.state.Last, r.why)
 }
 
-// reached tells whether a history that ends with last has all up to z. The first zxid of an epoch is no transaction.
+// reached reports whether a history that ends at last includes everything up to z. The first zxid of an epoch is not a transaction.
 func reached(last, z messages.Zxid) bool { return z <= last || z.Counter() == 0 }
 
-// exists tells whether there is a file.
+// exists reports whether a file exists.
 func (r *reader) exists(name string) (bool, error) {
 	_, err := r.fs.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,17 +9,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 )
 
-// releases are those that the files of one look like.
+// releases maps each release to the range of releases that its files are detected as.
 var releases = map[string]string{
 	"3.4": "3.4", "3.5": "3.5", "3.6": "3.6 to 3.8", "3.7": "3.6 to 3.8", "3.8": "3.6 to 3.8", "3.9": "3.9",
 }
 
-// TestFolders reads the folders that real ZooKeepers left, and compares each with the tree that the same release makes of it.
+// TestFolders reads data directories written by real ZooKeeper servers, and compares each with the tree that the same release loads
+// from it.
 func TestFolders(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		log     string // folder of the logs, if it isn't that of the snapshots
-		checked bool   // there are digests
+		log     string // the log directory, if it is separate from the snapshots
+		checked bool   // the transactions have digests
 		notices int
 	}{
 		{name: "3.4.14"}, {name: "3.5.10"}, {name: "3.6.4", checked: true}, {name: "3.7.2", checked: true},
@@ -48,7 +49,7 @@ func TestFolders(t *testing.T) {
 	}
 }
 
-// TestMembers reads the folders of an ensemble's members. The expected tree is that of the one with the last transaction.
+// TestMembers reads the data directories of an ensemble's members. The member with the latest transaction must have the expected tree.
 func TestMembers(t *testing.T) {
 	for name, epoch := range map[string]uint32{"ensemble-3.4.14": 3, "ensemble-3.8.4": 2} {
 		t.Run(name, func(t *testing.T) {

@@ -5,11 +5,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// signs are what tells the release that has written the files. Settings can leave any of it out but the first.
+// releaseHints holds the evidence of which release wrote the files. Settings can disable all of these features except the first.
 type signs struct {
 	config  bool // /zookeeper/config, since 3.5
 	digests bool // since 3.6
-	ended   bool // the zxid at the end of a snapshot's writing, since 3.9
+	ended   bool // snapshots end with their last zxid, since 3.9
 }
 
 func (s *signs) txn(t *txn.Txn) {

@@ -9,31 +9,31 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// replay is the application of the transactions behind a snapshot.
+// replay holds the state for applying the transactions after a snapshot.
 type replay struct {
 	r *reader
 	b *Builder
-	// last is the last transaction, at first the last one before the snapshot's writing began.
+	// last is the last applied transaction. Initially it is the last one before the snapshot started.
 	last     messages.Zxid
 	logs     int
 	replayed int64
-	verifier *Verifier // from the first digest on
-	// exact is the transaction up to which parts of the work may be in the snapshot: each digest behind the next one must fit. If the snapshot
-	// doesn't say, they must fit once one has.
+	verifier *Verifier // nil until the first digest
+	// exact is the last transaction whose effects may be partly in the snapshot. The digests of all later transactions must match. If the
+	// snapshot does not record this zxid, all digests must match after the first one that does.
 	exact   messages.Zxid
 	fitted  int64
-	misfit  error // of the last digest, where it may still be right
-	checked bool  // the next one must fit
+	misfit  error // mismatch of the last digest, which is tolerated while the tree is fuzzy
+	checked bool  // the next digest must match
 	notices []string
 	missing []string // see State.Missing
-	gap     string   // the same, unless a digest fits and so proves that nothing is missing
+	gap     string   // added to missing, unless a matching digest proves that nothing is missing
 }
 
 func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 	p := &replay{r: r, b: b, last: from, exact: exact}
 	if exact == 0 || exact < from {
 		p.exact = 0
-		p.checked = from == 0 // nothing went on when such a snapshot was written, or there is none
+		p.checked = from == 0 // there is no snapshot, or no transactions ran while it was written
 	}
 	logs := r.logs
 	for len(logs) > 1 && logs[1].zxid <= from+1 {
@@ -75,7 +75,7 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 	return p.finish()
 }
 
-// eachRecords is how many transactions come between two reports of progress.
+// progressRecords is the number of transactions between progress reports.
 const eachRecords = 4096
 
 func (p *replay) log(l *logFile, done, total int64) error {
@@ -90,7 +90,7 @@ func (p *replay) log(l *logFile, done, total int64) error {
 		}
 		zxid := t.Header.Zxid
 		p.r.logged = max(p.r.logged, zxid)
-		if zxid <= p.last { // older than the snapshot, or there twice since the server was told to drop its end
+		if zxid <= p.last { // older than the snapshot, or a duplicate left by a log truncation
 			continue
 		}
 		if !zxid.Follows(p.last) {
@@ -143,7 +143,7 @@ func (p *replay) apply(t *txn.Txn) error {
 
 const digestRemedy = anotherMember + ", or set digest.enabled=false if you know why they differ"
 
-// target names what a transaction changes, for a person.
+// target describes what a transaction changes, for error messages.
 func target(body messages.TxnBody) string {
 	switch b := body.(type) {
 	case *messages.CloseSessionTxn:
@@ -156,7 +156,7 @@ func target(body messages.TxnBody) string {
 	return messages.TxnPath(body)
 }
 
-// finish makes the tree. Whatever went on while the snapshot was written is in the logs, so the last digest must fit in any case.
+// finish completes the tree. The logs contain every transaction that ran during the snapshot, so the last digest must always match.
 func (p *replay) finish() error {
 	if !reached(p.last, p.exact) {
 		return fmt.Errorf("%w: its writing ended at %v, the logs end at %v", errShort, p.exact, p.last)

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// steady is a ZooKeeper without random transactions: it has made /n1, /n2 and so on.
+// steady returns a model without random transactions, which has created the given number of nodes below the root.
 func steady(t testing.TB, nodes int) *model {
 	m := newModel(t, 1)
 	m.digests, m.still = true, true
@@ -37,7 +37,8 @@ func (m *model) remove(names ...string) {
 	}
 }
 
-// expect reads the folder. says is what the error, or else a notice, must have; "" stands for neither.
+// expect reads the directory and checks that the error, or else a notice, contains want. If want is "", there must be no notice. A last
+// of 0 means that an error is expected.
 func (m *model) expect(o ReadOptions, last messages.Zxid, says string) *State {
 	m.Helper()
 	o.DataDir = modelDir
@@ -179,7 +180,7 @@ func TestEpochs(t *testing.T) {
 	}
 }
 
-// TestOwners: what a node belongs to decides whether it is there after a start.
+// TestOwners checks that a node's owner determines whether the node exists after startup.
 func TestOwners(t *testing.T) {
 	const living, dead, of255 = 0x100000000000007, 0x100000000000008, -0xfffffffffff000 // the last is ff00000000001000
 	build := func(old353 bool, owner int64) (*tree.Tree, error) {

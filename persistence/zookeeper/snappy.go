@@ -11,17 +11,17 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// snappyReader reads the stream of snappy-java: a header, then blocks, each with its length in front.
+// snappyReader reads the stream format of snappy-java: a header followed by length-prefixed blocks.
 type snappyReader struct {
 	s     source
 	plain []byte
-	buf   []byte // what of the block isn't read yet
+	buf   []byte // the unread part of the block
 }
 
 const (
 	snappyMagic  = "\x82SNAPPY\x00"
-	snappyHeader = len(snappyMagic) + 8 // two versions
-	// The format can't make more of a byte than that: a copy of 64 bytes takes 3.
+	snappyHeader = len(snappyMagic) + 8 // magic and two version numbers
+	// maxSnappyRatio is the maximum expansion in the format: a copy of 64 bytes is encoded in 3.
 	snappyMost = 22
 )
 
@@ -52,7 +52,7 @@ func (s *snappyReader) block() error {
 	var length [lengthSize]byte
 	if _, err := io.ReadFull(s.s.r, length[:]); err != nil {
 		if errors.Is(err, io.EOF) {
-			return io.EOF // the orderly end
+			return io.EOF // normal end of the stream
 		}
 		return err
 	}

@@ -17,17 +17,17 @@ import (
 
 const (
 	snapshotMagic   = 0x5a4b534e // ZKSN
-	formatVersion   = 2          // of snapshots and logs
+	formatVersion   = 2          // for both snapshots and logs
 	snapshotHeader  = 16
 	sealSize        = 8 + lengthSize + 1
 	digestSection   = 8 + 4 + 8
 	lastZxidSection = 8
-	// readAhead is how much of a file is read at once.
+	// readAhead is the size of the read buffer in bytes.
 	readAhead = 256 << 10
 )
 
-// loadSnapshot reads a snapshot. exact is the transaction up to which parts of the work may be in it, or 0 if the snapshot doesn't say.
-// What isn't whole gives a *disk.DamageError.
+// loadSnapshot reads a snapshot. exact is the last transaction whose effects may be partly in it, or 0 if the snapshot does not record
+// that. A damaged or incomplete snapshot causes a *disk.DamageError.
 func (r *reader) loadSnapshot(f file) (b *Builder, exact messages.Zxid, err error) {
 	in, err := r.fs.Open(f.path)
 	if err != nil {
@@ -62,7 +62,7 @@ func (r *reader) loadSnapshot(f file) (b *Builder, exact messages.Zxid, err erro
 	return b, exact, nil
 }
 
-// quickLook finds a file whose writing was cut off by its end, before anything is read.
+// checkComplete detects a partially written snapshot from its last bytes, before the rest is read.
 func quickLook(in disk.File, f file, size int64) error {
 	var end [lengthSize + 1]byte
 	if f.suffix != "" {
@@ -80,7 +80,7 @@ func quickLook(in disk.File, f file, size int64) error {
 	return nil
 }
 
-// plain gives the bytes of a file that may be compressed.
+// decompress returns a reader for the uncompressed contents of a file that may be compressed.
 func plain(f file, in *bufio.Reader) (io.Reader, error) {
 	switch f.suffix {
 	case gzipSuffix:
@@ -112,7 +112,7 @@ func readSnapshot(s *source, b *Builder) (exact messages.Zxid, err error) {
 	return trailers(s, b)
 }
 
-// seal checks the sum of all bytes before it.
+// seal verifies the checksum of all preceding bytes.
 func (s *source) seal() error {
 	sum := uint64(s.sum.Sum32())
 	b, err := s.take(sealSize)
@@ -125,7 +125,7 @@ func (s *source) seal() error {
 	return nil
 }
 
-// trailers reads what releases from 3.6 on add. Only the number of bytes that are left tells what there is.
+// trailers reads the sections that 3.6 and later append. Only the number of remaining bytes shows which sections are present.
 func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 	const all = digestSection + lastZxidSection + 2*sealSize
 	rest, err := io.ReadAll(io.LimitReader(s.r, all+1))
@@ -159,12 +159,12 @@ func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 	return exact, nil
 }
 
-// buffered reads ahead in a stream of about so many bytes.
+// buffered returns a buffered reader for a stream of about size bytes.
 func buffered(r io.Reader, size int64) *bufio.Reader {
 	return bufio.NewReaderSize(r, int(min(size, readAhead)))
 }
 
-// counter counts the bytes that were read of a file.
+// counter counts the bytes read from a file.
 type counter struct {
 	r io.Reader
 	n int64

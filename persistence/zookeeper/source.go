@@ -10,18 +10,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// source reads from a stream, and no byte more than it is asked for.
+// source reads from a stream without reading ahead.
 type source struct {
 	r   io.Reader
 	buf []byte
 	at  int64       // bytes read so far
-	sum hash.Hash32 // of them; nil if nobody wants it
+	sum hash.Hash32 // checksum of those bytes; nil if it is not needed
 }
 
-// atOnce is how many bytes are read before there is memory for more: a damaged length must not take more than the stream has.
+// initialRead is the number of bytes that must be read before the buffer grows further, so that a damaged length cannot allocate much
+// more than the stream contains.
 const atOnce = 64 << 10
 
-// take reads n bytes. They are good until the next call.
+// take reads n bytes. The result is valid until the next call.
 func (s *source) take(n int) ([]byte, error) {
 	if n <= cap(s.buf) {
 		s.buf = s.buf[:n]
@@ -65,12 +66,12 @@ func (s *source) int32() (int32, error) {
 	return int32(binary.BigEndian.Uint32(b)), nil
 }
 
-// wrong says that what was read just now can't be.
+// invalid returns a format error for the value that was just read.
 func (s *source) wrong(format string, args ...any) error {
 	return fmt.Errorf("%w: %s, before byte %d", txn.ErrFormat, fmt.Sprintf(format, args...), s.at)
 }
 
-// text reads a string. ZooKeeper never writes a null one in a snapshot; it reads as "".
+// text reads a string. A null string, which ZooKeeper never writes in a snapshot, is read as "".
 func (s *source) text() (string, error) {
 	n, err := s.int32()
 	if err != nil || n < -1 {
@@ -80,7 +81,7 @@ func (s *source) text() (string, error) {
 	return string(b), err
 }
 
-// orWrong is err, or if there is none what wrong says.
+// orInvalid returns err if it is not nil, and a format error otherwise.
 func orWrong(err error, s *source, format string, args ...any) error {
 	if err != nil {
 		return err

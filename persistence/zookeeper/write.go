@@ -8,24 +8,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// WriteOptions say for which ZooKeeper a snapshot is written.
+// WriteOptions specifies the ZooKeeper release for which a snapshot is written.
 type WriteOptions struct {
-	// Release is the one that is to start on the snapshot. 0 writes for all from 3.5 on.
+	// Release is the release that will load the snapshot. 0 means any release from 3.5 on.
 	Release Release
-	// Report is filled with what there is in the snapshot, and with what became of nodes that the release doesn't know; nil: nobody asks.
+	// Report, if not nil, receives a summary of the snapshot, including how node types that the release does not support were handled.
 	Report *Report
-	// Progress hears now and then how many nodes have been written; nil: nobody asks.
+	// Progress, if not nil, is called periodically with the number of nodes written.
 	Progress func(nodes int)
 }
 
-// progressEvery is the number of nodes between two reports of progress.
+// progressEvery is the number of nodes between progress reports.
 const progressEvery = 16384
 
-// WriteSnapshot writes a tree as a snapshot on which a ZooKeeper starts. Nobody may change the tree meanwhile. The file's name has to be
-// SnapshotName of the tree's last zxid: the bytes don't say it.
+// WriteSnapshot writes a tree as a snapshot that ZooKeeper can start from. The tree must not change during the call. The file must be
+// named SnapshotName of the tree's last zxid, because the contents do not include the zxid.
 //
-// /zookeeper/config names the members of Troupe's ensemble, and clients would go there. So it is written as a new ZooKeeper has it, which
-// then puts its own members there. Ephemeral nodes without a session, which a ZooKeeper deletes, are left out.
+// /zookeeper/config lists the members of Troupe's ensemble, which would misdirect clients. It is therefore written as in a new
+// ZooKeeper, which then fills in its own members. Ephemeral nodes without a session are omitted, since ZooKeeper would delete them.
 func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
 	if o.Report == nil {
 		o.Report = &Report{}
@@ -43,19 +43,19 @@ func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
 			o.Progress(o.Report.Nodes)
 		}
 	}
-	s.out.string(messages.RootPath) // ends the nodes
+	s.out.string(messages.RootPath) // terminates the list of nodes
 	s.out.seal()
 	return s.out.flush()
 }
 
-// SnapshotName is the name of the snapshot file of a tree with that last zxid.
+// SnapshotName returns the snapshot file name for a tree with the given last zxid.
 func SnapshotName(last messages.Zxid) string { return fmt.Sprintf("snapshot.%x", uint64(last)) }
 
 type snapshotWriter struct {
 	t     *tree.Tree
 	o     WriteOptions
 	out   *sealedWriter
-	limit int // bytes of the largest buffer that the release reads without being told to
+	limit int // largest buffer in bytes that the release reads with its default settings
 }
 
 func (s *snapshotWriter) header() {
@@ -75,10 +75,10 @@ func (s *snapshotWriter) sessions() {
 	}
 }
 
-// openACL is the key of the list that gives all rights to everybody. No snapshot has that list.
+// openACL is the key of the ACL that grants all permissions to everyone. Snapshots never store this ACL.
 const openACL = -1
 
-// aclKey is the key of a list in the table. Keys begin with 1.
+// aclKey returns the key of an ACL in the snapshot's table. Keys start at 1.
 func aclKey(id uint32, list []messages.ACL) int64 {
 	if len(list) == 1 && list[0] == messages.WorldACL(messages.PermAll)[0] {
 		return openACL
@@ -102,12 +102,12 @@ func (s *snapshotWriter) acls() {
 	}
 }
 
-// node writes a node, unless it is one that a ZooKeeper would delete or has no use for.
+// node writes a node, unless ZooKeeper would delete it or does not need it.
 func (s *snapshotWriter) node(path []byte, n tree.Node) {
 	record := recordOf(n)
 	switch string(path) {
 	case messages.RecoveryPath:
-		return // it tells Troupe's members of lost ones
+		return // only Troupe uses it, to record lost members
 	case messages.ConfigPath:
 		if s.o.Release == Release34 {
 			return
@@ -122,12 +122,12 @@ func (s *snapshotWriter) node(path []byte, n tree.Node) {
 	}
 	s.o.Report.addNode(path, &record, s.limit)
 	if s.o.Release == Release34 && !record.owner.IsEphemeral() {
-		record.owner = 0 // 3.4 takes any other one for a session, and deletes the node
+		record.owner = 0 // 3.4 treats any nonzero owner as a session, and would delete the node
 	}
 	s.out.node(path, &record)
 }
 
-// recordOf is what a snapshot has of a node. The data are the tree's.
+// recordOf returns the snapshot record of a node. The data aliases the tree's memory.
 func recordOf(n tree.Node) nodeRecord {
 	st := n.Stat()
 	return nodeRecord{

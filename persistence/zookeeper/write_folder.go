@@ -12,22 +12,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// ErrOccupied says that a ZooKeeper which starts on the folder would not have the tree that was to be written.
+// ErrOccupied indicates that the directory has other data, so ZooKeeper would not start with the exported tree.
 var ErrOccupied = errors.New("the folder has other data of a ZooKeeper")
 
-// recordName is the file that says which snapshot WriteFolder has written last. ZooKeeper passes it over.
+// recordName is the name of the file that records which snapshot WriteFolder wrote last. ZooKeeper ignores it.
 const recordName = "troupe-export.json"
 
-// record is what the file says. Snapshots from Zxid on are WriteFolder's own, because it writes none beside newer ones.
+// record is the content of that file. All snapshots from Zxid on were written by WriteFolder, because it refuses to write to a
+// directory that has newer ones.
 type record struct {
 	Zxid uint64 `json:"zxid"`
 }
 
-// WriteFolder makes dir a dataDir on which a ZooKeeper starts with the tree, as WriteSnapshot writes it. When it returns without error
-// all is durable, and the snapshot that it had written there before is gone; else that one is as good as it was. It returns the snapshot's
-// path and its size in bytes.
+// WriteFolder turns dir into a dataDir from which ZooKeeper starts with the tree, as written by WriteSnapshot. It returns the
+// snapshot's path and its size in bytes. On success all files are durable, and the snapshot from the previous call is removed. On
+// failure that snapshot remains usable.
 //
-// ErrOccupied: there is a log, which a ZooKeeper would apply on top of the snapshot, or a newer snapshot, which it would take instead.
+// It returns ErrOccupied if dir contains a log, which ZooKeeper would apply on top of the snapshot, or a newer snapshot, which
+// ZooKeeper would load instead.
 func WriteFolder(fsys disk.FS, dir string, t *tree.Tree, o WriteOptions) (snapshot string, size int64, err error) {
 	files := path.Join(dir, versionFolder)
 	if err := disk.MkdirDurable(fsys, files); err != nil {
@@ -48,7 +50,7 @@ func WriteFolder(fsys disk.FS, dir string, t *tree.Tree, o WriteOptions) (snapsh
 	return snapshot, size, removeOlder(fsys, dir, t.LastZxid())
 }
 
-// CheckFolder tells whether a ZooKeeper would take the snapshot of that zxid if it were in dir: ErrOccupied if not.
+// CheckFolder returns ErrOccupied if ZooKeeper would not start from a snapshot with the given zxid in dir.
 func CheckFolder(fsys disk.FS, dir string, last messages.Zxid) error {
 	logs, err := list(fsys, dir, logPrefix)
 	if err != nil {
@@ -94,8 +96,8 @@ func writeFile(fsys disk.FS, name string, t *tree.Tree, o WriteOptions) (int64, 
 	return w.Written, err
 }
 
-// writeEpochs writes those of an ensemble's member. They may be ahead of the snapshot, but not behind it, and the accepted one is never
-// below the current one.
+// writeEpochs writes the epoch files of an ensemble member. The epochs may be ahead of the snapshot but not behind it, and the accepted
+// epoch is never less than the current one.
 func writeEpochs(fsys disk.FS, dir string, epoch uint32) error {
 	for _, name := range []string{acceptedEpoch, currentEpoch} {
 		if err := disk.WriteFileAtomic(fsys, path.Join(dir, name), strconv.AppendUint(nil, uint64(epoch), 10)); err != nil {
@@ -105,12 +107,12 @@ func writeEpochs(fsys disk.FS, dir string, epoch uint32) error {
 	return nil
 }
 
-// removeOlder removes the snapshots that WriteFolder has written before, and notes the newest.
+// removeOlder removes the snapshots that WriteFolder wrote earlier, and records the newest one.
 func removeOlder(fsys disk.FS, dir string, newest messages.Zxid) error {
 	name := path.Join(dir, recordName)
 	var before record
 	if b, err := disk.ReadSmallFile(fsys, name, 1<<12); err != nil || json.Unmarshal(b, &before) != nil {
-		before.Zxid = uint64(newest) // nothing there is known to be ours
+		before.Zxid = uint64(newest) // without a record, no existing snapshot is known to be from WriteFolder
 	}
 	snapshots, err := list(fsys, dir, snapshotPrefix)
 	if err != nil {

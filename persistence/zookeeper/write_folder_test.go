@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 )
 
-// TestThereAndBack reads real folders, writes them for the release that they come from, and reads what was written.
+// TestRoundTrip reads real data directories, exports them for the same release, and reads the export.
 func TestThereAndBack(t *testing.T) {
 	for _, name := range []string{"3.4.14", "3.5.10", "3.8.4", "3.9.5"} {
 		t.Run(name, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestTheOldSnapshotGoesWhenTheNewOneIsThere(t *testing.T) {
 	if err := fsys.MkdirAll("/zk/version-2"); err != nil {
 		t.Fatal(err)
 	}
-	write(t, fsys, "snapshot.1") // somebody else's
+	write(t, fsys, "snapshot.1") // not written by an export
 	if err := export(); err != nil {
 		t.Fatal(err)
 	}

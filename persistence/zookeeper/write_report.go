@@ -11,16 +11,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// Release is the second number of a ZooKeeper's version: 6 is 3.6. The zero value stands for all from 3.5 on.
+// Release is the minor version of a ZooKeeper release, so 6 means 3.6. The zero value means any release from 3.5 on.
 type Release int
 
-// The releases on which Troupe's data can be written.
+// The oldest and the newest release that Troupe can export to.
 const (
 	Release34 Release = 4
 	Release39 Release = 9
 )
 
-// ParseRelease reads a version as 3.6 or 3.6.4.
+// ParseRelease parses a version such as 3.6 or 3.6.4.
 func ParseRelease(text string) (Release, error) {
 	parts := strings.Split(text, ".")
 	if len(parts) >= 2 && parts[0] == "3" {
@@ -31,7 +31,7 @@ func ParseRelease(text string) (Release, error) {
 	return 0, fmt.Errorf("release %q: expected one from 3.4 to 3.9, for example 3.6", text)
 }
 
-// String is the version: 3.6.
+// String returns the version, such as "3.6".
 func (r Release) String() string {
 	if r == 0 {
 		return "3.5 and later"
@@ -39,10 +39,10 @@ func (r Release) String() string {
 	return fmt.Sprintf("3.%d", int(r))
 }
 
-// defaultBuffer is ZooKeeper's jute.maxbuffer in bytes, if nobody sets another one.
+// defaultBuffer is the default of ZooKeeper's jute.maxbuffer, in bytes.
 const defaultBuffer = 0xfffff
 
-// allowance is how many bytes beyond jute.maxbuffer a buffer in a file may have.
+// allowance returns the number of bytes by which a buffer in a file may exceed jute.maxbuffer.
 func (r Release) allowance() int {
 	if r == Release34 {
 		return 1024
@@ -52,7 +52,7 @@ func (r Release) allowance() int {
 
 func (r Release) bufferLimit() int { return defaultBuffer + r.allowance() }
 
-// MaxBuffer is the jute.maxbuffer that a ZooKeeper needs to read a buffer of so many bytes; 0: it needs no other one than it has.
+// MaxBuffer returns the jute.maxbuffer that ZooKeeper needs to read a buffer of the given size, or 0 if the default is enough.
 func (r Release) MaxBuffer(size int) int {
 	if size <= r.bufferLimit() {
 		return 0
@@ -60,13 +60,13 @@ func (r Release) MaxBuffer(size int) int {
 	return size
 }
 
-// Paths counts nodes, and names the first ones.
+// Paths counts nodes and lists the first few.
 type Paths struct {
 	Count int
 	First []string // at most firstPaths
 }
 
-// firstPaths is how many nodes are named.
+// firstPaths is the maximum number of paths that are listed.
 const firstPaths = 5
 
 func (p *Paths) add(path []byte) {
@@ -75,22 +75,22 @@ func (p *Paths) add(path []byte) {
 	}
 }
 
-// Report tells what is in a snapshot for ZooKeeper.
+// Report summarizes a snapshot written for ZooKeeper.
 type Report struct {
 	Zxid       messages.Zxid
 	Nodes      int
 	Ephemerals int
 	Sessions   int
-	// Strangers are sessions whose password isn't the one that each ZooKeeper computes from the session's id. Their clients get new
-	// sessions.
+	// Strangers is the number of sessions whose password differs from the one that ZooKeeper derives from the session id. Their clients
+	// will get new sessions.
 	Strangers int
-	// Containers and TTL are such nodes. For 3.4 they are written as persistent ones; later releases delete those with a TTL, without a
-	// word, unless they have extendedTypesEnabled=true.
+	// Containers and TTL list the container nodes and the TTL nodes. For 3.4 they are written as persistent nodes. Later releases silently
+	// delete TTL nodes unless extendedTypesEnabled=true is set.
 	Containers, TTL Paths
-	// Large are nodes that are only read with a larger jute.maxbuffer: Largest is the length of the longest buffer in bytes.
+	// Large lists the nodes that ZooKeeper can read only with a larger jute.maxbuffer. Largest is the size of the largest buffer in bytes.
 	Large   Paths
 	Largest int
-	// Orphans are ephemeral nodes whose session has ended. They aren't in the snapshot.
+	// Orphans lists the ephemeral nodes whose session has ended. They are omitted from the snapshot.
 	Orphans Paths
 }
 

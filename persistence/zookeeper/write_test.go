@@ -15,7 +15,7 @@ import (
 
 const session = messages.SessionID(0x100000000000001)
 
-// grown is a tree with each kind of node; its last zxid is 0x10000000a.
+// sampleTree returns a tree with every kind of node. Its last zxid is 0x10000000a.
 func grown(t testing.TB) *tree.Tree {
 	t.Helper()
 	tr, zxid, out := tree.New(), messages.MakeZxid(1, 0), tree.Result{}
@@ -52,7 +52,7 @@ func written(t testing.TB, tr *tree.Tree, o WriteOptions) []byte {
 	return b.Bytes()
 }
 
-// TestEachByte compares with a snapshot that was put together from the description of the format.
+// TestEachByte compares the output with a snapshot assembled from the format description.
 func TestEachByte(t *testing.T) {
 	text := func(s string) string { return fmt.Sprintf("%08x%x", len(s), s) }
 	zeros := func(n int) string { return strings.Repeat("00", n) }

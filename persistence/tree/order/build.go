@@ -5,29 +5,29 @@ import (
 	"slices"
 )
 
-// runMost is how many names are sorted at once, so that they stay in the processor's cache.
+// maxRun is the number of names that are sorted together. It is small enough for them to stay in the CPU cache.
 const runMost = 512
 
-// Builder makes a List of many names in short steps: it sorts runs of them as they come, and then merges all runs.
+// Builder builds a large List in short steps. It sorts runs of names as they are added, and then merges the runs.
 type Builder struct {
 	List
-	runs []head // a heap: the run with the first name comes first
-	open *run   // that names are added to
+	runs []head // min-heap, ordered by each run's next name
+	open *run   // the run that Add appends to
 }
 
-// run is a chunk that is read from its beginning.
+// run is a chunk that is read sequentially.
 type run struct {
 	chunk
 	next int
 }
 
-// head has the name that a run begins with at hand.
+// head caches the next name of a run.
 type head struct {
 	first string
 	*run
 }
 
-// Add takes a name. All have to be added before the first Merge.
+// Add adds a name. All names must be added before the first call to Merge.
 func (b *Builder) Add(name string, id uint32) {
 	if b.open == nil {
 		b.open = &run{}
@@ -62,7 +62,7 @@ func (b *Builder) close() {
 	}
 }
 
-// Merge puts the next name into the List. It returns false if there is none.
+// Merge moves the next name into the List. It returns false if no name remains.
 func (b *Builder) Merge() bool {
 	b.close()
 	if len(b.runs) == 0 {
@@ -82,7 +82,7 @@ func (b *Builder) Merge() bool {
 	return true
 }
 
-// sink moves the first run to its place in the heap.
+// sink moves the first run down to its position in the heap.
 func (b *Builder) sink() {
 	for i := 0; ; {
 		least := i

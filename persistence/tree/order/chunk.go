@@ -5,13 +5,13 @@ import (
 	"sort"
 )
 
-// chunkMost is how many names a chunk has. A new one moves half of them on average.
+// maxChunk is the maximum number of names in a chunk. An insertion moves half of them on average.
 const chunkMost = 256
 
-// chunk has some names that follow one another in a List.
+// chunk holds consecutive names of a List.
 type chunk struct {
 	ids  []uint32
-	ends []uint32 // of the names in text
+	ends []uint32 // end offset of each name in text
 	text []byte
 }
 
@@ -26,7 +26,7 @@ func (c *chunk) name(i int) []byte { return c.text[c.start(i):c.ends[i]] }
 
 func (c *chunk) last() string { return text(c.name(len(c.ids) - 1)) }
 
-// find is the place of the first name that doesn't come before that one.
+// find returns the index of the first name that is greater than or equal to name.
 func (c *chunk) find(name string) int {
 	return sort.Search(len(c.ids), func(i int) bool { return text(c.name(i)) >= name })
 }
@@ -51,7 +51,7 @@ func (c *chunk) remove(at int) {
 	}
 }
 
-// split returns a chunk with the second half, and keeps the first.
+// split moves the second half of the names to a new chunk and returns it.
 func (c *chunk) split() *chunk {
 	const half = chunkMost / 2
 	cut := c.ends[half-1]

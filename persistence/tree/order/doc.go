@@ -1,5 +1,5 @@
-// Package order keeps names in order, each with a number, while they come and go by the million.
+// Package order maintains a sorted list of millions of names, each with a numeric id, under insertions and deletions.
 //
-// In come names and numbers, in any order; out come pages of them, and how many come before a name. The names are copied. Always, each
-// name is there once. What one insertion costs doesn't grow with the number of names, but for the search.
+// Names can be added in any order, and are copied. The list supports reading a page of names and counting the names before a given one.
+// Each name appears only once. Apart from the search, the cost of an insertion does not grow with the number of names.
 package order

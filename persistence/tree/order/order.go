@@ -6,17 +6,17 @@ import (
 	"unsafe"
 )
 
-// List has names in the order of their bytes. It takes some 8 bytes for each, and the name.
+// List holds names in byte order. It uses about 8 bytes per name, in addition to the name itself.
 type List struct {
 	count  int
 	chunks []*chunk
-	sizes  []int32 // names of each chunk
+	sizes  []int32 // number of names in each chunk
 }
 
-// Len is how many names there are.
+// Len returns the number of names.
 func (l *List) Len() int { return l.count }
 
-// Before is how many names come before that one.
+// Before returns the number of names that sort before name.
 func (l *List) Before(name string) int {
 	c, at := l.find(name)
 	for _, size := range l.sizes[:c] {
@@ -25,7 +25,7 @@ func (l *List) Before(name string) int {
 	return at
 }
 
-// From goes through the names from the one that has that many before it. Their bytes are good until the next change.
+// From iterates over the names, starting at index first. The name bytes are valid until the next change to the list.
 func (l *List) From(first int, yield func(name []byte, id uint32) bool) {
 	for c, size := range l.sizes {
 		if first >= int(size) {
@@ -42,18 +42,18 @@ func (l *List) From(first int, yield func(name []byte, id uint32) bool) {
 	}
 }
 
-// find is the place of the first name that doesn't come before that one: in which chunk, and where there. It is behind the last chunk if
-// all come before.
+// find returns the chunk and the index within it of the first name that is greater than or equal to name. If there is none, chunk is
+// len(l.chunks).
 func (l *List) find(name string) (chunk, at int) {
 	n := len(l.chunks)
-	if n == 0 || l.chunks[n-1].last() < name { // names often come in their order
+	if n == 0 || l.chunks[n-1].last() < name { // names often arrive in sorted order
 		return n, 0
 	}
 	chunk = sort.Search(n-1, func(i int) bool { return l.chunks[i].last() >= name })
 	return chunk, l.chunks[chunk].find(name)
 }
 
-// Insert adds a name that isn't there.
+// Insert adds a name, which must not be in the list.
 func (l *List) Insert(name string, id uint32) {
 	c, at := l.find(name)
 	if c == len(l.chunks) {
@@ -71,7 +71,7 @@ func (l *List) Insert(name string, id uint32) {
 	l.sizes[c]++
 }
 
-// append adds a name that no other one comes behind.
+// append adds a name at the end. No name in the list may sort after it.
 func (l *List) append(name string, id uint32) {
 	c := len(l.chunks) - 1
 	if c < 0 || len(l.chunks[c].ids) == chunkMost {
@@ -83,7 +83,7 @@ func (l *List) append(name string, id uint32) {
 	l.count++
 }
 
-// Remove takes a name out, if it is there.
+// Remove removes a name and reports whether it was in the list.
 func (l *List) Remove(name string) bool {
 	c, at := l.find(name)
 	if c == len(l.chunks) || text(l.chunks[c].name(at)) != name {
@@ -97,5 +97,5 @@ func (l *List) Remove(name string) bool {
 	return true
 }
 
-// text is b as a string without a copy.
+// text returns b as a string without copying it.
 func text(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Expected is the tree of a fixture, as the ZooKeeper that wrote it has shown it to a client.
+// Expected is the tree of a fixture, as a client read it from the ZooKeeper that wrote the fixture.
 type Expected struct {
 	Release  string
 	Zxid     messages.Zxid
@@ -23,9 +23,9 @@ type Expected struct {
 	Nodes    map[string]Node
 }
 
-// Node is what a client sees of a node, and its owner as it is stored.
+// Node is a node as a client sees it, together with its stored owner.
 type Node struct {
-	Data        string // in hexadecimal digits; length and SHA-256 of more than 64 bytes; "null" of none
+	Data        string // hexadecimal; length and SHA-256 if longer than 64 bytes; "null" if nil
 	Stat        messages.Stat
 	ACL         []messages.ACL
 	Creates     int32
@@ -85,7 +85,7 @@ func zxid(s string) messages.Zxid {
 	return messages.Zxid(v)
 }
 
-// Tree is what Expected has for a tree.
+// Tree converts a tree to an Expected.
 func Tree(t *tree.Tree) Expected {
 	e := Expected{Zxid: t.LastZxid(), Sessions: map[messages.SessionID]int32{}, Nodes: map[string]Node{}}
 	for _, s := range t.Sessions() {
@@ -110,8 +110,8 @@ func digits(data []byte) string {
 	return hex.EncodeToString(data)
 }
 
-// Compare compares a tree with the one that ZooKeeper had, and reports what differs. Only what differs by nature is left out: the time of
-// /zookeeper/config, which each server sets by its own clock, and that whole node where the release has none.
+// Compare reports the differences between a tree and ZooKeeper's tree as test errors. It ignores only the mtime of /zookeeper/config,
+// which each server sets from its own clock, and that entire node if the release does not have it.
 func Compare(t testing.TB, got *tree.Tree, want Expected) {
 	t.Helper()
 	e := Tree(got)

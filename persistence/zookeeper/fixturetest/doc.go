@@ -1,5 +1,5 @@
-// Package fixturetest finds data folders and recorded conversations of real ZooKeepers, for tests.
+// Package fixturetest gives tests access to data directories and recorded quorum traffic of real ZooKeeper servers.
 //
-// What enters: the name of a fixture. What leaves: a copy that the test may change. They are no part of this project: the variable
-// ZOOKEEPER_FIXTURES names the folder that has them. What must always hold: without it such a test is skipped, and says so.
+// A test requests a fixture by name and gets a copy that it may modify. The fixtures are not part of this repository. The environment
+// variable ZOOKEEPER_FIXTURES names their directory. If it is not set, the test is skipped with a message.
 package fixturetest

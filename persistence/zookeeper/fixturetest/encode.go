@@ -8,9 +8,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// Encode writes a transaction as a ZooKeeper does, so that txn.Decode gives it again. The record follows from the operation in the header.
-// A CloseSessionTxn without paths becomes the empty record of releases before 3.6. Of a rejected multi only the codes are known, and its
-// parts that were not guilty become checks.
+// Encode encodes a transaction in ZooKeeper's format. It is the inverse of txn.Decode. The operation in the header determines the
+// record type. A CloseSessionTxn without paths becomes the empty record of releases before 3.6. Only the result codes of a rejected
+// multi are known, so its operations without an error are encoded as checks.
 func Encode(t *txn.Txn) []byte {
 	h := &t.Header
 	b := jute.AppendLong(jute.AppendInt(jute.AppendLong(nil, int64(h.Session)), h.Xid), int64(h.Zxid))

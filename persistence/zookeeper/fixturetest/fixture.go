@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// Variable names the folder.
+// Variable is the environment variable that names the fixture directory.
 const Variable = "ZOOKEEPER_FIXTURES"
 
-// Path is the fixture file of a name. The test is skipped if there is none.
+// Path returns the path of a fixture file. It skips the test if the file is not available.
 func Path(t testing.TB, name string) string {
 	t.Helper()
 	dir := os.Getenv(Variable)
@@ -24,7 +24,7 @@ func Path(t testing.TB, name string) string {
 	return path
 }
 
-// Folder unpacks NAME.tar.xz into a temporary folder and returns the path of NAME in it. The test may change everything there.
+// Folder unpacks NAME.tar.xz into a temporary directory and returns the path of NAME in it. The test may modify the files.
 func Folder(t testing.TB, name string) string {
 	t.Helper()
 	archive, dir := Path(t, name+".tar.xz"), t.TempDir()
@@ -34,7 +34,7 @@ func Folder(t testing.TB, name string) string {
 	return filepath.Join(dir, name)
 }
 
-// Unpacked is the content of NAME.xz.
+// Unpacked returns the decompressed contents of NAME.xz.
 func Unpacked(t testing.TB, name string) []byte {
 	t.Helper()
 	out, err := exec.Command("xz", "-dc", Path(t, name+".xz")).Output()

@@ -8,22 +8,22 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Packet is one that a leader sent to an observer.
+// Packet is a quorum packet that a leader sent to an observer.
 type Packet struct {
 	Kind int32
 	Zxid messages.Zxid
 	Data []byte
 }
 
-// The kinds of packets that matter to who builds a tree.
+// The packet types that are needed to build a tree.
 const (
 	Proposal = 2
 	Inform   = 8
 	UpToDate = 12
-	Snapshot = 15 // the snapshot follows outside of packets, and ends with the string "BenWasHere"
+	Snapshot = 15 // followed by the raw snapshot, which ends with the string "BenWasHere"
 )
 
-// ReadPacket reads the next one. The error is io.EOF at the end.
+// ReadPacket reads the next packet. It returns io.EOF at the end of the stream.
 func ReadPacket(r io.Reader) (Packet, error) {
 	var head struct {
 		Kind int32

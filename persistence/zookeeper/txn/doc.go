@@ -1,6 +1,7 @@
-// Package txn reads transactions as ZooKeeper 3.4 to 3.9 write them: in their logs, and in what a leader tells its observers.
+// Package txn decodes the transactions of ZooKeeper 3.4 to 3.9, as found in its logs and in the packets that a leader sends to
+// observers.
 //
-// What enters: the bytes of one transaction. What leaves: the same transaction in Troupe's form, which can be applied to a tree without
-// any decision, and what its client was told. What must always hold: damaged bytes give an error, never a panic, and take no more
-// memory than they are long.
+// Decode converts the bytes of one transaction to Troupe's representation, which can be applied to a tree deterministically, and
+// reports the result that the client received. Damaged input causes an error, never a panic, and memory use is bounded by the size of
+// the input.
 package txn

@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Password is the one that every ZooKeeper gives to, and expects from, the client of a session. It is computed from the session's id by the
-// linear congruential generator of java.util.Random, so it protects nothing from who knows the id.
+// Password returns the password that ZooKeeper assigns to a session and expects from its client. It is derived from the session id with
+// the linear congruential generator of java.util.Random, so anyone who knows the id can compute it.
 func Password(id messages.SessionID) []byte {
 	const (
 		secret     = 0xb3415c00

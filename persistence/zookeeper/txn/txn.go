@@ -8,30 +8,30 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Txn is one transaction of a ZooKeeper.
+// Txn is a decoded ZooKeeper transaction.
 type Txn struct {
-	// Header's Op is ZooKeeper's type of the transaction; OpError where the request was rejected.
+	// Header is the transaction header. Its Op is ZooKeeper's transaction type, which is OpError if the request was rejected.
 	Header messages.TxnHeader
-	// Body is what the transaction changes. A rejected request and a check, which use a zxid too, have a MultiTxn without operations. A
-	// CloseSessionTxn may lack paths: releases before 3.6 list none, so whoever applies it adds what else the session owns.
+	// Body describes the change. Rejected requests and checks also consume a zxid, and have an empty MultiTxn. A CloseSessionTxn may lack
+	// paths, because releases before 3.6 list none, so the caller must also delete any other nodes that the session owns.
 	Body messages.TxnBody
-	// Err is why the request was rejected; ErrOK: it wasn't.
+	// Err is the reason why the request was rejected, or ErrOK if it succeeded.
 	Err messages.ErrCode
-	// Results are what the client of a rejected multi was told, a code for each operation; nil for all others.
+	// Results holds the code that the client received for each operation of a rejected multi. It is nil for all other transactions.
 	Results []messages.ErrCode
-	// Digest is the sum of the tree after this transaction; Checked tells whether there is one.
+	// Digest is ZooKeeper's digest of the tree after this transaction. It is valid only if Checked is true.
 	Digest  uint64
 	Checked bool
 }
 
-// ErrFormat says that bytes are no transaction of a ZooKeeper.
+// ErrFormat indicates that the input is not a valid ZooKeeper transaction.
 var ErrFormat = errors.New("not a transaction of ZooKeeper 3.4 to 3.9")
 
-// digestVersion is the only version of digests that any release has written.
+// digestVersion is the only digest version that any release has written.
 const digestVersion = 2
 
-// Decode reads a transaction: its header, its record and, from ZooKeeper 3.6 on, a digest. What it returns shares nothing with b. Errors
-// wrap ErrFormat.
+// Decode decodes a transaction: its header, its record and, since ZooKeeper 3.6, a digest. The result does not alias b. Errors wrap
+// ErrFormat.
 func Decode(b []byte) (Txn, error) {
 	d := jute.NewDecoder(b)
 	t := Txn{Header: messages.TxnHeader{
@@ -69,7 +69,7 @@ func (t *Txn) record(d *jute.Decoder) (err error) {
 	return err
 }
 
-// change reads the record of a transaction that may also be a part of a multi.
+// change reads the record of an operation that may also appear in a multi.
 func (t *Txn) change(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, error) {
 	switch op {
 	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
@@ -87,7 +87,7 @@ func (t *Txn) change(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 	return nil, errors.New("the type is unknown")
 }
 
-// NoCount is the parent's count of creates where a server before 3.4 left it out: one more than the parent has.
+// NoCount is the value of ParentCreates when a server before 3.4 omitted it. It means that the parent's count is incremented by one.
 const NoCount int32 = -1
 
 func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, error) {
@@ -109,13 +109,13 @@ func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 		if d.Err() == nil && ttl <= 0 {
 			return nil, fmt.Errorf("a time to live of %d ms, it must be positive", ttl)
 		}
-		c.Owner = messages.TTLOwner(min(ttl, messages.MaxTTL)) // 3.5.3 allowed longer ones than 35 years
+		c.Owner = messages.TTLOwner(min(ttl, messages.MaxTTL)) // 3.5.3 allowed TTLs of more than 35 years
 	}
 	return c, nil
 }
 
-// closeSession reads the paths that 3.6 and later list. Without them the record is empty, and a digest may follow: the twelve bytes of a
-// digest begin with its version, and two paths never fit into twelve bytes.
+// closeSession reads the paths that 3.6 and later list. Without them the record is empty, and a digest may follow. The two cases can be
+// distinguished: a digest has twelve bytes and starts with its version, 2, and a list of two paths never fits in twelve bytes.
 func closeSession(d *jute.Decoder) messages.TxnBody {
 	const digestSize = 12
 	rest := d.Rest()
@@ -125,7 +125,7 @@ func closeSession(d *jute.Decoder) messages.TxnBody {
 	return &messages.CloseSessionTxn{Paths: d.Strings()}
 }
 
-// multi reads the parts of a multi. One part that is an error means that none is applied.
+// multi reads the operations of a multi. If any of them is an error, none is applied.
 func (t *Txn) multi(d *jute.Decoder) error {
 	const leastPart = 8
 	n, _ := d.Count(leastPart)
@@ -159,7 +159,8 @@ func (t *Txn) multi(d *jute.Decoder) error {
 	return nil
 }
 
-// firstError is why a multi was rejected: the operations before the guilty one have no error, those behind it say that they weren't tried.
+// firstError returns the reason why a multi was rejected. Operations before the failed one have no error, and those after it are marked
+// as not attempted.
 func firstError(results []messages.ErrCode) messages.ErrCode {
 	for _, code := range results {
 		if code != messages.ErrOK {

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// all has each kind of transaction.
+// all returns a transaction of each kind.
 func all() map[string]txn.Txn {
 	acl := []messages.ACL{{Perms: messages.PermRead, ID: messages.Identity{Scheme: "digest", ID: "u:h"}}, {Perms: messages.PermAll}}
 	made := func(op messages.OpCode, body messages.TxnBody) txn.Txn {
@@ -70,7 +70,8 @@ func TestEveryKind(t *testing.T) {
 	}
 }
 
-// TestDamaged cuts each kind at each byte, and turns each byte. What comes out is an error or a transaction, never a panic.
+// TestDamaged truncates each kind of transaction at every offset and inverts every byte. Decoding must return an error or a
+// transaction, and never panic.
 func TestDamaged(t *testing.T) {
 	for name, whole := range all() {
 		b := fixturetest.Encode(&whole)
@@ -87,7 +88,7 @@ func TestDamaged(t *testing.T) {
 	}
 }
 
-// TestRecorded reads what leaders have sent, and writes it again: nothing may get lost on the way.
+// TestRecorded decodes and re-encodes transactions recorded from real leaders. No information may be lost.
 func TestRecorded(t *testing.T) {
 	for _, name := range []string{"peer-3.4.14.1", "peer-3.8.4.1", "peer-3.9.5.1"} {
 		stream := fixturetest.Unpacked(t, name)
@@ -124,7 +125,7 @@ func TestRecorded(t *testing.T) {
 	}
 }
 
-// hasCheck tells whether there is a check, of which nothing is kept.
+// hasCheck reports whether a multi contains a check, whose contents are not preserved.
 func hasCheck(body messages.TxnBody) bool {
 	m, ok := body.(*messages.MultiTxn)
 	for i := 0; ok && i < len(m.Ops); i++ {
