@@ -17,13 +17,13 @@ import (
 var (
 	// ErrForeignData says that the folder holds a ZooKeeper database that can't be imported as it is: a ZooKeeper uses it, or has gone on
 	// since it was imported.
-	ErrForeignData = errors.New("the folder holds a ZooKeeper database")
+	ErrForeignData = errors.New("the directory contains a ZooKeeper database")
 	// ErrSnapshotMissing says that the folder has been in use but has no snapshot.
 	ErrSnapshotMissing = errors.New("the snapshots are missing")
 	// ErrLogMissing says that the folder has been in use, and that its log isn't where it should be or has lost its end.
-	ErrLogMissing = errors.New("the transaction log is missing, or its end is")
+	ErrLogMissing = errors.New("the transaction log is missing or incomplete")
 	// ErrFormatVersion says that another version of the program wrote the folder.
-	ErrFormatVersion = errors.New("the data folder has another format version")
+	ErrFormatVersion = errors.New("unsupported data directory format version")
 )
 
 const (
@@ -78,7 +78,7 @@ type DataDir struct {
 // goes on from there. Close gives the locks back.
 func OpenDataDir(o DataDirOptions) (*DataDir, error) {
 	if o.FS == nil || o.DataDir == "" || o.NewDatabaseID == 0 {
-		return nil, errors.New("data folder options: FS, DataDir and NewDatabaseID are needed")
+		return nil, errors.New("data directory options: FS, DataDir and NewDatabaseID are required")
 	}
 	if o.LogDir == "" {
 		o.LogDir = o.DataDir
@@ -105,7 +105,7 @@ func (d *DataDir) open(o DataDirOptions) error {
 	}
 	for _, dir := range []string{d.SnapshotDir, d.LogDir} {
 		if err := disk.MkdirDurable(d.fs, dir); err != nil {
-			return fmt.Errorf("data folder %s cannot be made: %w", dir, err)
+			return fmt.Errorf("cannot create data directory %s: %w", dir, err)
 		}
 	}
 	if err := d.lock(o); err != nil {
@@ -128,7 +128,8 @@ func (d *DataDir) notice(format string, args ...any) {
 func (d *DataDir) refuseMissing(o DataDirOptions) error {
 	for _, folder := range [][2]string{{"dataDir", o.DataDir}, {"dataLogDir", o.LogDir}} {
 		if _, err := d.fs.Stat(folder[1]); err != nil && o.MustExist {
-			return fmt.Errorf("%s: %w; mount its disk or make the folder: with datadir.autocreate=false it is not made", folder[0], err)
+			return fmt.Errorf("%s: %w; mount its disk or create the directory "+
+				"(datadir.autocreate=false prevents the server from creating it)", folder[0], err)
 		}
 	}
 	return d.refuseWithoutLog(o)
@@ -142,7 +143,7 @@ func (d *DataDir) lock(o DataDirOptions) error {
 	for _, folder := range folders {
 		locks, err := LockFolder(d.fs, folder)
 		if errors.Is(err, disk.ErrLocked) {
-			return fmt.Errorf("data folder %s is in use: %w; stop that one or give this one its own dataDir", folder, err)
+			return fmt.Errorf("data directory %s is in use: %w; stop the other server or give this server its own dataDir", folder, err)
 		}
 		if err != nil {
 			return err
@@ -158,13 +159,13 @@ func (d *DataDir) lock(o DataDirOptions) error {
 func LockFolder(fsys disk.FS, folder string) (io.Closer, error) {
 	file, err := fsys.Lock(path.Join(folder, lockName))
 	if err != nil {
-		return nil, fmt.Errorf("lock data folder %s: %w", folder, err)
+		return nil, fmt.Errorf("lock data directory %s: %w", folder, err)
 	}
 	locks := closers{file}
 	self, err := fsys.Lock(folder)
 	if errors.Is(err, disk.ErrLocked) {
 		_ = locks.Close()
-		return nil, fmt.Errorf("lock data folder %s: %w", folder, err)
+		return nil, fmt.Errorf("lock data directory %s: %w", folder, err)
 	}
 	if err == nil { // otherwise the file system has no locks on folders, and that on the file must do
 		locks = append(locks, self)
@@ -215,13 +216,12 @@ func (d *DataDir) validate(o DataDirOptions) error {
 	case !d.Fresh, o.TrustEmpty, len(segments) == 0 && (d.state == stateNew || !d.MayVote()):
 		return nil
 	case len(segments) == 0:
-		return fmt.Errorf("%s: %w, and there is no log either, but this folder has been in use; bring the files back. If they are lost for "+
-			"good: in an ensemble %s; a server that runs alone starts with an empty tree when %s is removed",
+		return fmt.Errorf("%s: %w, and so is the transaction log, but this directory has been used before; restore the files. If they are "+
+			"permanently lost: in an ensemble, %s; on a standalone server, remove %s to start with an empty tree",
 			d.SnapshotDir, ErrSnapshotMissing, txnlog.CopyRemedy, d.format)
 	}
-	return fmt.Errorf("%s: %w, but there is a log in %s; "+
-		"bring the snapshots back, or set snapshot.trust.empty=true to start from what the log has; a member of an ensemble that is to "+
-		"begin anew needs an empty %s too", d.SnapshotDir, ErrSnapshotMissing, d.LogDir, d.LogDir)
+	return fmt.Errorf("%s: %w, but there is a transaction log in %s; restore the snapshots, or set snapshot.trust.empty=true to start from "+
+		"the log alone; to start an ensemble member without data, also empty %s", d.SnapshotDir, ErrSnapshotMissing, d.LogDir, d.LogDir)
 }
 
 // MarkReady records that a snapshot is durable. From then on a folder without any
@@ -242,7 +242,7 @@ func (d *DataDir) dropTemps() error {
 	for _, dir := range []string{d.EpochDir, d.SnapshotDir, d.LogDir} {
 		names, err := d.fs.ReadDir(dir)
 		if err != nil {
-			return fmt.Errorf("list data folder %s: %w", dir, err)
+			return fmt.Errorf("list data directory %s: %w", dir, err)
 		}
 		for _, name := range names {
 			if !strings.HasSuffix(name, disk.TempSuffix) {

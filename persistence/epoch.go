@@ -35,9 +35,9 @@ func ReadEpoch(fsys disk.FS, dir, name string) (epoch uint32, ok bool, err error
 	digits, _, _ := strings.Cut(string(b), " ")
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil || string(b) != checkedLine(digits) || strconv.FormatUint(n, 10) != digits {
-		return 0, false, &disk.DamageError{File: file, What: "it does not hold a decimal epoch followed by its checksum",
-			Remedy: "bring the file back from a copy; or, while the other members follow a leader, remove it: the epoch is then taken " +
-				"from this server's history"}
+		return 0, false, &disk.DamageError{File: file, What: "expected a decimal epoch followed by a matching checksum",
+			Remedy: "restore the file from a copy, or remove it while the other members have a leader; " +
+				"the server then derives the epoch from its own history"}
 	}
 	return uint32(n), true, nil
 }
@@ -81,7 +81,7 @@ func (s *Store) Epochs(last messages.Zxid) (accepted, current uint32, err error)
 	}
 	promised := max(accepted, holds, last.Epoch())
 	if promised != accepted {
-		s.o.Notice(fmt.Sprintf("%s says %d, and this server's history shows that it has promised %d at least: the file is written anew",
+		s.o.Notice(fmt.Sprintf("%s contains %d, but this server's history shows that it accepted epoch %d or later; rewriting the file",
 			path.Join(s.dir.EpochDir, AcceptedEpochFile), accepted, promised))
 		err = s.SetEpoch(AcceptedEpochFile, promised)
 	}

@@ -43,20 +43,21 @@ func (s *Store) Following() (f Following, err error) {
 		return f, nil
 	}
 	if err != nil {
-		return f, fmt.Errorf("read whether this server follows a ZooKeeper: %w", err)
+		return f, fmt.Errorf("read the state of following ZooKeeper: %w", err)
 	}
 	body, _, _ := strings.Cut(string(b), " crc32c=")
 	if string(b) != checkedLine(body) {
-		err = errors.New("it does not end with its checksum")
+		err = errors.New("missing or incorrect checksum")
 	} else if err = json.Unmarshal([]byte(body), &f); err == nil {
 		switch f.State {
 		case FollowingCopy, FollowingOver, FollowingDiffers:
 		default:
-			err = fmt.Errorf("it has the state %q", f.State)
+			err = fmt.Errorf("unknown state %q", f.State)
 		}
 	}
 	if err != nil {
-		return Following{}, &disk.DamageError{File: file, What: err.Error(), Lost: "whether this server has taken over from a ZooKeeper",
+		return Following{}, &disk.DamageError{File: file, What: err.Error(),
+			Lost:   "the record of whether this server has taken over from ZooKeeper",
 			Remedy: "copy the file from another member of this server's ensemble"}
 	}
 	return f, nil
@@ -73,7 +74,7 @@ func (s *Store) SetFollowing(f Following) error {
 		err = disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, FollowingFile), []byte(checkedLine(string(text))))
 	}
 	if err != nil {
-		return fmt.Errorf("note that the following of a ZooKeeper is now in the state %s: %w", f.State, err)
+		return fmt.Errorf("store the state of following ZooKeeper (%s): %w", f.State, err)
 	}
 	return nil
 }

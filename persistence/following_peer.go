@@ -24,13 +24,14 @@ func (s *Store) FollowingPeer() (messages.ServerID, error) {
 		return 0, nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("read which member follows a ZooKeeper: %w", err)
+		return 0, fmt.Errorf("read the id of the member that follows ZooKeeper: %w", err)
 	}
 	body, _, _ := strings.Cut(string(b), " crc32c=")
 	id, err := strconv.ParseUint(body, 10, 8)
 	if err != nil || string(b) != checkedLine(body) {
-		return 0, &disk.DamageError{File: file, What: "it is not a server id with its checksum", Lost: "which member follows a ZooKeeper",
-			Remedy: "make sure that all members or none have followZookeeper, then delete the file"}
+		return 0, &disk.DamageError{File: file, What: "expected a server id followed by a matching checksum",
+			Lost:   "the record of which member follows ZooKeeper",
+			Remedy: "make sure that followZookeeper is set on all members or on none, then delete the file"}
 	}
 	return messages.ServerID(id), nil
 }
@@ -43,7 +44,7 @@ func (s *Store) SetFollowingPeer(id messages.ServerID) (err error) {
 		err = s.o.FS.SyncDir(s.dir.EpochDir)
 	}
 	if err != nil {
-		return fmt.Errorf("record which member follows a ZooKeeper: %w", err)
+		return fmt.Errorf("store the id of the member that follows ZooKeeper: %w", err)
 	}
 	return nil
 }

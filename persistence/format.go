@@ -47,7 +47,7 @@ func (d *DataDir) readFormat(newID uint64) error {
 	if d.DatabaseID, err = d.findDatabase(snapshots, segments); err != nil {
 		return err
 	}
-	d.notice("%s was lost or damaged, and is made anew from what the snapshots (%d) and log files (%d) say", d.format,
+	d.notice("%s is missing or damaged; rebuilding it from the snapshots (%d) and log segments (%d)", d.format,
 		len(snapshots), len(segments))
 	return d.writeFormat(stateReady)
 }
@@ -57,8 +57,9 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 	var from string
 	found := func(name string, other uint64) error {
 		if id != 0 && other != id {
-			return &disk.DamageError{File: d.format, What: fmt.Sprintf("the file is missing, and %s is of database %016x, but %s of %016x",
-				from, id, name, other), Remedy: "move the files that are not this server's away"}
+			return &disk.DamageError{File: d.format, What: fmt.Sprintf("the file is missing and cannot be rebuilt: %s belongs to database %016x, "+
+				"but %s belongs to database %016x",
+				from, id, name, other), Remedy: "move away the files that do not belong to this server"}
 		}
 		id, from = other, name
 		return nil
@@ -79,14 +80,14 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 		}
 	}
 	if id == 0 {
-		return 0, &disk.DamageError{File: d.format, What: fmt.Sprintf("the file is missing, and none of the snapshots (%d) and log files (%d) "+
-			"has a whole header to make it from", len(snapshots), len(segments)), Remedy: restoreFolder}
+		return 0, &disk.DamageError{File: d.format, What: fmt.Sprintf("the file is missing and cannot be rebuilt: none of the snapshots (%d) "+
+			"and log segments (%d) has an intact header", len(snapshots), len(segments)), Remedy: restoreFolder}
 	}
 	return id, nil
 }
 
 // restoreDirRemedy is the remedy when a data directory has lost a file that cannot be rebuilt from its other files.
-const restoreFolder = "restore the folder from a backup; in an ensemble set it aside instead, and " + txnlog.CopyRemedy
+const restoreFolder = "restore the directory from a backup; in an ensemble, move it away instead and " + txnlog.CopyRemedy
 
 // ReadDatabaseID returns the database id of a data directory, which is also stored in its snapshots and log segments. It takes no lock
 // and modifies nothing. It returns fs.ErrNotExist if the directory has no database, and a *disk.DamageError if the format file is
@@ -98,32 +99,32 @@ func ReadDatabaseID(fsys disk.FS, dataDir string) (uint64, error) {
 
 func readFormatFile(fsys disk.FS, file string) (databaseID uint64, state string, err error) {
 	damage := func(what string) error {
-		return &disk.DamageError{File: file, What: what, Remedy: "bring the file back from a copy, or remove it: " +
-			"the next start makes it anew from the snapshots and the log"}
+		return &disk.DamageError{File: file, What: what, Remedy: "restore the file from a copy, or remove it so that the next start rebuilds " +
+			"it from the snapshots and the log"}
 	}
 	b, err := disk.ReadSmallFile(fsys, file, 256)
 	if err != nil {
-		return 0, "", fmt.Errorf("read data format: %w", err)
+		return 0, "", fmt.Errorf("read the format file: %w", err)
 	}
 	text, _, _ := strings.Cut(string(b), " crc32c=")
 	var version int
 	var id string
 	if string(b) != checkedLine(text) {
-		return 0, "", damage("it fails its checksum")
+		return 0, "", damage("checksum mismatch")
 	}
 	if _, err := fmt.Sscanf(text, "troupe-data version=%d", &version); err != nil {
-		return 0, "", damage("it does not begin as a format file does")
+		return 0, "", damage("not a Troupe format file")
 	}
 	if version != dataFormatVersion {
-		return 0, "", fmt.Errorf("%s: %w: %d, this program knows %d; use the version of troupe that wrote it",
+		return 0, "", fmt.Errorf("%s: %w %d (this release supports version %d); use the release of troupe that wrote it",
 			file, ErrFormatVersion, version, dataFormatVersion)
 	}
 	if _, err := fmt.Sscanf(text, "troupe-data version=%d database=%16s state=%s", &version, &id, &state); err != nil {
-		return 0, "", damage("it cannot be read")
+		return 0, "", damage("cannot parse the file")
 	}
 	databaseID, err = strconv.ParseUint(id, 16, 64)
 	if err != nil || databaseID == 0 || (state != stateNew && state != stateReady) {
-		return 0, "", damage("it names no database or an unknown state")
+		return 0, "", damage("invalid database id or unknown state")
 	}
 	return databaseID, state, nil
 }
@@ -131,7 +132,7 @@ func readFormatFile(fsys disk.FS, file string) (databaseID uint64, state string,
 func (d *DataDir) writeFormat(state string) error {
 	line := checkedLine(fmt.Sprintf("troupe-data version=%d database=%016x state=%s", dataFormatVersion, d.DatabaseID, state))
 	if err := disk.WriteFileAtomic(d.fs, d.format, []byte(line)); err != nil {
-		return fmt.Errorf("write data format: %w", err)
+		return fmt.Errorf("write the format file: %w", err)
 	}
 	d.state = state
 	return nil

@@ -66,7 +66,7 @@ func (g *Guard) Prepare() error {
 	}
 	s := g.store
 	if id, err := ReadDatabaseID(s.o.FS, s.o.DataDir); err == nil && id != s.dir.DatabaseID {
-		return fmt.Errorf("%s now holds the data of another server (database %016x): move it away", s.dir.EpochDir, id)
+		return fmt.Errorf("%s now contains the data of another server (database %016x): move it away", s.dir.EpochDir, id)
 	}
 	if err := s.recreateDirectories(); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (s *Store) recreateDirectories() error {
 	o := DataDirOptions{DataDir: s.o.DataDir, LogDir: cmp.Or(s.o.LogDir, s.o.DataDir)}
 	for _, dir := range []string{o.DataDir, o.LogDir} {
 		if s.o.MustExist && !exists(s.o.FS, dir) {
-			return fmt.Errorf("%s does not exist: mount its disk or create it; with datadir.autocreate=false the server does not", dir)
+			return fmt.Errorf("%s does not exist: mount its disk or create it (datadir.autocreate=false prevents the server from creating it)", dir)
 		}
 	}
 	for _, dir := range []string{s.dir.SnapshotDir, s.dir.LogDir} {
@@ -152,7 +152,7 @@ func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 	s.files.locked(func() {
 		s.files.deferred = func() {
 			if err := errors.Join(g.repair(shared.Own(), logged), g.log.Close()); err != nil {
-				s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced, and writing them again failed: %v", s.dir.EpochDir, err))
+				s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced and could not be rewritten: %v", s.dir.EpochDir, err))
 				return
 			}
 			s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced; a new snapshot and log were written from memory", s.dir.EpochDir))

@@ -13,9 +13,9 @@ import (
 )
 
 // OtherHistory explains why two members of an ensemble have different histories, and how the operator can resolve the conflict.
-const OtherHistory = "a majority was once started without its data. None of what is there now is changed. Stop all members, decide " +
-	"whose data counts, set the folder troupe in the dataDir and dataLogDir of those aside who have the other, start one who has it, " +
-	"and then the others"
+const OtherHistory = "a majority of the members was once started without its data. No data has been changed. Stop all members and decide " +
+	"which data to keep. On the members with the other data, move the troupe directory out of dataDir and dataLogDir. Then start a member " +
+	"with the data to keep, followed by the others"
 
 // nextLogged returns the zxid of the first logged transaction after the given zxid, or 0 if there is none.
 func (s *Store) nextLogged(after messages.Zxid) (messages.Zxid, error) {
@@ -67,12 +67,12 @@ func (s *Store) refuseTruncation(r *Recovered, after messages.Zxid) error {
 		return err
 	}
 	if len(files) > 0 && files[0].Zxid > uint64(after) {
-		return fmt.Errorf("the leader wants everything beyond %v removed, but snapshot %s is newer and holds committed "+
-			"transactions only: %s", after, files[0].Path, OtherHistory)
+		return fmt.Errorf("the leader requested truncation after %v, but snapshot %s is newer and contains only committed transactions: %s",
+			after, files[0].Path, OtherHistory)
 	}
 	first, err := s.nextLogged(after)
 	if last := messages.Zxid(r.Log.LastZxid()); err == nil && first != 0 && first.Epoch() < last.Epoch() {
-		err = fmt.Errorf("the leader wants everything beyond %v removed, but %v was committed before epoch %d began: %s",
+		err = fmt.Errorf("the leader requested truncation after %v, but %v was committed before epoch %d started: %s",
 			after, first, last.Epoch(), OtherHistory)
 	}
 	return err

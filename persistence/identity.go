@@ -96,13 +96,13 @@ func readIdentity(fsys disk.FS, dir string) (id Identity, found bool, err error)
 	}
 	body, _, _ := strings.Cut(string(b), " crc32c=")
 	if string(b) != checkedLine(body) {
-		err = errors.New("the checksum does not match")
+		err = errors.New("checksum mismatch")
 	} else {
 		err = json.Unmarshal([]byte(body), &id)
 	}
 	if err != nil {
 		return Identity{}, false, &disk.DamageError{File: file, What: err.Error(), Lost: "the id of the ensemble that this data belongs to",
-			Remedy: "make sure that this is the right data directory, and remove the file; a member gets the id from its leader"}
+			Remedy: "make sure that this is the right data directory, then remove the file; a member gets the id from its leader"}
 	}
 	return id, true, nil
 }

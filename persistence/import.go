@@ -86,7 +86,8 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 		return nil, err
 	}
 	if p.Changed != "" {
-		return nil, fmt.Errorf("%s: %w that is in use: the file changed while it was read; stop that ZooKeeper first", p.Changed, ErrForeignData)
+		return nil, fmt.Errorf("%s: %w that is in use: this file changed while it was being read; "+
+			"stop ZooKeeper first", p.Changed, ErrForeignData)
 	}
 	if err := p.Partial(); err != nil && s.o.Import.RefusePartial {
 		return nil, err
@@ -218,7 +219,7 @@ func importable(o StoreOptions) (*Store, error) {
 	case err != nil:
 		return nil, err
 	case !due && len(snapshots)+len(segments) > 0:
-		return nil, fmt.Errorf("%w of Troupe in %s: a start goes on with them", ErrHasData, own)
+		return nil, fmt.Errorf("%w in %s: Troupe has used this directory, and the server will start with that data", ErrHasData, own)
 	case !due:
 		return nil, fmt.Errorf("%w in %s", zookeeper.ErrNone, path.Join(o.DataDir, zookeeperFolder))
 	}

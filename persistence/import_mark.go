@@ -30,7 +30,7 @@ type importMark struct {
 func (d *DataDir) writeImportMark(m importMark) error {
 	line := checkedLine(fmt.Sprintf("zookeeper last=%016x begin=%016x log=%016x", uint64(m.last), uint64(m.begin), m.newestLog))
 	if err := disk.WriteFileAtomic(d.fs, path.Join(d.EpochDir, importMarkName), []byte(line)); err != nil {
-		return fmt.Errorf("note what was imported: %w", err)
+		return fmt.Errorf("write the import mark: %w", err)
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (d *DataDir) readImportMark() (m importMark, ok bool, err error) {
 		return m, false, nil
 	}
 	if err != nil {
-		return m, false, fmt.Errorf("read what was imported: %w", err)
+		return m, false, fmt.Errorf("read the import mark: %w", err)
 	}
 	text, _, _ := strings.Cut(string(b), " crc32c=")
 	n, _ := fmt.Sscanf(text, "zookeeper last=%x begin=%x log=%x", &m.last, &m.begin, &m.newestLog)
@@ -72,7 +72,7 @@ func (z zookeeperPlace) files(fsys disk.FS) (zookeeperFiles, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("look for a ZooKeeper database: %w", err)
+			return nil, fmt.Errorf("check for a ZooKeeper database: %w", err)
 		}
 		for _, name := range names {
 			file := path.Join(folder, name)
@@ -166,7 +166,7 @@ func (d *DataDir) twoHistories(mark importMark, newest uint64) error {
 		own += " and " + logs
 	}
 	folder := path.Join(d.zookeeper.logDir, zookeeperFolder)
-	return fmt.Errorf("%s: %w that has gone on since its data were imported at %v, and this server has gone on, too. Decide whose data "+
-		"count: move %s away to go on with this server's, or move %s away to import ZooKeeper's anew",
+	return fmt.Errorf("%s: %w that has changed since it was imported at %v, and this server has also written transactions. Decide which "+
+		"data to keep: move %s away to keep this server's data, or move %s away to import ZooKeeper's data again",
 		path.Join(folder, "log."+strconv.FormatUint(newest, 16)), ErrForeignData, mark.last, folder, own)
 }

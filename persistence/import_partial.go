@@ -10,10 +10,10 @@ import (
 )
 
 // ErrPartialImport indicates that some of ZooKeeper's data may be missing.
-var ErrPartialImport = errors.New("ZooKeeper's data look incomplete")
+var ErrPartialImport = errors.New("ZooKeeper's data appears to be incomplete")
 
-const findLogRemedy = "Set dataDir and dataLogDir as ZooKeeper had them and mount both (its official image keeps the log in /datalog), " +
-	"or use the files of another member"
+const findLogRemedy = "Set dataDir and dataLogDir to the values that ZooKeeper used and mount both (the official image keeps the log in " +
+	"/datalog), or use the files of another member"
 
 // Partial returns an ErrPartialImport with the evidence and the remedy if transactions may be missing, and nil otherwise.
 func (p *Import) Partial() error {
@@ -34,6 +34,6 @@ func (s *Store) refuseEpochsAlone() error {
 		return err
 	}
 	dir := path.Join(s.o.DataDir, zookeeperFolder)
-	return fmt.Errorf("%w: %s shows that a ZooKeeper has reached epoch %d, but there is no snapshot and no log. %s. "+
-		"To start without ZooKeeper's data, move that directory away", ErrPartialImport, dir, epoch, findLogRemedy)
+	return fmt.Errorf("%w: %s shows that ZooKeeper reached epoch %d, but there is no snapshot and no log. %s. To start without ZooKeeper's "+
+		"data, move that directory away", ErrPartialImport, dir, epoch, findLogRemedy)
 }

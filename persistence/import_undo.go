@@ -31,7 +31,7 @@ func (s *Store) givesUpImport(r *Recovered, after messages.Zxid) (bool, error) {
 }
 
 // ErrLoneImport indicates that the ensemble lacks the data that this server imported from a standalone ZooKeeper.
-var ErrLoneImport = errors.New("the ensemble has been founded without the data that this server has imported from a ZooKeeper")
+var ErrLoneImport = errors.New("the ensemble was bootstrapped without the data that this server imported from ZooKeeper")
 
 // onlyImported reports whether the history that ends at last was imported from ZooKeeper and never used by a Troupe ensemble. An
 // ensemble that used it would have started a new epoch.
@@ -50,8 +50,8 @@ func (s *Store) keepsLoneImport(r *Recovered) error {
 	if only, err := s.onlyImported(last); last.Epoch() != 0 || !only || err != nil {
 		return err
 	}
-	return fmt.Errorf("%w. If they are to be the ensemble's, stop all members, move the folder troupe in the dataDir of the others away, and "+
-		"start this one first. If not, move %s away, and %s, too", ErrLoneImport, s.dir.EpochDir,
+	return fmt.Errorf("%w. To use the imported data, stop all members, move the troupe directory out of the dataDir of the other members, "+
+		"and start this server first. To discard it, move %s and %s away", ErrLoneImport, s.dir.EpochDir,
 		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
 }
 
@@ -76,16 +76,16 @@ func (s *Store) FoundEnsemble(last messages.Zxid) error {
 	if err := s.dir.distrust(); err != nil {
 		return err
 	}
-	return fmt.Errorf("this server has imported a ZooKeeper's data, and its ensemble is in an earlier epoch: if that has other data, move "+
-		"%s away, and %s, too. This server doesn't vote until it has copied a leader's data", s.dir.EpochDir,
+	return fmt.Errorf("this server imported data from ZooKeeper, but its ensemble is in an earlier epoch. If the ensemble has different "+
+		"data, move %s and %s away. This server will not vote until it has copied a leader's data", s.dir.EpochDir,
 		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
 }
 
 // discardImport removes this server's data so that the leader can send a snapshot. Until the snapshot is installed, a restart imports
 // ZooKeeper's data again.
 func (s *Store) giveUpImport(r *Recovered) (*Recovered, error) {
-	s.o.Notice(fmt.Sprintf("the data that were imported from ZooKeeper end in transactions that never became part of history (%v): "+
-		"they are given up, and the leader sends a copy of its own", r.Tree.LastZxid()))
+	s.o.Notice(fmt.Sprintf("the data imported from ZooKeeper ends in transactions that were never committed (%v); discarding it to get a "+
+		"snapshot from the leader", r.Tree.LastZxid()))
 	return s.Clear(r)
 }
 

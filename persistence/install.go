@@ -39,7 +39,7 @@ func (p *Installation) Add(chunk []byte) error {
 	for len(chunk) > 0 {
 		kind, record, n := snapshot.SplitRecord(chunk)
 		if n == 0 {
-			return fmt.Errorf("a record of the leader's snapshot at %v reaches beyond its chunk", p.zxid)
+			return fmt.Errorf("a record in the leader's snapshot at %v extends past the end of its chunk", p.zxid)
 		}
 		if err := p.loader.Add(kind, record); err != nil {
 			return fmt.Errorf("the leader's snapshot at %v: %w", p.zxid, err)
@@ -62,7 +62,7 @@ func (p *Installation) Abort() { p.writer.Abort() }
 func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 	t, err := p.loader.Finish()
 	if err == nil && t.LastZxid() != p.zxid {
-		err = fmt.Errorf("it is of %v", t.LastZxid())
+		err = fmt.Errorf("its contents have zxid %v", t.LastZxid())
 	}
 	if err == nil {
 		err = keepsRecovered(r.Tree, t)

@@ -44,7 +44,7 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 		return end, nil
 	}
 	if err != nil {
-		return end, fmt.Errorf("read where the log ended: %w", err)
+		return end, fmt.Errorf("read the endOfLog file: %w", err)
 	}
 	text := string(b)
 	i := strings.LastIndex(text, " crc32c=")
@@ -77,7 +77,7 @@ func (s *Store) writeLogEnd(now txnlog.End) error {
 		err = errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir))
 	}
 	if err != nil {
-		return fmt.Errorf("note where the log ends: %w", err)
+		return fmt.Errorf("write the endOfLog file: %w", err)
 	}
 	return nil
 }
@@ -118,14 +118,14 @@ func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 		where = fmt.Sprintf(" (it was in %s)", end.folder)
 	}
 	if o.DistrustEmpty {
-		d.notice("%v: %s does not exist%s; until this server has copied what it lacks from a leader it doesn't vote",
+		d.notice("%v: %s does not exist%s; this server will not vote until it has copied the missing data from a leader",
 			ErrLogMissing, d.LogDir, where)
 		d.logLost = true
 		return nil
 	}
-	return fmt.Errorf("%w: %s does not exist%s, but %s has snapshots, so this server has been in use; mount the disk of the log, or set "+
-		"dataLogDir to where it is. "+
-		"If the log is lost for good: in an ensemble %s; a server that runs alone goes on without it when that folder is made",
+	return fmt.Errorf("%w: %s does not exist%s, but %s has snapshots, so this server has run before; mount the log's disk, or set "+
+		"dataLogDir to the log's location. If the log is permanently lost: in an ensemble, %s; on a standalone server, create the log "+
+		"directory to continue without the log",
 		ErrLogMissing, d.LogDir, where, d.SnapshotDir, txnlog.CopyRemedy)
 }
 
@@ -167,16 +167,16 @@ func (s *Store) compareLog(reached uint64) error {
 	if had <= reached && (end.First <= newest || end.Closed) {
 		return nil
 	}
-	remedy := "bring the missing log files back, or mount their disk"
+	remedy := "restore the missing log files or mount their disk"
 	if other != "" {
-		remedy = fmt.Sprintf("the log was in %s: move its files log.* to %s, or set dataLogDir back", other, d.LogDir)
+		remedy = fmt.Sprintf("the log was in %s: move the log.* files to %s, or restore the previous dataLogDir setting", other, d.LogDir)
 	}
-	err = fmt.Errorf("%w: this server has had everything up to %v, or more; its snapshots and the log in %s end at %v; %s. "+
-		"If the files are lost for good: in an ensemble %s; a server that runs alone goes on without them when %s is set aside",
+	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v; %s. If the files are "+
+		"permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue without them",
 		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached), remedy, txnlog.CopyRemedy, witness)
 	if !s.o.DistrustEmpty {
 		return err
 	}
-	s.o.Notice(err.Error() + "; until then it doesn't vote, and copies what it lacks from a leader")
+	s.o.Notice(err.Error() + ". This server will not vote until it has copied the missing data from a leader")
 	return d.distrust()
 }

@@ -97,7 +97,7 @@ func TestLogNotMounted(t *testing.T) {
 	l.o.FS = older
 	disktest.Must(t, older.Remove("/data/troupe/"+logEndName))
 	disktest.Must(t, disk.WriteFileAtomic(older, "/data/troupe/"+logEndName, contentsOf(t, m, "/data/troupe/"+logEndName)))
-	wantMissing(t, l, "an older copy", "0x37", "0x32", "bring")
+	wantMissing(t, l, "an older copy", "0x37", "0x32", "restore the missing log files")
 }
 
 func contentsOf(t *testing.T, fsys disk.FS, name string) []byte {

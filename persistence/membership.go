@@ -52,8 +52,8 @@ func (s *Store) Membership() (m Memberships, ok bool, err error) {
 		return m, false, fmt.Errorf("read the membership: %w", err)
 	}
 	if m, err = parseMemberships(string(b)); err != nil {
-		return m, false, &disk.DamageError{File: file, What: err.Error(), Lost: "who belongs to the ensemble",
-			Remedy: "bring the file back from a copy, or write the present members into this server's configuration and remove the file"}
+		return m, false, &disk.DamageError{File: file, What: err.Error(), Lost: "the membership of the ensemble",
+			Remedy: "restore the file from a copy, or list the current members in this server's configuration and remove the file"}
 	}
 	return m, true, nil
 }
@@ -62,7 +62,7 @@ func (s *Store) Membership() (m Memberships, ok bool, err error) {
 func (s *Store) SetMembership(m Memberships) error {
 	text := formatMemberships(m)
 	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, MembershipFile), []byte(text)); err != nil {
-		return fmt.Errorf("write the membership of version %x: %w", uint64(m.Current.Version), err)
+		return fmt.Errorf("write membership version %x: %w", uint64(m.Current.Version), err)
 	}
 	return nil
 }
@@ -86,14 +86,14 @@ func formatMemberships(m Memberships) string {
 func parseMemberships(text string) (m Memberships, err error) {
 	body, sum, ok := strings.Cut(text, "crc32c=")
 	if !ok || sum != fmt.Sprintf("%08x\n", crc32.Checksum([]byte(body), disk.Castagnoli)) {
-		return m, errors.New("it does not end with its checksum")
+		return m, errors.New("missing or incorrect checksum")
 	}
 	body, former, hasFormer := strings.Cut(body, membershipFormer+"\n")
 	body, proposed, hasProposed := strings.Cut(body, membershipProposed+"\n")
 	configured, current, ok := strings.Cut(body, membershipCurrent+"\n")
 	configured, found := strings.CutPrefix(configured, membershipConfigured+"\n")
 	if !ok || !found {
-		return m, errors.New("it does not hold the headings " + membershipConfigured + " and " + membershipCurrent)
+		return m, errors.New("expected the headings " + membershipConfigured + " and " + membershipCurrent)
 	}
 	m.Configured, err = messages.ParseMembership(configured)
 	if err == nil {

@@ -132,7 +132,7 @@ func (p *Purger) carryOut(plan PurgePlan) error {
 	}
 	if len(plan.Snapshots) > 0 {
 		if err := p.FS.SyncDir(p.SnapshotDir); err != nil {
-			return fmt.Errorf("purge: sync snapshot folder %s: %w", p.SnapshotDir, err)
+			return fmt.Errorf("purge: sync snapshot directory %s: %w", p.SnapshotDir, err)
 		}
 	}
 	for _, s := range plan.Segments {

@@ -56,8 +56,8 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 		return nil, err
 	}
 	if last := r.Tree.LastZxid(); skipped != nil && uint64(last) < skipped.zxid {
-		return nil, fmt.Errorf("the log behind the older snapshot ends at %v, before the damaged snapshot of %v; "+
-			"what lies between is in that file alone: %w", last, messages.Zxid(skipped.zxid), skipped.err)
+		return nil, fmt.Errorf("the log after the older snapshot ends at %v, before the damaged snapshot at %v; only the damaged file contains "+
+			"the transactions in between: %w", last, messages.Zxid(skipped.zxid), skipped.err)
 	}
 	if err := s.compareLog(uint64(r.Tree.LastZxid())); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (s *Store) loadNewest(progress func(Progress)) (*tree.Tree, *skippedSnapsho
 		t, err := LoadSnapshot(s.o.FS, f.Path, s.dir.DatabaseID, progress)
 		if err == nil {
 			if skipped != nil {
-				s.o.Notice(fmt.Sprintf("using the older snapshot %s and the log behind it", f.Path))
+				s.o.Notice(fmt.Sprintf("using the older snapshot %s and the log after it", f.Path))
 			}
 			return t, skipped, nil
 		}
@@ -129,7 +129,7 @@ func (s *Store) openLog(covered messages.Zxid, end logTail) (*txnlog.Log, error)
 		s.o.Notice(n.String())
 	}
 	if last := log.LastZxid(); last != 0 && last != end.last {
-		err := fmt.Errorf("the log in %s was read to %v, but ends at %v now: something else writes to it; stop that first",
+		err := fmt.Errorf("the log in %s was read up to %v, but now ends at %v: another process is writing to it; stop that process first",
 			o.Dir, messages.Zxid(end.last), messages.Zxid(last))
 		return nil, errors.Join(err, log.Close())
 	}
@@ -167,7 +167,7 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 	s.files.runDeferred()
 	r, err := s.resume(kept)
 	if err != nil {
-		s.o.Notice(fmt.Sprintf("the tree in memory is not used, all is read from disk: %v", err))
+		s.o.Notice(fmt.Sprintf("cannot reuse the in-memory tree; recovering from disk: %v", err))
 		return s.Recover(clock, progress)
 	}
 	return r, nil
@@ -190,4 +190,4 @@ func (s *Store) resume(kept *tree.Tree) (*Recovered, error) {
 }
 
 // errShort says that a log ends before the tree that was kept: the tree is of no use then.
-var errShort = errors.New("the log ends before the tree")
+var errShort = errors.New("the log ends before the tree's last transaction")

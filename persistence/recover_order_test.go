@@ -129,7 +129,7 @@ func TestRecoverBesideCoveredDamage(t *testing.T) {
 	if r.SnapshotZxid != 10 || r.Replayed != 5 || r.Tree.Digest() != want {
 		t.Errorf("%d transactions on the snapshot of %v, another tree: %v", r.Replayed, r.SnapshotZxid, r.Tree.Digest() != want)
 	}
-	if len(*notices) != 1 || !strings.Contains((*notices)[0], "the snapshot of zxid 0xa holds") {
+	if len(*notices) != 1 || !strings.Contains((*notices)[0], "the snapshot at zxid 0xa contains") {
 		t.Errorf("notices %v", *notices)
 	}
 	logNodes(t, r, 16, 18)

@@ -242,7 +242,7 @@ func TestRecoverWrongRecord(t *testing.T) {
 				t.Errorf("the record is at byte %d, and the start says %v", at, err)
 			}
 			_, _, unknown := messages.DecodeTxn(body)
-			if strings.HasPrefix(damage.Remedy, "start the release of troupe that wrote the file") != (unknown != nil) {
+			if strings.HasPrefix(damage.Remedy, "run the release of troupe that wrote the file") != (unknown != nil) {
 				t.Errorf("the remedy is %s", damage.Remedy)
 			}
 			if !strings.Contains(err.Error(), "0x29") {

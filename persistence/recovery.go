@@ -39,7 +39,8 @@ type recoveryText struct {
 // OrderRecovery durably stores the order for FinishRecovery to execute. If it returns an error, nothing has changed.
 func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	if accepted, err := s.Epoch(AcceptedEpochFile); err != nil || accepted >= o.Mark.Epoch {
-		return errors.Join(err, fmt.Errorf("recover the ensemble in epoch %d: this server has promised epoch %d", o.Mark.Epoch, accepted))
+		return errors.Join(err, fmt.Errorf("cannot recover the ensemble in epoch %d: "+
+			"this server has already accepted epoch %d", o.Mark.Epoch, accepted))
 	}
 	text, err := json.Marshal(recoveryText{o.Mark, o.Members.String(), o.Clients})
 	if err != nil {
@@ -47,7 +48,7 @@ func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	}
 	file := path.Join(s.dir.EpochDir, RecoveryFile)
 	if err := disk.WriteFileAtomic(s.o.FS, file, []byte(checkedLine(string(text)))); err != nil {
-		return errors.Join(fmt.Errorf("order the recovery: %w", err), s.dropRecoveryOrder(file))
+		return errors.Join(fmt.Errorf("store the recovery order: %w", err), s.dropRecoveryOrder(file))
 	}
 	return nil
 }
@@ -60,12 +61,12 @@ func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the order to recover: %w", err)
+		return nil, fmt.Errorf("read the recovery order: %w", err)
 	}
 	var text recoveryText
 	body, _, _ := strings.Cut(string(b), " crc32c=")
 	if string(b) != checkedLine(body) {
-		err = errors.New("it does not end with its checksum")
+		err = errors.New("missing or incorrect checksum")
 	}
 	if err == nil {
 		err = json.Unmarshal([]byte(body), &text)
@@ -75,7 +76,7 @@ func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 		o.Members, err = messages.ParseMembership(text.Members)
 	}
 	if err != nil {
-		return nil, &disk.DamageError{File: file, What: err.Error(), Lost: "how the ensemble was to be recovered",
+		return nil, &disk.DamageError{File: file, What: err.Error(), Lost: "the pending recovery order",
 			Remedy: "remove the file and run troupe recover again"}
 	}
 	return o, nil
@@ -92,7 +93,7 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 	file := path.Join(s.dir.EpochDir, RecoveryFile)
 	items, fits, err := o.remaining(r.Tree)
 	if err == nil && !fits {
-		s.o.Notice(fmt.Sprintf("%s is of a history that ends at %v, and this one ends at %v: the order is dropped",
+		s.o.Notice(fmt.Sprintf("%s applies to a history that ends at %v, but this server's history ends at %v; discarding the recovery order",
 			file, o.Mark.LastZxid, r.Tree.LastZxid()))
 		return nil, s.dropRecoveryOrder(file)
 	}
@@ -187,8 +188,8 @@ func keepsRecovered(own, leaders *tree.Tree) error {
 	if other.Continues(mark) || own.LastZxid().Epoch() <= mark.Epoch {
 		return nil
 	}
-	return fmt.Errorf("it lacks the writes that this server acknowledged after troupe recover (epoch %d), so this server keeps its data; "+
-		"to discard them, stop it and move the directory troupe out of its dataDir and dataLogDir", mark.Epoch)
+	return fmt.Errorf("it lacks the writes that this server acknowledged after troupe recover (epoch %d), so this server keeps its data; to "+
+		"discard those writes, stop the server and move the troupe directory out of its dataDir and dataLogDir", mark.Epoch)
 }
 
 // TxnTime returns the time of a transaction in milliseconds since 1970, or 0 if it is no longer in the log.

@@ -74,11 +74,11 @@ func openStopped(fsys disk.FS, dataDir, logDir string, notice func(string)) (*St
 	own := path.Join(dataDir, ownFolder)
 	id, err := ReadDatabaseID(fsys, dataDir)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no data folder of a server: %w", dataDir, err)
+		return nil, fmt.Errorf("%s is not a Troupe data directory: %w", dataDir, err)
 	}
 	lock, err := LockFolder(fsys, own)
 	if errors.Is(err, disk.ErrLocked) {
-		return nil, fmt.Errorf("the server with the data folder %s runs: ask it by --server", dataDir)
+		return nil, fmt.Errorf("the server with data directory %s is running: use --server to connect to it", dataDir)
 	}
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (s *Stopped) readMembers(r *Recovered) error {
 	}
 	said, err := messages.ParseMembership(string(n.Data()))
 	if err != nil {
-		return fmt.Errorf("the members in %s: %w", messages.ConfigPath, err)
+		return fmt.Errorf("parse the membership in %s: %w", messages.ConfigPath, err)
 	}
 	if len(s.Members.Members) == 0 || said.Version > s.Members.Version && said.Version != s.Proposed.Version {
 		s.Members = said
@@ -150,7 +150,7 @@ func (s *Stopped) WithdrawRecovery() (found bool, err error) {
 		return false, err
 	}
 	if s.Last.Epoch() == o.Mark.Epoch {
-		return true, fmt.Errorf("the recovery in %s has already begun and cannot be withdrawn: the next start completes it", s.store.o.DataDir)
+		return true, fmt.Errorf("the recovery in %s has already started and cannot be withdrawn: the next start completes it", s.store.o.DataDir)
 	}
 	return true, s.store.WithdrawRecovery(o)
 }

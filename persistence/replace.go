@@ -58,10 +58,10 @@ type Replacement struct {
 }
 
 // ErrReplacing indicates that a restore is in progress.
-var ErrReplacing = errors.New("another restore is under way on this server; wait for its end")
+var ErrReplacing = errors.New("another restore is in progress on this server; wait for it to finish")
 
 // ErrMembersChanged indicates that the membership changed after the restore was prepared.
-var ErrMembersChanged = errors.New("the ensemble's members have changed since the restore was prepared; begin it again")
+var ErrMembersChanged = errors.New("the ensemble's membership changed after the restore was prepared; start the restore again")
 
 // maxRestoreEpoch is the highest epoch that a restorable backup may have. It leaves room for later epochs, given that clients treat
 // zxids as signed numbers.
@@ -70,7 +70,7 @@ const newestEpoch = math.MaxInt32 - 1<<20
 // checkEpoch returns an error if a backup's epoch is too high to be restored.
 func checkEpoch(t *tree.Tree) error {
 	if epoch := t.LastZxid().Epoch(); epoch > newestEpoch {
-		return fmt.Errorf("the backup ends in epoch %d, and at most %d leaves room for new transactions", epoch, newestEpoch)
+		return fmt.Errorf("the backup ends in epoch %d, but the maximum that leaves room for new transactions is %d", epoch, newestEpoch)
 	}
 	return nil
 }
@@ -162,7 +162,7 @@ func (p *Replacement) Abort() {
 func (p *Replacement) check(was *tree.Tree) error {
 	switch {
 	case p.Zxid() <= was.LastZxid():
-		return fmt.Errorf("the restore has zxid %v, and this server is at %v already: begin it again", p.Zxid(), was.LastZxid())
+		return fmt.Errorf("the restore has zxid %v, but this server is already at %v: start the restore again", p.Zxid(), was.LastZxid())
 	case !was.ConfigNode().Same(p.config):
 		return ErrMembersChanged
 	}
@@ -223,7 +223,7 @@ func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, er
 
 // undoRestore returns to the state before a restore that was never committed. r must not be used afterward.
 func (s *Store) giveUpRestore(r *Recovered, restored snapshot.File, clock func() int64) (*Recovered, error) {
-	s.o.Notice(fmt.Sprintf("the restore of %v never became part of history: the state before it counts", messages.Zxid(restored.Zxid)))
+	s.o.Notice(fmt.Sprintf("the restore at %v was never committed; reverting to the previous state", messages.Zxid(restored.Zxid)))
 	_, err := r.Log.TruncateAfter(restored.Zxid - 1)
 	if errors.Is(err, txnlog.ErrTruncatePurged) {
 		// A release without restore support removed the log, including transactions that this server had acknowledged.
@@ -242,7 +242,7 @@ func (s *Store) giveUpRestore(r *Recovered, restored snapshot.File, clock func()
 
 func (s *Store) removeSnapshot(f snapshot.File) error {
 	if err := s.o.FS.Remove(f.Path); err != nil {
-		return fmt.Errorf("remove a snapshot that never became part of history: %w", err)
+		return fmt.Errorf("remove an uncommitted snapshot: %w", err)
 	}
 	return disk.SyncNames(s.o.FS, s.dir.SnapshotDir)
 }

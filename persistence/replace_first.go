@@ -10,7 +10,7 @@ import (
 )
 
 // ErrHasData indicates that a data directory has already been used.
-var ErrHasData = errors.New("there are data already")
+var ErrHasData = errors.New("data already exists")
 
 // BeginWith initializes a server that has no data from a backup's tree. The store takes ownership of the tree. alone is true for a
 // standalone server.
@@ -30,7 +30,7 @@ func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err err
 		return err
 	}
 	if imports, err := s.dir.findImport(snapshots, segments); err != nil || imports {
-		return errors.Join(err, fmt.Errorf("%w in %s, of a ZooKeeper", ErrHasData, path.Join(s.dir.zookeeper.dataDir, zookeeperFolder)))
+		return errors.Join(err, fmt.Errorf("%w in %s (a ZooKeeper database)", ErrHasData, path.Join(s.dir.zookeeper.dataDir, zookeeperFolder)))
 	}
 	r, err := s.Recover(clock, nil)
 	if err != nil {

@@ -84,7 +84,7 @@ func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 		item := logItem{Record: rec}
 		item.header, item.body, item.err = messages.BorrowTxn(b.bodies[from:])
 		if item.err == nil && uint64(item.header.Zxid) != rec.Zxid {
-			item.err = fmt.Errorf("the record is numbered %#x, its transaction %v", rec.Zxid, item.header.Zxid)
+			item.err = fmt.Errorf("the record has zxid %#x, but its transaction has zxid %v", rec.Zxid, item.header.Zxid)
 		}
 		b.items = append(b.items, item)
 	}
@@ -122,6 +122,6 @@ func recordDamage(rec *txnlog.Record, err error) error {
 	}
 	return &disk.DamageError{
 		File: rec.File, Offset: rec.Offset, What: err.Error(),
-		Lost: fmt.Sprintf("the transaction %#x and all later ones", rec.Zxid), Remedy: remedy,
+		Lost: fmt.Sprintf("transaction %#x and all later ones", rec.Zxid), Remedy: remedy,
 	}
 }

@@ -60,7 +60,7 @@ func (s *Store) LogBytesBehind(zxid messages.Zxid) (sum int64, err error) {
 		}
 		info, err := s.o.FS.Stat(seg.Path)
 		if err != nil {
-			return 0, fmt.Errorf("size of log segment %s: %w", seg.Path, err)
+			return 0, fmt.Errorf("get size of log segment %s: %w", seg.Path, err)
 		}
 		sum += info.Size
 	}

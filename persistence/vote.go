@@ -48,7 +48,7 @@ func (d *DataDir) distrust() error {
 	}
 	const text = "This server has no data, or has lost some. It doesn't vote until it has copied a leader's.\n"
 	if err := disk.WriteFileAtomic(d.fs, path.Join(d.EpochDir, unsyncedName), []byte(text)); err != nil {
-		return fmt.Errorf("note that this server must not vote: %w", err)
+		return fmt.Errorf("record that this server must not vote: %w", err)
 	}
 	d.unsynced.Store(true)
 	return nil
@@ -58,7 +58,7 @@ func (d *DataDir) distrust() error {
 func (d *DataDir) spendPermits() error {
 	for _, name := range d.permits {
 		if err := disk.RemoveIfExists(d.fs, name); err != nil {
-			return fmt.Errorf("%w; it permits an empty folder to vote, and must not do so again", err)
+			return fmt.Errorf("%w; this file allows a server with an empty data directory to vote, and must be removed after use", err)
 		}
 		if err := disk.SyncNames(d.fs, path.Dir(name)); err != nil {
 			return err

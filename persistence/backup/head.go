@@ -99,34 +99,34 @@ func ReadHead(in io.Reader, name string) (Info, int64, error) {
 	n, err := io.ReadFull(in, head)
 	switch {
 	case n >= len(magic) && string(head[:len(magic)]) != magic, n < len(magic) && isEnd(err):
-		return Info{}, 0, fmt.Errorf("%s is no backup: it does not begin as `troupe backup save` writes them", name)
+		return Info{}, 0, fmt.Errorf("%s is not a backup: it does not start with the header that `troupe backup save` writes", name)
 	case isEnd(err):
-		return Info{}, 0, damage(name, 0, "the file ends within its head")
+		return Info{}, 0, damage(name, 0, "the backup header is truncated")
 	case err != nil:
 		return Info{}, 0, fmt.Errorf("read backup %s: %w", name, err)
 	case crc32.Checksum(head[:60], disk.Castagnoli) != binary.BigEndian.Uint32(head[60:]):
-		return Info{}, 0, damage(name, 0, "the head fails its checksum")
+		return Info{}, 0, damage(name, 0, "checksum mismatch in the backup header")
 	}
 	if v := binary.BigEndian.Uint32(head[8:]); v != formatVersion {
-		return Info{}, 0, fmt.Errorf("backup %s has the format version %d, and this release knows %d: a later release reads it",
+		return Info{}, 0, fmt.Errorf("backup %s has format version %d, but this release supports only version %d: use a newer release",
 			name, v, formatVersion)
 	}
 	length := binary.BigEndian.Uint32(head[12:])
 	if length > maxRecord {
-		return Info{}, 0, damage(name, 0, fmt.Sprintf("the head announces a record of %d bytes, at most %d are allowed", length, maxRecord))
+		return Info{}, 0, damage(name, 0, fmt.Sprintf("the header record has %d bytes, but the maximum is %d", length, maxRecord))
 	}
 	record := make([]byte, length)
 	if _, err := io.ReadFull(in, record); isEnd(err) {
-		return Info{}, 0, damage(name, headerSize, "the file ends within its head")
+		return Info{}, 0, damage(name, headerSize, "the backup header is truncated")
 	} else if err != nil {
 		return Info{}, 0, fmt.Errorf("read backup %s: %w", name, err)
 	}
 	if crc32.Checksum(record, disk.Castagnoli) != binary.BigEndian.Uint32(head[16:]) {
-		return Info{}, 0, damage(name, headerSize, "the record of the head fails its checksum")
+		return Info{}, 0, damage(name, headerSize, "checksum mismatch in the header record")
 	}
 	info, err := decodeInfo(record)
 	if err != nil {
-		return Info{}, 0, damage(name, headerSize, "the record of the head can't be read: "+err.Error())
+		return Info{}, 0, damage(name, headerSize, "cannot decode the header record: "+err.Error())
 	}
 	return info, headerSize + int64(length), nil
 }
@@ -142,7 +142,7 @@ func decodeInfo(record []byte) (i Info, err error) {
 		i.Incomplete = d.Bool()
 	}
 	if d.Err() == nil && values < infoValues {
-		err = fmt.Errorf("it has %d values, at least %d belong there", values, infoValues)
+		err = fmt.Errorf("found %d values, expected at least %d", values, infoValues)
 	}
 	if d.Err() != nil || values == infoValues || values == infoValues+originValues {
 		err = d.End()

@@ -13,7 +13,7 @@ import (
 
 func isEnd(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
-const remedy = "use another backup; this one can't be restored"
+const remedy = "use another backup; this one cannot be restored"
 
 func damage(name string, offset int64, what string) error {
 	return &disk.DamageError{File: name, Offset: offset, What: what, Remedy: remedy}
@@ -52,7 +52,7 @@ func OpenSource(f snapshot.Source, path string) (*Reader, error) {
 	r := &Reader{info: info, snapshot: inner}
 	if zxid := inner.Info().Zxid; zxid != uint64(info.Zxid) {
 		_ = r.Close()
-		return nil, damage(path, size, fmt.Sprintf("the head says zxid %v, the snapshot behind it %#x", info.Zxid, zxid))
+		return nil, damage(path, size, fmt.Sprintf("the backup header has zxid %v, but its snapshot has zxid %#x", info.Zxid, zxid))
 	}
 	return r, nil
 }
@@ -100,7 +100,7 @@ func (r *Reader) each(path string, progress func(done, total int64), add func(ki
 		}
 		if err := add(kind, record); err != nil {
 			at, _ := r.Progress()
-			return Info{}, fmt.Errorf("backup %s: a record before byte %d can't be used: %w", path, at, err)
+			return Info{}, fmt.Errorf("backup %s: invalid record before byte %d: %w", path, at, err)
 		}
 		if progress != nil && n%progressEvery == 0 {
 			progress(r.Progress())
@@ -167,6 +167,6 @@ func compare(path string, head, found Info) error {
 		return nil
 	}
 	return damage(path, 0, fmt.Sprintf(
-		"the head counts %d nodes, %d ephemerals, %d sessions and %d bytes, but there are %d, %d, %d and %d",
+		"the header lists %d nodes, %d ephemerals, %d sessions and %d bytes, but the backup contains %d, %d, %d and %d",
 		head.Nodes, head.Ephemerals, head.Sessions, head.DataSize, found.Nodes, found.Ephemerals, found.Sessions, found.DataSize))
 }

@@ -22,7 +22,7 @@ type DamageError struct {
 func (e *DamageError) Error() string {
 	s := fmt.Sprintf("%s: damaged at byte %d: %s", e.File, e.Offset, e.What)
 	if e.Lost != "" {
-		s += "; at stake: " + e.Lost
+		s += "; at risk: " + e.Lost
 	}
 	return s + "; remedy: " + e.Remedy
 }

@@ -61,7 +61,7 @@ type FaultFS struct {
 }
 
 // ErrPowerCut is what every operation returns after CutPower has struck.
-var ErrPowerCut = errors.New("the power is cut")
+var ErrPowerCut = errors.New("simulated power failure")
 
 var _ FS = (*FaultFS)(nil)
 

@@ -15,7 +15,7 @@ var ErrLocked = errors.New("locked by another server")
 var ErrFull = errors.New("no space left on the disk")
 
 // ErrFiles says that no further file can be opened until another one is closed.
-var ErrFiles = errors.New("as many files are open as this process may have (ulimit -n), or the machine")
+var ErrFiles = errors.New("too many open files in this process (ulimit -n) or on this machine")
 
 // FS is the seam between this package and the disk. Everything that must survive
 // a power cut goes through it, so that tests and the simulation can lose power at

@@ -225,7 +225,7 @@ func (f *memFile) Close() error {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	if err := f.check("close", false); err != nil {
-		return fmt.Errorf("close twice: %w", err)
+		return fmt.Errorf("file closed twice: %w", err)
 	}
 	f.closed = true
 	return nil

@@ -28,7 +28,7 @@ func ReadSmallFile(fsys FS, name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if size > limit {
-		return nil, fmt.Errorf("%s: %d bytes, at most %d are expected", name, size, limit)
+		return nil, fmt.Errorf("%s has %d bytes, but the maximum is %d", name, size, limit)
 	}
 	b := make([]byte, size)
 	if _, err := f.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -66,7 +66,7 @@ func Publish(fsys FS, temp, name string) error {
 		return fmt.Errorf("rename %s: %w", temp, err)
 	}
 	if err := fsys.SyncDir(path.Dir(name)); err != nil {
-		return fmt.Errorf("sync folder of %s: %w", name, err)
+		return fmt.Errorf("sync directory of %s: %w", name, err)
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func SyncNames(fsys FS, dir string) error {
 		}
 	}
 	if err := fsys.SyncDir(dir); err != nil {
-		return fmt.Errorf("sync folder %s: %w", dir, err)
+		return fmt.Errorf("sync directory %s: %w", dir, err)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func Discard(fsys FS, f File, name string) {
 func MkdirDurable(fsys FS, dir string) error {
 	if info, err := fsys.Stat(dir); err == nil {
 		if !info.IsDir {
-			return fmt.Errorf("%s: %w: it is a file", dir, fs.ErrExist)
+			return fmt.Errorf("%s: %w and is not a directory", dir, fs.ErrExist)
 		}
 	} else {
 		if !errors.Is(err, fs.ErrNotExist) {

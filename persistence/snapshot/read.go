@@ -65,7 +65,7 @@ func OpenBehind(f Source, name string, offset int64, databaseID uint64) (*Reader
 func (r *Reader) readHeader(databaseID uint64) error {
 	size, err := r.file.Size()
 	if err != nil {
-		return fmt.Errorf("size of snapshot %s: %w", r.info.Path, err)
+		return fmt.Errorf("get size of snapshot %s: %w", r.info.Path, err)
 	}
 	r.info.FileBytes = size
 	r.in = bufio.NewReaderSize(r.file, 256<<10)
@@ -74,20 +74,21 @@ func (r *Reader) readHeader(databaseID uint64) error {
 		return err
 	}
 	if string(b[:8]) != magic {
-		return r.damage("file does not begin with the snapshot's magic bytes")
+		return r.damage("the file does not start with the snapshot magic bytes")
 	}
 	if crc32.Checksum(b[:60], disk.Castagnoli) != binary.BigEndian.Uint32(b[60:]) {
-		return r.damage("snapshot header fails its checksum")
+		return r.damage("checksum mismatch in the snapshot header")
 	}
 	if v := binary.BigEndian.Uint32(b[8:]); v != formatVersion || b[12] > compressionZstd {
-		return r.damage(fmt.Sprintf("snapshot format version is %d with compression %d, this program knows version %d with 0 and 1",
+		return r.damage(fmt.Sprintf("unsupported snapshot format version %d or compression %d (this release supports version %d with "+
+			"compression 0 or 1)",
 			v, b[12], formatVersion))
 	}
 	r.info.Compressed = b[12] == compressionZstd
 	r.info.DatabaseID = binary.BigEndian.Uint64(b[16:])
 	r.info.Zxid = binary.BigEndian.Uint64(b[24:])
 	if zxid, ok := disk.ParseNumberedName(namePrefix, path.Base(r.info.Path)); ok && zxid != r.info.Zxid {
-		return r.damage(fmt.Sprintf("header says zxid %s, the name says %s", messages.Zxid(r.info.Zxid), messages.Zxid(zxid)))
+		return r.damage(fmt.Sprintf("the header has zxid %s, but the file name has zxid %s", messages.Zxid(r.info.Zxid), messages.Zxid(zxid)))
 	}
 	if databaseID != 0 && r.info.DatabaseID != databaseID {
 		return r.damage(fmt.Sprintf("snapshot belongs to database %016x, not to %016x", r.info.DatabaseID, databaseID))
@@ -118,13 +119,13 @@ func (r *Reader) Next() (kind byte, record []byte, err error) {
 	}
 	kind, record, n := SplitRecord(r.rest)
 	if n == 0 {
-		r.left, r.err = 0, r.damage("record reaches beyond its block")
+		r.left, r.err = 0, r.damage("record extends past the end of its block")
 		return 0, nil, r.err
 	}
 	r.rest = r.rest[n:]
 	r.left--
 	if r.left == 0 && len(r.rest) > 0 {
-		r.err = r.damage("block holds more than its records")
+		r.err = r.damage("block has extra bytes after its last record")
 		return 0, nil, r.err
 	}
 	return kind, record, nil
@@ -144,7 +145,7 @@ func (r *Reader) nextBlock() error {
 		return r.readTrailer(head)
 	}
 	if stored > r.info.FileBytes-r.off-blockHeaderSize {
-		return r.damage(fmt.Sprintf("block of %d bytes reaches beyond the end of the file", stored))
+		return r.damage(fmt.Sprintf("block of %d bytes extends past the end of the file", stored))
 	}
 	r.stored = grow(r.stored, stored)
 	if err := r.readFull(r.stored, "block"); err != nil {
@@ -152,13 +153,13 @@ func (r *Reader) nextBlock() error {
 	}
 	sum := crc32.Update(crc32.Update(r.sum, disk.Castagnoli, head[4:]), disk.Castagnoli, r.stored)
 	if sum != binary.BigEndian.Uint32(head[:]) {
-		return r.damage("block fails its checksum")
+		return r.damage("block checksum mismatch")
 	}
 	if err := r.unpack(raw); err != nil {
 		return err
 	}
 	if count == 0 || int64(count) > raw {
-		return r.damage(fmt.Sprintf("block of %d bytes claims %d records", raw, count))
+		return r.damage(fmt.Sprintf("block of %d bytes has an invalid record count of %d", raw, count))
 	}
 	r.sum, r.rest, r.left = sum, r.raw, count
 	r.off += blockHeaderSize + stored
@@ -170,11 +171,11 @@ func (r *Reader) nextBlock() error {
 // unpack makes r.raw the payload of the block in r.stored.
 func (r *Reader) unpack(raw int64) error {
 	if raw > maxBlockBytes {
-		return r.damage(fmt.Sprintf("block claims %d bytes, at most %d are allowed", raw, int64(maxBlockBytes)))
+		return r.damage(fmt.Sprintf("block length is %d bytes, but the maximum is %d", raw, int64(maxBlockBytes)))
 	}
 	if !r.info.Compressed {
 		if raw != int64(len(r.stored)) {
-			return r.damage("block's two lengths differ, but it is not compressed")
+			return r.damage("uncompressed block has different stored and raw lengths")
 		}
 		r.raw = r.stored
 		return nil
@@ -190,7 +191,7 @@ func (r *Reader) unpack(raw int64) error {
 	// nothing larger than announced is ever unpacked.
 	var frame zstd.Header
 	if err := frame.Decode(r.stored); err != nil || !frame.HasFCS || frame.FrameContentSize != uint64(raw) {
-		return r.damage("compressed block does not state the size in the block header")
+		return r.damage("the size in the compressed frame does not match the block header")
 	}
 	out, err := r.zstd.DecodeAll(r.stored, r.raw[:0])
 	if err != nil || int64(len(out)) != raw {
@@ -210,11 +211,11 @@ func (r *Reader) readTrailer(head [blockHeaderSize]byte) error {
 	case string(b[24:]) != endMagic:
 		return r.damage("trailer does not end with its magic bytes")
 	case crc32.Update(r.sum, disk.Castagnoli, b[4:]) != binary.BigEndian.Uint32(b[:]):
-		return r.damage("trailer fails its checksum")
+		return r.damage("checksum mismatch in the trailer")
 	case binary.BigEndian.Uint64(b[8:]) != r.info.Records || binary.BigEndian.Uint64(b[16:]) != r.info.RawBytes:
-		return r.damage("trailer counts other records than the file has")
+		return r.damage("the totals in the trailer do not match the records in the file")
 	case r.off+trailerSize != r.info.FileBytes:
-		return r.damage("there are bytes behind the trailer")
+		return r.damage("unexpected bytes after the trailer")
 	}
 	r.off += trailerSize
 	return io.EOF
@@ -223,7 +224,7 @@ func (r *Reader) readTrailer(head [blockHeaderSize]byte) error {
 func (r *Reader) readFull(b []byte, what string) error {
 	_, err := io.ReadFull(r.in, b)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return r.damage("the file ends before the end of the " + what)
+		return r.damage("the file is truncated in the " + what)
 	}
 	if err != nil {
 		return fmt.Errorf("read snapshot %s at byte %d: %w", r.info.Path, r.off, err)
@@ -234,7 +235,7 @@ func (r *Reader) readFull(b []byte, what string) error {
 // damage names the block, or header or trailer, in which the fault is.
 func (r *Reader) damage(what string) error {
 	return &disk.DamageError{File: r.info.Path, Offset: r.off, What: what,
-		Remedy: "move the file away; the next older snapshot and the log then give the same state"}
+		Remedy: "move the file away; the server recovers the same state from the previous snapshot and the log"}
 }
 
 // Close releases the file. It may be called more than once.
@@ -290,7 +291,7 @@ func ListUnfinished(fsys disk.FS, dir string) ([]File, error) {
 func listFiles(fsys disk.FS, dir, suffix string) ([]File, error) {
 	names, err := fsys.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("list snapshot folder %s: %w", dir, err)
+		return nil, fmt.Errorf("list snapshot directory %s: %w", dir, err)
 	}
 	var list []File
 	for _, name := range names {

@@ -114,7 +114,7 @@ type Writer struct {
 // Create begins a snapshot.
 func Create(o Options) (*Writer, error) {
 	if o.FS == nil || o.Dir == "" || o.DatabaseID == 0 {
-		return nil, errors.New("snapshot options: FS, Dir and DatabaseID are needed")
+		return nil, errors.New("snapshot options: FS, Dir and DatabaseID are required")
 	}
 	if o.BlockBytes <= 0 {
 		o.BlockBytes = DefaultBlockBytes
@@ -170,7 +170,7 @@ func (w *Writer) Append(kind byte, record []byte) error {
 		return w.err
 	}
 	if len(record) > MaxRecordBytes {
-		return w.fail(fmt.Errorf("snapshot %s: record of %d bytes, at most %d are allowed", w.temp, len(record), MaxRecordBytes))
+		return w.fail(fmt.Errorf("snapshot %s: record of %d bytes exceeds the maximum of %d", w.temp, len(record), MaxRecordBytes))
 	}
 	w.raw = AppendRecord(w.raw, kind, record)
 	w.count++
@@ -243,7 +243,7 @@ func (w *Writer) fail(err error) error {
 // the snapshot is durable; with one it is not, and no half of it is ever visible.
 func (w *Writer) Commit() (Info, error) {
 	if w.done {
-		return Info{}, fmt.Errorf("snapshot %s: already ended", w.temp)
+		return Info{}, fmt.Errorf("snapshot %s: already committed or aborted", w.temp)
 	}
 	if err := w.finish(); err != nil {
 		w.Abort()
@@ -300,7 +300,7 @@ func (w *Writer) Abort() {
 
 func (w *Writer) end() {
 	w.done = true
-	_ = w.fail(fmt.Errorf("snapshot %s: already ended", w.temp))
+	_ = w.fail(fmt.Errorf("snapshot %s: already committed or aborted", w.temp))
 	w.raw, w.packed = nil, nil
 	if w.zstd != nil {
 		_ = w.zstd.Close()

@@ -10,7 +10,7 @@ import (
 
 // ErrBroken is what every error of Apply wraps: the transaction does not fit the tree, so one of the two is wrong, and
 // the server must not go on.
-var ErrBroken = errors.New("the transaction does not fit the tree")
+var ErrBroken = errors.New("the transaction is inconsistent with the tree")
 
 // Result tells what a transaction did. Apply resets and reuses it.
 type Result struct {
@@ -51,7 +51,7 @@ func (r *Result) reset() {
 func (t *Tree) Apply(h *messages.TxnHeader, body messages.TxnBody, out *Result) error {
 	out.reset()
 	if !h.Zxid.Follows(t.zxid) {
-		return fmt.Errorf("apply %v: it does not follow %v: %w", h.Zxid, t.zxid, ErrBroken)
+		return fmt.Errorf("apply %v: the zxid does not follow %v: %w", h.Zxid, t.zxid, ErrBroken)
 	}
 	err := t.apply(h, body, out)
 	if t.expected = 0; err != nil {
@@ -96,22 +96,22 @@ func (t *Tree) applyOne(h *messages.TxnHeader, body messages.TxnBody, out *Resul
 		op.Path = b.Path
 		return t.setACL(b, op)
 	}
-	return fmt.Errorf("a body of type %T", body)
+	return fmt.Errorf("unexpected transaction type %T", body)
 }
 
 func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result, op *OpResult) error {
 	name := messages.BaseName(b.Path)
 	if !strings.HasPrefix(b.Path, messages.RootPath) || !validName(name) {
-		return fmt.Errorf("create %q: not a path for a new node", b.Path)
+		return fmt.Errorf("create %q: invalid path", b.Path)
 	}
 	parentPath := messages.ParentPath(b.Path)
 	parent := t.seekParent(b.Path)
 	if parent == none { // so it is if the parent's path is malformed
-		return fmt.Errorf("create %q: the parent is missing", b.Path)
+		return fmt.Errorf("create %q: the parent does not exist", b.Path)
 	}
 	existing, free := t.findOrVacancy(t.hash(parent, name), parent, name)
 	if existing != none {
-		return fmt.Errorf("create %q: the node exists", b.Path)
+		return fmt.Errorf("create %q: the node already exists", b.Path)
 	}
 	slot := t.addNodeAt(free, parent, name, newNode{data: b.Data, acl: b.ACL, owner: b.Owner, zxid: h.Zxid, time: h.Time})
 	t.digest += t.nodeDigest(hashPath(b.Path), slot)
@@ -152,10 +152,10 @@ func (t *Tree) delete(h *messages.TxnHeader, path string, out *Result) error {
 
 func (t *Tree) mayDelete(path string, slot uint32) error {
 	if slot == none {
-		return fmt.Errorf("delete %q: the node is missing", path)
+		return fmt.Errorf("delete %q: the node does not exist", path)
 	}
 	if messages.IsBuiltIn(path) || slot == rootSlot {
-		return fmt.Errorf("delete %q: a node that every tree has", path)
+		return fmt.Errorf("delete %q: cannot delete a built-in node", path)
 	}
 	if n := t.dirOf(t.nodes.at(slot)).count; n > 0 {
 		return fmt.Errorf("delete %q: the node has %d children", path, n)
@@ -187,7 +187,7 @@ func (t *Tree) deleteSlot(h *messages.TxnHeader, path string, slot uint32, out *
 func (t *Tree) setData(h *messages.TxnHeader, b *messages.SetDataTxn, out *Result, op *OpResult) error {
 	slot := t.seek(b.Path)
 	if slot == none {
-		return fmt.Errorf("setData %q: the node is missing", b.Path)
+		return fmt.Errorf("setData %q: the node does not exist", b.Path)
 	}
 	t.beforeChange(slot)
 	hash := hashPath(b.Path)
@@ -211,7 +211,7 @@ func (t *Tree) setData(h *messages.TxnHeader, b *messages.SetDataTxn, out *Resul
 func (t *Tree) setACL(b *messages.SetACLTxn, op *OpResult) error {
 	slot := t.seek(b.Path)
 	if slot == none {
-		return fmt.Errorf("setACL %q: the node is missing", b.Path)
+		return fmt.Errorf("setACL %q: the node does not exist", b.Path)
 	}
 	t.beforeChange(slot)
 	hash := hashPath(b.Path)

@@ -59,7 +59,7 @@ func (c *multiCheck) op(t *Tree, body messages.TxnBody) error {
 	case *messages.SetACLTxn:
 		return c.change(t, b.Path)
 	}
-	return fmt.Errorf("a body of type %T", body)
+	return fmt.Errorf("unexpected transaction type %T", body)
 }
 
 func (c *multiCheck) has(t *Tree, path string) bool {
@@ -71,14 +71,14 @@ func (c *multiCheck) has(t *Tree, path string) bool {
 
 func (c *multiCheck) create(t *Tree, path string) error {
 	if !messages.ValidPath(path) || path == messages.RootPath {
-		return fmt.Errorf("create %q: not a path for a new node", path)
+		return fmt.Errorf("create %q: invalid path", path)
 	}
 	parent := messages.ParentPath(path)
 	if !c.has(t, parent) {
-		return fmt.Errorf("create %q: the parent is missing", path)
+		return fmt.Errorf("create %q: the parent does not exist", path)
 	}
 	if c.has(t, path) {
-		return fmt.Errorf("create %q: the node exists", path)
+		return fmt.Errorf("create %q: the node already exists", path)
 	}
 	c.exists[path] = true
 	c.children[parent]++
@@ -87,10 +87,10 @@ func (c *multiCheck) create(t *Tree, path string) error {
 
 func (c *multiCheck) delete(t *Tree, path string) error {
 	if !c.has(t, path) {
-		return fmt.Errorf("delete %q: the node is missing", path)
+		return fmt.Errorf("delete %q: the node does not exist", path)
 	}
 	if path == "" || messages.IsBuiltIn(path) {
-		return fmt.Errorf("delete %q: a node that every tree has", path)
+		return fmt.Errorf("delete %q: cannot delete a built-in node", path)
 	}
 	children := c.children[path]
 	if slot := t.seek(path); slot != none {
@@ -106,7 +106,7 @@ func (c *multiCheck) delete(t *Tree, path string) error {
 
 func (c *multiCheck) change(t *Tree, path string) error {
 	if !c.has(t, path) {
-		return fmt.Errorf("change %q: the node is missing", path)
+		return fmt.Errorf("change %q: the node does not exist", path)
 	}
 	return nil
 }

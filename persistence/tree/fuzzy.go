@@ -52,7 +52,7 @@ func (l *FuzzyLoader) MissingACL() uint32 { return l.missing }
 // AddSession adds an open session. The loader retains the password slice.
 func (l *FuzzyLoader) AddSession(r SessionRecord) error {
 	if _, ok := l.t.sessions.byID[r.ID]; ok || r.ID == 0 {
-		return fmt.Errorf("%w: session %v comes twice or has no id", ErrRecord, r.ID)
+		return fmt.Errorf("%w: duplicate or zero session id %v", ErrRecord, r.ID)
 	}
 	l.t.sessions.add(sessionRecord{id: r.ID, timeout: r.Timeout, password: r.Password})
 	return nil
@@ -65,7 +65,7 @@ func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 	t := l.t
 	if len(path) == 0 {
 		if t.nodes.live > 0 {
-			return fmt.Errorf("%w: the root comes twice", ErrRecord)
+			return fmt.Errorf("%w: duplicate root node", ErrRecord)
 		}
 		r.Name, r.Parent, r.Slot = nil, rootSlot, t.newSlot()
 		t.setRecord(r.Slot, r.Parent, r, r.ACL)
@@ -74,15 +74,15 @@ func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 	}
 	at := bytes.LastIndexByte(path, '/')
 	if at < 0 || path[0] != '/' || !validName(text(path[at+1:])) {
-		return fmt.Errorf("%w: a node has the path %q", ErrRecord, path)
+		return fmt.Errorf("%w: invalid node path %q", ErrRecord, path)
 	}
 	if r.Parent = l.parentSlot(path[:at]); r.Parent == none {
-		return fmt.Errorf("%w: the node %s comes before its parent", ErrRecord, path)
+		return fmt.Errorf("%w: node %s appears before its parent", ErrRecord, path)
 	}
 	r.Name = path[at+1:]
 	hash := t.hash(r.Parent, text(r.Name))
 	if t.findHash(hash, r.Parent, text(r.Name)) != none {
-		return fmt.Errorf("%w: the node %s comes twice", ErrRecord, path)
+		return fmt.Errorf("%w: duplicate node %s", ErrRecord, path)
 	}
 	r.Slot = t.newSlot()
 	t.setRecord(r.Slot, r.Parent, r, r.ACL)

@@ -35,14 +35,14 @@ func (l *FuzzyLoader) Apply(h *messages.TxnHeader, body messages.TxnBody) error 
 			err = l.Apply(h, b.Ops[i].Body)
 		}
 	default:
-		err = fmt.Errorf("apply %v: a body of type %T: %w", h.Zxid, body, ErrBroken)
+		err = fmt.Errorf("apply %v: unexpected transaction type %T: %w", h.Zxid, body, ErrBroken)
 	}
 	return err
 }
 
 func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error {
 	if !messages.ValidPath(b.Path) || b.Path == messages.RootPath {
-		return fmt.Errorf("apply %v: create %q: not a path for a new node: %w", h.Zxid, b.Path, ErrBroken)
+		return fmt.Errorf("apply %v: create %q: invalid path: %w", h.Zxid, b.Path, ErrBroken)
 	}
 	t, name := l.t, messages.BaseName(b.Path)
 	parent := t.seekParent(b.Path)
@@ -69,7 +69,7 @@ func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error
 // them again.
 func (l *FuzzyLoader) delete(h *messages.TxnHeader, path string) error {
 	if !messages.ValidPath(path) || messages.IsBuiltIn(path) {
-		return fmt.Errorf("apply %v: delete %q: not a node that can go: %w", h.Zxid, path, ErrBroken)
+		return fmt.Errorf("apply %v: delete %q: invalid path or built-in node: %w", h.Zxid, path, ErrBroken)
 	}
 	parent := l.t.seekParent(path)
 	if parent == none {

@@ -53,15 +53,15 @@ func (l *FuzzyLoader) settleOwners(zxid messages.Zxid) error {
 	for i := t.sweepable.first; i != none; i = t.extras.at(i).next {
 		x := t.extras.at(i)
 		if _, ok := t.sessions.byID[messages.SessionID(x.owner)]; ok {
-			return fmt.Errorf("%w: %s belongs to session %v of a server with the id 255, which can't be told from a time to live; "+
-				"close that session, or give that server another id, first", ErrRecord, t.path(x.slot), messages.SessionID(x.owner))
+			return fmt.Errorf("%w: %s belongs to session %v from a server with id 255, and such session ids cannot be distinguished from a TTL; "+
+				"first close that session or give that server another id", ErrRecord, t.path(x.slot), messages.SessionID(x.owner))
 		}
 	}
 	return nil
 }
 
 func (l *FuzzyLoader) missingError() error {
-	err := fmt.Errorf("%w: a node has an ACL that is missing", ErrRecord)
+	err := fmt.Errorf("%w: a node refers to a missing ACL", ErrRecord)
 	l.t.Walk(func(path []byte, n Node) bool {
 		found := l.t.aclOf(n.node()) == l.missing
 		if found {

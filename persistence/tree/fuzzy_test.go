@@ -63,7 +63,8 @@ func TestWorkThatIsDone(t *testing.T) {
 
 func TestImagesThatContradictThemselves(t *testing.T) {
 	for path, says := range map[string]string{
-		"/a": "twice", "": "twice", "/x/y": "before its parent", "a": "has the path", "/a/": "has the path", "/a/\x00": "has the path",
+		"/a": "duplicate node", "": "duplicate root", "/x/y": "before its parent",
+		"a": "invalid node path", "/a/": "invalid node path", "/a/\x00": "invalid node path",
 	} {
 		if err := fuzzy(t, "/a").AddNode([]byte(path), &NodeRecord{}); !errors.Is(err, ErrRecord) || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v", path, err)

@@ -48,9 +48,9 @@ func (l *Loader) Add(kind byte, record []byte) error {
 func (l *Loader) next(kind byte) error {
 	switch {
 	case l.kind == 0 && kind != KindHeader:
-		return fmt.Errorf("%w: kind %d comes first, %d belongs there", ErrRecord, kind, KindHeader)
+		return fmt.Errorf("%w: the first record has kind %d, expected %d", ErrRecord, kind, KindHeader)
 	case kind < l.kind, kind == l.kind && (kind == KindHeader || kind == KindEnd):
-		return fmt.Errorf("%w: kind %d comes after kind %d", ErrRecord, kind, l.kind)
+		return fmt.Errorf("%w: unexpected record of kind %d after kind %d", ErrRecord, kind, l.kind)
 	}
 	l.kind = kind
 	return nil
@@ -75,7 +75,7 @@ func (l *Loader) add(kind byte, record []byte) error {
 	case KindEnd:
 		return l.end.decode(record)
 	}
-	return fmt.Errorf("%w: kind %d is unknown", ErrRecord, kind)
+	return fmt.Errorf("%w: unknown record kind %d", ErrRecord, kind)
 }
 
 func (l *Loader) addHeader(record []byte) error {
@@ -84,7 +84,7 @@ func (l *Loader) addHeader(record []byte) error {
 	}
 	l.t.zxid, l.t.tombstones.since = l.header.Zxid, l.header.Zxid // unless an extension follows
 	if slot := l.slot(rootSlot); slot != rootSlot {
-		panic("tree: the first slot of a new tree is not the root's")
+		panic("tree: the first slot of a new tree is not the root slot")
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (l *Loader) addACL(record []byte) error {
 		return err
 	}
 	if _, ok := l.acls[r.ID]; ok {
-		return fmt.Errorf("%w: ACL %d comes twice", ErrRecord, r.ID)
+		return fmt.Errorf("%w: duplicate ACL %d", ErrRecord, r.ID)
 	}
 	if r.IsExtension() {
 		if err := l.t.readRecord(&r); err != nil {
@@ -113,7 +113,7 @@ func (l *Loader) addSession(record []byte) error {
 		return err
 	}
 	if _, ok := l.t.sessions.byID[r.ID]; ok || r.ID == 0 {
-		return fmt.Errorf("%w: session %v comes twice or has no id", ErrRecord, r.ID)
+		return fmt.Errorf("%w: duplicate or zero session id %v", ErrRecord, r.ID)
 	}
 	l.t.addSession(sessionRecord{id: r.ID, timeout: r.Timeout, password: r.Password})
 	return nil
@@ -142,7 +142,7 @@ func (l *Loader) addNode(r *NodeRecord) error {
 	}
 	t, parent := l.t, l.parent.to
 	if t.nodes.at(slot).ref != noRef {
-		return fmt.Errorf("%w: node %d comes twice", ErrRecord, r.Slot)
+		return fmt.Errorf("%w: duplicate node %d", ErrRecord, r.Slot)
 	}
 	t.setRecord(slot, parent, r, acl)
 	l.known++
@@ -188,13 +188,13 @@ func (t *Tree) setRecord(slot, parent uint32, r *NodeRecord, acl uint32) {
 func (l *Loader) checkNode(r *NodeRecord) error {
 	switch {
 	case r.Slot == none || r.Parent == none:
-		return fmt.Errorf("%w: node %d with parent %d", ErrRecord, r.Slot, r.Parent)
+		return fmt.Errorf("%w: invalid slot in node %d with parent %d", ErrRecord, r.Slot, r.Parent)
 	case r.Slot == rootSlot:
 		if r.Parent != rootSlot || len(r.Name) > 0 {
 			return fmt.Errorf("%w: the root has parent %d and name %q", ErrRecord, r.Parent, r.Name)
 		}
 	case !validName(text(r.Name)):
-		return fmt.Errorf("%w: node %d has the name %q", ErrRecord, r.Slot, r.Name)
+		return fmt.Errorf("%w: node %d has the invalid name %q", ErrRecord, r.Slot, r.Name)
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func (l *Loader) aclID(r *NodeRecord) (uint32, error) {
 	if r.ACL != l.acl.from {
 		to, ok := l.acls[r.ACL]
 		if !ok {
-			return 0, fmt.Errorf("%w: node %d has ACL %d, which is missing", ErrRecord, r.Slot, r.ACL)
+			return 0, fmt.Errorf("%w: node %d refers to missing ACL %d", ErrRecord, r.Slot, r.ACL)
 		}
 		l.acl.from, l.acl.to = r.ACL, to
 	}
@@ -230,15 +230,15 @@ func (l *Loader) Finish() (*Tree, error) {
 	case l.err != nil:
 		return nil, l.err
 	case l.kind != KindEnd:
-		return nil, fmt.Errorf("%w: the last record is missing", ErrRecord)
+		return nil, fmt.Errorf("%w: the end record is missing", ErrRecord)
 	case l.known != t.nodes.live:
-		return nil, fmt.Errorf("%w: %d nodes are only known as parents", ErrRecord, t.nodes.live-l.known)
+		return nil, fmt.Errorf("%w: %d nodes are referenced as parents but have no record", ErrRecord, t.nodes.live-l.known)
 	case uint64(l.known) != l.header.Nodes || l.end.Nodes != l.header.Nodes:
-		return nil, fmt.Errorf("%w: %d nodes, the header announces %d", ErrRecord, l.known, l.header.Nodes)
+		return nil, fmt.Errorf("%w: found %d nodes, but the header lists %d", ErrRecord, l.known, l.header.Nodes)
 	case uint64(len(t.sessions.byID)) != l.header.Sessions:
-		return nil, fmt.Errorf("%w: %d sessions, the header announces %d", ErrRecord, t.SessionCount(), l.header.Sessions)
+		return nil, fmt.Errorf("%w: found %d sessions, but the header lists %d", ErrRecord, t.SessionCount(), l.header.Sessions)
 	case uint64(len(l.acls)) != l.header.ACLs:
-		return nil, fmt.Errorf("%w: %d ACLs, the header announces %d", ErrRecord, len(l.acls), l.header.ACLs)
+		return nil, fmt.Errorf("%w: found %d ACLs, but the header lists %d", ErrRecord, len(l.acls), l.header.ACLs)
 	}
 	for _, id := range l.acls {
 		t.acls.release(id)
@@ -247,14 +247,14 @@ func (l *Loader) Finish() (*Tree, error) {
 		return nil, fmt.Errorf("%w: two children of one node are named %q", ErrRecord, t.arena.name(r))
 	}
 	if reached := t.sumUp(); reached != t.nodes.live {
-		return nil, fmt.Errorf("%w: %d nodes hang on no path from the root", ErrRecord, t.nodes.live-reached)
+		return nil, fmt.Errorf("%w: %d nodes are unreachable from the root", ErrRecord, t.nodes.live-reached)
 	}
 	if t.digest != l.end.Digest {
-		return nil, fmt.Errorf("%w: the digest is %x, %x was written", ErrRecord, t.digest, l.end.Digest)
+		return nil, fmt.Errorf("%w: digest mismatch: computed %x, stored %x", ErrRecord, t.digest, l.end.Digest)
 	}
 	for _, p := range []string{messages.SystemPath, messages.QuotaPath, messages.ConfigPath} {
 		if t.find(p) == none {
-			return nil, errors.Join(ErrRecord, fmt.Errorf("the node %s is missing", p))
+			return nil, errors.Join(ErrRecord, fmt.Errorf("built-in node %s is missing", p))
 		}
 	}
 	t.reloadQuotas()

@@ -82,7 +82,7 @@ func DecodeRecord(kind byte, record []byte) (any, error) {
 		r := &EndRecord{}
 		return r, r.decode(record)
 	}
-	return nil, fmt.Errorf("%w: kind %d is unknown", ErrRecord, kind)
+	return nil, fmt.Errorf("%w: unknown record kind %d", ErrRecord, kind)
 }
 
 func recordError(what string, err error) error {
@@ -107,7 +107,7 @@ func (r *HeaderRecord) decode(record []byte) error {
 	d := msgpack.NewReader(record)
 	d.List(1)
 	if version := d.Uint(); version != recordVersion && d.Err() == nil {
-		return recordError("header", fmt.Errorf("version %d, this server knows %d", version, recordVersion))
+		return recordError("header", fmt.Errorf("unsupported version %d (this release supports version %d)", version, recordVersion))
 	}
 	var h headerRecord
 	if err := msgpack.Decode(record, &h); err != nil {

@@ -80,10 +80,10 @@ func (t *Tree) Sessions() []messages.SessionInfo {
 
 func (t *Tree) openSession(h *messages.TxnHeader, b *messages.CreateSessionTxn, out *Result) error {
 	if h.Session == 0 {
-		return errors.New("a session without id")
+		return errors.New("the session id is 0")
 	}
 	if _, ok := t.sessions.byID[h.Session]; ok {
-		return fmt.Errorf("session %v is open already", h.Session)
+		return fmt.Errorf("session %v is already open", h.Session)
 	}
 	t.addSession(sessionRecord{id: h.Session, timeout: b.Timeout, password: bytes.Clone(b.Password)})
 	t.sessionDelay = 0

@@ -47,7 +47,7 @@ const (
 // BeginSnapshot starts an image of the tree as it is now. There is one at a time: the former one must be closed.
 func (t *Tree) BeginSnapshot() *Snapshot {
 	if t.snapshot != nil {
-		panic("tree: a snapshot is being taken already")
+		panic("tree: a snapshot is already in progress")
 	}
 	s := &Snapshot{
 		t:        t,

@@ -66,7 +66,7 @@ func ParseCut(s string) (file string, off int64, err error) {
 		off, err = strconv.ParseInt(s[i+1:], 10, 64)
 	}
 	if i <= 0 || err != nil || off < 0 {
-		return "", 0, fmt.Errorf("cut position %q is not of the form FILE@OFFSET", s)
+		return "", 0, fmt.Errorf("invalid cut position %q: expected FILE@OFFSET", s)
 	}
 	return s[:i], off, nil
 }
@@ -140,14 +140,14 @@ func verifyUpTo(fsys disk.FS, seg Segment, off int64, databaseID uint64) (last u
 		if ok {
 			what = checkOrder(r, prev, s.head.first, isFirst)
 		} else if what == "" {
-			what = "the file ends there"
+			what = "unexpected end of file"
 		}
 		if what != "" {
-			return 0, fmt.Errorf("cut %s at byte %d: already at byte %d: %s", seg.Path, off, s.off, what)
+			return 0, fmt.Errorf("cannot cut %s at byte %d: there is an earlier problem at byte %d: %s", seg.Path, off, s.off, what)
 		}
 	}
 	if s.off != off {
-		return 0, fmt.Errorf("cut %s at byte %d: that is inside of a record, the next one begins at %d", seg.Path, off, s.off)
+		return 0, fmt.Errorf("cannot cut %s at byte %d: the offset is inside a record; the next record starts at byte %d", seg.Path, off, s.off)
 	}
 	return s.last, nil
 }
@@ -156,7 +156,7 @@ func verifyUpTo(fsys disk.FS, seg Segment, off int64, databaseID uint64) (last u
 func setAside(fsys disk.FS, name string) (string, error) {
 	aside := unusedName(fsys, path.Join(path.Dir(name), cutPrefix+path.Base(name)))
 	if err := disk.Publish(fsys, name, aside); err != nil {
-		return "", fmt.Errorf("set aside: %w", err)
+		return "", fmt.Errorf("save the removed segment: %w", err)
 	}
 	return aside, nil
 }
@@ -192,7 +192,7 @@ func cutFile(fsys disk.FS, name string, off int64) (aside string, err error) {
 	if end > off {
 		aside = unusedName(fsys, path.Join(path.Dir(name), fmt.Sprintf("%s%s@%d", cutPrefix, path.Base(name), off)))
 		if err := copyRange(fsys, f, off, end, aside); err != nil {
-			return "", fmt.Errorf("set aside: %w", err)
+			return "", fmt.Errorf("save the removed bytes: %w", err)
 		}
 	}
 	return aside, shortenSegment(fsys, name, off)

@@ -45,11 +45,11 @@ func (s *segmentScanner) classify(what string, isLast bool) (verdict, error) {
 	}
 	switch {
 	case !isLast:
-		what += ", in a segment that was finished"
+		what += ", in a completed segment"
 	case t.undecided:
-		what += ", and what follows looks too much like records to be told from them"
+		what += ", and the bytes after it resemble records too closely to rule out data loss"
 	case t.maxSynced > s.off:
-		what += fmt.Sprintf(", and a later record attests that %d bytes had been durable", t.maxSynced)
+		what += fmt.Sprintf(", and a later record shows that the first %d bytes were durable", t.maxSynced)
 	default:
 		return verdict{notice: &Notice{File: s.path, Offset: s.off, Bytes: t.dataEnd - s.off, Intact: t.intact, Reason: what}}, nil
 	}
@@ -87,12 +87,12 @@ func (s *segmentScanner) classifyCovered(what string, isLast bool, covered uint6
 }
 
 func (s *segmentScanner) recordDamage(what string, t tail, isLast bool) *disk.DamageError {
-	lost := fmt.Sprintf("everything after zxid %s", messages.Zxid(s.last))
+	lost := fmt.Sprintf("all transactions after zxid %s", messages.Zxid(s.last))
 	switch {
 	case t.intact == 1:
-		lost += fmt.Sprintf("; one whole record, %s, follows in this file", messages.Zxid(t.first))
+		lost += fmt.Sprintf("; one intact record, %s, follows in this file", messages.Zxid(t.first))
 	case t.intact > 1:
-		lost += fmt.Sprintf("; %d whole records, %s to %s, follow in this file", t.intact, messages.Zxid(t.first), messages.Zxid(t.last))
+		lost += fmt.Sprintf("; %d intact records, %s to %s, follow in this file", t.intact, messages.Zxid(t.first), messages.Zxid(t.last))
 	}
 	if !isLast {
 		lost += "; later segments follow"
@@ -107,19 +107,19 @@ func (s *segmentScanner) orderDamage(r scanned, last uint64, what string) *disk.
 		remedy = UnknownRemedy(s.path, r.off)
 	}
 	return &disk.DamageError{File: s.path, Offset: r.off, What: what,
-		Lost: fmt.Sprintf("everything after zxid %s", messages.Zxid(last)), Remedy: remedy}
+		Lost: fmt.Sprintf("all transactions after zxid %s", messages.Zxid(last)), Remedy: remedy}
 }
 
 func headerDamage(file, what string) *disk.DamageError {
 	return &disk.DamageError{File: file, Offset: 0, What: what,
-		Lost: "the records of this segment and of all later ones", Remedy: CutRemedy(file, 0)}
+		Lost: "all records in this and later segments", Remedy: CutRemedy(file, 0)}
 }
 
 // gapDamage is for a segment before which another one, or a snapshot, is missing.
 func gapDamage(file string, last, prev uint64) *disk.DamageError {
 	return &disk.DamageError{File: file, Offset: 0,
-		What: fmt.Sprintf("segment goes on after zxid %s, but what is there before it ends with %s: a log file or a newer snapshot is missing",
+		What: fmt.Sprintf("the segment starts after zxid %s, but the preceding data ends at %s: a log segment or a newer snapshot is missing",
 			messages.Zxid(prev), messages.Zxid(last)),
-		Lost:   fmt.Sprintf("everything after zxid %s", messages.Zxid(last)),
-		Remedy: "bring the missing file back, or " + CutRemedy(file, 0)}
+		Lost:   fmt.Sprintf("all transactions after zxid %s", messages.Zxid(last)),
+		Remedy: "restore the missing file, or " + CutRemedy(file, 0)}
 }

@@ -345,7 +345,7 @@ func TestLookalikes(t *testing.T) {
 		disktest.Must(t, err)
 	}
 	disktest.Must(t, f.Truncate(1<<20))
-	if _, _, err := readLog(m, logDir, 0); !errors.Is(err, disk.ErrDamaged) || !strings.Contains(err.Error(), "too much like records") {
+	if _, _, err := readLog(m, logDir, 0); !errors.Is(err, disk.ErrDamaged) || !strings.Contains(err.Error(), "resemble records") {
 		t.Errorf("%v", err)
 	}
 }

@@ -70,19 +70,19 @@ func encodeSegmentHeader(databaseID, first, prev, chain uint64) []byte {
 // decodeSegmentHeader returns the header, or says what is wrong with it.
 func decodeSegmentHeader(b []byte) (h segmentHeader, what string) {
 	if len(b) < headerSize {
-		return h, fmt.Sprintf("segment header needs %d bytes, the file has %d", headerSize, len(b))
+		return h, fmt.Sprintf("the segment header needs %d bytes, but the file has only %d", headerSize, len(b))
 	}
 	b = b[:headerSize]
 	if string(b[:8]) != magic {
-		return h, "segment header does not begin with the log's magic bytes"
+		return h, "the segment header does not start with the log magic bytes"
 	}
 	if sum := crc32.Checksum(b[:60], disk.Castagnoli); sum != binary.BigEndian.Uint32(b[60:]) {
-		return h, "segment header fails its checksum"
+		return h, "checksum mismatch in the segment header"
 	}
 	// Every version keeps these 64 bytes and their checksum in place, so a version
 	// read here is one that was written, not damage.
 	if v := binary.BigEndian.Uint32(b[8:]); v != formatVersion {
-		return segmentHeader{version: v}, fmt.Sprintf("log format version is %d, this program knows %d", v, formatVersion)
+		return segmentHeader{version: v}, fmt.Sprintf("unsupported log format version %d (this release supports version %d)", v, formatVersion)
 	}
 	h = segmentHeader{
 		version:    formatVersion,
@@ -152,13 +152,13 @@ func parseRecordHeader(b []byte, off, size int64) (h recordHeader, what string) 
 	}
 	switch {
 	case h.length < recordHeaderSize:
-		return h, fmt.Sprintf("record length %d is below the header's %d bytes", h.length, recordHeaderSize)
+		return h, fmt.Sprintf("record length %d is less than the header size of %d bytes", h.length, recordHeaderSize)
 	case padded(h.length) > size-off:
-		return h, fmt.Sprintf("record of %d bytes reaches beyond the end of the file", h.length)
+		return h, fmt.Sprintf("record of %d bytes extends past the end of the file", h.length)
 	case h.synced < headerSize || h.synced > off:
-		return h, fmt.Sprintf("record claims %d durable bytes before offset %d", h.synced, off)
+		return h, fmt.Sprintf("record has an invalid durable length of %d bytes at offset %d", h.synced, off)
 	case b[21]|b[22]|b[23] != 0:
-		return h, "record header has bytes set that must be zero"
+		return h, "reserved bytes in the record header are not zero"
 	}
 	return h, ""
 }
@@ -175,7 +175,7 @@ type Segment struct {
 func ListSegments(fsys disk.FS, dir string) ([]Segment, error) {
 	names, err := fsys.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("list log folder %s: %w", dir, err)
+		return nil, fmt.Errorf("list log directory %s: %w", dir, err)
 	}
 	var list []Segment
 	for _, name := range names {

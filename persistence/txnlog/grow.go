@@ -65,7 +65,8 @@ func (l *Log) reserveAhead() error {
 func (l *Log) checkFree(size, mustStay int64) error {
 	free, err := l.o.FS.Free(l.o.Dir)
 	if err == nil && free < size+mustStay {
-		err = fmt.Errorf("%s: %d bytes are free, the log needs %d more and %d must stay: %w", l.o.Dir, free, size, mustStay, disk.ErrFull)
+		err = fmt.Errorf("%s: %d bytes are free, but the log needs %d more and %d must remain free: %w",
+			l.o.Dir, free, size, mustStay, disk.ErrFull)
 	}
 	return err
 }

@@ -14,7 +14,7 @@ var (
 	// ErrFailed marks the error of a log that has met a failed write or fsync.
 	// Every later call returns it: what is on disk is no longer known, and only a
 	// new start, which reads what is there, can find out.
-	ErrFailed = errors.New("the transaction log has failed and takes no more records")
+	ErrFailed = errors.New("the transaction log has failed and accepts no more records")
 	// ErrOrder says that a record does not follow the one before it; a bug.
 	ErrOrder = errors.New("zxid out of order")
 	// ErrClosed says that the log was closed.
@@ -81,19 +81,20 @@ func DefaultOptions() Options {
 func (o Options) Validate() error {
 	switch {
 	case o.FS == nil:
-		return errors.New("log options: FS is missing")
+		return errors.New("log options: FS is required")
 	case o.Dir == "":
-		return errors.New("log options: Dir is missing")
+		return errors.New("log options: Dir is required")
 	case o.DatabaseID == 0:
 		return errors.New("log options: DatabaseID must not be 0")
 	case o.SegmentBytes < MinSegmentBytes || o.SegmentBytes > MaxSegmentBytes:
-		return fmt.Errorf("log options: SegmentBytes is %d, allowed are %d to %d", o.SegmentBytes, MinSegmentBytes, int64(MaxSegmentBytes))
+		return fmt.Errorf("log options: SegmentBytes is %d, "+
+			"but must be between %d and %d", o.SegmentBytes, MinSegmentBytes, int64(MaxSegmentBytes))
 	case o.GrowBytes < 0:
-		return fmt.Errorf("log options: GrowBytes is %d, it must not be negative", o.GrowBytes)
+		return fmt.Errorf("log options: GrowBytes is %d, but must not be negative", o.GrowBytes)
 	case o.MinFreeBytes < 0:
-		return fmt.Errorf("log options: MinFreeBytes is %d, it must not be negative", o.MinFreeBytes)
+		return fmt.Errorf("log options: MinFreeBytes is %d, but must not be negative", o.MinFreeBytes)
 	case o.ZeroAheadBytes < 0 || o.ZeroAheadBytes > MaxZeroAheadBytes:
-		return fmt.Errorf("log options: ZeroAheadBytes is %d, allowed are 0 to %d", o.ZeroAheadBytes, MaxZeroAheadBytes)
+		return fmt.Errorf("log options: ZeroAheadBytes is %d, but must be between 0 and %d", o.ZeroAheadBytes, MaxZeroAheadBytes)
 	}
 	return nil
 }
@@ -155,7 +156,7 @@ func (l *Log) Append(zxid uint64, body []byte) error {
 		return fmt.Errorf("append zxid %s after %s: %w", messages.Zxid(zxid), messages.Zxid(last), ErrOrder)
 	}
 	if len(body) > MaxRecordBytes {
-		return fmt.Errorf("append zxid %s: body of %d bytes, at most %d are allowed", messages.Zxid(zxid), len(body), MaxRecordBytes)
+		return fmt.Errorf("append zxid %s: body of %d bytes exceeds the maximum of %d", messages.Zxid(zxid), len(body), MaxRecordBytes)
 	}
 	need := recordSize(len(body))
 	// There is always room left for the mark that ends a segment.
@@ -186,7 +187,7 @@ func (l *Log) Flush() error {
 	}
 	n, err := l.cur.WriteAt(l.buf, l.off)
 	if err != nil {
-		return l.fail(fmt.Errorf("write %d bytes at %d of log segment %s: %w", len(l.buf), l.off, l.curPath, err))
+		return l.fail(fmt.Errorf("write %d bytes at offset %d of log segment %s: %w", len(l.buf), l.off, l.curPath, err))
 	}
 	l.off += int64(n)
 	l.buf = l.buf[:0]
@@ -213,7 +214,7 @@ func (l *Log) zeroAhead(batch int) error {
 	stretch := l.zeros[:length]
 	n, err := l.cur.WriteAt(stretch, l.zeroed)
 	if err != nil {
-		return l.fail(fmt.Errorf("write zeros at %d of log segment %s: %w", l.zeroed, l.curPath, err))
+		return l.fail(fmt.Errorf("write zeros at offset %d of log segment %s: %w", l.zeroed, l.curPath, err))
 	}
 	l.zeroed += int64(n)
 	return nil

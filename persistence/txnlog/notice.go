@@ -24,15 +24,15 @@ type Notice struct {
 // String tells it in one line.
 func (n Notice) String() string {
 	if n.Covered != 0 {
-		return fmt.Sprintf("%s: damaged at byte %d: %s; the snapshot of zxid %s holds all that was there, and nothing is lost "+
-			"as long as it is whole",
+		return fmt.Sprintf("%s: damaged at byte %d: %s; the snapshot at zxid %s contains the affected transactions, "+
+			"so nothing is lost while it remains intact",
 			n.File, n.Offset, n.Reason, messages.Zxid(n.Covered))
 	}
-	whole := "no whole record"
+	whole := "no intact records"
 	if n.Intact > 0 {
-		whole = count(n.Intact, "whole record")
+		whole = count(n.Intact, "intact record")
 	}
-	return fmt.Sprintf("%s: unfinished write at byte %d (%s): %s with %s, none of it acknowledged, cut off",
+	return fmt.Sprintf("%s: incomplete write at byte %d (%s): truncating %s with %s; none of it was acknowledged",
 		n.File, n.Offset, n.Reason, count(n.Bytes, "byte"), whole)
 }
 
@@ -46,20 +46,20 @@ func count[N int | int64](n N, what string) string {
 
 // CopyRemedy is what a member of an ensemble does without data, or with a part of it. Without that setting it would vote, and could help
 // to elect a leader that lacks what was acknowledged.
-const CopyRemedy = "start the server with db.autocreate=false: it copies everything from a leader"
+const CopyRemedy = "start the server with db.autocreate=false so that it copies all data from the leader"
 
 // CutRemedy is what a person can do about damage in a log: the last resort is the command that gives up what lies
 // behind a spot. It sets the bytes aside instead of destroying them.
 func CutRemedy(file string, off int64) string {
-	return "restore the file from a copy; in an ensemble set the folder troupe aside instead, and " + CopyRemedy +
-		"; the last resort is to give up what follows with: troupe log check --cut " +
+	return "restore the file from a copy; in an ensemble, move the troupe directory away instead and " + CopyRemedy +
+		"; as a last resort, discard the log from this offset with: troupe log check --cut " +
 		shellWord(fmt.Sprintf("%s@%d", file, off))
 }
 
 // UnknownRemedy is CutRemedy for bytes that are whole but mean nothing to this release. A newer one has very likely written them, and
 // then nothing need be given up.
 func UnknownRemedy(file string, off int64) string {
-	return "start the release of troupe that wrote the file; if there is none, " + CutRemedy(file, off)
+	return "run the release of troupe that wrote the file; if that is not possible, " + CutRemedy(file, off)
 }
 
 // shellWord quotes what a shell would not take as one plain word.

@@ -14,8 +14,8 @@ import (
 )
 
 func TestNoticeCounts(t *testing.T) {
-	for intact, want := range map[int]string{0: "no whole record,", 1: "1 whole record,", 2: "2 whole records,"} {
-		if text := (Notice{File: "f", Bytes: 1, Intact: intact}).String(); !strings.Contains(text, ": 1 byte with "+want) {
+	for intact, want := range map[int]string{0: "no intact records;", 1: "1 intact record;", 2: "2 intact records;"} {
+		if text := (Notice{File: "f", Bytes: 1, Intact: intact}).String(); !strings.Contains(text, ": truncating 1 byte with "+want) {
 			t.Errorf("%d: %q", intact, text)
 		}
 	}
@@ -49,7 +49,7 @@ func TestRemedyForNewerFormat(t *testing.T) {
 		disktest.Must(t, disk.WriteFileAtomic(m, path.Join(logDir, segmentName(1)), file))
 		_, _, err := readLog(m, logDir, 0)
 		var damage *disk.DamageError
-		if !errors.As(err, &damage) || !strings.HasPrefix(damage.Remedy, "start the release of troupe that wrote the file") {
+		if !errors.As(err, &damage) || !strings.HasPrefix(damage.Remedy, "run the release of troupe that wrote the file") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -117,12 +117,12 @@ func (l *Log) resume(seg Segment, end logEnd) error {
 	l.off, l.alloc, l.zeroed, l.probe = end.off, end.size, end.off, disk.NewProbe(l.o.FS, seg.Path)
 	if end.torn {
 		if err := f.Truncate(end.off); err != nil {
-			return l.abandon(fmt.Errorf("cut torn tail of log segment %s: %w", seg.Path, err))
+			return l.abandon(fmt.Errorf("truncate the torn tail of log segment %s: %w", seg.Path, err))
 		}
 		l.alloc = end.off
 	}
 	if err := rewrite(f, end.attested, end.off); err != nil {
-		return l.abandon(fmt.Errorf("write the end of log segment %s again: %w", seg.Path, err))
+		return l.abandon(fmt.Errorf("rewrite the end of log segment %s: %w", seg.Path, err))
 	}
 	if err := f.Sync(); err != nil {
 		return l.abandon(fmt.Errorf("sync log segment %s: %w", seg.Path, err))
@@ -150,10 +150,10 @@ func rewrite(f disk.File, from, to int64) error {
 	for from < to {
 		b := buf[:min(int64(len(buf)), to-from)]
 		if n, err := f.ReadAt(b, from); n < len(b) {
-			return fmt.Errorf("read %d bytes at %d: %w", len(b), from, err)
+			return fmt.Errorf("read %d bytes at offset %d: %w", len(b), from, err)
 		}
 		if _, err := f.WriteAt(b, from); err != nil {
-			return fmt.Errorf("write %d bytes at %d: %w", len(b), from, err)
+			return fmt.Errorf("write %d bytes at offset %d: %w", len(b), from, err)
 		}
 		from += int64(len(b))
 	}

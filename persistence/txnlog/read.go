@@ -61,7 +61,7 @@ func OpenReader(o ReaderOptions) (*Reader, error) {
 		info, err := o.FS.Stat(s.Path)
 		if err != nil {
 			_ = r.Close()
-			return nil, fmt.Errorf("size of log segment %s: %w", s.Path, err)
+			return nil, fmt.Errorf("get size of log segment %s: %w", s.Path, err)
 		}
 		r.total += info.Size
 	}

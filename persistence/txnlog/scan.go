@@ -48,7 +48,7 @@ func openSegment(fsys disk.FS, seg Segment, databaseID uint64) (*segmentScanner,
 func (s *segmentScanner) readHeader(seg Segment, databaseID uint64) error {
 	size, err := s.file.Size()
 	if err != nil {
-		return fmt.Errorf("size of log segment %s: %w", s.path, err)
+		return fmt.Errorf("get size of log segment %s: %w", s.path, err)
 	}
 	s.size = size
 	b, err := s.window(0, headerSize)
@@ -57,7 +57,7 @@ func (s *segmentScanner) readHeader(seg Segment, databaseID uint64) error {
 	}
 	head, what := decodeSegmentHeader(b)
 	if what == "" && head.first != seg.First {
-		what = fmt.Sprintf("segment header says first zxid %s, the name says %s", messages.Zxid(head.first), messages.Zxid(seg.First))
+		what = fmt.Sprintf("the segment header has first zxid %s, but the file name has %s", messages.Zxid(head.first), messages.Zxid(seg.First))
 	}
 	if what != "" {
 		damage := headerDamage(s.path, what)
@@ -69,7 +69,7 @@ func (s *segmentScanner) readHeader(seg Segment, databaseID uint64) error {
 	if databaseID != 0 && head.databaseID != databaseID {
 		return &disk.DamageError{File: s.path, Offset: 16,
 			What:   fmt.Sprintf("segment belongs to database %016x, not to %016x", head.databaseID, databaseID),
-			Remedy: "check that dataDir and dataLogDir belong together; move foreign log files away"}
+			Remedy: "check that dataDir and dataLogDir belong to the same server, and move other servers' log files away"}
 	}
 	s.head, s.off, s.last = head, headerSize, head.prev
 	return nil
@@ -138,7 +138,7 @@ func (s *segmentScanner) recordAt(off int64) (r scanned, n int64, what string, e
 		return r, 0, "", err
 	}
 	if len(b) < recordHeaderSize {
-		return r, 0, "record header is cut off by the end of the file", nil
+		return r, 0, "the file is truncated in a record header", nil
 	}
 	h, what := parseRecordHeader(b, off, s.size)
 	if what != "" {
@@ -149,10 +149,10 @@ func (s *segmentScanner) recordAt(off int64) (r scanned, n int64, what string, e
 		return r, 0, "", err
 	}
 	if int64(len(b)) < n {
-		return r, 0, "record is cut off by the end of the file", nil
+		return r, 0, "the file is truncated in a record", nil
 	}
 	if recordChecksum(s.head.seed, off, b) != binary.BigEndian.Uint32(b) {
-		return r, 0, "record fails its checksum", nil
+		return r, 0, "record checksum mismatch", nil
 	}
 	return scanned{zxid: h.zxid, kind: h.kind, synced: h.synced, off: off, body: b[recordHeaderSize:h.length]}, n, "", nil
 }
@@ -162,12 +162,12 @@ func checkOrder(r scanned, prev, first uint64, isFirst bool) string {
 	switch {
 	case r.kind == recordMark:
 		if r.zxid != prev {
-			return fmt.Sprintf("mark names zxid %s, the record before it has %s", messages.Zxid(r.zxid), messages.Zxid(prev))
+			return fmt.Sprintf("the mark has zxid %s, but the preceding record has zxid %s", messages.Zxid(r.zxid), messages.Zxid(prev))
 		}
 	case r.kind != recordTxn:
-		return fmt.Sprintf("record is of kind %d, which this program does not know", r.kind)
+		return fmt.Sprintf("unknown record kind %d", r.kind)
 	case isFirst && r.zxid != first:
-		return fmt.Sprintf("first record has zxid %s, the segment's header says %s", messages.Zxid(r.zxid), messages.Zxid(first))
+		return fmt.Sprintf("the first record has zxid %s, but the segment header has %s", messages.Zxid(r.zxid), messages.Zxid(first))
 	case !messages.Zxid(r.zxid).Follows(messages.Zxid(prev)):
 		return fmt.Sprintf("record has zxid %s, which does not follow %s", messages.Zxid(r.zxid), messages.Zxid(prev))
 	}

@@ -206,7 +206,7 @@ func RemoveSegment(fsys disk.FS, seg Segment) error {
 		return fmt.Errorf("remove log segment %s: %w", seg.Path, err)
 	}
 	if err := fsys.SyncDir(path.Dir(seg.Path)); err != nil {
-		return fmt.Errorf("sync log folder %s: %w", path.Dir(seg.Path), err)
+		return fmt.Errorf("sync log directory %s: %w", path.Dir(seg.Path), err)
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 // ErrTruncatePurged says that the log no longer reaches back to the zxid that it
 // should be truncated to.
-var ErrTruncatePurged = errors.New("the log does not reach back that far")
+var ErrTruncatePurged = errors.New("the log does not go back that far")
 
 // TruncateAfter removes all records beyond a zxid, durably, and returns the zxid
 // of the last one that is left; it is below the one asked for if the log has no
@@ -85,7 +85,7 @@ func (l *Log) findCut(segments []Segment, zxid uint64) (cutPoint, error) {
 			return cutPoint{keep: i - 1, last: prev, chain: s.head.chain}, nil
 		}
 	}
-	return cutPoint{}, fmt.Errorf("truncate %s after zxid %s, it begins after %s: %w",
+	return cutPoint{}, fmt.Errorf("cannot truncate %s after zxid %s because it starts after %s: %w",
 		l.o.Dir, messages.Zxid(zxid), messages.Zxid(prev), ErrTruncatePurged)
 }
 
@@ -159,7 +159,8 @@ func copyRange(fsys disk.FS, from disk.File, off, end int64, name string) error 
 // back: TruncateAfter or Reset do that.
 func (l *Log) StartAfter(zxid uint64) error {
 	if last := l.last.Load(); zxid < last {
-		return fmt.Errorf("start the log after zxid %s, it already reaches %s: %w", messages.Zxid(zxid), messages.Zxid(last), ErrOrder)
+		return fmt.Errorf("cannot start the log after zxid %s because it already reaches %s: %w",
+			messages.Zxid(zxid), messages.Zxid(last), ErrOrder)
 	} else if zxid == last {
 		return nil
 	}

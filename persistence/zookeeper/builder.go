@@ -46,17 +46,17 @@ func (b *Builder) ReadNodes(r io.Reader) error { return b.read(&source{r: r}) }
 
 func (b *Builder) read(s *source) error {
 	if err := b.sessions(s); err != nil {
-		return fmt.Errorf("sessions of the snapshot: %w", err)
+		return fmt.Errorf("read the snapshot's sessions: %w", err)
 	}
 	if err := b.lists(s); err != nil {
-		return fmt.Errorf("ACLs of the snapshot: %w", err)
+		return fmt.Errorf("read the snapshot's ACLs: %w", err)
 	}
 	err := b.readNodes(s)
 	if err == nil && b.nodes == 0 {
-		err = s.wrong("there is no root")
+		err = s.wrong("the root node is missing")
 	}
 	if err != nil {
-		return fmt.Errorf("nodes of the snapshot: %w", err)
+		return fmt.Errorf("read the snapshot's nodes: %w", err)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (b *Builder) read(s *source) error {
 func (b *Builder) sessions(s *source) error {
 	n, err := s.int32()
 	if err != nil || n < 0 {
-		return orWrong(err, s, "%d sessions", n)
+		return orWrong(err, s, "invalid session count %d", n)
 	}
 	for range n {
 		record, err := s.take(12)
@@ -85,7 +85,7 @@ func (b *Builder) lists(s *source) error {
 	b.acls[openACL] = b.loader.AddACL(messages.WorldACL(messages.PermAll))
 	n, err := s.int32()
 	if err != nil || n < 0 {
-		return orWrong(err, s, "%d ACLs", n)
+		return orWrong(err, s, "invalid ACL count %d", n)
 	}
 	for range n {
 		head, err := s.take(12)
@@ -94,7 +94,7 @@ func (b *Builder) lists(s *source) error {
 		}
 		key, entries := int64(binary.BigEndian.Uint64(head)), int32(binary.BigEndian.Uint32(head[8:]))
 		if _, ok := b.acls[key]; ok || entries < -1 {
-			return s.wrong("the ACL with the key %d comes twice, or has %d entries", key, entries)
+			return s.wrong("the ACL with key %d is a duplicate or has an invalid entry count (%d)", key, entries)
 		}
 		var list []messages.ACL
 		for range max(entries, 0) {
@@ -132,12 +132,12 @@ func (b *Builder) readNodes(s *source) error {
 	}
 	for {
 		if length < 0 {
-			return s.wrong("a path of %d bytes", length)
+			return s.wrong("invalid path length %d", length)
 		}
 		if length == 1 { // the terminator; no node has a one-byte path, since the root's is empty
 			end, err := s.take(1)
 			if err != nil || end[0] != '/' {
-				return orWrong(err, s, "a path of one byte that isn't /")
+				return orWrong(err, s, "a one-byte path must be /")
 			}
 			return nil
 		}
@@ -159,7 +159,7 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	b.path = append(b.path[:0], raw[:length]...)
 	size := int32(binary.BigEndian.Uint32(raw[length:]))
 	if size < -1 {
-		return 0, s.wrong("data of %d bytes in %q", size, b.path)
+		return 0, s.wrong("invalid data length %d in %q", size, b.path)
 	}
 	if raw, err = s.take(int(max(size, 0)) + behindData); err != nil {
 		return 0, err
@@ -201,7 +201,7 @@ func (b *Builder) Apply(t *txn.Txn) error {
 // does at startup, Finish deletes ephemeral nodes without a session and recomputes quota statistics.
 func (b *Builder) Finish(last messages.Zxid) (*tree.Tree, error) {
 	if b.newest > last {
-		return nil, fmt.Errorf("%w: it shows work of transaction %v, and the last one that there is is %v", errShort, b.newest, last)
+		return nil, fmt.Errorf("%w: it contains effects of transaction %v, but the last available transaction is %v", errShort, b.newest, last)
 	}
 	return b.loader.Finish(last)
 }

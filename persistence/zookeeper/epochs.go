@@ -17,7 +17,7 @@ const (
 	updatingEpoch = "updatingEpoch" // written by 3.4; the server stopped between saving a snapshot and saving its epoch
 	epochLimit    = 1 << 10         // maximum size of an epoch file in bytes; real files are far smaller
 
-	anotherMember = "begin with the folder of another member"
+	anotherMember = "use the data directory of another member"
 )
 
 // epochs reads a member's epoch files. They must be consistent with the last transaction, as ZooKeeper requires at startup. Otherwise
@@ -41,7 +41,7 @@ func (r *reader) epochs() error {
 	}
 	if accepted < current {
 		return &disk.DamageError{File: path.Join(dir, acceptedEpoch),
-			What: fmt.Sprintf("the accepted epoch is %d, and the current one %d", accepted, current), Remedy: anotherMember}
+			What: fmt.Sprintf("the accepted epoch %d is less than the current epoch %d", accepted, current), Remedy: anotherMember}
 	}
 	r.state.Current, r.state.Accepted = current, accepted
 	return nil
@@ -78,7 +78,7 @@ func (r *reader) epoch(name string, usual uint32) (epoch uint32, there bool, err
 	line, _, _ := strings.Cut(string(b), "\n")
 	v, err := strconv.ParseUint(strings.TrimSuffix(line, "\r"), 10, 32)
 	if err != nil {
-		return 0, false, &disk.DamageError{File: name, What: fmt.Sprintf("an epoch belongs there, not %q", line),
+		return 0, false, &disk.DamageError{File: name, What: fmt.Sprintf("expected an epoch number, found %q", line),
 			Remedy: anotherMember}
 	}
 	return uint32(v), true, nil

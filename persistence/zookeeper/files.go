@@ -101,8 +101,8 @@ func listBoth(fsys disk.FS, dataDir, logDir string) (snapshots, logs []file, err
 			return nil, nil, err
 		}
 		if len(misplaced) > 0 {
-			return nil, nil, fmt.Errorf("%s lies in the wrong folder: snapshots belong into %s (dataDir), logs into %s (dataLogDir); "+
-				"move it there, or name the folders as ZooKeeper's own configuration does", misplaced[0].path, dirs[0], dirs[1])
+			return nil, nil, fmt.Errorf("%s is in the wrong directory: snapshots belong in %s (dataDir) and logs in %s (dataLogDir); move the "+
+				"file, or use the directories from ZooKeeper's own configuration", misplaced[0].path, dirs[0], dirs[1])
 		}
 	}
 	return snapshots, logs, nil

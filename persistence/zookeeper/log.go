@@ -17,8 +17,8 @@ const (
 	recordHead  = 12  // checksum and length of the body
 	recordEnd   = 'B' // terminator after the body
 	leastBody   = 32  // size of a transaction header
-	cutRemedy   = anotherMember + "; or, if you know that the server lost power while it wrote this, cut a copy there: "
-	otherMember = "bring the missing file back, or " + anotherMember
+	cutRemedy   = anotherMember + "; or, if you know that the server lost power during this write, make a copy and truncate the log: "
+	otherMember = "restore the missing file, or " + anotherMember
 )
 
 // logFile reads the records of one ZooKeeper log. The preallocated space after the last record contains zeros.
@@ -52,7 +52,7 @@ func openLog(fsys disk.FS, f file, last bool) (*logFile, error) {
 
 func (l *logFile) header() error {
 	if l.size < logHeader {
-		l.notice = fmt.Sprintf("%s has %d bytes: the server ended while it began this log", l.path, l.size)
+		l.notice = fmt.Sprintf("%s has only %d bytes: the server stopped while it was creating this log", l.path, l.size)
 		l.size = 0
 		return nil
 	}
@@ -61,8 +61,8 @@ func (l *logFile) header() error {
 		return fmt.Errorf("read %s: %w", l.path, err)
 	}
 	if binary.BigEndian.Uint32(b) != logMagic {
-		return &disk.DamageError{File: l.path, What: fmt.Sprintf("a log of ZooKeeper begins with %x, this file with %x", logMagic, b[:4]),
-			Lost: "its transactions", Remedy: otherMember}
+		return &disk.DamageError{File: l.path, What: fmt.Sprintf("a ZooKeeper log starts with %x, but this file starts with %x", logMagic, b[:4]),
+			Lost: "the transactions in this file", Remedy: otherMember}
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (l *logFile) next() (body []byte, at int64, err error) {
 		return nil, at, l.end(at, &sum, n)
 	}
 	if body = b[:n]; uint64(adler32.Checksum(body)) != sum {
-		return nil, at, l.damage(at, "the checksum of this transaction is wrong")
+		return nil, at, l.damage(at, "transaction checksum mismatch")
 	}
 	return body, at, nil
 }
@@ -111,9 +111,9 @@ func (l *logFile) end(at int64, sum *uint64, n int32) error {
 		return err
 	}
 	if whole {
-		return l.damage(at, fmt.Sprintf("the length of this transaction, %d, or the mark at its end is wrong", n))
+		return l.damage(at, fmt.Sprintf("the transaction's length (%d) or its end marker is invalid", n))
 	}
-	l.notice = fmt.Sprintf("%s ends at byte %d in a transaction whose writing was cut off; no client was told of it", l.path, at)
+	l.notice = fmt.Sprintf("%s ends at byte %d in a partially written transaction, which was never acknowledged", l.path, at)
 	return nil
 }
 
@@ -169,7 +169,7 @@ func (l *logFile) behind(at int64) error {
 		for i, c := range buf[:n] {
 			if c != 0 {
 				l.unread = true
-				l.notice = fmt.Sprintf("%s ends at byte %d, but there are bytes from %d on; they are left out, as ZooKeeper does",
+				l.notice = fmt.Sprintf("%s ends at byte %d, but has more data from byte %d; ignoring that data, as ZooKeeper does",
 					l.path, at, from+int64(i))
 				return nil
 			}

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNone indicates that there is no ZooKeeper database.
-var ErrNone = errors.New("no snapshot and no log of a ZooKeeper")
+var ErrNone = errors.New("no ZooKeeper snapshot or log")
 
 // ReadOptions specifies where ZooKeeper's data is and how ZooKeeper was configured.
 type ReadOptions struct {
@@ -115,7 +115,7 @@ func (r *reader) build(snapshots []file) error {
 		if damage != nil {
 			reason = damage.What
 		}
-		r.notice("%s is passed over, and an older snapshot used if there is one: %s", f.path, reason)
+		r.notice("%s was skipped in favor of an older snapshot, if there is one: %s", f.path, reason)
 		if r.why == nil {
 			r.skipped, r.why = f, err
 		}
@@ -129,7 +129,7 @@ func (r *reader) withSkipped(err error) error {
 	if err == nil || r.why == nil {
 		return err
 	}
-	return fmt.Errorf("%w; the newer snapshot %s is of no use: %w", err, r.skipped.path, r.why)
+	return fmt.Errorf("%w; the newer snapshot %s is unusable: %w", err, r.skipped.path, r.why)
 }
 
 // withoutSnapshot builds the tree from the logs alone, which must then contain all transactions. Releases up to 3.5.2 write their first
@@ -137,16 +137,17 @@ func (r *reader) withSkipped(err error) error {
 func (r *reader) withoutSnapshot() error {
 	if len(r.logs) == 0 || r.logs[0].zxid.Counter() == 1 {
 		if len(r.logs) > 0 && r.logs[0].zxid.Epoch() > 1 {
-			r.missing("there is no usable snapshot, and the first log, %s, begins in epoch %d", r.logs[0].path, r.logs[0].zxid.Epoch())
+			r.missing("there is no usable snapshot, and the first log, %s, starts in epoch %d", r.logs[0].path, r.logs[0].zxid.Epoch())
 		}
 		return r.replay(NewBuilder(), 0, 0)
 	}
 	first := r.logs[0]
 	if !r.o.TrustEmpty {
-		return &disk.DamageError{File: first.path, What: fmt.Sprintf("it begins with transaction %v, and there is no snapshot of what was before",
-			first.zxid), Lost: "all transactions before it", Remedy: "bring the snapshots back, or " + anotherMember}
+		return &disk.DamageError{File: first.path, What: fmt.Sprintf("the log starts with transaction %v, "+
+			"and there is no snapshot of the earlier state",
+			first.zxid), Lost: "all earlier transactions", Remedy: "restore the snapshots, or " + anotherMember}
 	}
-	r.notice("there is no snapshot: the transactions before %v are missing, as snapshot.trust.empty=true allows", first.zxid)
+	r.notice("there is no snapshot, so the transactions before %v are missing (allowed by snapshot.trust.empty=true)", first.zxid)
 	r.missing("there is no usable snapshot of the transactions before %v", first.zxid)
 	b := NewBuilder()
 	b.incomparable = true
@@ -160,12 +161,13 @@ func (r *reader) checkSkipped() error {
 		return nil
 	}
 	if r.state.Member && r.state.Snapshot != "" {
-		r.notice("the logs end at %v, before the damaged snapshot %s: this member lags behind the others until it has synchronised with them",
+		r.notice("the logs end at %v, before the damaged snapshot %s: this member will lag behind until it synchronizes with the other members",
 			r.state.Last, r.skipped.path)
 		r.missing("the transactions after %v are only in the damaged snapshot %s", r.state.Last, r.skipped.path)
 		return nil
 	}
-	return fmt.Errorf("the logs end at %v, before the damaged snapshot; what lies between is in that file alone: %w", r.state.Last, r.why)
+	return fmt.Errorf("the logs end at %v, before the damaged snapshot; only the damaged file contains the transactions in between: %w",
+		r.state.Last, r.why)
 }
 
 // reached reports whether a history that ends at last includes everything up to z. The first zxid of an epoch is not a transaction.

@@ -41,7 +41,7 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 	}
 	p.logs = len(logs)
 	if len(logs) > 0 && logs[0].zxid > from+1 && (r.why != nil || from.Counter() != 0) {
-		p.gap = fmt.Sprintf("the first log behind %v is %s: if logs were removed before it, their transactions are missing",
+		p.gap = fmt.Sprintf("the first log after %v is %s: if earlier logs were removed, their transactions are missing",
 			from, logs[0].path)
 	}
 	var total, done int64
@@ -65,7 +65,7 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 			p.notices = append(p.notices, l.notice)
 		}
 		if l.unread {
-			p.missing = append(p.missing, l.path+" has data after a gap of zeros, which cannot be read")
+			p.missing = append(p.missing, l.path+" has unreadable data after a gap of zeros")
 		}
 		done += l.size
 	}
@@ -94,7 +94,7 @@ func (p *replay) log(l *logFile, done, total int64) error {
 			continue
 		}
 		if !zxid.Follows(p.last) {
-			return &disk.DamageError{File: l.path, Offset: at, What: fmt.Sprintf("transaction %v comes here, right behind %v", zxid, p.last),
+			return &disk.DamageError{File: l.path, Offset: at, What: fmt.Sprintf("transaction %v directly follows %v", zxid, p.last),
 				Lost: "the transactions between them", Remedy: otherMember}
 		}
 		if err := p.apply(&t); err != nil {
@@ -133,7 +133,7 @@ func (p *replay) apply(t *txn.Txn) error {
 		p.checked, p.misfit = true, nil
 		return nil
 	}
-	p.misfit = fmt.Errorf("behind transaction %v (%v %s) the digest of the tree is %x, ZooKeeper had %x",
+	p.misfit = fmt.Errorf("digest mismatch after transaction %v (%v %s): computed %x, but ZooKeeper had %x",
 		t.Header.Zxid, t.Header.Op, target(t.Body), p.verifier.Sum(), t.Digest)
 	if p.checked || p.exact != 0 && t.Header.Zxid > p.exact {
 		return p.misfit
@@ -141,7 +141,7 @@ func (p *replay) apply(t *txn.Txn) error {
 	return nil
 }
 
-const digestRemedy = anotherMember + ", or set digest.enabled=false if you know why they differ"
+const digestRemedy = anotherMember + ", or set digest.enabled=false if you know why the digests differ"
 
 // target describes what a transaction changes, for error messages.
 func target(body messages.TxnBody) string {
@@ -159,14 +159,14 @@ func target(body messages.TxnBody) string {
 // finish completes the tree. The logs contain every transaction that ran during the snapshot, so the last digest must always match.
 func (p *replay) finish() error {
 	if !reached(p.last, p.exact) {
-		return fmt.Errorf("%w: its writing ended at %v, the logs end at %v", errShort, p.exact, p.last)
+		return fmt.Errorf("%w: it was completed at %v, but the logs end at %v", errShort, p.exact, p.last)
 	}
 	t, err := p.b.Finish(p.last)
 	if err != nil {
 		return err
 	}
 	if p.misfit != nil {
-		return &disk.DamageError{File: p.r.state.Snapshot, What: p.misfit.Error(), Lost: "the certainty that the tree is right",
+		return &disk.DamageError{File: p.r.state.Snapshot, What: p.misfit.Error(), Lost: "the correctness of the tree",
 			Remedy: digestRemedy}
 	}
 	if p.gap != "" && p.fitted == 0 {

@@ -76,17 +76,17 @@ func TestMissingFiles(t *testing.T) {
 		{name: "old files are gone", change: func(m *model) { m.remove("snapshot.3", "log.1", "log.4") }, last: 9},
 		{name: "no snapshot", change: func(m *model) { m.remove("snapshot.3", "snapshot.6") }, last: 9},
 		{name: "no snapshot, no first log", change: func(m *model) { m.remove("snapshot.3", "snapshot.6", "log.1") },
-			says: "log.4: damaged at byte 0: it begins with transaction 0x4, and there is no snapshot"},
+			says: "log.4: damaged at byte 0: the log starts with transaction 0x4, and there is no snapshot"},
 		{name: "no snapshot, no first log, trusted", change: func(m *model) { m.remove("snapshot.3", "snapshot.6", "log.1") },
 			o: ReadOptions{TrustEmpty: true}, last: 9, says: "the transactions before 0x4 are missing"},
 		{name: "a log in between", change: func(m *model) { m.remove("snapshot.6", "log.4") },
-			says: "transaction 0x7 comes here, right behind 0x3"},
+			says: "transaction 0x7 directly follows 0x3"},
 		{name: "no logs", change: func(m *model) { m.remove("log.1", "log.4", "log.7") }, last: 6},
-		{name: "empty snapshot", change: func(m *model) { m.write("snapshot.9", nil) }, last: 9, says: "snapshot.9 is passed over"},
+		{name: "empty snapshot", change: func(m *model) { m.write("snapshot.9", nil) }, last: 9, says: "snapshot.9 was skipped"},
 		{name: "empty snapshot beyond the logs", change: func(m *model) { m.write("snapshot.a", nil) }, says: "the logs end at 0x9, before"},
 		{name: "the same of a member", change: func(m *model) { m.write("snapshot.a", nil); m.write("currentEpoch", []byte("0")) }, last: 9,
-			says: "this member lags"},
-		{name: "empty log", change: func(m *model) { m.write("log.a", nil) }, last: 9, says: "log.a has 0 bytes"},
+			says: "this member will lag"},
+		{name: "empty log", change: func(m *model) { m.write("log.a", nil) }, last: 9, says: "log.a has only 0 bytes"},
 		{name: "a foreign log", change: func(m *model) { m.write("log.a", make([]byte, 99)) }, says: "log.a: damaged at byte 0"},
 		{name: "other files", change: func(m *model) {
 			for _, name := range []string{"snapshot.f.tmp", "snapshot.x", "log.f.bak", "log.", "snapshot", "initialize"} {
@@ -124,7 +124,7 @@ func TestSplitFolders(t *testing.T) {
 		t.Errorf("%v %v", found, err)
 	}
 	m.expect(ReadOptions{LogDir: modelDir + "/"}, 3, "")
-	m.expect(ReadOptions{LogDir: "/logs"}, 0, "log.1 lies in the wrong folder")
+	m.expect(ReadOptions{LogDir: "/logs"}, 0, "log.1 is in the wrong directory")
 }
 
 func TestDigestThatDoesNotFit(t *testing.T) {
@@ -134,7 +134,7 @@ func TestDigestThatDoesNotFit(t *testing.T) {
 	m.verifier.sum++
 	m.more(1)
 	m.rollLog()
-	m.expect(ReadOptions{}, 0, "behind transaction 0x5 (create /n0x4) the digest of the tree is")
+	m.expect(ReadOptions{}, 0, "digest mismatch after transaction 0x5 (create /n0x4): computed")
 	m.expect(ReadOptions{IgnoreDigests: true}, 5, "")
 }
 
@@ -153,8 +153,8 @@ func TestEpochs(t *testing.T) {
 			accepted: 2, current: 2},
 		{name: "the same of 3.4", files: map[string]string{"currentEpoch": "1", "updatingEpoch": "", "acceptedEpoch": "2"},
 			accepted: 2, current: 2},
-		{name: "accepted is lower", files: map[string]string{"currentEpoch": "3", "acceptedEpoch": "2"}, says: "the accepted epoch is 2"},
-		{name: "empty", files: map[string]string{"currentEpoch": ""}, says: "an epoch belongs there"},
+		{name: "accepted is lower", files: map[string]string{"currentEpoch": "3", "acceptedEpoch": "2"}, says: "the accepted epoch 2 is less"},
+		{name: "empty", files: map[string]string{"currentEpoch": ""}, says: "expected an epoch number"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := newModel(t, 1)
@@ -223,7 +223,7 @@ func TestOwners(t *testing.T) {
 			t.Errorf("%s: the node is there: %v, the root's pzxid is %v", c.name, ok, root.Pzxid())
 		}
 	}
-	const says = "/x belongs to session 0xff00000000001000 of a server with the id 255"
+	const says = "/x belongs to session 0xff00000000001000 from a server with id 255"
 	if _, err := build(false, of255); err == nil || !strings.Contains(err.Error(), says) {
 		t.Error(err)
 	}

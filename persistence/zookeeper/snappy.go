@@ -32,7 +32,7 @@ func newSnappyReader(r io.Reader) (*snappyReader, error) {
 		return nil, err
 	}
 	if string(head[:len(snappyMagic)]) != snappyMagic {
-		return nil, fmt.Errorf("%w: no snappy stream begins with %x", txn.ErrFormat, head)
+		return nil, fmt.Errorf("%w: invalid snappy stream header %x", txn.ErrFormat, head)
 	}
 	return s, nil
 }
@@ -58,14 +58,14 @@ func (s *snappyReader) block() error {
 	}
 	n := int32(binary.BigEndian.Uint32(length[:]))
 	if n < 0 {
-		return s.s.wrong("a block of %d bytes", n)
+		return s.s.wrong("invalid snappy block length %d", n)
 	}
 	block, err := s.s.take(int(n))
 	if err != nil {
 		return err
 	}
 	if size, err := snappy.DecodedLen(block); err != nil || size > snappyMost*len(block) {
-		return orWrong(err, &s.s, "a block of %d bytes that claims to hold %d", n, size)
+		return orWrong(err, &s.s, "snappy block of %d bytes has an invalid decoded length of %d", n, size)
 	}
 	s.plain, err = snappy.Decode(s.plain[:cap(s.plain)], block)
 	s.buf = s.plain

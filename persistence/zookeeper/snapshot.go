@@ -36,13 +36,13 @@ func (r *reader) loadSnapshot(f file) (b *Builder, exact messages.Zxid, err erro
 	defer in.Close()
 	size, err := in.Size()
 	if err != nil {
-		return nil, 0, fmt.Errorf("size of %s: %w", f.path, err)
+		return nil, 0, fmt.Errorf("get size of %s: %w", f.path, err)
 	}
 	file := &counter{r: in}
 	s := &source{sum: adler32.New()}
 	damaged := func(err error) error {
 		return &disk.DamageError{File: f.path, Offset: min(file.n, size), What: err.Error(),
-			Remedy: "keep the older snapshots and all logs, which have the same data; or begin with the folder of another member"}
+			Remedy: "keep the older snapshots and all logs, which contain the same data, or use the data directory of another member"}
 	}
 	if err := quickLook(in, f, size); err != nil {
 		return nil, 0, damaged(err)
@@ -69,13 +69,13 @@ func quickLook(in disk.File, f file, size int64) error {
 		return nil
 	}
 	if size < snapshotHeader {
-		return fmt.Errorf("it has %d bytes, its writing was cut off", size)
+		return fmt.Errorf("the snapshot was not completely written: it has only %d bytes", size)
 	}
 	if _, err := in.ReadAt(end[:], size-int64(len(end))); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	if end != [...]byte{0, 0, 0, 1, '/'} {
-		return errors.New("its end is missing, its writing was cut off")
+		return errors.New("the snapshot was not completely written: its end marker is missing")
 	}
 	return nil
 }
@@ -101,7 +101,8 @@ func readSnapshot(s *source, b *Builder) (exact messages.Zxid, err error) {
 		return 0, err
 	}
 	if binary.BigEndian.Uint32(head) != snapshotMagic || binary.BigEndian.Uint32(head[4:]) != formatVersion {
-		return 0, s.wrong("a snapshot of ZooKeeper begins with %x and version %d, this file with %x", snapshotMagic, formatVersion, head[:8])
+		return 0, s.wrong("a ZooKeeper snapshot starts with %x and version %d, "+
+			"but this file starts with %x", snapshotMagic, formatVersion, head[:8])
 	}
 	if err := b.read(s); err != nil {
 		return 0, err
@@ -120,7 +121,7 @@ func (s *source) seal() error {
 		return err
 	}
 	if binary.BigEndian.Uint64(b) != sum {
-		return s.wrong("the checksum is %x, %x was written", sum, b[:8])
+		return s.wrong("checksum mismatch: computed %x, stored %x", sum, b[:8])
 	}
 	return nil
 }
@@ -136,7 +137,7 @@ func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 	switch len(rest) {
 	case 0, digestSection + sealSize, lastZxidSection + sealSize, all:
 	default:
-		return 0, s.wrong("%d bytes follow the end", len(rest))
+		return 0, s.wrong("%d unexpected bytes after the end of the snapshot", len(rest))
 	}
 	b.signs.digests = len(rest) >= digestSection+sealSize
 	b.signs.ended = len(rest) == lastZxidSection+sealSize || len(rest) == all

@@ -75,7 +75,7 @@ func (s *source) wrong(format string, args ...any) error {
 func (s *source) text() (string, error) {
 	n, err := s.int32()
 	if err != nil || n < -1 {
-		return "", orWrong(err, s, "a string of %d bytes", n)
+		return "", orWrong(err, s, "invalid string length %d", n)
 	}
 	b, err := s.take(int(max(n, 0)))
 	return string(b), err

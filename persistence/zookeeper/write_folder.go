@@ -13,7 +13,7 @@ import (
 )
 
 // ErrOccupied indicates that the directory has other data, so ZooKeeper would not start with the exported tree.
-var ErrOccupied = errors.New("the folder has other data of a ZooKeeper")
+var ErrOccupied = errors.New("the directory contains other ZooKeeper data")
 
 // recordName is the name of the file that records which snapshot WriteFolder wrote last. ZooKeeper ignores it.
 const recordName = "troupe-export.json"
@@ -37,7 +37,7 @@ func WriteFolder(fsys disk.FS, dir string, t *tree.Tree, o WriteOptions) (snapsh
 	}
 	lock, err := fsys.Lock(files)
 	if err != nil {
-		return "", 0, fmt.Errorf("%s: %w: another export writes there", files, err)
+		return "", 0, fmt.Errorf("%s: %w: another export is writing to this directory", files, err)
 	}
 	defer lock.Close()
 	if err := CheckFolder(fsys, dir, t.LastZxid()); err != nil {
@@ -57,14 +57,15 @@ func CheckFolder(fsys disk.FS, dir string, last messages.Zxid) error {
 		return err
 	}
 	if len(logs) > 0 {
-		return fmt.Errorf("%w: it would apply the log %s on top of the snapshot; name an empty folder", ErrOccupied, logs[0].path)
+		return fmt.Errorf("%w: ZooKeeper would apply the log %s on top of the snapshot; specify an empty directory", ErrOccupied, logs[0].path)
 	}
 	snapshots, err := list(fsys, dir, snapshotPrefix)
 	if err != nil || len(snapshots) == 0 {
 		return err
 	}
 	if newest := snapshots[len(snapshots)-1]; newest.zxid > last {
-		return fmt.Errorf("%w: it would start on %s, which is newer than transaction %v; name an empty folder", ErrOccupied, newest.path, last)
+		return fmt.Errorf("%w: ZooKeeper would start from %s, which is newer than transaction %v; "+
+			"specify an empty directory", ErrOccupied, newest.path, last)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func ParseRelease(text string) (Release, error) {
 			return Release(n), nil
 		}
 	}
-	return 0, fmt.Errorf("release %q: expected one from 3.4 to 3.9, for example 3.6", text)
+	return 0, fmt.Errorf("invalid release %q: expected a version from 3.4 to 3.9, such as 3.6", text)
 }
 
 // String returns the version, such as "3.6".

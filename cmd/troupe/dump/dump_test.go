@@ -217,7 +217,7 @@ func TestPathsThatGoInACircle(t *testing.T) {
 	x := newPathIndex()
 	x.add(&tree.NodeRecord{Slot: 5, Parent: 6, Name: []byte("a"), Data: []byte("data")})
 	x.add(&tree.NodeRecord{Slot: 6, Parent: 5, Name: []byte("b")})
-	if p := x.path(5); p != "(node 5, which is below itself)" && p != "(node 6, which is below itself)" {
+	if p := x.path(5); p != "(node 5, which is its own ancestor)" && p != "(node 6, which is its own ancestor)" {
 		t.Errorf("%q", p)
 	}
 	x.sumUp()

@@ -29,7 +29,7 @@ func ParseZxid(text string) (messages.Zxid, error) {
 	} else if n, err := parseNumber(text); err == nil {
 		return messages.Zxid(n), nil
 	}
-	return 0, fmt.Errorf("%q is no zxid: write it as 0x10000002a, as 1/42 (epoch/counter), or in decimal", text)
+	return 0, fmt.Errorf("invalid zxid %q: use hexadecimal (0x10000002a), epoch/counter (1/42) or decimal", text)
 }
 
 // ParseSession reads 0x and hexadecimal digits, or a decimal number, which may be negative as Java prints it.
@@ -40,7 +40,7 @@ func ParseSession(text string) (messages.SessionID, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n != 0 {
 		return messages.SessionID(n), nil
 	}
-	return 0, fmt.Errorf("%q is no session: write it as 0x10000a1b2c30000 or in decimal, not 0", text)
+	return 0, fmt.Errorf("invalid session id %q: use a nonzero number in hexadecimal (0x10000a1b2c30000) or decimal", text)
 }
 
 func parseNumber(text string) (uint64, error) {
@@ -54,14 +54,14 @@ func parseNumber(text string) (uint64, error) {
 // Validate reports a filter that can match nothing.
 func (f *Filter) Validate() error {
 	if f.To != 0 && f.From > f.To {
-		return fmt.Errorf("--from %v is behind --to %v", f.From, f.To)
+		return fmt.Errorf("--from %v is greater than --to %v", f.From, f.To)
 	}
 	if f.Path != "" && f.Path[0] != '/' {
-		return fmt.Errorf("--path %q: a path begins with /", f.Path)
+		return fmt.Errorf("invalid --path %q: a path must start with /", f.Path)
 	}
 	for _, op := range f.Ops {
 		if !knownOp(op) {
-			return fmt.Errorf("--op %q: the operations are create, create2, createContainer, createTTL, delete, deleteContainer, "+
+			return fmt.Errorf("invalid --op %q: valid operations are create, create2, createContainer, createTTL, delete, deleteContainer, "+
 				"setData, setACL, check, multi, reconfig, createSession and closeSession", op)
 		}
 	}

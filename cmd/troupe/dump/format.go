@@ -78,7 +78,7 @@ func (s *Style) shownData(data []byte) string {
 		text = "hex " + hex.EncodeToString(shown)
 	}
 	if rest > 0 {
-		text += fmt.Sprintf("… (%d bytes more; --full shows them)", rest)
+		text += fmt.Sprintf("… (%d more bytes; use --full to show them)", rest)
 	}
 	return text
 }
@@ -106,7 +106,7 @@ func owner(o messages.Owner) string {
 	case o.TTL() > 0:
 		return "TTL " + millis(o.TTL())
 	case o.IsEphemeral():
-		return fmt.Sprintf("ephemeral of session %v", o.Session())
+		return fmt.Sprintf("ephemeral, owned by session %v", o.Session())
 	}
 	return ""
 }
@@ -163,9 +163,9 @@ func zxidParts(z messages.Zxid) string { return fmt.Sprintf("%d/%d", z.Epoch(), 
 
 // printDamage writes damage for a person who has to decide what to do.
 func printDamage(w io.Writer, d *disk.DamageError) {
-	fmt.Fprintf(w, "DAMAGED\n  file      %s\n  at byte   %d\n  what      %s\n", d.File, d.Offset, d.What)
+	fmt.Fprintf(w, "DAMAGED\n  file      %s\n  at byte   %d\n  problem   %s\n", d.File, d.Offset, d.What)
 	if d.Lost != "" {
-		fmt.Fprintf(w, "  at stake  %s\n", d.Lost)
+		fmt.Fprintf(w, "  at risk   %s\n", d.Lost)
 	}
 	fmt.Fprintf(w, "  remedy    %s\n", d.Remedy)
 }

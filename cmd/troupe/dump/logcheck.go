@@ -70,11 +70,11 @@ func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 		return false, tellNeedless(ctx, fsys, place, out)
 	}
 	if had, err := missingEnd(fsys, place, all.last); err != nil || had != 0 {
-		fmt.Fprintf(out, "MISSING: the server has had everything up to zxid %v (%s); the end of the log is elsewhere, or lost\n",
+		fmt.Fprintf(out, "MISSING: the server had all transactions up to zxid %v (%s); the end of the log was moved or lost\n",
 			had, zxidParts(had))
 		return false, err
 	}
-	_, err = fmt.Fprintln(out, "whole")
+	_, err = fmt.Fprintln(out, "intact")
 	return true, err
 }
 
@@ -143,8 +143,8 @@ func tellNeedless(ctx context.Context, fsys disk.FS, place Place, out io.Writer)
 	if err != nil || !ok {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "DON'T CUT while %s is whole (see troupe snapshot check): a start reads that and what follows it,\n"+
-		"to zxid %v (%s), which is whole. The damage is before that, and cutting there would lose what follows.\n",
+	_, err = fmt.Fprintf(out, "DO NOT CUT the log while %s is intact (see troupe snapshot check). The server starts from that\n"+
+		"snapshot, and the log after it is intact up to zxid %v (%s). Cutting at the earlier damage would lose that part.\n",
 		path.Base(name), last, zxidParts(last))
 	return err
 }

@@ -16,7 +16,7 @@ import (
 // Errors of Cut.
 var (
 	// ErrInUse says that a server has the folder, so nothing in it may be changed.
-	ErrInUse = errors.New("a server is using the folder; stop it first")
+	ErrInUse = errors.New("a server is using the directory; stop it first")
 	// ErrDeclined says that the operator did not agree. Nothing was changed.
 	ErrDeclined = errors.New("nothing was changed")
 )
@@ -44,7 +44,7 @@ func Cut(ctx context.Context, o CutOptions) (whole bool, err error) {
 		return false, err
 	}
 	if place.File == "" {
-		return false, fmt.Errorf("%s is a folder; name the segment to cut", o.File)
+		return false, fmt.Errorf("%s is a directory; specify the log segment to cut", o.File)
 	}
 	unlock, err := lockFolder(o.FS, place)
 	if err != nil {
@@ -62,7 +62,7 @@ func Cut(ctx context.Context, o CutOptions) (whole bool, err error) {
 	}
 	report, err := txnlog.Cut(o.FS, place.File, o.Offset, folder.databaseID(o.FS))
 	for _, name := range report.SetAside {
-		fmt.Fprintf(o.Out, "set aside as %s\n", name)
+		fmt.Fprintf(o.Out, "removed data saved as %s\n", name)
 	}
 	if place.data != "" && (err == nil || len(report.SetAside) > 0) { // the server must not miss what is given up
 		err = errors.Join(err, persistence.GiveUpLogEnd(o.FS, path.Dir(place.data)))
@@ -71,7 +71,7 @@ func Cut(ctx context.Context, o CutOptions) (whole bool, err error) {
 		return false, err
 	}
 	if len(report.SetAside) == 0 {
-		fmt.Fprintln(o.Out, "cut; there was nothing behind the spot to set aside")
+		fmt.Fprintln(o.Out, "log cut; there was no data after that offset to save")
 	}
 	return CheckLog(ctx, o.FS, folder, o.Style, o.Out)
 }
@@ -121,9 +121,9 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 	}
 	fmt.Fprintf(o.Out, "cutting %s at byte %d\n", file, o.Offset)
 	if l.kept == 0 {
-		fmt.Fprintln(o.Out, "  kept      no transaction")
+		fmt.Fprintln(o.Out, "  kept      no transactions")
 	} else {
-		fmt.Fprintf(o.Out, "  kept      all up to zxid %v (%s)\n", l.kept, zxidParts(l.kept))
+		fmt.Fprintf(o.Out, "  kept      all transactions up to zxid %v (%s)\n", l.kept, zxidParts(l.kept))
 	}
 	l.print(o.Out, s.found.damage)
 	if later := segments[at+1:]; len(later) > 0 {
@@ -131,10 +131,10 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 		if len(later) > 1 {
 			names += " to " + path.Base(later[len(later)-1].Path)
 		}
-		fmt.Fprintf(o.Out, "  given up  %s too: %s\n", count(len(later), "later segment", "later segments"), names)
+		fmt.Fprintf(o.Out, "  removed   %s: %s\n", count(len(later), "later segment", "later segments"), names)
 	}
 	if zxid, name := newestSnapshot(o.FS, place); zxid > l.kept {
-		fmt.Fprintf(o.Out, "  note      %s, if it is whole, has everything up to zxid %v (%s): that much is not lost\n",
+		fmt.Fprintf(o.Out, "  note      if %s is intact, it preserves all transactions up to zxid %v (%s)\n",
 			path.Base(name), zxid, zxidParts(zxid))
 	}
 	if s.found.damage != nil {
@@ -142,7 +142,7 @@ func tellLoss(ctx context.Context, o *CutOptions, place Place) error {
 			return err
 		}
 	}
-	fmt.Fprintln(o.Out, "Clients that were told of a write that is given up will find it undone. The bytes are set aside, not deleted.")
+	fmt.Fprintln(o.Out, "Removed writes are undone, even if clients saw them succeed. The removed bytes are saved, not deleted.")
 	return nil
 }
 
@@ -166,17 +166,17 @@ func (l *loss) add(zxid messages.Zxid, kept bool) {
 
 func (l *loss) print(out io.Writer, damage *disk.DamageError) {
 	if l.count > 0 {
-		fmt.Fprintf(out, "  given up  %s that can be read, %s\n", count(l.count, "transaction", "transactions"), zxidRange(l.first, l.last))
+		fmt.Fprintf(out, "  removed   %s still readable, %s\n", count(l.count, "transaction", "transactions"), zxidRange(l.first, l.last))
 	}
 	switch {
 	case damage != nil:
 		fmt.Fprintf(out, "  damaged   %s at byte %d: %s\n", damage.File, damage.Offset, damage.What)
 		if damage.Lost != "" {
-			fmt.Fprintf(out, "  given up  %s\n", damage.Lost)
+			fmt.Fprintf(out, "  removed   %s\n", damage.Lost)
 		}
 	case l.count == 0:
-		fmt.Fprintln(out, "  given up  no transaction: none follows")
+		fmt.Fprintln(out, "  removed   no transactions: there are none after this offset")
 	default:
-		fmt.Fprintln(out, "  damaged   nothing: this log is whole")
+		fmt.Fprintln(out, "  damaged   nothing: this log is intact")
 	}
 }

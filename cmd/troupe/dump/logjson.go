@@ -8,34 +8,34 @@ import (
 )
 
 // LogFields documents the objects of a log's dump.
-const LogFields = `One object a line. Numbers of 64 bits that a script's floating point would spoil are text: zxids and sessions, as 0x…
+const LogFields = `One object per line. Zxids and session ids are hex strings (0x…), because floating point would round them.
 
-  zxid, epoch, counter    number of the transaction, and its two halves
-  time, time_ms           the leader's clock: UTC as text, and in milliseconds since 1970
-  session, xid            who asked for it, and that client's number for the request
-  op                      the operation that was asked for: create, create2, createTTL, delete, multi …
-  kind                    what came of it: create, delete, setData, setACL, createSession, closeSession, multi, check
-  path                    the node (create, delete, setData, setACL)
-  data, data_bytes        base64, null for none; and its length (create, setData)
-  version                 of the data (setData) or of the ACL (setACL) after the change
-  acl                     list of {scheme, id, perms} (create, setACL); perms are of the letters cdrwa
-  ephemeral_session, container, ttl_ms   what kind of node is created; absent for a plain one
-  parent_creates          the parent's count of creates afterwards (create)
-  timeout_ms, password    of a new session; the password, in base64, only with --secrets
-  paths                   the ephemerals that go with a session (closeSession)
+  zxid, epoch, counter    the transaction id and its two halves
+  time, time_ms           the leader's clock, as UTC text and in milliseconds since 1970
+  session, xid            the session that sent the request, and the client's request number
+  op                      the requested operation: create, create2, createTTL, delete, multi …
+  kind                    the resulting transaction: create, delete, setData, setACL, createSession, closeSession, multi, check
+  path                    the node's path (create, delete, setData, setACL)
+  data, data_bytes        the data in base64 (null if there is none) and its length (create, setData)
+  version                 the data version (setData) or ACL version (setACL) after the change
+  acl                     a list of {scheme, id, perms}; perms uses the letters cdrwa (create, setACL)
+  ephemeral_session, container, ttl_ms    the type of the new node; absent for a persistent node
+  parent_creates          the number of children ever created under the parent, including this one (create)
+  timeout_ms, password    a new session's timeout and, only with --secrets, its password in base64
+  paths                   the ephemeral nodes that are deleted with the session (closeSession)
   ops                     the operations of a multi, with op, kind and the fields above
-  file, offset, bytes     where the record is, and how long the transaction is`
+  file, offset, bytes     the location of the record and the size of the transaction`
 
 // SnapshotFields documents the objects of a snapshot's dump.
-const SnapshotFields = `One object a line; "kind" tells which. Zxids and sessions are text, as 0x…
+const SnapshotFields = `One object per line; "kind" gives its type. Zxids and session ids are hexadecimal strings (0x…).
 
   snapshot  file, zxid, epoch, counter, database, compressed, nodes, sessions, acls
-  session   session, timeout_ms; password, in base64, only with --secrets
-  acl       acl_id, acl: a list of {scheme, id, perms}
-  node      path, data (base64, null for none), data_bytes, version, cversion, aversion, czxid, mzxid, pzxid, ctime,
+  session   session, timeout_ms, password (base64, only with --secrets)
+  acl       acl_id, acl (a list of {scheme, id, perms})
+  node      path, data (base64, null if there is none), data_bytes, version, cversion, aversion, czxid, mzxid, pzxid, ctime,
             ctime_ms, mtime, mtime_ms, children, creates (children ever created), acl_id, acl, and one of
-            ephemeral_session, container, ttl_ms if it is no plain node
-  top       with --summary: list (children, subtree, data), path, children or bytes
+            ephemeral_session, container, ttl_ms unless it is a persistent node
+  top       only with --summary: list (children, subtree, data), path, children or bytes
   summary   nodes, data_bytes, sessions, ephemerals, containers, ttls, whole (false if the file is damaged)`
 
 type aclJSON struct {

@@ -176,8 +176,8 @@ func (s *scan) finish(notices []txnlog.Notice, header *disk.DamageError) {
 	if len(notices) > 0 {
 		n := notices[0]
 		s.found = findings{damage: s.known(&disk.DamageError{
-			File: n.File, Offset: n.Offset, What: n.Reason + ", in a segment that was finished",
-			Lost: fmt.Sprintf("everything after zxid %v", messages.Zxid(s.last)), Remedy: txnlog.CutRemedy(n.File, n.Offset),
+			File: n.File, Offset: n.Offset, What: n.Reason + ", in a completed segment",
+			Lost: fmt.Sprintf("all transactions after zxid %v", messages.Zxid(s.last)), Remedy: txnlog.CutRemedy(n.File, n.Offset),
 		})}
 	}
 }
@@ -188,19 +188,19 @@ func (s *scan) known(damage *disk.DamageError) *disk.DamageError {
 		return damage
 	}
 	d := *damage
-	d.File, d.Remedy = s.place.File, "none for a copy; check the log that it was taken from"
+	d.File, d.Remedy = s.place.File, "this file is a copy and cannot be repaired; check the log that it was copied from"
 	return &d
 }
 
 func decode(rec *txnlog.Record) (*Txn, error) {
 	header, body, err := messages.DecodeTxn(rec.Body)
 	if err == nil && uint64(header.Zxid) != rec.Zxid {
-		err = fmt.Errorf("the record is numbered %v, its transaction %v", messages.Zxid(rec.Zxid), header.Zxid)
+		err = fmt.Errorf("the record has zxid %v, but its transaction has zxid %v", messages.Zxid(rec.Zxid), header.Zxid)
 	}
 	if err != nil {
 		return nil, &disk.DamageError{
 			File: rec.File, Offset: rec.Offset, What: err.Error(),
-			Lost:   fmt.Sprintf("the transaction %v and all later ones", messages.Zxid(rec.Zxid)),
+			Lost:   fmt.Sprintf("transaction %v and all later ones", messages.Zxid(rec.Zxid)),
 			Remedy: txnlog.CutRemedy(rec.File, rec.Offset),
 		}
 	}

@@ -32,7 +32,7 @@ type placeKind struct {
 }
 
 var (
-	logKind = placeKind{"log", "transaction log", "; with dataLogDir set, name that folder or give --config",
+	logKind = placeKind{"log", "transaction log", "; if dataLogDir is set, specify that directory or pass --config",
 		regexp.MustCompile(`log\.[0-9a-f]{16}`)}
 	snapshotKind = placeKind{"snapshots", "snapshots", "", regexp.MustCompile(`snapshot\.[0-9a-f]{16}`)}
 )
@@ -74,7 +74,7 @@ func find(fsys disk.FS, name string, kind placeKind) (Place, error) {
 		return placeAt(name, ""), nil
 	}
 	if info, err := fsys.Stat(path.Join(name, "version-2")); err == nil && info.IsDir {
-		return Place{}, fmt.Errorf("%s holds a ZooKeeper database: `troupe import --dry-run` reads it; files of this program would be in %s",
+		return Place{}, fmt.Errorf("%s contains a ZooKeeper database: read it with `troupe import --dry-run`; Troupe's own files would be in %s",
 			name, tried[0])
 	}
 	return Place{}, fmt.Errorf("no %s in %s: neither %s nor %s exists%s", kind.what, name, tried[0], tried[1], kind.hint)
@@ -131,11 +131,11 @@ func (p Place) copied(kind placeKind) (string, error) {
 	base := path.Base(p.File)
 	name := kind.name.FindString(base)
 	if name == "" {
-		return "", fmt.Errorf("%s: the name must contain the one that the server gave, %s.<16 hexadecimal digits>",
+		return "", fmt.Errorf("%s: the file name must contain the original name, %s.<16 hexadecimal digits>",
 			p.File, strings.TrimSuffix(kind.folder, "s"))
 	}
 	if strings.Contains(base, "@") {
-		return "", fmt.Errorf("%s is the end of a segment that was cut off; it can't be read without its beginning", p.File)
+		return "", fmt.Errorf("%s is the tail that was cut from a log segment; it cannot be read without the start of the segment", p.File)
 	}
 	return name, nil
 }

@@ -48,12 +48,13 @@ func CheckSnapshots(ctx context.Context, fsys disk.FS, place Place, style Style,
 	}
 	switch {
 	case good == checked:
-		_, err = fmt.Fprintln(out, "whole")
+		_, err = fmt.Fprintln(out, "intact")
 	case place.File != "":
 	case newest == "":
-		_, err = fmt.Fprintln(out, "none is whole: a server can't start from here; restore one from a copy or another server")
+		_, err = fmt.Fprintln(out, "no snapshot is intact, so the server cannot start; restore one from a copy or from another server")
 	default:
-		_, err = fmt.Fprintf(out, "%d of %d damaged; a start uses %s and the log behind it\n", checked-good, checked, path.Base(newest))
+		_, err = fmt.Fprintf(out, "%d of %d damaged; the server will start from %s and the log after it\n",
+			checked-good, checked, path.Base(newest))
 	}
 	return good == checked, err
 }
@@ -73,8 +74,8 @@ func checkSnapshot(ctx context.Context, fsys disk.FS, name string, databaseID ui
 		fmt.Fprintf(out, "  %s  ", path.Base(name))
 		printDamage(out, damage)
 	case errors.Is(err, tree.ErrRecord):
-		fmt.Fprintf(out, "  %s  DAMAGED\n  what      %v\n", path.Base(name), err)
-		fmt.Fprintln(out, "  remedy    move the file away; the next older snapshot and the log then give the same state")
+		fmt.Fprintf(out, "  %s  DAMAGED\n  problem   %v\n", path.Base(name), err)
+		fmt.Fprintln(out, "  remedy    move the file away; the server recovers the same state from the previous snapshot and the log")
 	default:
 		return false, err
 	}
@@ -92,7 +93,7 @@ func buildTree(ctx context.Context, r *snapshot.Reader) (*tree.Tree, error) {
 		if errors.Is(err, io.EOF) {
 			t, err := loader.Finish()
 			if zxid := messages.Zxid(r.Info().Zxid); err == nil && zxid != t.LastZxid() {
-				err = fmt.Errorf("%w: the file's header says zxid %v, the records %v", tree.ErrRecord, zxid, t.LastZxid())
+				err = fmt.Errorf("%w: the file header has zxid %v, but the records have zxid %v", tree.ErrRecord, zxid, t.LastZxid())
 			}
 			return t, err
 		}
@@ -111,7 +112,7 @@ func tellSnapshot(fsys disk.FS, t *tree.Tree, info snapshot.Info, style Style, o
 		written = ", written " + style.time(stat.ModTime.UnixMilli())
 	}
 	zxid := messages.Zxid(info.Zxid)
-	_, err := fmt.Fprintf(out, "  %s  whole: zxid %v (%s), %s, %s, %s, %s on disk%s\n", path.Base(info.Path), zxid, zxidParts(zxid),
+	_, err := fmt.Fprintf(out, "  %s  intact: zxid %v (%s), %s, %s, %s, %s on disk%s\n", path.Base(info.Path), zxid, zxidParts(zxid),
 		count(t.NodeCount()-1, "node", "nodes"), count(t.SessionCount(), "session", "sessions"),
 		count(t.EphemeralCount(), "ephemeral", "ephemerals"), Size(info.FileBytes), written)
 	return err

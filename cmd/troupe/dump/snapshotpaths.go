@@ -72,7 +72,7 @@ func (x *pathIndex) path(slot uint32) string {
 		names = append(names, string(x.names[s.nameAt:s.nameAt+int(s.nameLen)]))
 		slot = s.parent
 	}
-	return fmt.Sprintf("(node %d, which is below itself)", slot)
+	return fmt.Sprintf("(node %d, which is its own ancestor)", slot)
 }
 
 func join(names []string, begin string) string {

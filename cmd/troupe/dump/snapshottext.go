@@ -18,7 +18,7 @@ func (w *snapshotText) header(info snapshot.Info, h *tree.HeaderRecord) error {
 	}
 	fmt.Fprintf(w, "snapshot %s\n", info.Path)
 	fmt.Fprintf(w, "zxid %v (%s), database %016x, %s, %s\n", h.Zxid, zxidParts(h.Zxid), info.DatabaseID, Size(info.FileBytes), compression)
-	fmt.Fprintf(w, "it announces %s, %s and %s\n", count(h.Nodes, "node", "nodes"), count(h.Sessions, "session", "sessions"),
+	fmt.Fprintf(w, "the header lists %s, %s and %s\n", count(h.Nodes, "node", "nodes"), count(h.Sessions, "session", "sessions"),
 		count(h.ACLs, "ACL", "ACLs"))
 	return w.failed()
 }
@@ -60,7 +60,7 @@ func (n *shownNode) cversion() int32 { return 2*n.Creates - int32(n.children) }
 
 var topTitles = map[string]string{
 	"children": "most children",
-	"subtree":  "most data in them and below",
+	"subtree":  "most data in the subtree",
 	"data":     "most data",
 }
 
@@ -77,11 +77,11 @@ func (w *snapshotText) top(what string, list *topList) error {
 }
 
 func (w *snapshotText) summary(t *totals) error {
-	fmt.Fprintf(w, "in all %s (%s, %s, %d with TTL), %s of data, %s", count(t.nodes, "node", "nodes"),
+	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", count(t.nodes, "node", "nodes"),
 		count(t.ephemerals, "ephemeral", "ephemerals"), count(t.containers, "container", "containers"), t.ttls, Size(t.bytes),
 		count(t.sessions, "session", "sessions"))
 	if !t.whole {
-		fmt.Fprint(w, "; up to the damage")
+		fmt.Fprint(w, "; counted up to the damage")
 	}
 	fmt.Fprintln(w)
 	return w.failed()

@@ -143,10 +143,10 @@ func Compare(t testing.TB, got *tree.Tree, want Expected) {
 	}
 	for path, n := range e.Nodes {
 		if wrong++; wrong <= 5 {
-			t.Errorf("%s should not be there: %+v", path, n)
+			t.Errorf("unexpected node %s: %+v", path, n)
 		}
 	}
 	if wrong > 5 {
-		t.Errorf("%d nodes are wrong", wrong)
+		t.Errorf("%d nodes differ", wrong)
 	}
 }

@@ -80,5 +80,5 @@ func appendBody(b []byte, op messages.OpCode, body messages.TxnBody) []byte {
 		}
 		return b
 	}
-	panic(fmt.Sprintf("a body of type %T", body))
+	panic(fmt.Sprintf("unexpected transaction type %T", body))
 }

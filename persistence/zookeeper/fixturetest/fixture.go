@@ -15,11 +15,11 @@ func Path(t testing.TB, name string) string {
 	t.Helper()
 	dir := os.Getenv(Variable)
 	if dir == "" {
-		t.Skip(Variable + " names no folder with data of real ZooKeepers")
+		t.Skip(Variable + " is not set to a directory with ZooKeeper fixtures")
 	}
 	path := filepath.Join(dir, name)
 	if _, err := os.Stat(path); err != nil {
-		t.Skipf("%s has no %s", Variable, name)
+		t.Skipf("%s does not contain %s", Variable, name)
 	}
 	return path
 }
@@ -29,7 +29,7 @@ func Folder(t testing.TB, name string) string {
 	t.Helper()
 	archive, dir := Path(t, name+".tar.xz"), t.TempDir()
 	if out, err := exec.Command("tar", "-C", dir, "-xJf", archive).CombinedOutput(); err != nil {
-		t.Skipf("tar can't unpack %s here: %v: %s", archive, err, out)
+		t.Skipf("failed to unpack %s with tar: %v: %s", archive, err, out)
 	}
 	return filepath.Join(dir, name)
 }
@@ -39,7 +39,7 @@ func Unpacked(t testing.TB, name string) []byte {
 	t.Helper()
 	out, err := exec.Command("xz", "-dc", Path(t, name+".xz")).Output()
 	if err != nil {
-		t.Skipf("xz can't unpack %s here: %v", name, err)
+		t.Skipf("failed to unpack %s with xz: %v", name, err)
 	}
 	return out
 }

@@ -40,7 +40,7 @@ func ReadPacket(r io.Reader) (Packet, error) {
 	var identities int32
 	err := binary.Read(r, binary.BigEndian, &identities)
 	if err == nil && identities > 0 {
-		err = fmt.Errorf("a leader's packet with %d identities", identities)
+		err = fmt.Errorf("unexpected %d identities in a packet from the leader", identities)
 	}
 	return p, err
 }

@@ -25,7 +25,7 @@ type Txn struct {
 }
 
 // ErrFormat indicates that the input is not a valid ZooKeeper transaction.
-var ErrFormat = errors.New("not a transaction of ZooKeeper 3.4 to 3.9")
+var ErrFormat = errors.New("invalid data for ZooKeeper 3.4 to 3.9")
 
 // digestVersion is the only digest version that any release has written.
 const digestVersion = 2
@@ -84,7 +84,7 @@ func (t *Txn) change(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 		_, _ = d.String(), d.Int()
 		return nil, nil
 	}
-	return nil, errors.New("the type is unknown")
+	return nil, errors.New("unknown transaction type")
 }
 
 // NoCount is the value of ParentCreates when a server before 3.4 omitted it. It means that the parent's count is incremented by one.
@@ -107,7 +107,7 @@ func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 	if op == messages.OpCreateTTL {
 		ttl := d.Long()
 		if d.Err() == nil && ttl <= 0 {
-			return nil, fmt.Errorf("a time to live of %d ms, it must be positive", ttl)
+			return nil, fmt.Errorf("invalid TTL of %d ms: must be positive", ttl)
 		}
 		c.Owner = messages.TTLOwner(min(ttl, messages.MaxTTL)) // 3.5.3 allowed TTLs of more than 35 years
 	}
@@ -144,12 +144,12 @@ func (t *Txn) multi(d *jute.Decoder) error {
 		} else {
 			body, err := t.change(&part, op)
 			if err != nil {
-				return fmt.Errorf("part %d of %d, of type %d: %w", i+1, n, int32(op), err)
+				return fmt.Errorf("operation %d of %d (type %d): %w", i+1, n, int32(op), err)
 			}
 			m.Ops, results = append(m.Ops, messages.MultiOp{Op: op, Body: body}), append(results, messages.ErrOK)
 		}
 		if err := part.Err(); err != nil {
-			return fmt.Errorf("part %d of %d, of type %d: %w", i+1, n, int32(op), err)
+			return fmt.Errorf("operation %d of %d (type %d): %w", i+1, n, int32(op), err)
 		}
 	}
 	if t.Body = m; rejected {
@@ -176,7 +176,7 @@ func (t *Txn) digest(d *jute.Decoder) error {
 	}
 	version, sum := d.Int(), uint64(d.Long())
 	if d.Err() == nil && len(d.Rest()) > 0 {
-		return fmt.Errorf("%d bytes follow it", len(d.Rest()))
+		return fmt.Errorf("%d unexpected bytes after the transaction", len(d.Rest()))
 	}
 	if version == digestVersion {
 		t.Digest, t.Checked = sum, true
