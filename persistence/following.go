@@ -65,9 +65,9 @@ func (s *Store) Following() (f Following, err error) {
 
 // SetFollowing durably replaces the stored state.
 func (s *Store) SetFollowing(f Following) error {
-	const longest = 1024 // keeps the file below followingLimit
-	if len(f.Reason) > longest {
-		f.Reason = f.Reason[:longest]
+	const maxReason = 1024 // keeps the file below followingLimit
+	if len(f.Reason) > maxReason {
+		f.Reason = f.Reason[:maxReason]
 	}
 	text, err := json.Marshal(f)
 	if err == nil {

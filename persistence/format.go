@@ -81,13 +81,13 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 	}
 	if id == 0 {
 		return 0, &disk.DamageError{File: d.format, What: fmt.Sprintf("the file is missing and cannot be rebuilt: none of the snapshots (%d) "+
-			"and log segments (%d) has an intact header", len(snapshots), len(segments)), Remedy: restoreFolder}
+			"and log segments (%d) has an intact header", len(snapshots), len(segments)), Remedy: restoreDirRemedy}
 	}
 	return id, nil
 }
 
 // restoreDirRemedy is the remedy when a data directory has lost a file that cannot be rebuilt from its other files.
-const restoreFolder = "restore the directory from a backup; in an ensemble, move it away instead and " + txnlog.CopyRemedy
+const restoreDirRemedy = "restore the directory from a backup; in an ensemble, move it away instead and " + txnlog.CopyRemedy
 
 // ReadDatabaseID returns the database id of a data directory, which is also stored in its snapshots and log segments. It takes no lock
 // and modifies nothing. It returns fs.ErrNotExist if the directory has no database, and a *disk.DamageError if the format file is

@@ -25,7 +25,7 @@ import (
 
 // Contents of the example files in FORMAT.md.
 const (
-	exampleFolder   = "/data/troupe"
+	exampleDir      = "/data/troupe"
 	exampleLog      = "log/log.0000000100000001"
 	exampleSnapshot = "snapshots/snapshot.0000000100000002"
 	exampleTime     = 1800000000000
@@ -97,7 +97,7 @@ var exampleFollowing = persistence.Following{State: persistence.FollowingOver, E
 func openExample(t *testing.T, fsys disk.FS) (*persistence.Store, *persistence.Recovered) {
 	t.Helper()
 	s, err := persistence.OpenStore(persistence.StoreOptions{
-		FS: fsys, DataDir: path.Dir(exampleFolder), NewDatabaseID: disktest.DatabaseID, SegmentBytes: txnlog.MinSegmentBytes,
+		FS: fsys, DataDir: path.Dir(exampleDir), NewDatabaseID: disktest.DatabaseID, SegmentBytes: txnlog.MinSegmentBytes,
 		Notice: func(text string) { t.Error(text) },
 	})
 	disktest.Must(t, err)
@@ -129,7 +129,7 @@ func TestFormatIsWritten(t *testing.T) {
 		t.Errorf("the head of a backup differs from FORMAT.md; it is\n%x\n%x", head, got)
 	}
 	for _, name := range []string{"format", "acceptedEpoch", "endOfLog", "membership", "following", exampleLog, exampleSnapshot} {
-		written, err := disk.ReadSmallFile(fsys, path.Join(exampleFolder, name), 1<<20)
+		written, err := disk.ReadSmallFile(fsys, path.Join(exampleDir, name), 1<<20)
 		disktest.Must(t, err)
 		if got := documented[name]; !slices.Equal(got, written) {
 			at := 0
@@ -145,7 +145,7 @@ func TestFormatIsWritten(t *testing.T) {
 func TestFormatIsRead(t *testing.T) {
 	fsys := disk.NewMemFS()
 	for name, b := range documentedFiles(t) {
-		file := path.Join(exampleFolder, name)
+		file := path.Join(exampleDir, name)
 		disktest.Must(t, disk.MkdirDurable(fsys, path.Dir(file)))
 		disktest.Must(t, disk.WriteFileAtomic(fsys, file, b))
 	}
@@ -173,7 +173,7 @@ func TestFormatIsRead(t *testing.T) {
 
 func checkExampleLog(t *testing.T, fsys disk.FS) {
 	t.Helper()
-	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: fsys, Dir: path.Join(exampleFolder, "log"), DatabaseID: disktest.DatabaseID})
+	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: fsys, Dir: path.Join(exampleDir, "log"), DatabaseID: disktest.DatabaseID})
 	disktest.Must(t, err)
 	defer r.Close()
 	for _, want := range exampleTxns(t) {
@@ -191,7 +191,7 @@ func checkExampleLog(t *testing.T, fsys disk.FS) {
 
 func checkExampleSnapshot(t *testing.T, fsys disk.FS) {
 	t.Helper()
-	r, err := snapshot.Open(fsys, path.Join(exampleFolder, exampleSnapshot), disktest.DatabaseID)
+	r, err := snapshot.Open(fsys, path.Join(exampleDir, exampleSnapshot), disktest.DatabaseID)
 	disktest.Must(t, err)
 	defer r.Close()
 	kinds := ""

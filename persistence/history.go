@@ -36,15 +36,15 @@ func (s *Store) nextLogged(after messages.Zxid) (messages.Zxid, error) {
 // Truncate durably removes all transactions after a zxid and recovers the remaining state. The tree and the log of r must not be used
 // afterward. If the log has no transaction with that zxid, the result ends before it.
 func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) (*Recovered, error) {
-	if without, err := s.givesUpImport(r, after); err != nil || without {
+	if without, err := s.shouldDiscardImport(r, after); err != nil || without {
 		if err == nil {
-			r, err = s.giveUpImport(r)
+			r, err = s.discardImport(r)
 		}
 		return r, err
 	}
 	restored, tentative, err := s.tentativeRestore(r)
 	if tentative && restored.Zxid > uint64(after) {
-		if r, err = s.giveUpRestore(r, restored, clock); err != nil || r.Tree.LastZxid() <= after {
+		if r, err = s.undoRestore(r, restored, clock); err != nil || r.Tree.LastZxid() <= after {
 			return r, err
 		}
 	}

@@ -54,7 +54,7 @@ type Import struct {
 // ensemble's data.
 //
 // A server that follows a running ZooKeeper must report the zxid of its last real transaction.
-func beginning(st *zookeeper.State, o ImportOptions) (last messages.Zxid, accepted, current uint32) {
+func importStart(st *zookeeper.State, o ImportOptions) (last messages.Zxid, accepted, current uint32) {
 	current = max(st.Current, st.Last.Epoch())
 	accepted = max(st.Accepted, current)
 	switch {
@@ -92,7 +92,7 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	if err := p.Partial(); err != nil && s.o.Import.RefusePartial {
 		return nil, err
 	}
-	return p.Tree, s.keepImport(p)
+	return p.Tree, s.saveImport(p)
 }
 
 // JustImported reports whether this process imported the history that ends at last, with no transaction after it.
@@ -126,7 +126,7 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 	if p.Changed != "" { // a truncated file is not a sign of data loss while it is being written
 		st.Missing = slices.DeleteFunc(st.Missing, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
 	}
-	p.Zxid, p.Accepted, p.Current = beginning(st, s.o.Import)
+	p.Zxid, p.Accepted, p.Current = importStart(st, s.o.Import)
 	config := st.Tree.ConfigNode()
 	if !s.o.Import.Member {
 		config = tree.New().ConfigNode() // the server has left the old ensemble, and clients must not be directed to its members
@@ -138,7 +138,7 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 }
 
 // saveImport durably makes the imported data this server's state. The log must be empty.
-func (s *Store) keepImport(p *Import) error {
+func (s *Store) saveImport(p *Import) error {
 	for name, epoch := range map[string]uint32{AcceptedEpochFile: p.Accepted, CurrentEpochFile: p.Current} {
 		kept, err := s.Epoch(name)
 		if err == nil && epoch > kept {
@@ -221,7 +221,7 @@ func importable(o StoreOptions) (*Store, error) {
 	case !due && len(snapshots)+len(segments) > 0:
 		return nil, fmt.Errorf("%w in %s: Troupe has used this directory, and the server will start with that data", ErrHasData, own)
 	case !due:
-		return nil, fmt.Errorf("%w in %s", zookeeper.ErrNone, path.Join(o.DataDir, zookeeperFolder))
+		return nil, fmt.Errorf("%w in %s", zookeeper.ErrNone, path.Join(o.DataDir, zookeeperSubdir))
 	}
 	return &Store{o: o, dir: d}, nil
 }

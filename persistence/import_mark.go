@@ -58,7 +58,7 @@ func (s *Store) FromZooKeeper() bool {
 type zookeeperPlace struct{ dataDir, logDir string }
 
 // zookeeperSubdir is ZooKeeper's subdirectory of dataDir and dataLogDir.
-const zookeeperFolder = "version-2"
+const zookeeperSubdir = "version-2"
 
 // zookeeperFiles maps the files of a ZooKeeper database to their sizes and modification times.
 type zookeeperFiles map[string]disk.FileInfo
@@ -66,8 +66,8 @@ type zookeeperFiles map[string]disk.FileInfo
 func (z zookeeperPlace) files(fsys disk.FS) (zookeeperFiles, error) {
 	found := zookeeperFiles{}
 	for _, dir := range []string{z.dataDir, z.logDir} {
-		folder := path.Join(dir, zookeeperFolder)
-		names, err := fsys.ReadDir(folder)
+		zkDir := path.Join(dir, zookeeperSubdir)
+		names, err := fsys.ReadDir(zkDir)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -75,7 +75,7 @@ func (z zookeeperPlace) files(fsys disk.FS) (zookeeperFiles, error) {
 			return nil, fmt.Errorf("check for a ZooKeeper database: %w", err)
 		}
 		for _, name := range names {
-			file := path.Join(folder, name)
+			file := path.Join(zkDir, name)
 			if info, err := fsys.Stat(file); err == nil && !info.IsDir {
 				found[file] = info
 			}
@@ -133,15 +133,15 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	if err != nil {
 		return false, err
 	}
-	wentOn := marked && newest > mark.newestLog
+	advanced := marked && newest > mark.newestLog
 	switch {
 	case logged || len(snapshots) > 0 && snapshots[0].Zxid != 0 && (!marked || snapshots[0].Zxid != uint64(mark.begin)):
-		if wentOn {
-			return false, d.twoHistories(mark, newest)
+		if advanced {
+			return false, d.divergedError(mark, newest)
 		}
 		return false, nil
 	case len(snapshots) > 0 && (snapshots[0].Zxid != 0 || marked && mark.begin == 0):
-		return wentOn, nil
+		return advanced, nil
 	}
 	return true, nil
 }
@@ -160,13 +160,13 @@ func (d *DataDir) hasLogged(segments []txnlog.Segment) (bool, error) {
 	return len(segments) > 0, err
 }
 
-func (d *DataDir) twoHistories(mark importMark, newest uint64) error {
+func (d *DataDir) divergedError(mark importMark, newest uint64) error {
 	own := d.EpochDir
 	if logs := path.Dir(d.LogDir); logs != own {
 		own += " and " + logs
 	}
-	folder := path.Join(d.zookeeper.logDir, zookeeperFolder)
+	zkDir := path.Join(d.zookeeper.logDir, zookeeperSubdir)
 	return fmt.Errorf("%s: %w that has changed since it was imported at %v, and this server has also written transactions. Decide which "+
 		"data to keep: move %s away to keep this server's data, or move %s away to import ZooKeeper's data again",
-		path.Join(folder, "log."+strconv.FormatUint(newest, 16)), ErrForeignData, mark.last, folder, own)
+		path.Join(zkDir, "log."+strconv.FormatUint(newest, 16)), ErrForeignData, mark.last, zkDir, own)
 }

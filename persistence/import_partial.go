@@ -33,7 +33,7 @@ func (s *Store) refuseEpochsAlone() error {
 	if err != nil || epoch == 0 {
 		return err
 	}
-	dir := path.Join(s.o.DataDir, zookeeperFolder)
+	dir := path.Join(s.o.DataDir, zookeeperSubdir)
 	return fmt.Errorf("%w: %s shows that ZooKeeper reached epoch %d, but there is no snapshot and no log. %s. To start without ZooKeeper's "+
 		"data, move that directory away", ErrPartialImport, dir, epoch, findLogRemedy)
 }

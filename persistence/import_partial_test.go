@@ -33,7 +33,7 @@ func TestPartialImport(t *testing.T) {
 	for name, left := range map[string]*tree.Tree{"first snapshot": tree.New(), "later snapshot": backupTree(t, 0, 7)} {
 		t.Run(name, func(t *testing.T) {
 			fsys := disk.NewMemFS()
-			leaveZooKeeper(t, fsys, left, 0)
+			writeZooKeeperData(t, fsys, left, 0)
 			for range 2 {
 				if err := startOnZooKeeper(t, fsys, "", true, false); !errors.Is(err, ErrPartialImport) {
 					t.Fatalf("a snapshot without a log: %v", err)

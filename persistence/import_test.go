@@ -20,7 +20,7 @@ import (
 func zookeeperTree(t *testing.T, n int) *tree.Tree {
 	t.Helper()
 	fsys := disk.NewMemFS()
-	leaveZooKeeper(t, fsys, backupTree(t, 2, n-2), 2)
+	writeZooKeeperData(t, fsys, backupTree(t, 2, n-2), 2)
 	st, err := zookeeper.Read(fsys, zookeeper.ReadOptions{DataDir: "data"})
 	disktest.Must(t, err)
 	return st.Tree
@@ -28,14 +28,14 @@ func zookeeperTree(t *testing.T, n int) *tree.Tree {
 
 // writeZooKeeperData writes a tree to a data directory as a ZooKeeper ensemble member would, or as a standalone ZooKeeper if epoch is
 // 0.
-func leaveZooKeeper(t *testing.T, fsys disk.FS, left *tree.Tree, epoch int) {
+func writeZooKeeperData(t *testing.T, fsys disk.FS, left *tree.Tree, epoch int) {
 	t.Helper()
 	var b bytes.Buffer
 	disktest.Must(t, zookeeper.WriteSnapshot(&b, left, zookeeper.WriteOptions{}))
 	write := func(name string, content []byte) {
-		disktest.Must(t, disk.WriteFileAtomic(fsys, path.Join("data", zookeeperFolder, name), content))
+		disktest.Must(t, disk.WriteFileAtomic(fsys, path.Join("data", zookeeperSubdir, name), content))
 	}
-	disktest.Must(t, disk.MkdirDurable(fsys, path.Join("data", zookeeperFolder)))
+	disktest.Must(t, disk.MkdirDurable(fsys, path.Join("data", zookeeperSubdir)))
 	write(zookeeper.SnapshotName(left.LastZxid()), b.Bytes())
 	if epoch > 0 {
 		write(AcceptedEpochFile, []byte(strconv.Itoa(epoch)))
@@ -68,7 +68,7 @@ func TestImportSurvivesPowerCuts(t *testing.T) {
 	left := zookeeperTree(t, 9)
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
-		leaveZooKeeper(t, fsys, left, 3)
+		writeZooKeeperData(t, fsys, left, 3)
 		fault := disk.NewFaultFS(fsys)
 		fault.CutPower(cut)
 		_, _, err := openMember(fault)
@@ -94,7 +94,7 @@ func TestImportSurvivesPowerCuts(t *testing.T) {
 	}
 }
 
-func TestBeginningBehindZooKeeper(t *testing.T) {
+func TestImportStart(t *testing.T) {
 	z := messages.MakeZxid
 	busy := zookeeper.State{Last: z(4, 70), Member: true, Accepted: 4, Current: 4}
 	idle := zookeeper.State{Last: z(4, 70), Member: true, Accepted: 6, Current: 5}
@@ -111,7 +111,7 @@ func TestBeginningBehindZooKeeper(t *testing.T) {
 		"member in an idle epoch": {ImportOptions{Member: true}, idle, z(5, 0), 6, 5},
 		"observer of a ZooKeeper": {ImportOptions{Member: true, Follows: true}, idle, z(4, 70), 6, 5},
 	} {
-		last, accepted, current := beginning(&c.st, c.o)
+		last, accepted, current := importStart(&c.st, c.o)
 		if last != c.last || accepted != c.accepted || current != c.current {
 			t.Errorf("%s: %v, epochs %d and %d", name, last, accepted, current)
 		}
@@ -137,7 +137,7 @@ func TestImportedEndIsGivenUp(t *testing.T) {
 	}
 	for cut := 0; ; cut++ {
 		fsys := disk.NewMemFS()
-		leaveZooKeeper(t, fsys, tail, 2)
+		writeZooKeeperData(t, fsys, tail, 2)
 		fault := disk.NewFaultFS(fsys)
 		s, r := mustOpenMember(t, fault)
 		fault.CutPower(cut)
@@ -162,7 +162,7 @@ func TestImportedEndIsGivenUp(t *testing.T) {
 func TestImportIsKeptFromOtherHistories(t *testing.T) {
 	for _, after := range []messages.Zxid{0, messages.MakeZxid(1, 5)} {
 		fsys := disk.NewMemFS()
-		leaveZooKeeper(t, fsys, zookeeperTree(t, 9), 2)
+		writeZooKeeperData(t, fsys, zookeeperTree(t, 9), 2)
 		s, r := mustOpenMember(t, fsys)
 		if _, err := s.Truncate(r, after, noTime); err == nil {
 			t.Errorf("the import was given up for a history that ends at %v", after)
@@ -177,7 +177,7 @@ func TestImportIsKeptFromOtherHistories(t *testing.T) {
 // A member has the only copy of a standalone ZooKeeper's data, and the other members have elected a leader without it.
 func TestLoneImportIsNotReplaced(t *testing.T) {
 	fsys := disk.NewMemFS()
-	leaveZooKeeper(t, fsys, backupTree(t, 0, 7), 0)
+	writeZooKeeperData(t, fsys, backupTree(t, 0, 7), 0)
 	s, r := mustOpenMember(t, fsys)
 	last := r.Tree.LastZxid()
 	if accepted, current, err := s.Epochs(last); accepted != 0 || current != 0 || last.Epoch() != 0 || err != nil {
@@ -200,9 +200,9 @@ func TestLoneImportIsNotReplaced(t *testing.T) {
 }
 
 // A server was added to a running ensemble with a directory that contains ZooKeeper data from a later epoch.
-func TestImportHasNoVoteBesideAnEnsemble(t *testing.T) {
+func TestImportDoesNotVoteInExistingEnsemble(t *testing.T) {
 	fsys := disk.NewMemFS()
-	leaveZooKeeper(t, fsys, zookeeperTree(t, 5), 57)
+	writeZooKeeperData(t, fsys, zookeeperTree(t, 5), 57)
 	s, r := mustOpenMember(t, fsys)
 	if err := s.FoundEnsemble(r.Tree.LastZxid()); err == nil || s.MayVote() {
 		t.Errorf("it votes with its data: %v, %v", s.MayVote(), err)
@@ -214,18 +214,18 @@ func TestImportHasNoVoteBesideAnEnsemble(t *testing.T) {
 }
 
 // The operator switched back to ZooKeeper after an import, and now starts this server again.
-func TestZooKeeperHasGoneOn(t *testing.T) {
+func TestZooKeeperRanAfterImport(t *testing.T) {
 	for _, used := range []bool{false, true} {
 		fsys := disk.NewMemFS()
-		leaveZooKeeper(t, fsys, zookeeperTree(t, 5), 2)
+		writeZooKeeperData(t, fsys, zookeeperTree(t, 5), 2)
 		s, r := mustOpenMember(t, fsys)
 		if used {
 			disktest.Must(t, r.ApplyHistory(history(3, 1, 1)))
 		}
 		disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
 		later := zookeeperTree(t, 9)
-		leaveZooKeeper(t, fsys, later, 2)
-		log := path.Join("data", zookeeperFolder, "log.200000006")
+		writeZooKeeperData(t, fsys, later, 2)
+		log := path.Join("data", zookeeperSubdir, "log.200000006")
 		f, err := fsys.Create(log)
 		disktest.Must(t, err)
 		_, err = f.Write([]byte("ZKLG\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x00"))
@@ -244,11 +244,11 @@ func TestZooKeeperHasGoneOn(t *testing.T) {
 }
 
 // Nothing is imported from files that are being written.
-func TestImportFromAUsedFolder(t *testing.T) {
+func TestImportFromDirectoryInUse(t *testing.T) {
 	fsys := disk.NewMemFS()
-	leaveZooKeeper(t, fsys, zookeeperTree(t, 5), 2)
+	writeZooKeeperData(t, fsys, zookeeperTree(t, 5), 2)
 	writes := func(name string) func(Progress) {
-		return func(Progress) { _, _ = fsys.Create(path.Join("data", zookeeperFolder, name)) }
+		return func(Progress) { _, _ = fsys.Create(path.Join("data", zookeeperSubdir, name)) }
 	}
 	o := StoreOptions{FS: fsys, DataDir: "data", NewDatabaseID: 7}
 	p, err := PreviewImport(o, noTime, writes("epoch.tmp"))

@@ -16,7 +16,7 @@ import (
 // shouldDiscardImport reports whether this server can discard its data. That is the case if it has logged nothing since the import and
 // the leader continues the same ZooKeeper history. Such a leader has reached the last epoch in which any member can have received a
 // transaction, so its history ends in that epoch or later. A leader whose history ends in an earlier epoch has different data.
-func (s *Store) givesUpImport(r *Recovered, after messages.Zxid) (bool, error) {
+func (s *Store) shouldDiscardImport(r *Recovered, after messages.Zxid) (bool, error) {
 	mark, marked, err := s.dir.readImportMark()
 	if err != nil || !marked {
 		return false, err
@@ -52,7 +52,7 @@ func (s *Store) keepsLoneImport(r *Recovered) error {
 	}
 	return fmt.Errorf("%w. To use the imported data, stop all members, move the troupe directory out of the dataDir of the other members, "+
 		"and start this server first. To discard it, move %s and %s away", ErrLoneImport, s.dir.EpochDir,
-		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
+		path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir))
 }
 
 // TellsEpoch returns the accepted epoch that this server reports to a leader, given that its history ends at last. It returns 0 while
@@ -78,12 +78,12 @@ func (s *Store) FoundEnsemble(last messages.Zxid) error {
 	}
 	return fmt.Errorf("this server imported data from ZooKeeper, but its ensemble is in an earlier epoch. If the ensemble has different "+
 		"data, move %s and %s away. This server will not vote until it has copied a leader's data", s.dir.EpochDir,
-		path.Join(s.dir.zookeeper.dataDir, zookeeperFolder))
+		path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir))
 }
 
 // discardImport removes this server's data so that the leader can send a snapshot. Until the snapshot is installed, a restart imports
 // ZooKeeper's data again.
-func (s *Store) giveUpImport(r *Recovered) (*Recovered, error) {
+func (s *Store) discardImport(r *Recovered) (*Recovered, error) {
 	s.o.Notice(fmt.Sprintf("the data imported from ZooKeeper ends in transactions that were never committed (%v); discarding it to get a "+
 		"snapshot from the leader", r.Tree.LastZxid()))
 	return s.Clear(r)

@@ -23,7 +23,7 @@ const logEndName = "endOfLog"
 // logEnd is the content of the endOfLog file. It is the zero value if the file does not exist.
 type logEnd struct {
 	txnlog.End
-	folder string // directory of the log segments
+	dir string // directory of the log segments
 }
 
 const (
@@ -56,7 +56,7 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 		return logEnd{}, nil // as above
 	}
 	end.Closed = state == logClosed
-	end.folder = strings.SplitN(text[:i], " ", 4)[3]
+	end.dir = strings.SplitN(text[:i], " ", 4)[3]
 	return end, nil
 }
 
@@ -114,8 +114,8 @@ func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 		return nil // compareLog reports what is missing
 	}
 	where := ""
-	if end.folder != "" && end.folder != d.LogDir {
-		where = fmt.Sprintf(" (it was in %s)", end.folder)
+	if end.dir != "" && end.dir != d.LogDir {
+		where = fmt.Sprintf(" (it was in %s)", end.dir)
 	}
 	if o.DistrustEmpty {
 		d.notice("%v: %s does not exist%s; this server will not vote until it has copied the missing data from a leader",
@@ -131,14 +131,14 @@ func (d *DataDir) refuseWithoutLog(o DataDirOptions) error {
 
 // otherLog returns the directory that held the log before dataLogDir was changed, or "" if it was not changed.
 func (d *DataDir) otherLog(dataDir string, end logEnd) string {
-	folder := end.folder
-	if folder == "" { // the file is missing, as with older releases: assume the default location
-		folder = path.Join(dataDir, ownFolder, logFolder)
+	dir := end.dir
+	if dir == "" { // the file is missing, as with older releases: assume the default location
+		dir = path.Join(dataDir, ownFolder, logFolder)
 	}
-	if folder == d.LogDir {
+	if dir == d.LogDir {
 		return ""
 	}
-	return folder
+	return dir
 }
 
 // compareLog returns an error if the recovered state ends before a zxid that this server is known to have reached. reached is the last
@@ -157,12 +157,12 @@ func (s *Store) compareLog(reached uint64) error {
 	if len(segments) > 0 {
 		newest = segments[len(segments)-1].First
 	}
-	had, other, witness := end.Last, d.otherLog(s.o.DataDir, end), path.Join(d.EpochDir, logEndName)
-	if end.folder == "" && other != "" {
+	had, other, evidence := end.Last, d.otherLog(s.o.DataDir, end), path.Join(d.EpochDir, logEndName)
+	if end.dir == "" && other != "" {
 		if had, err = txnlog.LastZxid(s.o.FS, other, d.DatabaseID); err != nil {
 			return err
 		}
-		witness = other
+		evidence = other
 	}
 	if had <= reached && (end.First <= newest || end.Closed) {
 		return nil
@@ -173,7 +173,7 @@ func (s *Store) compareLog(reached uint64) error {
 	}
 	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v; %s. If the files are "+
 		"permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue without them",
-		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached), remedy, txnlog.CopyRemedy, witness)
+		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached), remedy, txnlog.CopyRemedy, evidence)
 	if !s.o.DistrustEmpty {
 		return err
 	}

@@ -122,11 +122,11 @@ func TestLogGivenUp(t *testing.T) {
 
 // TestLogMissingOfNonvoter checks that a member without its log can start, but does not vote until it has copied the lost transactions.
 func TestLogMissingOfNonvoter(t *testing.T) {
-	for _, folder := range []bool{true, false} {
+	for _, dirExists := range []bool{true, false} {
 		l := killed(t, "/fast")
 		m := l.o.FS.(*disk.MemFS)
 		moveLog(t, m, "/fast/troupe/log", "/lost")
-		if !folder {
+		if !dirExists {
 			disktest.Must(t, errors.Join(m.Remove("/fast/troupe/log"), m.Remove("/data/troupe/"+logEndName)))
 		}
 		l.o.DistrustEmpty = true
@@ -134,7 +134,7 @@ func TestLogMissingOfNonvoter(t *testing.T) {
 			s, r, err := l.open()
 			disktest.Must(t, err)
 			if s.MayVote() {
-				t.Errorf("folder there %v: it votes, and has forgotten what it has acknowledged", folder)
+				t.Errorf("folder there %v: it votes, and has forgotten what it has acknowledged", dirExists)
 			}
 			disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
 		}
@@ -142,14 +142,14 @@ func TestLogMissingOfNonvoter(t *testing.T) {
 		disktest.Must(t, errors.Join(err, s.Synced()))
 		disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
 		if s, _, err = l.open(); err != nil || !s.MayVote() {
-			t.Errorf("folder there %v: it has a leader's history, and doesn't vote: %v", folder, err)
+			t.Errorf("folder there %v: it has a leader's history, and doesn't vote: %v", dirExists, err)
 		}
 	}
 }
 
-// TestLogGoesOnWithoutItsNote fills the disk so that endOfLog cannot be written. Writes to preallocated log space must succeed, and so
+// TestLogContinuesWithoutEndOfLog fills the disk so that endOfLog cannot be written. Writes to preallocated log space must succeed, and so
 // must the next start.
-func TestLogGoesOnWithoutItsNote(t *testing.T) {
+func TestLogContinuesWithoutEndOfLog(t *testing.T) {
 	l := newLife(22, disk.NewMemFS())
 	m := l.o.FS.(*disk.MemFS)
 	s, r, err := l.open()
@@ -167,9 +167,9 @@ func TestLogGoesOnWithoutItsNote(t *testing.T) {
 	}
 }
 
-// TestCopyOfALiveFolder starts a copy of a data directory on the same machine after the original has advanced. The copy must not
+// TestCopyOfLiveDirectory starts a copy of a data directory on the same machine after the original has advanced. The copy must not
 // contain the later transactions.
-func TestCopyOfALiveFolder(t *testing.T) {
+func TestCopyOfLiveDirectory(t *testing.T) {
 	for _, dirs := range [][2]string{{"", ""}, {"/fast", "/copy/fast"}} {
 		l := killed(t, dirs[0])
 		m := l.o.FS.(*disk.MemFS)

@@ -130,12 +130,12 @@ func (s *Stopped) readMembers(r *Recovered) error {
 	if len(n.Data()) == 0 {
 		return nil
 	}
-	said, err := messages.ParseMembership(string(n.Data()))
+	inTree, err := messages.ParseMembership(string(n.Data()))
 	if err != nil {
 		return fmt.Errorf("parse the membership in %s: %w", messages.ConfigPath, err)
 	}
-	if len(s.Members.Members) == 0 || said.Version > s.Members.Version && said.Version != s.Proposed.Version {
-		s.Members = said
+	if len(s.Members.Members) == 0 || inTree.Version > s.Members.Version && inTree.Version != s.Proposed.Version {
+		s.Members = inTree
 	}
 	return nil
 }

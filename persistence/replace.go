@@ -65,12 +65,12 @@ var ErrMembersChanged = errors.New("the ensemble's membership changed after the 
 
 // maxRestoreEpoch is the highest epoch that a restorable backup may have. It leaves room for later epochs, given that clients treat
 // zxids as signed numbers.
-const newestEpoch = math.MaxInt32 - 1<<20
+const maxRestoreEpoch = math.MaxInt32 - 1<<20
 
 // checkEpoch returns an error if a backup's epoch is too high to be restored.
 func checkEpoch(t *tree.Tree) error {
-	if epoch := t.LastZxid().Epoch(); epoch > newestEpoch {
-		return fmt.Errorf("the backup ends in epoch %d, but the maximum that leaves room for new transactions is %d", epoch, newestEpoch)
+	if epoch := t.LastZxid().Epoch(); epoch > maxRestoreEpoch {
+		return fmt.Errorf("the backup ends in epoch %d, but the maximum that leaves room for new transactions is %d", epoch, maxRestoreEpoch)
 	}
 	return nil
 }
@@ -222,7 +222,7 @@ func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, er
 }
 
 // undoRestore returns to the state before a restore that was never committed. r must not be used afterward.
-func (s *Store) giveUpRestore(r *Recovered, restored snapshot.File, clock func() int64) (*Recovered, error) {
+func (s *Store) undoRestore(r *Recovered, restored snapshot.File, clock func() int64) (*Recovered, error) {
 	s.o.Notice(fmt.Sprintf("the restore at %v was never committed; reverting to the previous state", messages.Zxid(restored.Zxid)))
 	_, err := r.Log.TruncateAfter(restored.Zxid - 1)
 	if errors.Is(err, txnlog.ErrTruncatePurged) {

@@ -30,7 +30,7 @@ func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err err
 		return err
 	}
 	if imports, err := s.dir.findImport(snapshots, segments); err != nil || imports {
-		return errors.Join(err, fmt.Errorf("%w in %s (a ZooKeeper database)", ErrHasData, path.Join(s.dir.zookeeper.dataDir, zookeeperFolder)))
+		return errors.Join(err, fmt.Errorf("%w in %s (a ZooKeeper database)", ErrHasData, path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir)))
 	}
 	r, err := s.Recover(clock, nil)
 	if err != nil {

@@ -70,7 +70,7 @@ func TestReplacementSurvivesPowerCuts(t *testing.T) {
 }
 
 // The log continues after a restore, and a learner cannot be synchronized across the restore from the log alone.
-func TestLogBehindARestore(t *testing.T) {
+func TestLogAfterRestore(t *testing.T) {
 	fsys := disk.NewMemFS()
 	s, r := historyStore(t, fsys, 3)
 	r, err := replaceWith(s, r, backupTree(t, 1, 9))
@@ -178,7 +178,7 @@ func TestReplacementChecks(t *testing.T) {
 		t.Error("a restore was installed below the last transaction")
 	}
 	p.Abort()
-	if _, err := s.PrepareReplacement(backupTree(t, newestEpoch+1, 1), RestoreZxid(1, 1), r.Tree.ConfigNode()); err == nil {
+	if _, err := s.PrepareReplacement(backupTree(t, maxRestoreEpoch+1, 1), RestoreZxid(1, 1), r.Tree.ConfigNode()); err == nil {
 		t.Error("a backup is accepted behind whose zxids there is no room")
 	}
 	var result tree.Result

@@ -83,11 +83,11 @@ func (f *Shortage) measure() int64 {
 	if errors.Is(err, disk.ErrFull) {
 		return -1
 	}
-	least := int64(math.MaxInt64 - minSpaceGain)
+	minFree := int64(math.MaxInt64 - minSpaceGain)
 	for _, d := range []string{dir.SnapshotDir, dir.LogDir} {
 		if free, err := fsys.Free(d); err == nil {
-			least = min(least, free)
+			minFree = min(minFree, free)
 		}
 	}
-	return least
+	return minFree
 }

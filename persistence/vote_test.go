@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// TestEmptyFolderVotes checks how db.autocreate and the "initialize" file affect voting, for directories with and without data.
-func TestEmptyFolderVotes(t *testing.T) {
+// TestEmptyDirectoryVotes checks how db.autocreate and the "initialize" file affect voting, for directories with and without data.
+func TestEmptyDirectoryVotes(t *testing.T) {
 	votes := func(l *life) bool {
 		t.Helper()
 		s, r, err := l.open()
@@ -76,7 +76,7 @@ func TestEmptyFolderVotes(t *testing.T) {
 	}
 }
 
-func TestFoldersMustExist(t *testing.T) {
+func TestDirectoriesMustExist(t *testing.T) {
 	l := newLife(36, disk.NewMemFS())
 	l.o.MustExist = true
 	for _, dir := range []string{"/data", "/txlog"} {

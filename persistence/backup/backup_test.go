@@ -16,12 +16,12 @@ import (
 )
 
 const (
-	folder = "/backups"
-	file   = folder + "/monday"
+	backupDir = "/backups"
+	file      = backupDir + "/monday"
 )
 
 // sampleTree returns a tree with a session, an ephemeral node and a persistent node.
-func grown(t *testing.T) *tree.Tree {
+func sampleTree(t *testing.T) *tree.Tree {
 	t.Helper()
 	tr := tree.New()
 	open := messages.WorldACL(messages.PermAll)
@@ -42,14 +42,14 @@ func infoOf(t *tree.Tree) backup.Info {
 
 func save(t *testing.T, fsys disk.FS) (*tree.Tree, backup.Info) {
 	t.Helper()
-	tr := grown(t)
+	tr := sampleTree(t)
 	info, err := backup.SaveTree(fsys, file, tr, disktest.DatabaseID, infoOf(tr))
 	disktest.Must(t, err)
 	return tr, info
 }
 
 func TestTreeComesBack(t *testing.T) {
-	fsys := disktest.New(t, folder)
+	fsys := disktest.New(t, backupDir)
 	want, saved := save(t, fsys)
 	got, info, err := backup.LoadTree(fsys, file, nil)
 	disktest.Must(t, err)
@@ -65,9 +65,9 @@ func TestTreeComesBack(t *testing.T) {
 
 // TestStreamIsSaved streams a snapshot file as a server does, and saves the stream as a backup.
 func TestStreamIsSaved(t *testing.T) {
-	fsys := disktest.New(t, folder)
-	tr := grown(t)
-	w, err := snapshot.Create(snapshot.Options{FS: fsys, Dir: folder, DatabaseID: disktest.DatabaseID, Zxid: uint64(tr.LastZxid())})
+	fsys := disktest.New(t, backupDir)
+	tr := sampleTree(t)
+	w, err := snapshot.Create(snapshot.Options{FS: fsys, Dir: backupDir, DatabaseID: disktest.DatabaseID, Zxid: uint64(tr.LastZxid())})
 	disktest.Must(t, err)
 	image := tr.BeginSnapshot()
 	_, err = image.Next(w.Append, 1000)
@@ -94,7 +94,7 @@ func TestStreamIsSaved(t *testing.T) {
 			}
 		}
 	}
-	names, err := fsys.ReadDir(folder)
+	names, err := fsys.ReadDir(backupDir)
 	disktest.Must(t, err)
 	if len(names) != 1 {
 		t.Errorf("broken streams have left %v", names)
@@ -111,7 +111,7 @@ func (f failing) Read([]byte) (int, error) { return 0, f.err }
 
 // TestDamageIsFoundEverywhere flips one bit in each byte of a backup in turn, and expects every flip to be detected.
 func TestDamageIsFoundEverywhere(t *testing.T) {
-	fsys := disktest.New(t, folder)
+	fsys := disktest.New(t, backupDir)
 	_, info := save(t, fsys)
 	for at := range info.FileBytes {
 		bit := byte(1) << (at % 8)
@@ -135,7 +135,7 @@ func TestDamageIsFoundEverywhere(t *testing.T) {
 
 // TestFullDiskLeavesTheOldBackup tries to overwrite a backup with various amounts of free space, all too small.
 func TestFullDiskLeavesTheOldBackup(t *testing.T) {
-	fsys := disktest.New(t, folder)
+	fsys := disktest.New(t, backupDir)
 	tr, info := save(t, fsys)
 	for room := int64(0); room < info.FileBytes; room += 100 {
 		disktest.LeaveFree(t, fsys, room)
@@ -144,7 +144,7 @@ func TestFullDiskLeavesTheOldBackup(t *testing.T) {
 		if _, err := backup.SaveTree(fsys, file, tr, disktest.DatabaseID, later); !errors.Is(err, disk.ErrFull) {
 			t.Errorf("room for %d bytes: %v", room, err)
 		}
-		names, err := fsys.ReadDir(folder)
+		names, err := fsys.ReadDir(backupDir)
 		disktest.Must(t, err)
 		if got, err := backup.Verify(fsys, file); err != nil || got != info || len(names) != 1 {
 			t.Fatalf("room for %d bytes: %+v, %v, %v", room, got, err, names)

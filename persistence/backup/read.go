@@ -47,7 +47,7 @@ func OpenSource(f snapshot.Source, path string) (*Reader, error) {
 	}
 	inner, err := snapshot.OpenBehind(f, path, size, 0)
 	if err != nil {
-		return nil, ofBackup(err)
+		return nil, withBackupRemedy(err)
 	}
 	r := &Reader{info: info, snapshot: inner}
 	if zxid := inner.Info().Zxid; zxid != uint64(info.Zxid) {
@@ -58,7 +58,7 @@ func OpenSource(f snapshot.Source, path string) (*Reader, error) {
 }
 
 // withBackupRemedy replaces the remedy in a snapshot damage error with the remedy for backups.
-func ofBackup(err error) error {
+func withBackupRemedy(err error) error {
 	var d *disk.DamageError
 	if errors.As(err, &d) {
 		return damage(d.File, d.Offset, d.What)
@@ -81,7 +81,7 @@ func (r *Reader) Progress() (done, total int64) { return r.snapshot.Progress() }
 // that the entire backup was read and is valid. After any other error the caller must discard all records.
 func (r *Reader) Next() (kind byte, record []byte, err error) {
 	kind, record, err = r.snapshot.Next()
-	return kind, record, ofBackup(err)
+	return kind, record, withBackupRemedy(err)
 }
 
 // Close releases the file. It may be called more than once.

@@ -60,12 +60,12 @@ func fill(f disk.File, name string, stream io.Reader, progress func(bytes int64)
 			progress(written)
 		}
 		if err != nil {
-			return closed(f, name)
+			return closeFile(f, name)
 		}
 	}
 }
 
-func closed(f disk.File, name string) error {
+func closeFile(f disk.File, name string) error {
 	if err := f.Close(); err != nil {
 		return fmt.Errorf("close %s: %w", name, err)
 	}

@@ -45,7 +45,7 @@ func (OSFS) Rename(oldName, newName string) error { return diskFull(os.Rename(ol
 
 // ReadDir implements FS.
 func (OSFS) ReadDir(dir string) ([]string, error) {
-	d, err := openFolder(dir)
+	d, err := openDir(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (OSFS) Stat(name string) (FileInfo, error) {
 
 // SyncDir implements FS.
 func (OSFS) SyncDir(dir string) error {
-	d, err := openFolder(dir)
+	d, err := openDir(dir)
 	if err != nil {
 		return err
 	}

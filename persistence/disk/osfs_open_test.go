@@ -20,7 +20,7 @@ func TestOpenWaitsForFiles(t *testing.T) {
 		{1 << 30, unix.EMFILE, ErrFiles},
 	} {
 		failed, paused := 0, 0
-		f, err := openPatiently(func() (*os.File, error) {
+		f, err := openWithRetry(func() (*os.File, error) {
 			if failed < c.failures {
 				failed++
 				return nil, &os.PathError{Op: "open", Path: "log", Err: c.err}

@@ -13,10 +13,10 @@ import (
 // is therefore unlinked immediately and then truncated in steps, with pauses that let other I/O proceed. If the process exits first,
 // the operating system frees the rest.
 const (
-	removePiece = 2 << 20
-	removePause = 10 * time.Millisecond
+	truncateStep     = 2 << 20
+	truncateInterval = 10 * time.Millisecond
 	// maxPendingRemovals limits the number of files that are kept open for gradual truncation. Further files are freed immediately.
-	removeFiles = 64
+	maxPendingRemovals = 64
 )
 
 // removed queues the unlinked files. They are freed one at a time because they may share a disk.
@@ -43,7 +43,7 @@ func (OSFS) Remove(name string) error {
 
 // openLarge opens a file that is too large to free in one step. It returns nil if the file is small or cannot be opened.
 func openLarge(name string) *os.File {
-	if info, err := os.Lstat(name); err != nil || !info.Mode().IsRegular() || info.Size() <= removePiece {
+	if info, err := os.Lstat(name); err != nil || !info.Mode().IsRegular() || info.Size() <= truncateStep {
 		return nil
 	}
 	f, err := os.OpenFile(name, os.O_RDWR|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
@@ -56,7 +56,7 @@ func openLarge(name string) *os.File {
 func (r *removedFiles) add(f *os.File) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.files) >= removeFiles {
+	if len(r.files) >= maxPendingRemovals {
 		return false
 	}
 	r.files = append(r.files, f)
@@ -78,7 +78,7 @@ func (r *removedFiles) free() {
 		f := r.files[0]
 		r.files = r.files[1:]
 		r.mu.Unlock()
-		freeInPieces(f, func() { time.Sleep(removePause) })
+		freeInPieces(f, func() { time.Sleep(truncateInterval) })
 	}
 }
 
@@ -94,7 +94,7 @@ func freeInPieces(f *os.File, pause func()) {
 	if err := (OSFS{}).SyncDir(filepath.Dir(f.Name())); err != nil {
 		return
 	}
-	for size := s.Size - removePiece; size > 0; size -= removePiece {
+	for size := s.Size - truncateStep; size > 0; size -= truncateStep {
 		if err := f.Truncate(size); err != nil {
 			return
 		}

@@ -9,12 +9,12 @@ import (
 
 // TestRemovedFileIsFreedInPieces checks that a removed file is truncated in steps, unless it is still open or linked elsewhere.
 func TestRemovedFileIsFreedInPieces(t *testing.T) {
-	const size = 2*removePiece + 5
+	const size = 2*truncateStep + 5
 	for name, c := range map[string]struct {
 		user func(t *testing.T, name string) // sets up another user of the same file
 		want []int64
 	}{
-		"alone":        {func(*testing.T, string) {}, []int64{removePiece + 5, 5}},
+		"alone":        {func(*testing.T, string) {}, []int64{truncateStep + 5, 5}},
 		"being read":   {func(t *testing.T, name string) { openFor(t, name) }, nil},
 		"another name": {func(t *testing.T, name string) { mustDo(t, os.Link(name, name+".copy")) }, nil},
 	} {

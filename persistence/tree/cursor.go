@@ -29,16 +29,16 @@ func (t *Tree) dropCursors() {
 }
 
 // nodeAdded is called after a node is added as its parent's last child.
-func (c *cursors) comes(parent, slot uint32) {
+func (c *cursors) nodeAdded(parent, slot uint32) {
 	if o := c.orders[parent]; o != nil {
-		o.comes(slot)
+		o.nodeAdded(slot)
 	}
 }
 
 // nodeRemoved is called just before a node without children is removed.
-func (c *cursors) goes(t *Tree, parent, slot uint32) {
+func (c *cursors) nodeRemoved(t *Tree, parent, slot uint32) {
 	if o := c.orders[parent]; o != nil {
-		o.goes(slot)
+		o.nodeRemoved(slot)
 	}
 	if o := c.orders[slot]; o != nil {
 		o.Close()
@@ -48,7 +48,7 @@ func (c *cursors) goes(t *Tree, parent, slot uint32) {
 	for w != nil {
 		next := w.other
 		w.other = nil
-		w.nodeGoes()
+		w.nodeRemoved()
 		w.park()
 		w = next
 	}
@@ -106,7 +106,7 @@ func (w *Walker) Visit(yield func(path []byte, n Node) bool) (more bool) {
 		if n != rootSlot {
 			w.path = append(append(w.path, '/'), w.t.arena.name(w.t.nodes.at(n).ref)...)
 		}
-		goOn := yield(w.path, Node{w.t, n})
+		proceed := yield(w.path, Node{w.t, n})
 		if w.stay {
 			w.path, w.stay = w.path[:parent], false
 			return true
@@ -117,7 +117,7 @@ func (w *Walker) Visit(yield func(path []byte, n Node) bool) (more bool) {
 		} else {
 			w.path, w.left = w.path[:parent], true
 		}
-		if !goOn {
+		if !proceed {
 			return true
 		}
 	}
@@ -149,7 +149,7 @@ func (w *Walker) forward() {
 }
 
 // nodeRemoved is called just before the node at which the walk resumes is removed.
-func (w *Walker) nodeGoes() {
+func (w *Walker) nodeRemoved() {
 	if w.at == w.root {
 		w.at = none
 		return
@@ -297,7 +297,7 @@ func (o *ChildOrder) From(first int, yield func(name []byte, child Node) bool) {
 
 func (o *ChildOrder) name(slot uint32) string { return text(o.t.arena.name(o.t.nodes.at(slot).ref)) }
 
-func (o *ChildOrder) comes(slot uint32) {
+func (o *ChildOrder) nodeAdded(slot uint32) {
 	if o.done {
 		o.list.Insert(o.name(slot), slot)
 	} else {
@@ -306,7 +306,7 @@ func (o *ChildOrder) comes(slot uint32) {
 }
 
 // nodeRemoved is called just before a child is removed from the tree.
-func (o *ChildOrder) goes(slot uint32) {
+func (o *ChildOrder) nodeRemoved(slot uint32) {
 	if slot == o.next {
 		o.next = o.t.nodes.at(slot).next
 	}

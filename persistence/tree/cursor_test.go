@@ -10,15 +10,15 @@ import (
 )
 
 // randomTree makes random changes to a tree and keeps track of its paths.
-type grove struct {
+type randomTree struct {
 	*testTree
 	rand  *rand.Rand
 	paths []string
 }
 
-func newGrove(t *testing.T, seed uint64, nodes int) *grove {
+func newRandomTree(t *testing.T, seed uint64, nodes int) *randomTree {
 	t.Helper()
-	g := &grove{testTree: newTestTree(t), rand: rand.New(rand.NewPCG(seed, 1)), paths: []string{"/top"}}
+	g := &randomTree{testTree: newTestTree(t), rand: rand.New(rand.NewPCG(seed, 1)), paths: []string{"/top"}}
 	g.create("/top", "")
 	for range nodes {
 		g.grow()
@@ -27,7 +27,7 @@ func newGrove(t *testing.T, seed uint64, nodes int) *grove {
 }
 
 // grow creates a node, preferring older nodes as the parent.
-func (g *grove) grow() {
+func (g *randomTree) grow() {
 	path := messages.JoinPath(g.paths[g.rand.IntN(g.rand.IntN(len(g.paths))+1)], fmt.Sprint(g.rand.IntN(1000)))
 	if !slices.Contains(g.paths, path) {
 		g.create(path, "")
@@ -36,7 +36,7 @@ func (g *grove) grow() {
 }
 
 // prune picks a random node and deletes it if it has no children.
-func (g *grove) cut() {
+func (g *randomTree) prune() {
 	i := g.rand.IntN(len(g.paths))
 	if path := g.paths[i]; i > 0 && g.node(path).NumChildren() == 0 {
 		g.remove(path)
@@ -44,11 +44,11 @@ func (g *grove) cut() {
 	}
 }
 
-func (g *grove) change() {
+func (g *randomTree) change() {
 	if g.rand.IntN(2) == 0 {
 		g.grow()
 	} else {
-		g.cut()
+		g.prune()
 	}
 }
 
@@ -61,7 +61,7 @@ func TestWalkerVisitsWhatStays(t *testing.T) {
 		seen map[messages.Zxid]int
 	}
 	for seed := range uint64(40) {
-		g := newGrove(t, seed, 60)
+		g := newRandomTree(t, seed, 60)
 		begin := func() *walk {
 			v := &walk{root: g.paths[g.rand.IntN(g.rand.IntN(len(g.paths))+1)], all: map[string]messages.Zxid{}, seen: map[messages.Zxid]int{}}
 			v.w, _ = g.NewWalker(v.root)
@@ -136,7 +136,7 @@ func TestWalkerGoesNoFurther(t *testing.T) {
 // TestChildOrderFollowsTheTree sorts children while they are being created and deleted.
 func TestChildOrderFollowsTheTree(t *testing.T) {
 	for seed := range uint64(4) {
-		g := newGrove(t, seed, 0)
+		g := newRandomTree(t, seed, 0)
 		names := map[string]bool{}
 		turn := func(growing bool) {
 			name := fmt.Sprint(g.rand.IntN(5000))
@@ -216,7 +216,7 @@ func TestWalkerComesAgainToANode(t *testing.T) {
 
 // TestWalkerOfAnEarlierWriter closes cursors after the tree has been handed to another writer.
 func TestWalkerOfAnEarlierWriter(t *testing.T) {
-	g := newGrove(t, 5, 10)
+	g := newRandomTree(t, 5, 10)
 	w, _ := g.NewWalker("/")
 	o := g.OrderChildren(g.node("/top"))
 	NewShared(g.Tree)

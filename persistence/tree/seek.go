@@ -63,11 +63,11 @@ func (t *Tree) findNear(p *position, path string) uint32 {
 // commonPath returns the length of the deepest path that both a and b are equal to or below. The root's path is empty.
 func commonPath(a, b string) int {
 	const stride = 128 // bytes per comparison; much faster than comparing byte by byte
-	n, most := 0, min(len(a), len(b))
-	for n+stride <= most && a[n:n+stride] == b[n:n+stride] {
+	n, limit := 0, min(len(a), len(b))
+	for n+stride <= limit && a[n:n+stride] == b[n:n+stride] {
 		n += stride
 	}
-	for n < most && a[n] == b[n] {
+	for n < limit && a[n] == b[n] {
 		n++
 	}
 	if (n == len(a) || a[n] == '/') && (n == len(b) || b[n] == '/') {

@@ -25,7 +25,7 @@ func (t *Tree) Supersede(source messages.Zxid) *Supersession {
 }
 
 // anticipateBatch is the number of nodes that are looked up at a time while the live tree's writer is blocked.
-const anticipatedAtOnce = 256
+const anticipateBatch = 256
 
 // anticipatedDelay is the minimum session delay that Anticipate sets, in milliseconds.
 const anticipatedDelay = 60_000
@@ -34,7 +34,7 @@ const anticipatedDelay = 60_000
 // additional writes to each node. A snapshot taken afterward remains usable unless Finish reports that it is outdated.
 func (s *Supersession) Anticipate(live *Shared, room int32) {
 	t := s.t
-	slots, paths := make([]uint32, 0, anticipatedAtOnce), make([]string, 0, anticipatedAtOnce)
+	slots, paths := make([]uint32, 0, anticipateBatch), make([]string, 0, anticipateBatch)
 	flush := func() {
 		live.Read(func(was *Tree) {
 			for i, slot := range slots {
@@ -44,7 +44,7 @@ func (s *Supersession) Anticipate(live *Shared, room int32) {
 		slots, paths = slots[:0], paths[:0]
 	}
 	t.walk(rootSlot, func(slot uint32) {
-		if slots, paths = append(slots, slot), append(paths, t.path(slot)); len(slots) == anticipatedAtOnce {
+		if slots, paths = append(slots, slot), append(paths, t.path(slot)); len(slots) == anticipateBatch {
 			flush()
 		}
 	})

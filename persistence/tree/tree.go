@@ -223,7 +223,7 @@ func (t *Tree) linkChild(parent, slot uint32) {
 		t.linkDir(parent, i)
 	}
 	if t.cursors != nil {
-		t.cursors.comes(parent, slot)
+		t.cursors.nodeAdded(parent, slot)
 	}
 }
 
@@ -233,7 +233,7 @@ func (t *Tree) removeNode(slot uint32) {
 	nd := t.nodes.at(slot)
 	parent := t.parent(slot)
 	if t.cursors != nil {
-		t.cursors.goes(t, parent, slot)
+		t.cursors.nodeRemoved(t, parent, slot)
 	}
 	t.index.remove(t.hash(parent, text(t.arena.name(nd.ref))), nd.ref)
 	d := t.dirs.at(t.nodes.at(parent).dir())

@@ -33,14 +33,14 @@ func (l *Log) makeRoom(zxid uint64, need int64) error {
 }
 
 // grow reserves the next part of the current segment, at least up to the offset minEnd.
-func (l *Log) grow(least, mustStay int64) error {
-	l.fullErr = l.extend(min(max(l.alloc+l.step(), least), l.o.SegmentBytes), mustStay)
+func (l *Log) grow(minEnd, keepFree int64) error {
+	l.fullErr = l.extend(min(max(l.alloc+l.step(), minEnd), l.o.SegmentBytes), keepFree)
 	return l.fullErr
 }
 
-func (l *Log) extend(size, mustStay int64) error {
+func (l *Log) extend(size, keepFree int64) error {
 	more := size - l.alloc
-	if err := l.checkFree(more, mustStay); err != nil {
+	if err := l.checkFree(more, keepFree); err != nil {
 		return err
 	}
 	err := l.cur.Preallocate(l.alloc, more)
@@ -62,11 +62,11 @@ func (l *Log) reserveAhead() error {
 	return l.reserve(l.step())
 }
 
-func (l *Log) checkFree(size, mustStay int64) error {
+func (l *Log) checkFree(size, keepFree int64) error {
 	free, err := l.o.FS.Free(l.o.Dir)
-	if err == nil && free < size+mustStay {
+	if err == nil && free < size+keepFree {
 		err = fmt.Errorf("%s: %d bytes are free, but the log needs %d more and %d must remain free: %w",
-			l.o.Dir, free, size, mustStay, disk.ErrFull)
+			l.o.Dir, free, size, keepFree, disk.ErrFull)
 	}
 	return err
 }

@@ -67,8 +67,8 @@ func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, 
 
 // Below calls yield with the connection of each watch at or below path. It scans at most limit of the table's watched paths, starting
 // at index from. It returns the index at which to continue, or 0 if the scan is complete.
-func (t *Table) Below(path string, from, most int, yield func(conn messages.ConnID)) (next int) {
-	end := min(from+most, len(t.paths.items))
+func (t *Table) Below(path string, from, limit int, yield func(conn messages.ConnID)) (next int) {
+	end := min(from+limit, len(t.paths.items))
 	for i := from; i < end; i++ {
 		p := &t.paths.items[i]
 		if p.name == "" || !messages.HasPathPrefix(p.name, path) {

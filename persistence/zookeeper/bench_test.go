@@ -44,12 +44,12 @@ func writeLarge(b *testing.B, dir string, nodes int) {
 	_, _ = w.Write(jute.AppendInt(jute.AppendInt(head, 0), 0)) // no sessions and no ACLs
 	node("", []byte{}, 0, 1)
 	for n := 0; n < nodes; n++ {
-		folder := "/service" + strconv.Itoa(n/1000)
+		parent := "/service" + strconv.Itoa(n/1000)
 		if n%1000 == 0 {
-			node(folder, nil, int64(n+1), 999)
+			node(parent, nil, int64(n+1), 999)
 			continue
 		}
-		node(fmt.Sprintf("%s/member-%010d", folder, n%1000), data, int64(n+1), 0)
+		node(fmt.Sprintf("%s/member-%010d", parent, n%1000), data, int64(n+1), 0)
 	}
 	_, _ = w.Write(jute.AppendString(nil, "/"))
 	if err := w.Flush(); err != nil {

@@ -27,17 +27,17 @@ type Builder struct {
 	old353 bool
 	// incomparable is true if ZooKeeper's digests cannot match this tree, because TTLs were converted or transactions are missing.
 	incomparable bool
-	signs        signs
+	releaseHints releaseHints
 	// progress is called periodically with the number of nodes read.
-	each func(nodes int64)
+	progress func(nodes int64)
 }
 
 // progressNodes is the number of nodes between calls to Builder.progress.
-const eachNodes = 16384
+const progressNodes = 16384
 
 // NewBuilder returns an empty builder. Call ReadNodes first or, if there is no snapshot, start with Apply.
 func NewBuilder() *Builder {
-	return &Builder{loader: tree.NewFuzzyLoader(), acls: map[int64]uint32{}, each: func(int64) {}}
+	return &Builder{loader: tree.NewFuzzyLoader(), acls: map[int64]uint32{}, progress: func(int64) {}}
 }
 
 // ReadNodes reads sessions, ACLs and nodes up to and including the terminating "/", and no further. It makes many small reads, so r
@@ -48,12 +48,12 @@ func (b *Builder) read(s *source) error {
 	if err := b.sessions(s); err != nil {
 		return fmt.Errorf("read the snapshot's sessions: %w", err)
 	}
-	if err := b.lists(s); err != nil {
+	if err := b.readACLs(s); err != nil {
 		return fmt.Errorf("read the snapshot's ACLs: %w", err)
 	}
 	err := b.readNodes(s)
 	if err == nil && b.nodes == 0 {
-		err = s.wrong("the root node is missing")
+		err = s.invalid("the root node is missing")
 	}
 	if err != nil {
 		return fmt.Errorf("read the snapshot's nodes: %w", err)
@@ -64,7 +64,7 @@ func (b *Builder) read(s *source) error {
 func (b *Builder) sessions(s *source) error {
 	n, err := s.int32()
 	if err != nil || n < 0 {
-		return orWrong(err, s, "invalid session count %d", n)
+		return orInvalid(err, s, "invalid session count %d", n)
 	}
 	for range n {
 		record, err := s.take(12)
@@ -81,11 +81,11 @@ func (b *Builder) sessions(s *source) error {
 }
 
 // readACLs reads the ACL table. An ACL may be long and has no byte length, so it is read field by field.
-func (b *Builder) lists(s *source) error {
+func (b *Builder) readACLs(s *source) error {
 	b.acls[openACL] = b.loader.AddACL(messages.WorldACL(messages.PermAll))
 	n, err := s.int32()
 	if err != nil || n < 0 {
-		return orWrong(err, s, "invalid ACL count %d", n)
+		return orInvalid(err, s, "invalid ACL count %d", n)
 	}
 	for range n {
 		head, err := s.take(12)
@@ -94,7 +94,7 @@ func (b *Builder) lists(s *source) error {
 		}
 		key, entries := int64(binary.BigEndian.Uint64(head)), int32(binary.BigEndian.Uint32(head[8:]))
 		if _, ok := b.acls[key]; ok || entries < -1 {
-			return s.wrong("the ACL with key %d is a duplicate or has an invalid entry count (%d)", key, entries)
+			return s.invalid("the ACL with key %d is a duplicate or has an invalid entry count (%d)", key, entries)
 		}
 		var list []messages.ACL
 		for range max(entries, 0) {
@@ -122,7 +122,7 @@ const (
 	statSize   = 60
 	// afterData is the size of the fields between a node's data and the next node's path: the ACL key, the stat and the length of that
 	// path.
-	behindData = 8 + statSize + lengthSize
+	afterData = 8 + statSize + lengthSize
 )
 
 func (b *Builder) readNodes(s *source) error {
@@ -132,20 +132,20 @@ func (b *Builder) readNodes(s *source) error {
 	}
 	for {
 		if length < 0 {
-			return s.wrong("invalid path length %d", length)
+			return s.invalid("invalid path length %d", length)
 		}
 		if length == 1 { // the terminator; no node has a one-byte path, since the root's is empty
 			end, err := s.take(1)
 			if err != nil || end[0] != '/' {
-				return orWrong(err, s, "a one-byte path must be /")
+				return orInvalid(err, s, "a one-byte path must be /")
 			}
 			return nil
 		}
 		if length, err = b.node(s, int(length)); err != nil {
 			return err
 		}
-		if b.nodes++; b.nodes%eachNodes == 0 {
-			b.each(b.nodes)
+		if b.nodes++; b.nodes%progressNodes == 0 {
+			b.progress(b.nodes)
 		}
 	}
 }
@@ -159,9 +159,9 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 	b.path = append(b.path[:0], raw[:length]...)
 	size := int32(binary.BigEndian.Uint32(raw[length:]))
 	if size < -1 {
-		return 0, s.wrong("invalid data length %d in %q", size, b.path)
+		return 0, s.invalid("invalid data length %d in %q", size, b.path)
 	}
-	if raw, err = s.take(int(max(size, 0)) + behindData); err != nil {
+	if raw, err = s.take(int(max(size, 0)) + afterData); err != nil {
 		return 0, err
 	}
 	r := &b.record
@@ -180,7 +180,7 @@ func (b *Builder) node(s *source, length int) (next int32, err error) {
 		r.ACL = b.loader.MissingACL()
 	}
 	if string(b.path) == messages.ConfigPath { // a member rewrites it at startup, and it may reflect a reconfiguration that is not logged yet
-		b.signs.config = true
+		b.releaseHints.config = true
 	} else {
 		b.newest = max(b.newest, r.Czxid, r.Mzxid, r.Pzxid)
 	}
@@ -193,7 +193,7 @@ func (b *Builder) Apply(t *txn.Txn) error {
 		b.loader.AddBuiltIn()
 		b.applied = true
 	}
-	b.signs.txn(t)
+	b.releaseHints.txn(t)
 	return b.loader.Apply(&t.Header, t.Body)
 }
 

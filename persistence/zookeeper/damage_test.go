@@ -15,7 +15,7 @@ func small(t testing.TB, seed uint64) *model {
 	m := newModel(t, seed)
 	m.states[m.tree.Digest()] = true
 	m.digests = seed%2 == 0
-	m.packs = true
+	m.compress = true
 	m.still = !m.digests // without digests, nothing shows how far the log must reach
 	for range 2 {
 		for range 6 {
@@ -32,7 +32,7 @@ func small(t testing.TB, seed uint64) *model {
 
 func (m *model) files() map[string][]byte {
 	m.Helper()
-	dir, files := path.Join(modelDir, versionFolder), map[string][]byte{}
+	dir, files := path.Join(modelDir, versionDir), map[string][]byte{}
 	names, err := m.fs.ReadDir(dir)
 	if err != nil {
 		m.Fatal(err)
@@ -79,7 +79,7 @@ func TestEachCut(t *testing.T) {
 
 // TestEachByteFlipped flips a bit in every second byte, with even offsets in one directory and odd offsets in another. Reading must
 // produce the correct tree or an error.
-func TestEachByteTurned(t *testing.T) {
+func TestEachByteFlipped(t *testing.T) {
 	for seed := range uint64(2) {
 		m := small(t, seed)
 		for name, b := range m.files() {

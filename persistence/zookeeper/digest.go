@@ -18,7 +18,7 @@ func Digest(t *tree.Tree) uint64 {
 	var sum uint64
 	var c checksum
 	t.Walk(func(path []byte, n tree.Node) bool {
-		if counts(path) {
+		if inDigest(path) {
 			sum += c.stat(crc32.Update(crc32.ChecksumIEEE(path), crc32.IEEETable, n.Data()), n)
 		}
 		return true
@@ -26,7 +26,7 @@ func Digest(t *tree.Tree) uint64 {
 	return sum
 }
 
-func counts[T []byte | string](path T) bool {
+func inDigest[T []byte | string](path T) bool {
 	const below = messages.SystemPath + "/"
 	return len(path) < len(below) || string(path[:len(below)]) != below
 }
@@ -75,8 +75,8 @@ type dataSum struct {
 }
 
 const (
-	largeData = 16 << 10
-	mostLarge = 1024
+	largeData     = 16 << 10
+	maxCachedSums = 1024
 )
 
 // NewVerifier returns a verifier that starts from the tree's current digest.
@@ -130,7 +130,7 @@ func (v *Verifier) add(paths ...string) {
 		if p == "" {
 			p = messages.RootPath
 		}
-		if counts(p) {
+		if inDigest(p) {
 			v.paths = append(v.paths, p)
 		}
 	}
@@ -173,7 +173,7 @@ func (v *Verifier) dataSum(path string, n tree.Node) uint32 {
 	if ok && s.mzxid == n.Mzxid() && s.version == n.Version() {
 		return s.sum
 	}
-	if !ok && len(v.large) >= mostLarge {
+	if !ok && len(v.large) >= maxCachedSums {
 		clear(v.large)
 	}
 	s = dataSum{mzxid: n.Mzxid(), version: n.Version(), sum: v.check.data(path, data)}

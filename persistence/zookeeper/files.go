@@ -15,7 +15,7 @@ import (
 )
 
 // versionDir is the subdirectory of dataDir and dataLogDir in which all ZooKeeper releases keep their files.
-const versionFolder = "version-2"
+const versionDir = "version-2"
 
 const (
 	snapshotPrefix = "snapshot."
@@ -34,7 +34,7 @@ type file struct {
 
 // Holds reports whether the directories contain a ZooKeeper database. logDir is the log directory, if it is separate.
 func Holds(fsys disk.FS, dataDir, logDir string) (bool, error) {
-	for _, dir := range folders(dataDir, logDir) {
+	for _, dir := range dataDirs(dataDir, logDir) {
 		for _, prefix := range []string{snapshotPrefix, logPrefix} {
 			if found, err := list(fsys, dir, prefix); err != nil || len(found) > 0 {
 				return err == nil, err
@@ -45,7 +45,7 @@ func Holds(fsys disk.FS, dataDir, logDir string) (bool, error) {
 }
 
 // dataDirs returns dataDir and, if it is different, logDir.
-func folders(dataDir, logDir string) []string {
+func dataDirs(dataDir, logDir string) []string {
 	if logDir == "" || path.Clean(logDir) == path.Clean(dataDir) {
 		return []string{dataDir}
 	}
@@ -54,7 +54,7 @@ func folders(dataDir, logDir string) []string {
 
 // list returns the snapshots or the logs in a directory, sorted by zxid. It ignores unfinished files and files with other names.
 func list(fsys disk.FS, dir, prefix string) ([]file, error) {
-	dir = path.Join(dir, versionFolder)
+	dir = path.Join(dir, versionDir)
 	names, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -88,7 +88,7 @@ func list(fsys disk.FS, dir, prefix string) ([]file, error) {
 // listBoth returns the snapshots and the logs. If they have separate directories, it is an error for either to contain files of the
 // other kind. ZooKeeper also refuses to start in that case, because it would not read those files.
 func listBoth(fsys disk.FS, dataDir, logDir string) (snapshots, logs []file, err error) {
-	dirs := folders(dataDir, logDir)
+	dirs := dataDirs(dataDir, logDir)
 	if snapshots, err = list(fsys, dirs[0], snapshotPrefix); err != nil {
 		return nil, nil, err
 	}

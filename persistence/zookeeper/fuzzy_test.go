@@ -15,7 +15,7 @@ func TestFuzzySnapshots(t *testing.T) {
 	checked := int64(0)
 	for seed := range uint64(100) {
 		m := newModel(t, seed)
-		m.packs = true
+		m.compress = true
 		m.quota("/a")
 		for range m.rng.IntN(4) {
 			for range m.rng.IntN(60) {

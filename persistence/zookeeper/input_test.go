@@ -16,7 +16,7 @@ import (
 
 // FuzzNodes reads arbitrary bytes as a leader's snapshot. Any resulting tree must survive a round trip through a Troupe snapshot.
 func FuzzNodes(f *testing.F) {
-	f.Add(written(f, grown(f), WriteOptions{})[snapshotHeader:])
+	f.Add(written(f, sampleTree(f), WriteOptions{})[snapshotHeader:])
 	f.Add(written(f, tree.New(), WriteOptions{})[snapshotHeader:])
 	f.Fuzz(func(t *testing.T, in []byte) {
 		b := NewBuilder()
@@ -119,7 +119,7 @@ func FuzzSnappy(f *testing.F) {
 	f.Add(snappyStream([]byte("something, something, something"), 20))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		if r, err := newSnappyReader(bytes.NewReader(in)); err == nil {
-			if n, _ := io.Copy(io.Discard, r); n > int64(snappyMost*len(in)) {
+			if n, _ := io.Copy(io.Discard, r); n > int64(maxSnappyRatio*len(in)) {
 				t.Errorf("%d bytes give %d", len(in), n)
 			}
 		}
@@ -127,7 +127,7 @@ func FuzzSnappy(f *testing.F) {
 }
 
 // TestOversizedLengths checks that a length field larger than the stream does not cause a large allocation.
-func TestLengthsThatLie(t *testing.T) {
+func TestOversizedLengths(t *testing.T) {
 	huge := []byte{0x7f, 0xff, 0xff, 0xff}
 	none := make([]byte, 8) // no sessions and no ACLs
 	for name, in := range map[string][]byte{

@@ -12,13 +12,15 @@ import (
 )
 
 const (
-	logMagic    = 0x5a4b4c47 // ZKLG
-	logHeader   = 16
-	recordHead  = 12  // checksum and length of the body
-	recordEnd   = 'B' // terminator after the body
-	leastBody   = 32  // size of a transaction header
-	cutRemedy   = anotherMember + "; or, if you know that the server lost power during this write, make a copy and truncate the log: "
-	otherMember = "restore the missing file, or " + anotherMember
+	logMagic   = 0x5a4b4c47 // ZKLG
+	logHeader  = 16
+	recordHead = 12  // checksum and length of the body
+	recordEnd  = 'B' // terminator after the body
+	minBody    = 32  // size of a transaction header
+
+	cutRemedy = otherMemberRemedy + "; or, if you know that the server lost power during this write, " +
+		"make a copy and truncate the log: "
+	missingFileRemedy = "restore the missing file, or " + otherMemberRemedy
 )
 
 // logFile reads the records of one ZooKeeper log. The preallocated space after the last record contains zeros.
@@ -62,7 +64,7 @@ func (l *logFile) header() error {
 	}
 	if binary.BigEndian.Uint32(b) != logMagic {
 		return &disk.DamageError{File: l.path, What: fmt.Sprintf("a ZooKeeper log starts with %x, but this file starts with %x", logMagic, b[:4]),
-			Lost: "the transactions in this file", Remedy: otherMember}
+			Lost: "the transactions in this file", Remedy: missingFileRemedy}
 	}
 	return nil
 }
@@ -104,7 +106,7 @@ func (l *logFile) damage(at int64, what string) error {
 // damaged length or terminator. ZooKeeper treats all three as the end of the log, and would silently lose the records that follow.
 func (l *logFile) end(at int64, sum *uint64, n int32) error {
 	if sum == nil || *sum == 0 && n == 0 {
-		return l.behind(at)
+		return l.checkTail(at)
 	}
 	whole, err := l.search(at+recordHead, uint32(*sum), n)
 	if err != nil {
@@ -118,7 +120,7 @@ func (l *logFile) end(at int64, sum *uint64, n int32) error {
 }
 
 // search reports whether a body with the given checksum starts at from, regardless of the declared length.
-func (l *logFile) search(from int64, sum uint32, said int32) (bool, error) {
+func (l *logFile) search(from int64, sum uint32, declared int32) (bool, error) {
 	const mod = 65521 // Adler-32 has two running sums; the second accumulates the first
 	r := buffered(io.NewSectionReader(l.in, from, l.size-from), l.size-from)
 	first, second := uint32(1), uint32(0)
@@ -136,11 +138,11 @@ func (l *logFile) search(from int64, sum uint32, said int32) (bool, error) {
 		if second += first; second >= mod {
 			second -= mod
 		}
-		if n < leastBody || second<<16|first != sum {
+		if n < minBody || second<<16|first != sum {
 			continue
 		}
 		mark, err := r.Peek(1)
-		if err == nil && (mark[0] == recordEnd || n == int64(said) && mark[0] != 0) && l.isTxn(from, n) {
+		if err == nil && (mark[0] == recordEnd || n == int64(declared) && mark[0] != 0) && l.isTxn(from, n) {
 			return true, nil
 		}
 	}
@@ -156,7 +158,7 @@ func (l *logFile) isTxn(from, n int64) bool {
 }
 
 // checkTail inspects the bytes after the end of the newest log. ZooKeeper never writes there, so nonzero bytes are reported.
-func (l *logFile) behind(at int64) error {
+func (l *logFile) checkTail(at int64) error {
 	if !l.last {
 		return nil // the next log shows whether transactions are missing
 	}

@@ -18,8 +18,8 @@ func (r *reader) missing(format string, args ...any) {
 // checkEnd checks for evidence that the newest logs are missing.
 func (r *reader) checkEnd() {
 	s := &r.state
-	dirs := folders(r.o.DataDir, r.o.LogDir)
-	logDir := path.Join(dirs[len(dirs)-1], versionFolder)
+	dirs := dataDirs(r.o.DataDir, r.o.LogDir)
+	logDir := path.Join(dirs[len(dirs)-1], versionDir)
 	switch {
 	case len(r.logs) == 0 && r.exported():
 	case len(r.logs) == 0:
@@ -51,6 +51,6 @@ func (r *reader) exported() bool {
 
 // CurrentEpoch returns the current epoch of the ZooKeeper member with this dataDir, or 0 if it has no currentEpoch file.
 func CurrentEpoch(fsys disk.FS, dataDir string) (uint32, error) {
-	epoch, _, err := (&reader{fs: fsys}).epoch(path.Join(dataDir, versionFolder, currentEpoch), 0)
+	epoch, _, err := (&reader{fs: fsys}).epoch(path.Join(dataDir, versionDir, currentEpoch), 0)
 	return epoch, err
 }

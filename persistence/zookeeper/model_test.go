@@ -37,9 +37,9 @@ type model struct {
 	acls     [][]messages.ACL
 	// writing is true during a snapshot. Releases that do not list a closed session's nodes cannot replay the effect on the parents, so
 	// the model closes no session during a snapshot for those releases.
-	writing bool
-	still   bool // no transactions run during a snapshot
-	packs   bool // some snapshots are compressed
+	writing  bool
+	still    bool // no transactions run during a snapshot
+	compress bool // some snapshots are compressed
 }
 
 const modelDir = "/data"
@@ -53,7 +53,7 @@ func newModel(t testing.TB, seed uint64) *model {
 	for _, p := range []messages.Perm{messages.PermAll, messages.PermRead, messages.PermWrite, messages.PermCreate} {
 		m.acls = append(m.acls, messages.WorldACL(p))
 	}
-	if err := m.fs.MkdirAll(path.Join(modelDir, versionFolder)); err != nil {
+	if err := m.fs.MkdirAll(path.Join(modelDir, versionDir)); err != nil {
 		t.Fatal(err)
 	}
 	return m
@@ -102,7 +102,7 @@ func (m *model) rollLog() {
 
 func (m *model) write(name string, b []byte) {
 	m.Helper()
-	f, err := disk.CreateFresh(m.fs, path.Join(modelDir, versionFolder, name))
+	f, err := disk.CreateFresh(m.fs, path.Join(modelDir, versionDir, name))
 	if err == nil {
 		_, err = f.Write(b)
 	}
@@ -220,7 +220,7 @@ func (m *model) snapshot() {
 
 func (m *model) pack(plain []byte) (packed []byte, suffix string) {
 	kind := 0
-	if m.packs {
+	if m.compress {
 		kind = m.rng.IntN(3)
 	}
 	switch kind {

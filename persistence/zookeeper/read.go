@@ -61,7 +61,7 @@ type reader struct {
 	state State
 	// skipped is the newest unusable snapshot, and skipErr is the reason.
 	skipped file
-	why     error
+	skipErr error
 	logged  messages.Zxid // the last transaction in the logs that were read, even if the snapshot includes it
 }
 
@@ -77,7 +77,7 @@ func Read(fsys disk.FS, o ReadOptions) (*State, error) {
 		return nil, err
 	}
 	if len(snapshots)+len(logs) == 0 {
-		return nil, fmt.Errorf("%w in %v", ErrNone, folders(o.DataDir, o.LogDir))
+		return nil, fmt.Errorf("%w in %v", ErrNone, dataDirs(o.DataDir, o.LogDir))
 	}
 	r := &reader{fs: fsys, o: o, logs: logs}
 	if err := r.build(snapshots); err != nil {
@@ -116,8 +116,8 @@ func (r *reader) build(snapshots []file) error {
 			reason = damage.What
 		}
 		r.notice("%s was skipped in favor of an older snapshot, if there is one: %s", f.path, reason)
-		if r.why == nil {
-			r.skipped, r.why = f, err
+		if r.skipErr == nil {
+			r.skipped, r.skipErr = f, err
 		}
 	}
 	r.state.Snapshot, r.state.SnapshotZxid = "", 0
@@ -126,10 +126,10 @@ func (r *reader) build(snapshots []file) error {
 
 // withSkipped adds the reason why a newer snapshot was unusable, since the error might not have mattered otherwise.
 func (r *reader) withSkipped(err error) error {
-	if err == nil || r.why == nil {
+	if err == nil || r.skipErr == nil {
 		return err
 	}
-	return fmt.Errorf("%w; the newer snapshot %s is unusable: %w", err, r.skipped.path, r.why)
+	return fmt.Errorf("%w; the newer snapshot %s is unusable: %w", err, r.skipped.path, r.skipErr)
 }
 
 // withoutSnapshot builds the tree from the logs alone, which must then contain all transactions. Releases up to 3.5.2 write their first
@@ -145,7 +145,7 @@ func (r *reader) withoutSnapshot() error {
 	if !r.o.TrustEmpty {
 		return &disk.DamageError{File: first.path, What: fmt.Sprintf("the log starts with transaction %v, "+
 			"and there is no snapshot of the earlier state",
-			first.zxid), Lost: "all earlier transactions", Remedy: "restore the snapshots, or " + anotherMember}
+			first.zxid), Lost: "all earlier transactions", Remedy: "restore the snapshots, or " + otherMemberRemedy}
 	}
 	r.notice("there is no snapshot, so the transactions before %v are missing (allowed by snapshot.trust.empty=true)", first.zxid)
 	r.missing("there is no usable snapshot of the transactions before %v", first.zxid)
@@ -157,7 +157,7 @@ func (r *reader) withoutSnapshot() error {
 // checkSkipped returns an error if skipping a damaged snapshot loses transactions. For an ensemble member this is only reported,
 // because it can get the transactions from the other members.
 func (r *reader) checkSkipped() error {
-	if r.why == nil || reached(r.state.Last, r.skipped.zxid) {
+	if r.skipErr == nil || reached(r.state.Last, r.skipped.zxid) {
 		return nil
 	}
 	if r.state.Member && r.state.Snapshot != "" {
@@ -167,7 +167,7 @@ func (r *reader) checkSkipped() error {
 		return nil
 	}
 	return fmt.Errorf("the logs end at %v, before the damaged snapshot; only the damaged file contains the transactions in between: %w",
-		r.state.Last, r.why)
+		r.state.Last, r.skipErr)
 }
 
 // reached reports whether a history that ends at last includes everything up to z. The first zxid of an epoch is not a transaction.

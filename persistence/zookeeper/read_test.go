@@ -14,9 +14,9 @@ var releases = map[string]string{
 	"3.4": "3.4", "3.5": "3.5", "3.6": "3.6 to 3.8", "3.7": "3.6 to 3.8", "3.8": "3.6 to 3.8", "3.9": "3.9",
 }
 
-// TestFolders reads data directories written by real ZooKeeper servers, and compares each with the tree that the same release loads
+// TestDataDirectories reads data directories written by real ZooKeeper servers, and compares each with the tree that the same release loads
 // from it.
-func TestFolders(t *testing.T) {
+func TestDataDirectories(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		log     string // the log directory, if it is separate from the snapshots

@@ -6,13 +6,13 @@ import (
 )
 
 // releaseHints holds the evidence of which release wrote the files. Settings can disable all of these features except the first.
-type signs struct {
+type releaseHints struct {
 	config  bool // /zookeeper/config, since 3.5
 	digests bool // since 3.6
 	ended   bool // snapshots end with their last zxid, since 3.9
 }
 
-func (s *signs) txn(t *txn.Txn) {
+func (s *releaseHints) txn(t *txn.Txn) {
 	s.digests = s.digests || t.Checked
 	switch t.Header.Op {
 	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL, messages.OpDeleteContainer, messages.OpReconfig:
@@ -20,7 +20,7 @@ func (s *signs) txn(t *txn.Txn) {
 	}
 }
 
-func (s *signs) String() string {
+func (s *releaseHints) String() string {
 	switch {
 	case s.ended:
 		return "3.9"

@@ -20,13 +20,13 @@ type replay struct {
 	verifier *Verifier // nil until the first digest
 	// exact is the last transaction whose effects may be partly in the snapshot. The digests of all later transactions must match. If the
 	// snapshot does not record this zxid, all digests must match after the first one that does.
-	exact   messages.Zxid
-	fitted  int64
-	misfit  error // mismatch of the last digest, which is tolerated while the tree is fuzzy
-	checked bool  // the next digest must match
-	notices []string
-	missing []string // see State.Missing
-	gap     string   // added to missing, unless a matching digest proves that nothing is missing
+	exact    messages.Zxid
+	matched  int64
+	mismatch error // mismatch of the last digest, which is tolerated while the tree is fuzzy
+	checked  bool  // the next digest must match
+	notices  []string
+	missing  []string // see State.Missing
+	gap      string   // added to missing, unless a matching digest proves that nothing is missing
 }
 
 func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
@@ -40,7 +40,7 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 		logs = logs[1:]
 	}
 	p.logs = len(logs)
-	if len(logs) > 0 && logs[0].zxid > from+1 && (r.why != nil || from.Counter() != 0) {
+	if len(logs) > 0 && logs[0].zxid > from+1 && (r.skipErr != nil || from.Counter() != 0) {
 		p.gap = fmt.Sprintf("the first log after %v is %s: if earlier logs were removed, their transactions are missing",
 			from, logs[0].path)
 	}
@@ -76,7 +76,7 @@ func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {
 }
 
 // progressRecords is the number of transactions between progress reports.
-const eachRecords = 4096
+const progressRecords = 4096
 
 func (p *replay) log(l *logFile, done, total int64) error {
 	for {
@@ -95,17 +95,17 @@ func (p *replay) log(l *logFile, done, total int64) error {
 		}
 		if !zxid.Follows(p.last) {
 			return &disk.DamageError{File: l.path, Offset: at, What: fmt.Sprintf("transaction %v directly follows %v", zxid, p.last),
-				Lost: "the transactions between them", Remedy: otherMember}
+				Lost: "the transactions between them", Remedy: missingFileRemedy}
 		}
 		if err := p.apply(&t); err != nil {
-			remedy := anotherMember
-			if err == p.misfit {
+			remedy := otherMemberRemedy
+			if err == p.mismatch {
 				remedy = digestRemedy
 			}
 			return &disk.DamageError{File: l.path, Offset: at, What: err.Error(), Lost: "this transaction and all later ones", Remedy: remedy}
 		}
 		p.last = zxid
-		if p.replayed++; p.replayed%eachRecords == 0 {
+		if p.replayed++; p.replayed%progressRecords == 0 {
 			p.r.o.Progress(Progress{Phase: "log", Done: done + l.s.at, Total: total, Records: p.replayed})
 		}
 	}
@@ -129,19 +129,19 @@ func (p *replay) apply(t *txn.Txn) error {
 		p.verifier = NewVerifier(p.b.loader.Tree())
 	}
 	if p.verifier.Sum() == t.Digest {
-		p.fitted++
-		p.checked, p.misfit = true, nil
+		p.matched++
+		p.checked, p.mismatch = true, nil
 		return nil
 	}
-	p.misfit = fmt.Errorf("digest mismatch after transaction %v (%v %s): computed %x, but ZooKeeper had %x",
+	p.mismatch = fmt.Errorf("digest mismatch after transaction %v (%v %s): computed %x, but ZooKeeper had %x",
 		t.Header.Zxid, t.Header.Op, target(t.Body), p.verifier.Sum(), t.Digest)
 	if p.checked || p.exact != 0 && t.Header.Zxid > p.exact {
-		return p.misfit
+		return p.mismatch
 	}
 	return nil
 }
 
-const digestRemedy = anotherMember + ", or set digest.enabled=false if you know why the digests differ"
+const digestRemedy = otherMemberRemedy + ", or set digest.enabled=false if you know why the digests differ"
 
 // target describes what a transaction changes, for error messages.
 func target(body messages.TxnBody) string {
@@ -165,16 +165,16 @@ func (p *replay) finish() error {
 	if err != nil {
 		return err
 	}
-	if p.misfit != nil {
-		return &disk.DamageError{File: p.r.state.Snapshot, What: p.misfit.Error(), Lost: "the correctness of the tree",
+	if p.mismatch != nil {
+		return &disk.DamageError{File: p.r.state.Snapshot, What: p.mismatch.Error(), Lost: "the correctness of the tree",
 			Remedy: digestRemedy}
 	}
-	if p.gap != "" && p.fitted == 0 {
+	if p.gap != "" && p.matched == 0 {
 		p.notices, p.missing = append(p.notices, p.gap), append(p.missing, p.gap)
 	}
 	s := &p.r.state
 	s.Missing = append(s.Missing, p.missing...)
-	s.Tree, s.Last, s.Logs, s.Replayed, s.Checked = t, p.last, p.logs, p.replayed, p.fitted
-	s.Release, s.Notices = p.b.signs.String(), append(s.Notices, p.notices...)
+	s.Tree, s.Last, s.Logs, s.Replayed, s.Checked = t, p.last, p.logs, p.replayed, p.matched
+	s.Release, s.Notices = p.b.releaseHints.String(), append(s.Notices, p.notices...)
 	return nil
 }

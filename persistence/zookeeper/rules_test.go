@@ -31,7 +31,7 @@ func (m *model) more(nodes int) {
 
 func (m *model) remove(names ...string) {
 	for _, name := range names {
-		if err := m.fs.Remove(path.Join(modelDir, versionFolder, name)); err != nil {
+		if err := m.fs.Remove(path.Join(modelDir, versionDir, name)); err != nil {
 			m.Fatal(err)
 		}
 	}
@@ -39,18 +39,18 @@ func (m *model) remove(names ...string) {
 
 // expect reads the directory and checks that the error, or else a notice, contains want. If want is "", there must be no notice. A last
 // of 0 means that an error is expected.
-func (m *model) expect(o ReadOptions, last messages.Zxid, says string) *State {
+func (m *model) expect(o ReadOptions, last messages.Zxid, want string) *State {
 	m.Helper()
 	o.DataDir = modelDir
 	s, err := Read(m.fs, o)
 	switch {
-	case last == 0 && (err == nil || !strings.Contains(err.Error(), says)):
-		m.Errorf("the error is %v, expected %q", err, says)
+	case last == 0 && (err == nil || !strings.Contains(err.Error(), want)):
+		m.Errorf("the error is %v, expected %q", err, want)
 	case last == 0:
 	case err != nil:
 		m.Error(err)
-	case s.Last != last || !strings.Contains(strings.Join(s.Notices, "\n"), says) || says == "" && len(s.Notices) > 0:
-		m.Errorf("it ends at %v, expected %v; the notices are %q, expected %q", s.Last, last, s.Notices, says)
+	case s.Last != last || !strings.Contains(strings.Join(s.Notices, "\n"), want) || want == "" && len(s.Notices) > 0:
+		m.Errorf("it ends at %v, expected %v; the notices are %q, expected %q", s.Last, last, s.Notices, want)
 	}
 	return s
 }
@@ -70,24 +70,24 @@ func TestMissingFiles(t *testing.T) {
 		change func(m *model)
 		o      ReadOptions
 		last   messages.Zxid
-		says   string
+		want   string
 	}{
 		{name: "nothing is missing", last: 9},
 		{name: "old files are gone", change: func(m *model) { m.remove("snapshot.3", "log.1", "log.4") }, last: 9},
 		{name: "no snapshot", change: func(m *model) { m.remove("snapshot.3", "snapshot.6") }, last: 9},
 		{name: "no snapshot, no first log", change: func(m *model) { m.remove("snapshot.3", "snapshot.6", "log.1") },
-			says: "log.4: damaged at byte 0: the log starts with transaction 0x4, and there is no snapshot"},
+			want: "log.4: damaged at byte 0: the log starts with transaction 0x4, and there is no snapshot"},
 		{name: "no snapshot, no first log, trusted", change: func(m *model) { m.remove("snapshot.3", "snapshot.6", "log.1") },
-			o: ReadOptions{TrustEmpty: true}, last: 9, says: "the transactions before 0x4 are missing"},
+			o: ReadOptions{TrustEmpty: true}, last: 9, want: "the transactions before 0x4 are missing"},
 		{name: "a log in between", change: func(m *model) { m.remove("snapshot.6", "log.4") },
-			says: "transaction 0x7 directly follows 0x3"},
+			want: "transaction 0x7 directly follows 0x3"},
 		{name: "no logs", change: func(m *model) { m.remove("log.1", "log.4", "log.7") }, last: 6},
-		{name: "empty snapshot", change: func(m *model) { m.write("snapshot.9", nil) }, last: 9, says: "snapshot.9 was skipped"},
-		{name: "empty snapshot beyond the logs", change: func(m *model) { m.write("snapshot.a", nil) }, says: "the logs end at 0x9, before"},
+		{name: "empty snapshot", change: func(m *model) { m.write("snapshot.9", nil) }, last: 9, want: "snapshot.9 was skipped"},
+		{name: "empty snapshot beyond the logs", change: func(m *model) { m.write("snapshot.a", nil) }, want: "the logs end at 0x9, before"},
 		{name: "the same of a member", change: func(m *model) { m.write("snapshot.a", nil); m.write("currentEpoch", []byte("0")) }, last: 9,
-			says: "this member will lag"},
-		{name: "empty log", change: func(m *model) { m.write("log.a", nil) }, last: 9, says: "log.a has only 0 bytes"},
-		{name: "a foreign log", change: func(m *model) { m.write("log.a", make([]byte, 99)) }, says: "log.a: damaged at byte 0"},
+			want: "this member will lag"},
+		{name: "empty log", change: func(m *model) { m.write("log.a", nil) }, last: 9, want: "log.a has only 0 bytes"},
+		{name: "a foreign log", change: func(m *model) { m.write("log.a", make([]byte, 99)) }, want: "log.a: damaged at byte 0"},
 		{name: "other files", change: func(m *model) {
 			for _, name := range []string{"snapshot.f.tmp", "snapshot.x", "log.f.bak", "log.", "snapshot", "initialize"} {
 				m.write(name, []byte("?"))
@@ -101,7 +101,7 @@ func TestMissingFiles(t *testing.T) {
 			if c.change != nil {
 				c.change(m)
 			}
-			m.expect(c.o, c.last, c.says)
+			m.expect(c.o, c.last, c.want)
 		})
 	}
 }
@@ -117,7 +117,7 @@ func TestNoDatabase(t *testing.T) {
 	}
 }
 
-func TestSplitFolders(t *testing.T) {
+func TestSeparateLogDirectory(t *testing.T) {
 	m := steady(t, 3)
 	m.snapshot()
 	if found, err := Holds(m.fs, "/none", modelDir); !found || err != nil {
@@ -143,18 +143,18 @@ func TestEpochs(t *testing.T) {
 		name              string
 		files             map[string]string
 		accepted, current uint32
-		says              string
+		want              string
 	}{
 		{name: "a lone server", accepted: 2, current: 2},
 		{name: "a member", files: map[string]string{"currentEpoch": "3", "acceptedEpoch": "4\n"}, accepted: 4, current: 3},
 		{name: "only one file", files: map[string]string{"currentEpoch": "3"}, accepted: 3, current: 3},
-		{name: "older than the data", files: map[string]string{"currentEpoch": "1", "acceptedEpoch": "2"}, says: "the epoch is older than"},
+		{name: "older than the data", files: map[string]string{"currentEpoch": "1", "acceptedEpoch": "2"}, want: "the epoch is older than"},
 		{name: "ended before it noted the epoch", files: map[string]string{"currentEpoch": "1", "currentEpoch.tmp": "2", "acceptedEpoch": "2"},
 			accepted: 2, current: 2},
 		{name: "the same of 3.4", files: map[string]string{"currentEpoch": "1", "updatingEpoch": "", "acceptedEpoch": "2"},
 			accepted: 2, current: 2},
-		{name: "accepted is lower", files: map[string]string{"currentEpoch": "3", "acceptedEpoch": "2"}, says: "the accepted epoch 2 is less"},
-		{name: "empty", files: map[string]string{"currentEpoch": ""}, says: "expected an epoch number"},
+		{name: "accepted is lower", files: map[string]string{"currentEpoch": "3", "acceptedEpoch": "2"}, want: "the accepted epoch 2 is less"},
+		{name: "empty", files: map[string]string{"currentEpoch": ""}, want: "expected an epoch number"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := newModel(t, 1)
@@ -169,8 +169,8 @@ func TestEpochs(t *testing.T) {
 				m.write(name, []byte(text))
 			}
 			s, err := m.read()
-			if c.says != "" {
-				if !errors.Is(err, disk.ErrDamaged) || !strings.Contains(err.Error(), c.says) {
+			if c.want != "" {
+				if !errors.Is(err, disk.ErrDamaged) || !strings.Contains(err.Error(), c.want) {
 					t.Error(err)
 				}
 			} else if err != nil || s.Accepted != c.accepted || s.Current != c.current || s.Member != (c.files != nil) {
@@ -223,8 +223,8 @@ func TestOwners(t *testing.T) {
 			t.Errorf("%s: the node is there: %v, the root's pzxid is %v", c.name, ok, root.Pzxid())
 		}
 	}
-	const says = "/x belongs to session 0xff00000000001000 from a server with id 255"
-	if _, err := build(false, of255); err == nil || !strings.Contains(err.Error(), says) {
+	const want = "/x belongs to session 0xff00000000001000 from a server with id 255"
+	if _, err := build(false, of255); err == nil || !strings.Contains(err.Error(), want) {
 		t.Error(err)
 	}
 }

@@ -22,7 +22,7 @@ const (
 	snappyMagic  = "\x82SNAPPY\x00"
 	snappyHeader = len(snappyMagic) + 8 // magic and two version numbers
 	// maxSnappyRatio is the maximum expansion in the format: a copy of 64 bytes is encoded in 3.
-	snappyMost = 22
+	maxSnappyRatio = 22
 )
 
 func newSnappyReader(r io.Reader) (*snappyReader, error) {
@@ -58,14 +58,14 @@ func (s *snappyReader) block() error {
 	}
 	n := int32(binary.BigEndian.Uint32(length[:]))
 	if n < 0 {
-		return s.s.wrong("invalid snappy block length %d", n)
+		return s.s.invalid("invalid snappy block length %d", n)
 	}
 	block, err := s.s.take(int(n))
 	if err != nil {
 		return err
 	}
-	if size, err := snappy.DecodedLen(block); err != nil || size > snappyMost*len(block) {
-		return orWrong(err, &s.s, "snappy block of %d bytes has an invalid decoded length of %d", n, size)
+	if size, err := snappy.DecodedLen(block); err != nil || size > maxSnappyRatio*len(block) {
+		return orInvalid(err, &s.s, "snappy block of %d bytes has an invalid decoded length of %d", n, size)
 	}
 	s.plain, err = snappy.Decode(s.plain[:cap(s.plain)], block)
 	s.buf = s.plain

@@ -44,26 +44,26 @@ func (r *reader) loadSnapshot(f file) (b *Builder, exact messages.Zxid, err erro
 		return &disk.DamageError{File: f.path, Offset: min(file.n, size), What: err.Error(),
 			Remedy: "keep the older snapshots and all logs, which contain the same data, or use the data directory of another member"}
 	}
-	if err := quickLook(in, f, size); err != nil {
+	if err := checkComplete(in, f, size); err != nil {
 		return nil, 0, damaged(err)
 	}
-	if s.r, err = plain(f, buffered(file, size)); err != nil {
+	if s.r, err = decompress(f, buffered(file, size)); err != nil {
 		return nil, 0, damaged(err)
 	}
 	b = NewBuilder()
 	b.old353 = r.o.Extended353
-	b.each = func(nodes int64) {
+	b.progress = func(nodes int64) {
 		r.o.Progress(Progress{Phase: "snapshot", Done: file.n, Total: size, Records: nodes})
 	}
 	if exact, err = readSnapshot(s, b); err != nil {
 		return nil, 0, damaged(err)
 	}
-	b.each(b.nodes)
+	b.progress(b.nodes)
 	return b, exact, nil
 }
 
 // checkComplete detects a partially written snapshot from its last bytes, before the rest is read.
-func quickLook(in disk.File, f file, size int64) error {
+func checkComplete(in disk.File, f file, size int64) error {
 	var end [lengthSize + 1]byte
 	if f.suffix != "" {
 		return nil
@@ -81,7 +81,7 @@ func quickLook(in disk.File, f file, size int64) error {
 }
 
 // decompress returns a reader for the uncompressed contents of a file that may be compressed.
-func plain(f file, in *bufio.Reader) (io.Reader, error) {
+func decompress(f file, in *bufio.Reader) (io.Reader, error) {
 	switch f.suffix {
 	case gzipSuffix:
 		z, err := gzip.NewReader(in)
@@ -101,7 +101,7 @@ func readSnapshot(s *source, b *Builder) (exact messages.Zxid, err error) {
 		return 0, err
 	}
 	if binary.BigEndian.Uint32(head) != snapshotMagic || binary.BigEndian.Uint32(head[4:]) != formatVersion {
-		return 0, s.wrong("a ZooKeeper snapshot starts with %x and version %d, "+
+		return 0, s.invalid("a ZooKeeper snapshot starts with %x and version %d, "+
 			"but this file starts with %x", snapshotMagic, formatVersion, head[:8])
 	}
 	if err := b.read(s); err != nil {
@@ -121,7 +121,7 @@ func (s *source) seal() error {
 		return err
 	}
 	if binary.BigEndian.Uint64(b) != sum {
-		return s.wrong("checksum mismatch: computed %x, stored %x", sum, b[:8])
+		return s.invalid("checksum mismatch: computed %x, stored %x", sum, b[:8])
 	}
 	return nil
 }
@@ -137,11 +137,11 @@ func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 	switch len(rest) {
 	case 0, digestSection + sealSize, lastZxidSection + sealSize, all:
 	default:
-		return 0, s.wrong("%d unexpected bytes after the end of the snapshot", len(rest))
+		return 0, s.invalid("%d unexpected bytes after the end of the snapshot", len(rest))
 	}
-	b.signs.digests = len(rest) >= digestSection+sealSize
-	b.signs.ended = len(rest) == lastZxidSection+sealSize || len(rest) == all
-	if b.signs.digests {
+	b.releaseHints.digests = len(rest) >= digestSection+sealSize
+	b.releaseHints.ended = len(rest) == lastZxidSection+sealSize || len(rest) == all
+	if b.releaseHints.digests {
 		section, err := t.take(digestSection)
 		if err != nil {
 			return 0, err
@@ -151,7 +151,7 @@ func trailers(s *source, b *Builder) (exact messages.Zxid, err error) {
 			return 0, err
 		}
 	}
-	if b.signs.ended {
+	if b.releaseHints.ended {
 		if _, err := t.take(lastZxidSection); err != nil {
 			return 0, err
 		}

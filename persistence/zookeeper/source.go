@@ -20,7 +20,7 @@ type source struct {
 
 // initialRead is the number of bytes that must be read before the buffer grows further, so that a damaged length cannot allocate much
 // more than the stream contains.
-const atOnce = 64 << 10
+const initialRead = 64 << 10
 
 // take reads n bytes. The result is valid until the next call.
 func (s *source) take(n int) ([]byte, error) {
@@ -29,7 +29,7 @@ func (s *source) take(n int) ([]byte, error) {
 		return s.buf, s.read(s.buf)
 	}
 	s.buf = s.buf[:0]
-	for step := max(atOnce, cap(s.buf)); len(s.buf) < n; step *= 2 {
+	for step := max(initialRead, cap(s.buf)); len(s.buf) < n; step *= 2 {
 		have := len(s.buf)
 		step = min(step, n-have)
 		if cap(s.buf)-have < step {
@@ -67,7 +67,7 @@ func (s *source) int32() (int32, error) {
 }
 
 // invalid returns a format error for the value that was just read.
-func (s *source) wrong(format string, args ...any) error {
+func (s *source) invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: %s, before byte %d", txn.ErrFormat, fmt.Sprintf(format, args...), s.at)
 }
 
@@ -75,16 +75,16 @@ func (s *source) wrong(format string, args ...any) error {
 func (s *source) text() (string, error) {
 	n, err := s.int32()
 	if err != nil || n < -1 {
-		return "", orWrong(err, s, "invalid string length %d", n)
+		return "", orInvalid(err, s, "invalid string length %d", n)
 	}
 	b, err := s.take(int(max(n, 0)))
 	return string(b), err
 }
 
 // orInvalid returns err if it is not nil, and a format error otherwise.
-func orWrong(err error, s *source, format string, args ...any) error {
+func orInvalid(err error, s *source, format string, args ...any) error {
 	if err != nil {
 		return err
 	}
-	return s.wrong(format, args...)
+	return s.invalid(format, args...)
 }

@@ -31,7 +31,7 @@ type record struct {
 // It returns ErrOccupied if dir contains a log, which ZooKeeper would apply on top of the snapshot, or a newer snapshot, which
 // ZooKeeper would load instead.
 func WriteFolder(fsys disk.FS, dir string, t *tree.Tree, o WriteOptions) (snapshot string, size int64, err error) {
-	files := path.Join(dir, versionFolder)
+	files := path.Join(dir, versionDir)
 	if err := disk.MkdirDurable(fsys, files); err != nil {
 		return "", 0, err
 	}

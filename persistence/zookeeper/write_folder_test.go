@@ -13,7 +13,7 @@ import (
 )
 
 // TestRoundTrip reads real data directories, exports them for the same release, and reads the export.
-func TestThereAndBack(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	for _, name := range []string{"3.4.14", "3.5.10", "3.8.4", "3.9.5"} {
 		t.Run(name, func(t *testing.T) {
 			from := fixturetest.Folder(t, name)
@@ -61,7 +61,7 @@ func write(t *testing.T, fsys disk.FS, name string) {
 }
 
 func TestTheOldSnapshotGoesWhenTheNewOneIsThere(t *testing.T) {
-	fsys, tr := disk.NewFaultFS(disk.NewMemFS()), grown(t)
+	fsys, tr := disk.NewFaultFS(disk.NewMemFS()), sampleTree(t)
 	export := func() error {
 		_, _, err := WriteFolder(fsys, "/zk", tr, WriteOptions{})
 		return err
@@ -104,7 +104,7 @@ func TestFoldersOfOthersAreRejected(t *testing.T) {
 			t.Fatal(err)
 		}
 		write(t, fsys, name)
-		if _, _, err := WriteFolder(fsys, "/zk", grown(t), WriteOptions{}); !errors.Is(err, ErrOccupied) {
+		if _, _, err := WriteFolder(fsys, "/zk", sampleTree(t), WriteOptions{}); !errors.Is(err, ErrOccupied) {
 			t.Errorf("beside %s: %v", name, err)
 		}
 		if got := names(t, fsys); len(got) != 1 {

@@ -16,7 +16,7 @@ import (
 const session = messages.SessionID(0x100000000000001)
 
 // sampleTree returns a tree with every kind of node. Its last zxid is 0x10000000a.
-func grown(t testing.TB) *tree.Tree {
+func sampleTree(t testing.TB) *tree.Tree {
 	t.Helper()
 	tr, zxid, out := tree.New(), messages.MakeZxid(1, 0), tree.Result{}
 	do := func(body messages.TxnBody) {
@@ -79,7 +79,7 @@ func TestEachByte(t *testing.T) {
 
 func TestReport(t *testing.T) {
 	var r Report
-	written(t, grown(t), WriteOptions{Report: &r})
+	written(t, sampleTree(t), WriteOptions{Report: &r})
 	if r.Zxid != messages.MakeZxid(1, 10) || r.Nodes != 8 || r.Ephemerals != 1 || r.Sessions != 1 || r.Strangers != 0 ||
 		r.Containers.Count != 1 || r.TTL.Count != 1 || r.TTL.First[0] != "/ttl" || r.Orphans.Count != 1 || r.Large.Count != 0 {
 		t.Errorf("the report is %+v", r)
@@ -89,7 +89,7 @@ func TestReport(t *testing.T) {
 func TestOwnersThatTheReleaseDoesNotKnow(t *testing.T) {
 	ttl, container := []byte{0xff, 0, 0, 0, 0, 0, 0xea, 0x60}, []byte{0x80, 0, 0, 0, 0, 0, 0, 0}
 	for release, want := range map[Release]bool{0: true, Release34: false, 5: true, Release39: true} {
-		b := written(t, grown(t), WriteOptions{Release: release})
+		b := written(t, sampleTree(t), WriteOptions{Release: release})
 		if bytes.Contains(b, ttl) != want || bytes.Contains(b, container) != want {
 			t.Errorf("%v: the owners of the container and the TTL node are there: %v", release, !want)
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // maxRun is the number of names that are sorted together. It is small enough for them to stay in the CPU cache.
-const runMost = 512
+const maxRun = 512
 
 // Builder builds a large List in short steps. It sorts runs of names as they are added, and then merges the runs.
 type Builder struct {
@@ -35,7 +35,7 @@ func (b *Builder) Add(name string, id uint32) {
 	r := b.open
 	r.text = append(r.text, name...)
 	r.ids, r.ends = append(r.ids, id), append(r.ends, uint32(len(r.text)))
-	if len(r.ids) == runMost {
+	if len(r.ids) == maxRun {
 		b.close()
 	}
 }
@@ -46,13 +46,13 @@ func (b *Builder) close() {
 	if b.open = nil; r == nil {
 		return
 	}
-	places := make([]int, len(r.ids))
-	for i := range places {
-		places[i] = i
+	indexes := make([]int, len(r.ids))
+	for i := range indexes {
+		indexes[i] = i
 	}
-	slices.SortFunc(places, func(a, b int) int { return cmp.Compare(text(r.name(a)), text(r.name(b))) })
+	slices.SortFunc(indexes, func(a, b int) int { return cmp.Compare(text(r.name(a)), text(r.name(b))) })
 	sorted := &run{chunk: chunk{ids: make([]uint32, 0, len(r.ids)), ends: make([]uint32, 0, len(r.ids)), text: make([]byte, 0, len(r.text))}}
-	for _, i := range places {
+	for _, i := range indexes {
 		sorted.text = append(sorted.text, r.name(i)...)
 		sorted.ids, sorted.ends = append(sorted.ids, r.ids[i]), append(sorted.ends, uint32(len(sorted.text)))
 	}
@@ -85,16 +85,16 @@ func (b *Builder) Merge() bool {
 // sink moves the first run down to its position in the heap.
 func (b *Builder) sink() {
 	for i := 0; ; {
-		least := i
+		smallest := i
 		for child := 2*i + 1; child <= 2*i+2 && child < len(b.runs); child++ {
-			if b.runs[child].first < b.runs[least].first {
-				least = child
+			if b.runs[child].first < b.runs[smallest].first {
+				smallest = child
 			}
 		}
-		if least == i {
+		if smallest == i {
 			return
 		}
-		b.runs[i], b.runs[least] = b.runs[least], b.runs[i]
-		i = least
+		b.runs[i], b.runs[smallest] = b.runs[smallest], b.runs[i]
+		i = smallest
 	}
 }

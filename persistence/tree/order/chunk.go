@@ -6,7 +6,7 @@ import (
 )
 
 // maxChunk is the maximum number of names in a chunk. An insertion moves half of them on average.
-const chunkMost = 256
+const maxChunk = 256
 
 // chunk holds consecutive names of a List.
 type chunk struct {
@@ -53,7 +53,7 @@ func (c *chunk) remove(at int) {
 
 // split moves the second half of the names to a new chunk and returns it.
 func (c *chunk) split() *chunk {
-	const half = chunkMost / 2
+	const half = maxChunk / 2
 	cut := c.ends[half-1]
 	second := &chunk{ids: slices.Clone(c.ids[half:]), ends: slices.Clone(c.ends[half:]), text: slices.Clone(c.text[cut:])}
 	for i := range second.ends {

@@ -61,10 +61,10 @@ func (l *List) Insert(name string, id uint32) {
 		return
 	}
 	l.count++
-	if full := l.chunks[c]; len(full.ids) == chunkMost {
-		l.chunks, l.sizes = slices.Insert(l.chunks, c+1, full.split()), slices.Insert(l.sizes, c+1, chunkMost/2)
-		if l.sizes[c] = chunkMost / 2; at > chunkMost/2 {
-			c, at = c+1, at-chunkMost/2
+	if full := l.chunks[c]; len(full.ids) == maxChunk {
+		l.chunks, l.sizes = slices.Insert(l.chunks, c+1, full.split()), slices.Insert(l.sizes, c+1, maxChunk/2)
+		if l.sizes[c] = maxChunk / 2; at > maxChunk/2 {
+			c, at = c+1, at-maxChunk/2
 		}
 	}
 	l.chunks[c].insert(at, name, id)
@@ -74,7 +74,7 @@ func (l *List) Insert(name string, id uint32) {
 // append adds a name at the end. No name in the list may sort after it.
 func (l *List) append(name string, id uint32) {
 	c := len(l.chunks) - 1
-	if c < 0 || len(l.chunks[c].ids) == chunkMost {
+	if c < 0 || len(l.chunks[c].ids) == maxChunk {
 		l.chunks, l.sizes = append(l.chunks, &chunk{}), append(l.sizes, 0)
 		c++
 	}

@@ -127,8 +127,8 @@ func closeSession(d *jute.Decoder) messages.TxnBody {
 
 // multi reads the operations of a multi. If any of them is an error, none is applied.
 func (t *Txn) multi(d *jute.Decoder) error {
-	const leastPart = 8
-	n, _ := d.Count(leastPart)
+	const minPartSize = 8
+	n, _ := d.Count(minPartSize)
 	m := &messages.MultiTxn{Ops: make([]messages.MultiOp, 0, n)}
 	results, rejected := make([]messages.ErrCode, 0, n), false
 	for i := range n {

@@ -79,9 +79,9 @@ func TestDamaged(t *testing.T) {
 			if _, err := txn.Decode(b[:i]); err != nil && !errors.Is(err, txn.ErrFormat) {
 				t.Errorf("%s, %d of %d bytes: %v", name, i, len(b), err)
 			}
-			turned := bytes.Clone(b)
-			turned[i] ^= 0xff
-			if _, err := txn.Decode(turned); err != nil && !errors.Is(err, txn.ErrFormat) {
+			flipped := bytes.Clone(b)
+			flipped[i] ^= 0xff
+			if _, err := txn.Decode(flipped); err != nil && !errors.Is(err, txn.ErrFormat) {
 				t.Errorf("%s, byte %d turned: %v", name, i, err)
 			}
 		}
