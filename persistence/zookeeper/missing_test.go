@@ -17,7 +17,7 @@ func TestSignsOfMissingTransactions(t *testing.T) {
 		"complete logs":   {change: func(m *model) { m.remove("snapshot.3", "snapshot.6") }},
 		"one idle epoch":  {change: func(m *model) { m.write("currentEpoch", []byte("1")) }},
 		"no logs":         {func(m *model) { m.remove("log.1", "log.4", "log.7") }, "no transaction log"},
-		"only older logs": {func(m *model) { m.remove("log.4", "log.7") }, "end at 0x3, before the snapshot of 0x6"},
+		"only older logs": {func(m *model) { m.remove("log.4", "log.7") }, "end at 0x3, before the snapshot at 0x6"},
 		"later epochs":    {func(m *model) { m.write("currentEpoch", []byte("4")) }, "has reached epoch 4"},
 		"damaged newer snapshot": {func(m *model) {
 			m.write("snapshot.a", nil)

@@ -199,7 +199,7 @@ func TestSnapshotUpToDamage(t *testing.T) {
 		must(t, err)
 		return out.String(), whole
 	}
-	if text, whole := show(); !whole || !strings.Contains(text, "\n/n199/child  0 bytes") || !strings.Contains(text, "in all 204 nodes") {
+	if text, whole := show(); !whole || !strings.Contains(text, "\n/n199/child  0 bytes") || !strings.Contains(text, "total: 204 nodes") {
 		t.Errorf("whole %v:\n%s", whole, text)
 	}
 	f, err := m.OpenRW(info.Path)
