@@ -33,7 +33,7 @@ groups:
         expr: max by (job) (troupe_ensemble_second_leaders{job="troupe"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A server that troupe recover dropped is serving clients under another leader."
+          summary: "A server that troupe recover removed is serving clients under another leader."
           action: "Run troupe status to identify the server. Save a backup from it if you need its writes, then stop it"
 
       - alert: TroupeEnsembleConflict
