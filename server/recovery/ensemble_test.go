@@ -198,7 +198,7 @@ func TestMajorityLost(t *testing.T) {
 
 	stop := e.startAsync(lost...)
 	e.eventually("the lost servers are kept out", func() bool {
-		return e.log.count("without this server, whose data are of before") >= 3
+		return e.log.count("without this server, whose data") >= 3
 	})
 	for _, n := range lost {
 		if _, serves := e.Server(n).Serving(); serves {
@@ -237,7 +237,7 @@ func TestStoppedSurvivor(t *testing.T) {
 	inspect := func() (*persistence.Stopped, error) {
 		return persistence.Inspect(disk.OSFS{}, filepath.Join(e.dir, "1"), "", func(text string) { t.Log(text) })
 	}
-	if _, err := inspect(); err == nil || !strings.Contains(err.Error(), "runs") {
+	if _, err := inspect(); err == nil || !strings.Contains(err.Error(), "is running") {
 		t.Errorf("the folder of a server that runs: %v", err)
 	}
 	e.StopServer(1)

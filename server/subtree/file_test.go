@@ -68,12 +68,12 @@ func TestFileMistakes(t *testing.T) {
 		head + top + ab + end:                                     `app.jsonl:3: path: the parent node is missing: add a line {"path":"a"}`,
 		head + a + end:                                            `app.jsonl:2: path: the exported node itself is missing`,
 		head + "null\n" + end:                                     `app.jsonl:2: path: the field is missing`,
-		head + `["path"]`:                                         `app.jsonl:2: a JSON array`,
+		head + `["path"]`:                                         `app.jsonl:2: expected an object in braces, but found a JSON array`,
 		head + top + `{"path":"a","data":"1`:                      `app.jsonl:3: column 22: the line ends`,
 		head + top + a:                                            `app.jsonl: the file is truncated`,
-		top + a + end:                                             `app.jsonl: no export`,
-		"":                                                        `app.jsonl: no export`,
-		`{"format":"troupe-export/9"}`:                            `app.jsonl:1: format: "troupe-export/9"`,
+		top + a + end:                                             `app.jsonl: not an export`,
+		"":                                                        `app.jsonl: not an export`,
+		`{"format":"troupe-export/9"}`:                            `app.jsonl:1: format: unsupported format "troupe-export/9"`,
 	} {
 		if _, err := file(text); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q:\n%v\nwant %s", text, err, want)

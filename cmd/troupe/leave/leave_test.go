@@ -43,7 +43,7 @@ func TestLeave(t *testing.T) {
 	if out, err := runLeave(e.Address(3), "--yes"); err != nil || !strings.Contains(out, removed) {
 		t.Errorf("%v: %s", err, out)
 	}
-	if _, err := runLeave("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is no member") {
+	if _, err := runLeave("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is not a member") {
 		t.Errorf("a second time: %v", err)
 	}
 }

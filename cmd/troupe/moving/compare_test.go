@@ -100,7 +100,7 @@ func TestCompare(t *testing.T) {
 		t.Errorf("without /app: exit code %d, %v\n%s%s", code, err, out, errOut)
 	}
 	out, _, code = compareAB(t, s[0], s[1], "--path", "/private")
-	if code != 3 || !strings.Contains(out, `/private: unreadable: B says "not authorised"`) {
+	if code != 3 || !strings.Contains(out, `/private: unreadable: B returned "not authorised"`) {
 		t.Errorf("without credentials: exit code %d\n%s", code, out)
 	}
 }
@@ -112,11 +112,11 @@ func TestCompareUsedWrongly(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"127.0.0.1:1 127.0.0.1:1 --only dta":              "there are data, acl",
-		"127.0.0.1:1 127.0.0.1:1 --ignore app":            "a path begins with /",
-		"127.0.0.1:1 127.0.0.1:1 --path app/":             "is not a path",
-		"127.0.0.1:1 127.0.0.1:1 --rate -1":               "below 0",
-		"127.0.0.1:1 127.0.0.1:1/app/":                    "B: chroot",
+		"127.0.0.1:1 127.0.0.1:1 --only dta":              "valid fields are data, acl",
+		"127.0.0.1:1 127.0.0.1:1 --ignore app":            "a path must start with /",
+		"127.0.0.1:1 127.0.0.1:1 --path app/":             "invalid path",
+		"127.0.0.1:1 127.0.0.1:1 --rate -1":               "must not be negative",
+		"127.0.0.1:1 127.0.0.1:1/app/":                    "B: invalid chroot",
 		"127.0.0.1:1 127.0.0.1:1 --resume " + other:       "specify another file",
 		"127.0.0.1:1 127.0.0.1:1 --a-auth-file /nothing":  "A: open /nothing",
 		"127.0.0.1:1 127.0.0.1:1 --b-auth digest":         "B: --auth: expected scheme",

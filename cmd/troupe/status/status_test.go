@@ -58,7 +58,7 @@ func embed(t *testing.T, servers int) *server.Embedded {
 func TestStandaloneServer(t *testing.T) {
 	admin := embed(t, 1).Server(1).AdminAddress()
 	code, out, _ := runStatus(t, "--admin", admin)
-	if code != 0 || !strings.HasPrefix(out, "ok: one server, which serves its clients\n") {
+	if code != 0 || !strings.HasPrefix(out, "ok: standalone server, serving clients\n") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
 	code, out, _ = runStatus(t, "--admin", admin, "--json")
@@ -97,7 +97,7 @@ func TestWatchInAPipe(t *testing.T) {
 	await(" ok: ")
 	e.StopServer(gone)
 	await("2 of 3 voters in sync; one_more_loss")
-	if code, out, _ := runStatus(t, "--admin", admin); code != 1 || !strings.HasPrefix(out, "degraded: one more loss stops writes") ||
+	if code, out, _ := runStatus(t, "--admin", admin); code != 1 || !strings.HasPrefix(out, "degraded: one more failure would stop writes") ||
 		!strings.Contains(out, "--admin "+admin) {
 		t.Errorf("exit code %d, %s", code, out)
 	}

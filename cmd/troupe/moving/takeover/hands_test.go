@@ -29,7 +29,8 @@ func TestHook(t *testing.T) {
 	if got := out.String(); got != "freeze STOP 2 zk2 zk2:2181\nthaw CONT 2 zk2 zk2:2181\n" || len(h.guards) != 0 {
 		t.Errorf("%q, %d guards", got, len(h.guards))
 	}
-	if err := h.do(t.Context(), Kill, []zkMember{zk2}); err == nil || !strings.Contains(err.Error(), "--hook, kill zk2:2181: exit status 1") {
+	const failed = "--hook failed to kill zk2:2181: exit status 1"
+	if err := h.do(t.Context(), Kill, []zkMember{zk2}); err == nil || !strings.Contains(err.Error(), failed) {
 		t.Errorf("a hook that fails: %v", err)
 	}
 	h = newHook("sleep 60 & wait", io.Discard)

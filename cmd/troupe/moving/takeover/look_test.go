@@ -26,8 +26,8 @@ func TestLook(t *testing.T) {
 			func(w *world) { w.behind[1], w.behind[2] = true, true }, NotReady, "fewer than a majority of the Troupe servers are in sync",
 		},
 		"a follower is frozen":   {func(w *world) { w.now["zk2:2181"] = Silent }, NotReady, "sudo fuser -k -CONT 2181/tcp"},
-		"a follower is away":     {func(w *world) { w.now["zk2:2181"] = Gone }, Ready, "zk2:2181 doesn't run"},
-		"a wrong address":        {func(w *world) { w.now["zk2:2181"] = Unreachable }, NotReady, "zk2:2181 can't be reached"},
+		"a follower is away":     {func(w *world) { w.now["zk2:2181"] = Gone }, Ready, "zk2:2181 is not running"},
+		"a wrong address":        {func(w *world) { w.now["zk2:2181"] = Unreachable }, NotReady, "zk2:2181 is unreachable"},
 		"another ZooKeeper":      {func(w *world) { w.theirs = 0x700000001 }, NotReady, "this is a different ZooKeeper"},
 		"our servers reach none": {func(w *world) { w.lost = true }, NotReady, "the Troupe servers cannot reach ZooKeeper's leader"},
 		"one voter":              {func(w *world) { w.observe = true }, NotReady, "ZooKeeper has only one voter"},
@@ -59,8 +59,8 @@ func TestLook(t *testing.T) {
 		"all is done": {func(w *world) {
 			w.kill("zk1", "zk2", "zk3")
 			w.taken[1], w.taken[2], w.taken[3] = true, true, true
-		}, TakenOver, "server 3 leads"},
-		"it was started again": {func(w *world) { w.taken[1], w.taken[2], w.taken[3] = true, true, true }, TakenOver, "end that ZooKeeper"},
+		}, TakenOver, "server 3 is the leader"},
+		"it was started again": {func(w *world) { w.taken[1], w.taken[2], w.taken[3] = true, true, true }, TakenOver, "stop that ZooKeeper"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
