@@ -10,7 +10,7 @@ import (
 )
 
 // splitHelp points to the procedure for a split ensemble.
-const splitHelp = "troupe help troubleshooting"
+const splitHelp = "troupe help monitoring"
 
 // identify sets the ensemble id to the one that most responses have. In a tie, the queried server's id wins.
 func (a *assessment) identify() {

@@ -54,7 +54,8 @@ func (a *assessment) resources(m *Member) {
 		}
 	}
 	if f.FilesAllowed > 0 && float64(f.FilesOpen) > maxOpenFilesRatio*float64(f.FilesAllowed) {
-		a.find(FewFiles, Degraded, f.ID, "troupe help deployment", "%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
+		a.find(FewFiles, Degraded, f.ID, "troupe help troubleshooting",
+			"%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
 			name, f.FilesOpen, f.FilesAllowed)
 	}
 	for _, c := range f.Certificates {
