@@ -45,7 +45,11 @@ func checkMentions(t *Tree, p *Policy) (found []Finding) {
 		}
 		switch {
 		case f.Syntax != nil:
-			eachCommentLine(f, check)
+			eachCommentLine(f, func(line int, text string, in markup) {
+				if len(pathsIn(text, "")) > 0 { // few lines have a path, and notMentions is slow
+					check(line, notMentions.ReplaceAllString(text, " "), in)
+				}
+			})
 		case strings.HasSuffix(f.Path, ".md") && !f.InTestdata() && f.Path != "CHANGELOG.md":
 			eachMarkdownRun(f, check)
 		}
@@ -61,9 +65,7 @@ func eachCommentLine(f *File, visit func(line int, text string, in markup)) {
 				continue
 			}
 			for i, text := range strings.Split(c.Text[len("//"):], "\n") {
-				if len(pathsIn(text, "")) > 0 { // few lines have a path, and notMentions is slow
-					visit(f.Line(c.Pos())+i, notMentions.ReplaceAllString(text, " "), plainText)
-				}
+				visit(f.Line(c.Pos())+i, text, plainText)
 			}
 		}
 	}

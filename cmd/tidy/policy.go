@@ -89,7 +89,7 @@ func DefaultPolicy() *Policy {
 		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
 			"Dockerfile", "LICENSE", "Makefile", "README.md", "go.mod", "go.sum"},
-		Designed: []string{"actors", "bench", "cluster", "messages", "persistence", "server"},
+		Designed: []string{"actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 
 		MayImport: map[string][]string{
 			"messages":    {"messages"},
@@ -126,6 +126,11 @@ func DefaultPolicy() *Policy {
 		FunctionLines: 70, TestLines: 120, ReceiveLines: 40,
 
 		LongFunctions: map[string]int{},
+
+		Exceptions: []Exception{
+			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
+			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
+		},
 	}
 }
 

@@ -94,3 +94,19 @@ func checkDeadLink(t *Tree, _ *Policy) (found []Finding) {
 	}
 	return found
 }
+
+const (
+	manualDir    = "cmd/troupe/manual"
+	maxPageLines = 300
+)
+
+// checkPageLength reports manual pages that are too long to cover only one topic.
+func checkPageLength(t *Tree, _ *Policy) (found []Finding) {
+	for _, f := range t.Files {
+		if path.Dir(f.Path) == manualDir && path.Ext(f.Path) == ".md" && len(f.Lines) > maxPageLines {
+			found = append(found, Finding{f.Path, maxPageLines + 1, "page-length",
+				fmt.Sprintf("has %d lines, the limit is %d: split it by topic.", len(f.Lines), maxPageLines)})
+		}
+	}
+	return found
+}

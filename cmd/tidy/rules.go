@@ -48,6 +48,8 @@ var rules = []Rule{
 	{"readme", checkReadme},
 	{"dead-link", checkDeadLink},
 	{"stale-name", checkMentions},
+	{"wording", checkWording},
+	{"page-length", checkPageLength},
 	{"bans", checkBans},
 }
 

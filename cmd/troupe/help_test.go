@@ -2,7 +2,9 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -28,8 +30,8 @@ func TestHelpPrintsEachTopic(t *testing.T) {
 		if err != nil || !marked || title == "" {
 			t.Errorf("help %s begins with %q, error %v; want a title", topic, title, err)
 		}
-		if strings.Contains(page, ".md)") || strings.Contains(page, "<!--") {
-			t.Errorf("help %s has links or remarks that a terminal can't use", topic)
+		if regexp.MustCompile("\\.md\\)|<!--|```|\\|---").MatchString(page) {
+			t.Errorf("help %s contains unrendered Markdown", topic)
 		}
 		if !strings.Contains(overview, topic) || !strings.Contains(overview, title) {
 			t.Errorf("`troupe help` doesn't list %s, %s", topic, title)
@@ -57,7 +59,7 @@ func TestHelpExplainsCommands(t *testing.T) {
 }
 
 func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
-	for _, args := range [][]string{{"help", "nothing"}, {"help", "../main"}, {"help", "clients", "more"}} {
+	for _, args := range [][]string{{"help", "xyzzy"}, {"help", "../main"}, {"help", "clients", "more"}} {
 		out, err := helpOutput(args...)
 		if err == nil || out != "" {
 			t.Errorf("%v: output %q, error %v; want an error alone", args, out, err)
@@ -69,15 +71,17 @@ func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
 			}
 		}
 	}
-	if code := run([]string{"help", "nothing"}); code != 2 {
+	if code := run([]string{"help", "xyzzy"}); code != 2 {
 		t.Errorf("exit code %d, want 2 as for any wrong command line", code)
 	}
 }
 
 func TestTopicsAreNoCommands(t *testing.T) {
-	for _, topic := range topics() {
-		if out, err := helpOutput(topic); err == nil {
-			t.Errorf("%s is a command, too: %s", topic, out)
+	for _, p := range readManual() {
+		for _, name := range p.names() {
+			if out, err := helpOutput(name); err == nil {
+				t.Errorf("%s is a command, too: %s", name, out)
+			}
 		}
 	}
 }
@@ -94,10 +98,47 @@ func TestReadmeLinksEachPage(t *testing.T) {
 	}
 }
 
-func TestPagesOnATerminal(t *testing.T) {
-	page := "# A\n<!-- ci: skip: no -->\nsee [the other](b.md), it is [here](c)\n```go\nx := f[i](y)\n```\n"
-	want := "# A\nsee the other, it is here\n```go\nx := f[i](y)\n```\n"
-	if got := plain(page); got != want {
-		t.Errorf("got %q, want %q", got, want)
+func TestOldTopicNames(t *testing.T) {
+	for old, title := range map[string]string{
+		"operating": "# Operations", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom actors",
+		"words": "# Glossary", "clients": "# Client programming", "console": "# Web console", "differences": "# Differences from ZooKeeper",
+	} {
+		if page, err := helpOutput("help", old); err != nil || !strings.HasPrefix(page, title) {
+			t.Errorf("help %s prints %.40q, %v; want %q", old, page, err, title)
+		}
+	}
+}
+
+func TestTopicWithSpaces(t *testing.T) {
+	if page, err := helpOutput("help", "Rolling", "upgrades"); err != nil || !strings.HasPrefix(page, "# Rolling upgrades") {
+		t.Errorf("got %.40q, %v", page, err)
+	}
+}
+
+func TestHelpSearchesTheManual(t *testing.T) {
+	for phrase, topic := range map[string]string{"MIGRATE": "migration", "rolling restart": "rolling-upgrades", "keytab": "security"} {
+		_, err := helpOutput(append([]string{"help"}, strings.Fields(phrase)...)...)
+		if codeOf(err) != 2 || !strings.Contains(err.Error(), "these topics mention it") || !strings.Contains(err.Error(), " "+topic) {
+			t.Errorf("help %s: %v; want a reference to %s", phrase, err, topic)
+		}
+	}
+}
+
+// TestLinksBetweenPages checks that every link to a section of the manual has a heading as its target.
+func TestLinksBetweenPages(t *testing.T) {
+	heading, punctuation := regexp.MustCompile(`(?m)^#+ (.*)$`), regexp.MustCompile(`[^\pL\pN _-]`)
+	anchors := map[string]bool{}
+	for _, p := range readManual() {
+		for _, m := range heading.FindAllStringSubmatch(p.text, -1) {
+			anchors[p.topic+"#"+strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-")] = true
+		}
+	}
+	link := regexp.MustCompile(`\]\((?:([\w-]+)\.md)?(#[^)]*)\)`)
+	for _, p := range readManual() {
+		for _, m := range link.FindAllStringSubmatch(p.text, -1) {
+			if target := cmp.Or(m[1], p.topic) + m[2]; !anchors[target] {
+				t.Errorf("%s links to %s, which does not exist", p.topic, target)
+			}
+		}
 	}
 }

@@ -56,23 +56,32 @@ func WriteHelp(w io.Writer) error {
 }
 
 func (k *keyRow) writeHelp(out *bufio.Writer) {
-	name := k.name
-	if k.family {
-		name += k.param
-	}
-	line := fmt.Sprintf("  %-40s %-24s %s", name, k.helpRange(), k.helpDefault())
+	line := fmt.Sprintf("  %-40s %-24s %s", k.helpName(), k.helpRange(), k.helpDefault())
 	out.WriteString(strings.TrimRight(line, " ") + "\n")
-	effect := k.effect
+	writeWrapped(out, k.helpText(), "      ")
+}
+
+// helpName returns the key's name, with the placeholder of a family of keys, as in server.N.
+func (k *keyRow) helpName() string {
+	if k.family {
+		return k.name + k.param
+	}
+	return k.name
+}
+
+// helpText returns the key's description, followed by its aliases and its environment variable.
+func (k *keyRow) helpText() string {
+	text := k.effect
 	if len(k.aliases) > 0 {
-		effect += " Aliases: " + strings.Join(k.aliases, ", ") + "."
+		text += " Aliases: " + strings.Join(k.aliases, ", ") + "."
 	}
 	if k.unused != "" {
-		effect += " Has no effect: " + k.unused + "."
+		text += " Has no effect: " + k.unused + "."
 	}
 	if !k.family || k.unused == "" {
-		effect += " [" + k.variable() + "]"
+		text += " [" + k.variable() + "]"
 	}
-	writeWrapped(out, effect, "      ")
+	return text
 }
 
 func (k *keyRow) helpRange() string {

@@ -1,0 +1,123 @@
+package config
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+)
+
+var updateReference = flag.Bool("update", false, "regenerate the manual's configuration reference")
+
+const (
+	manualDir        = "../../cmd/troupe/manual"
+	updateCommand    = "go test ./server/config -run TestReference -update"
+	referenceColumns = "| Key | Description |\n|---|---|\n"
+)
+
+// referencePage is one page of the configuration reference. The first page has every group that no other page lists.
+type referencePage struct {
+	topic, title string
+	groups       []*keyGroup
+}
+
+func referencePages() []referencePage {
+	pages := []referencePage{
+		{topic: "configuration", title: "Configuration reference"},
+		{"configuration-ensemble", "Configuration reference: ensembles", []*keyGroup{ensembleGroup, joinGroup, followGroup, ensembleTimingGroup}},
+		{"configuration-security", "Configuration reference: TLS and authentication", []*keyGroup{
+			clientTLSGroup, accessGroup, saslGroup, kerberosGroup, adminTLSGroup, quorumTLSGroup, quorumSASLGroup,
+		}},
+		{"configuration-ignored", "Configuration reference: ZooKeeper keys without effect", []*keyGroup{laterGroup, noUseGroup}},
+	}
+	for _, group := range keyGroups {
+		if !slices.ContainsFunc(pages, func(p referencePage) bool { return slices.Contains(p.groups, group) }) {
+			pages[0].groups = append(pages[0].groups, group)
+		}
+	}
+	return pages
+}
+
+// TestReference checks that the manual's configuration reference matches the key table.
+func TestReference(t *testing.T) {
+	pages := referencePages()
+	for i, page := range pages {
+		var b strings.Builder
+		fmt.Fprintf(&b, "# %s\n\n<!-- Generated from the key table in server/config: %s -->\n\n", page.title, updateCommand)
+		if i == 0 {
+			writeReferenceIntro(&b, pages[1:])
+		} else {
+			b.WriteString("The [main configuration reference](configuration.md) explains the file syntax, environment variables and precedence.\n")
+		}
+		for _, group := range page.groups {
+			writeReferenceGroup(&b, group)
+		}
+		if i == 0 {
+			writeReferenceStages(&b)
+		}
+		file := filepath.Join(manualDir, page.topic+".md")
+		if *updateReference {
+			if err := os.WriteFile(file, []byte(b.String()), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if text, err := os.ReadFile(file); err != nil || string(text) != b.String() {
+			t.Errorf("%s is out of date (%v); run: %s", file, err, updateCommand)
+		}
+	}
+}
+
+func writeReferenceIntro(b *strings.Builder, others []referencePage) {
+	b.WriteString("This page lists the general server settings. `troupe serve --help-config WORD` searches all keys. See also:\n\n")
+	for _, p := range others {
+		fmt.Fprintf(b, "- [%s](%s.md)\n", p.title, p.topic)
+	}
+	_, intro, _ := strings.Cut(helpIntro, "\n\n")
+	b.WriteString("\n## Syntax and precedence\n\n" + escapeMarkdown(intro))
+}
+
+func writeReferenceGroup(b *strings.Builder, group *keyGroup) {
+	fmt.Fprintf(b, "\n## %s\n\n", group.title)
+	if group.intro != "" {
+		b.WriteString(escapeMarkdown(group.intro) + "\n\n")
+	}
+	b.WriteString(referenceColumns)
+	for _, k := range group.keys {
+		writeReferenceRow(b, k.helpName(), k.helpRange(), strings.TrimLeft(strings.TrimPrefix(k.helpDefault(), "default"), ": "), k.helpText())
+	}
+}
+
+func writeReferenceStages(b *strings.Builder) {
+	for _, s := range custom.Registered() {
+		fmt.Fprintf(b, "\n## Built-in stage: %s\n\n%s\n\n%s", s.ID, escapeMarkdown(s.Help), referenceColumns)
+		for _, k := range s.AllKeys() {
+			writeReferenceRow(b, stagePrefix+s.ID+"."+k.Name, k.Range(), cmp.Or(k.Default, "none"), k.Help+" ["+stageVariable(s.ID, k.Name)+"]")
+		}
+	}
+}
+
+func writeReferenceRow(b *strings.Builder, key, values, defaultValue, text string) {
+	text = escapeMarkdown(strings.TrimSpace(text))
+	if values != "" {
+		text += " **Values:** " + escapeMarkdown(values) + "."
+	}
+	if defaultValue != "" {
+		text += " **Default:** " + escapeMarkdown(defaultValue)
+	}
+	fmt.Fprintf(b, "| `%s` | %s |\n", key, text)
+}
+
+// escapeMarkdown keeps characters in help texts from being read as Markdown. Code spans are left as they are.
+func escapeMarkdown(text string) string {
+	parts := strings.Split(text, "`")
+	for i := 0; i < len(parts); i += 2 {
+		parts[i] = strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "$", `\$`).Replace(parts[i])
+	}
+	return strings.ReplaceAll(strings.Join(parts, "`"), "|", `\|`)
+}
