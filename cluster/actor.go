@@ -18,41 +18,40 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// peerActor is the quorum peer: it owns the life cycle of this server within its ensemble. What it is doing is its state, which has a
-// type of its own; see there for the transitions. What holds in every state is here. The actor has a goroutine of its own, because it
-// reads and writes the disk.
+// peerActor is the quorum peer, which owns the life cycle of this server within its ensemble. It is a state machine: see state for the
+// states and transitions. The fields here are shared by all states. The actor has its own goroutine because it does disk I/O.
 type peerActor struct {
 	actor.SupervisorStrategy
 	m     *member
-	env   *zab.Environment // of leaders and learners
+	env   *zab.Environment // shared by leaders and learners
 	log   zerolog.Logger
 	state state
 
 	identity  identity
 	members   MembershipView
-	recovery  *messages.RecoveryMark // of the last recovery from the loss of a majority; nil: there was none
-	untold    bool                   // members have changed, and the election has not been told
-	unlisted  messages.Member        // the line of a leader that isn't among the members, as the leader's own configuration says it
+	recovery  *messages.RecoveryMark // the last recovery from quorum loss; nil if there was none
+	untold    bool                   // the membership has changed and the election has not been notified yet
+	unlisted  messages.Member        // the server line of a leader outside the known membership, from that leader's configuration
 	election  *actor.PID
 	listeners []*peerPort
-	retrying  bool // one of them is to be opened in a moment
+	retrying  bool // a retry to open a listener is scheduled
 
-	clientsAt     string // where clients connect, as this server's line says it
+	clientsAt     string // the client address in this server's server line
 	clientsLogged link.LogLimit
 
 	view       *atomic.Pointer[actors.View]
 	status     PeerStatus
-	lookedAt   int64 // when the last search for a leader began, monotonic milliseconds
-	lostAt     int64 // … and the first one since this server last served
+	lookedAt   int64 // when the last search for a leader started, in monotonic milliseconds
+	lostAt     int64 // when the first search since this server last served started, in the same unit
 	epochs     epochs
-	generation int           // of the present role or pipeline; no number is used twice
-	pause      time.Duration // before the next search; it grows with each role that ended before it served
+	generation int           // identifies the current role or pipeline; never reused
+	pause      time.Duration // delay before the next search; grows with each role that ends before it serves
 	failures   failures
-	restore    *restore // that is under way; nil: none is
+	restore    *restore // the restore in progress, or nil
 	follower   follower
 }
 
-// Receive implements actor.Actor. What means the same in every state is handled here, the rest by the state.
+// Receive implements actor.Actor. It handles the messages that mean the same in every state and passes the rest to the current state.
 func (a *peerActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
@@ -104,7 +103,7 @@ func (a *peerActor) timer(ctx actor.Context, msg any) {
 	}
 }
 
-// start listens for the other servers, recovers the state on disk, and looks for a leader.
+// start opens the ports for other servers, recovers the state on disk, and looks for a leader.
 func (a *peerActor) start(ctx actor.Context) {
 	err := a.loadMembers()
 	if err == nil {
@@ -126,8 +125,8 @@ func (a *peerActor) start(ctx actor.Context) {
 	}
 }
 
-// recover reads the state on disk. kept is the tree of the last role, if it may be used again, which saves reading the snapshot.
-// The result is nil if the state can't be recovered: the process ends.
+// recover loads the state on disk. kept is the previous role's tree if it can be reused, which avoids reading the snapshot. If the
+// state cannot be recovered, recover returns nil and the process exits.
 func (a *peerActor) recover(kept *tree.Shared) *persistence.Recovered {
 	var own *tree.Tree
 	if kept != nil {
@@ -149,7 +148,7 @@ func (a *peerActor) recover(kept *tree.Shared) *persistence.Recovered {
 	return r
 }
 
-// stop closes what belongs to the peer itself. Its children stop with it.
+// stop releases the peer's own resources. Its children stop with it.
 func (a *peerActor) stop(ctx actor.Context, m *actor.Stopping) {
 	a.view.Store(nil)
 	a.answerRestore(errors.New("the server is shutting down"))
@@ -161,7 +160,7 @@ func (a *peerActor) stop(ctx actor.Context, m *actor.Stopping) {
 	a.state = &halted{a}
 }
 
-// closeLog closes the log of a state that no role will use; nil: a role has it, and closes it.
+// closeLog closes the transaction log of a state that no role will use. disk is nil if a role owns the log and closes it itself.
 func (a *peerActor) closeLog(disk *persistence.Recovered) {
 	if disk == nil {
 		return

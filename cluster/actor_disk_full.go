@@ -10,14 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// A member whose role has failed for lack of disk space would fail again in the same way. So it abstains from elections, which lets the
-// others elect a leader with space, and follows that leader in memory (zab/actor_learner_disk_full.go). While it has no leader the peer
-// checks for space; afterwards the sync stage does.
+// A member whose role failed for lack of disk space would fail again in the same way. It therefore abstains from elections, so that the
+// others elect a leader with free space, and follows that leader in memory only (zab/actor_learner_disk_full.go). The peer checks for
+// free space while there is no leader, and the sync stage checks afterwards.
 
 // spaceCheckInterval is the time between two checks for free space.
 const spaceCheckInterval = time.Second
 
-// spaceCheck is the timer of a member that waits for disk space with this state.
+// spaceCheck is the timer message of a member that waits for disk space. state is the recovered state that it waits with.
 type spaceCheck struct{ state *persistence.Recovered }
 
 // endedByFullDisk reports whether the reason for the end of a role is disk.ErrFull. Roles pass their reasons on as text.

@@ -65,7 +65,8 @@ func (a *peerActor) barred() bool {
 	return e != nil && (e.Kind == ExcludedReplaced || e.Kind == ExcludedOlderEnsemble)
 }
 
-// standingChanged applies a vote that was gained or lost to the current state. States that are not listed start a search soon.
+// standingChanged updates the current state after this server gains or loses its vote. The states that are not listed start a new
+// search soon anyway.
 func (a *peerActor) standingChanged(ctx actor.Context) {
 	switch s := a.state.(type) {
 	case *looking:
@@ -92,13 +93,13 @@ func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leave
 	r.identity.differs, r.identity.outvoted = m.Reason, r.identity.outvoted || m.Outvoted
 	r.publishIdentity()
 	leave(ctx, m.Reason, true)
-	if !m.Outvoted { // the others need to hear at once that an outvoted leader is no candidate
+	if !m.Outvoted { // no backoff if outvoted: the others must learn immediately that this leader is not a candidate
 		r.pause = digestBackoff
 	}
 }
 
 // yieldToOlderEnsemble resets a superseded server whose tree is empty, so that it joins the older ensemble as a new member. It returns
-// the state on disk to continue with.
+// the on-disk state to continue with.
 func (a *peerActor) yieldToOlderEnsemble(disk *persistence.Recovered) (*persistence.Recovered, error) {
 	id := &a.identity
 	if id.SupersededBy == 0 || disk.Tree.NodeCount() > tree.New().NodeCount() {

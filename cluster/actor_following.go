@@ -19,54 +19,54 @@ import (
 	zkdata "github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// How a member follows a ZooKeeper ensemble, and how its own ensemble takes over. DESIGN.md has the reasons.
+// This file lets a member follow a ZooKeeper ensemble, and lets its own ensemble take over later. DESIGN.md explains the design.
 
-// FollowOptions say which ZooKeeper ensemble a server follows.
+// FollowOptions specify the ZooKeeper ensemble that a server follows.
 type FollowOptions struct {
-	// ZooKeeper is whom to follow, and how. The peer actor fills in Runtime, Status and Sums.
+	// ZooKeeper specifies the servers to follow and how to connect to them. The peer actor fills in Runtime, Status and Sums.
 	ZooKeeper zookeeper.Options
-	// Leader makes the actor that speaks with it; nil: zookeeper.NewLeader does.
+	// Leader creates the actor that talks to ZooKeeper. If it is nil, zookeeper.NewLeader is used.
 	Leader func(o zookeeper.Options, start zookeeper.Start, owner *actor.PID) *actor.Props
 }
 
-// follower is what the peer knows of the ZooKeeper ensemble that this server follows, or has followed.
+// follower is the peer's state for the ZooKeeper ensemble that this server follows or used to follow.
 type follower struct {
 	mark     persistence.Following
-	sums     *zookeeper.Sums // of the present role
+	sums     *zookeeper.Sums // ZooKeeper's digests for the current role
 	takeOver *zookeeper.TakeOver
 	watch    followWatch
 	watching bool
-	renew    bool                        // the data are to be copied anew, because they differ
-	renewals []int64                     // when that was last decided, monotonic milliseconds
-	seekers  map[messages.ServerID]int64 // members that look for a leader of their own, and since when: monotonic milliseconds
-	// awaited is a member that follows a ZooKeeper although this server is not configured to; 0: none is known.
+	renew    bool                        // the data differs from ZooKeeper's and must be copied again
+	renewals []int64                     // the times of recent decisions to copy again, in monotonic milliseconds
+	seekers  map[messages.ServerID]int64 // when each member started to look for its own leader, in monotonic milliseconds
+	// awaited is a member that follows ZooKeeper although this server is not configured to, or 0 if none is known.
 	awaited messages.ServerID
 }
 
 type (
-	// followLook is the time to look how the following stands.
+	// followCheck is the timer message for the periodic check of the connection to ZooKeeper.
 	followLook struct{}
-	// treeDiffers tells that this server's tree isn't ZooKeeper's.
+	// treeDiffers reports that this server's tree differs from ZooKeeper's.
 	treeDiffers struct {
 		generation int
 		err        error
 	}
-	// takeOverRejected tells that the following goes on.
+	// takeOverRejected reports that a takeover was rejected, so this server keeps following ZooKeeper.
 	takeOverRejected struct {
 		generation int
 		err        error
 	}
 )
 
-// errNotFollowing is the answer to a TakeOver where there is nothing to take over from.
+// errNotFollowing is the result of a TakeOver on a server that does not follow ZooKeeper.
 var errNotFollowing = errors.New("this server follows no ZooKeeper")
 
-// follows tells whether this server's leader is ZooKeeper's.
+// follows reports whether this server follows ZooKeeper's leader.
 func (a *peerActor) follows() bool {
 	return a.m.Follow != nil && a.follower.mark.State != persistence.FollowingOver
 }
 
-// loadFollowing finds out how this server's data stand to a ZooKeeper.
+// loadFollowing reads from disk whether this server's data is a copy of ZooKeeper's, and whether the takeover has happened.
 func (a *peerActor) loadFollowing() (err error) {
 	if a.follower.mark, err = a.m.Store.Following(); err != nil {
 		return err
@@ -77,8 +77,8 @@ func (a *peerActor) loadFollowing() (err error) {
 	return a.loadAwaitedFollower()
 }
 
-// tookOver lets everybody know that this server's ensemble goes on with ZooKeeper's data. Its members count as of that moment, so that
-// clients which follow /zookeeper/config don't go back.
+// publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data. The membership's version counts from that
+// zxid, so that clients that watch /zookeeper/config never see it go backward.
 func (a *peerActor) tookOver() {
 	mark := &a.follower.mark
 	a.members.CountSince(mark.Zxid + 1)
@@ -86,7 +86,7 @@ func (a *peerActor) tookOver() {
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseTakenOver, Epoch: mark.Epoch, Zxid: mark.Zxid})
 }
 
-// followZooKeeper begins, or goes on, to follow it with the state on disk.
+// followZooKeeper starts or resumes following ZooKeeper from the state on disk.
 func (a *peerActor) followZooKeeper(ctx actor.Context, disk *persistence.Recovered) {
 	if a.giveUpFollowing(ctx) {
 		a.closeLog(disk)
@@ -116,9 +116,9 @@ func (a *peerActor) followZooKeeper(ctx actor.Context, disk *persistence.Recover
 	a.joinRole(ctx, role{peerActor: a}, disk)
 }
 
-// beginCopy makes sure that the data are ZooKeeper's history and nothing else: its leader would cut off, or replace, what it doesn't know.
+// beginCopy ensures that the data contains only ZooKeeper's history. ZooKeeper's leader would truncate or replace anything else.
 func (a *peerActor) beginCopy(t *tree.Tree) (err error) {
-	if a.follower.mark.State == "" { // the recovery may have imported an older copy of ZooKeeper's data, and noted that
+	if a.follower.mark.State == "" { // recovery may have imported an older copy of ZooKeeper's data and written the mark
 		a.follower.mark, err = a.m.Store.Following()
 	}
 	if err != nil || a.follower.mark.State == persistence.FollowingCopy {
@@ -132,7 +132,7 @@ func (a *peerActor) beginCopy(t *tree.Tree) (err error) {
 	return a.m.Store.SetFollowing(a.follower.mark)
 }
 
-// zooKeeper makes what stands for ZooKeeper's leader to the learner of the present role.
+// zooKeeper returns the constructor of the actor that represents ZooKeeper's leader to the current role's learner.
 func (a *peerActor) zooKeeper(disk *persistence.Recovered) func(*actor.PID) *actor.Props {
 	o, leader := a.m.Follow.ZooKeeper, a.m.Follow.Leader
 	if leader == nil {
@@ -144,8 +144,8 @@ func (a *peerActor) zooKeeper(disk *persistence.Recovered) func(*actor.PID) *act
 	return func(owner *actor.PID) *actor.Props { return leader(o, start, owner) }
 }
 
-// stagesFollowing is what the stages must know of ZooKeeper; nil: this server doesn't follow one. From here on each transaction is
-// compared.
+// stagesFollowing returns the ZooKeeper settings for the pipeline stages, or nil if this server does not follow ZooKeeper. From this
+// point on, the tree is compared with ZooKeeper's digest after each transaction.
 func (a *peerActor) stagesFollowing(ctx actor.Context, t *tree.Tree) (*stage.ZooKeeper, error) {
 	if !a.follows() {
 		return nil, nil
@@ -158,8 +158,8 @@ func (a *peerActor) stagesFollowing(ctx actor.Context, t *tree.Tree) (*stage.Zoo
 	}, c.begin(t.LastZxid())
 }
 
-// differ notes that this server's data are wrong. Nothing of them is used any more: they are copied anew, or, if that has helped too
-// often, a person has to find out why; see giveUpFollowing.
+// recordMismatch records that this server's data differs from ZooKeeper's. The data is no longer used. It is copied again, unless that
+// has happened too often, in which case an operator must investigate; see giveUpFollowing.
 func (a *peerActor) differ(err error) {
 	var d differsError
 	compared := errors.As(err, &d)
@@ -170,8 +170,8 @@ func (a *peerActor) differ(err error) {
 	a.follower.renew = compared && a.follower.mayRenew(a.m.now())
 }
 
-// renewalsAnHour is how often data that differ are copied anew. ZooKeeper's own members may differ, which shows each time when another one
-// leads; if it shows more often, the copies are no good.
+// maxRecopiesPerHour limits how often mismatched data is copied again. ZooKeeper's own members may differ from each other, which causes
+// a mismatch whenever its leader changes. More frequent mismatches mean that the copies themselves are bad.
 const renewalsAnHour = 3
 
 func (f *follower) mayRenew(now int64) bool {
@@ -179,8 +179,8 @@ func (f *follower) mayRenew(now int64) bool {
 	return len(f.renewals) <= renewalsAnHour
 }
 
-// copyAnew drops data that differ from ZooKeeper's, if they are to be copied again. It returns the state on disk with which the role
-// begins; disk is the present one, nil if it has to be read.
+// discardForRecopy discards data that differs from ZooKeeper's if it is to be copied again. It returns the on-disk state that the next
+// role starts with. disk is the current state, or nil if it has not been loaded.
 func (a *peerActor) copyAnew(disk *persistence.Recovered) (*persistence.Recovered, error) {
 	if !a.follower.renew {
 		return disk, nil
@@ -200,13 +200,14 @@ func (a *peerActor) copyAnew(disk *persistence.Recovered) (*persistence.Recovere
 	return disk, a.m.Store.SetFollowing(a.follower.mark)
 }
 
-// differing: this server can't follow ZooKeeper any more, and only a person can change that. It serves nobody, and tells why.
+// differing is the state of a server that can no longer follow ZooKeeper until an operator intervenes. It serves no clients and reports
+// the reason.
 type differing struct {
 	*peerActor
 	reason string
 }
 
-// giveUpFollowing ends the search for a role if there can be none, and tells whether it did.
+// giveUpFollowing enters the differing state if this server can no longer follow ZooKeeper, and reports whether it did.
 func (a *peerActor) giveUpFollowing(ctx actor.Context) bool {
 	reason, st := "", a.m.Board.Following.Load()
 	switch {
@@ -242,7 +243,8 @@ func (s *differing) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// takeOver ends the following. The actor that speaks with ZooKeeper has the last word, as it knows what is still to come.
+// takeOver stops following ZooKeeper. The actor that talks to ZooKeeper makes the final decision, because only it knows whether more
+// transactions can arrive.
 func (s *serving) takeOver(ctx actor.Context, m zookeeper.TakeOver) {
 	to, _ := s.members.Current().Member(m.To)
 	switch {
@@ -261,8 +263,9 @@ func (s *serving) takeOver(ctx actor.Context, m zookeeper.TakeOver) {
 	}
 }
 
-// joinOthers is for a member that serves nobody. It was away, or behind, when the others took over, or all members were restarted when
-// ZooKeeper had ended. It looks for a leader of its own ensemble with what it has on disk. leave ends the role.
+// joinOthers handles a takeover on a member that is not serving clients. Either the member was down or lagging when the others took
+// over, or all members were restarted after ZooKeeper stopped. It looks for a leader in its own ensemble with the data that it has on
+// disk. leave ends the role.
 func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave leaveFunc) {
 	mark := &a.follower.mark
 	switch {
@@ -288,13 +291,13 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 	}
 }
 
-// alone tells whether this server has ZooKeeper's history up to a zxid, and finds no leader who could add to it.
+// leaderlessAt reports whether this server has ZooKeeper's history up to zxid and cannot find a ZooKeeper leader that could extend it.
 func (a *peerActor) alone(zxid messages.Zxid) bool {
 	s := a.m.Board.Following.Load()
 	return s != nil && s.Phase == zookeeper.PhaseLooking && s.Zxid == zxid
 }
 
-// lastFollowed is ZooKeeper's last transaction that this server has.
+// lastFollowed returns the zxid of the last ZooKeeper transaction that this server has.
 func (a *peerActor) lastFollowed() messages.Zxid {
 	if st := a.m.Board.Following.Load(); st != nil {
 		return st.Zxid
@@ -302,7 +305,7 @@ func (a *peerActor) lastFollowed() messages.Zxid {
 	return 0
 }
 
-// endFollowing notes durably that ZooKeeper's history has ended. From then on this server looks for a leader of its own ensemble.
+// endFollowing durably records that ZooKeeper's history ends at zxid. From then on this server looks for a leader in its own ensemble.
 func (a *peerActor) endFollowing(zxid messages.Zxid) error {
 	mark := persistence.Following{State: persistence.FollowingOver, Epoch: a.epochs.current, Zxid: zxid}
 	if err := a.m.Store.SetFollowing(mark); err != nil {
@@ -313,7 +316,7 @@ func (a *peerActor) endFollowing(zxid messages.Zxid) error {
 	return nil
 }
 
-// answerTakeOver tells who has asked for it, if anybody did.
+// answerTakeOver reports the result to the pending takeover request, if there is one.
 func (a *peerActor) answerTakeOver(err error) {
 	if m := a.follower.takeOver; m != nil {
 		a.follower.takeOver = nil
@@ -321,7 +324,7 @@ func (a *peerActor) answerTakeOver(err error) {
 	}
 }
 
-// endedAt lets the transfer of leadership begin in which this server's ensemble takes over: ZooKeeper's history ends at its zxid.
+// endedAt completes the takeover when the leadership transfer to this server's ensemble starts. zxid is the end of ZooKeeper's history.
 func (s *serving) endedAt(zxid messages.Zxid) error {
 	if !s.follows() {
 		return nil
@@ -332,7 +335,7 @@ func (s *serving) endedAt(zxid messages.Zxid) error {
 	return err
 }
 
-// watchFollowing looks from time to time how the following goes.
+// watchFollowing schedules the periodic check of the connection to ZooKeeper.
 func (a *peerActor) watchFollowing(ctx actor.Context) {
 	if !a.follower.watching {
 		a.follower.watching = true
@@ -352,14 +355,15 @@ func (a *peerActor) lookAfterFollowing(ctx actor.Context) {
 	a.watchFollowing(ctx)
 }
 
-// class implements state: a panic of what is left of the role changes nothing.
+// class implements state. A panic in a leftover actor of the last role has no effect.
 func (s *differing) class(string) (engine.FailureClass, bool) { return engine.Ordered, false }
 
-// noLog tells whether this server keeps no log in its present state. Who follows ZooKeeper is to take over, and has one.
+// noLog reports whether this server keeps no transaction log in its current state. A server that follows ZooKeeper always keeps one,
+// because it will take over later.
 func (a *peerActor) noLog() bool { return !a.follows() && a.m.noLog(a.status.State) }
 
-// leaderBeside warns of other members that have a leader while this server follows ZooKeeper's. They may have taken over, or found each
-// other because they aren't configured to follow.
+// logOtherLeader logs that other members have their own leader while this server follows ZooKeeper. They may have taken over, or they
+// may have elected a leader because they are not configured to follow.
 func (a *peerActor) leaderBeside(leader messages.ServerID) {
 	a.log.Error().Uint8("leader", uint8(leader)).Msg("this server follows ZooKeeper, and other members of its ensemble have a leader of " +
 		"their own: if they have taken over, this one joins them; if not, set followZookeeper on all members")

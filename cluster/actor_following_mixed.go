@@ -10,16 +10,18 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// followZookeeper may be set on only some members by mistake. The others would serve a tree that is not ZooKeeper's to the same clients.
-// A member without the key therefore stops serving when it meets a member that follows, and records that member on disk, because neither
-// a restart nor that member's silence resolves the conflict. It serves again when that member no longer follows.
+// followZookeeper may be set on only some members by mistake. The other members would then serve the same clients a tree that is not
+// ZooKeeper's. A member without the setting therefore stops serving when it meets a member that follows ZooKeeper. It records that
+// member on disk, because neither a restart nor losing contact with that member resolves the conflict. It serves again when that member
+// no longer follows ZooKeeper.
 //
-// A member whose ensemble has taken over is exempt: the member that still follows was only down at the time.
+// A member whose ensemble has taken over is exempt: the member that still follows was merely down during the takeover.
 
-// seekTimeoutMs is how long another member may look for a leader before this server logs it: a takeover reaches some members before others.
+// seekTimeoutMs is how long another member may look for a leader before this server logs an error. The delay is needed because a
+// takeover reaches some members before others.
 const seekTimeoutMs = 5000
 
-// followingMixed handles the election's report that only one of two members follows a ZooKeeper.
+// followingMixed handles the election's report that one member follows ZooKeeper and another does not.
 func (a *peerActor) followingMixed(ctx actor.Context, m election.FollowingMixed) {
 	if m.Looks != a.m.Self.ID {
 		a.logSeeker(m.Looks)
@@ -33,7 +35,7 @@ func (a *peerActor) followingMixed(ctx actor.Context, m election.FollowingMixed)
 	}
 }
 
-// logSeeker logs a member that keeps looking for a leader while this server follows a ZooKeeper.
+// logSeeker logs a member that keeps looking for a leader while this server follows ZooKeeper.
 func (a *peerActor) logSeeker(id messages.ServerID) {
 	f, now := &a.follower, a.m.now()
 	if f.seekers == nil {
@@ -51,7 +53,7 @@ func (a *peerActor) logSeeker(id messages.ServerID) {
 	}
 }
 
-// loadAwaitedFollower resumes, after a restart, the wait for a member that follows a ZooKeeper.
+// loadAwaitedFollower resumes, after a restart, the wait for a member that follows ZooKeeper.
 func (a *peerActor) loadAwaitedFollower() error {
 	id, err := a.m.Store.FollowingPeer()
 	switch {
@@ -64,7 +66,7 @@ func (a *peerActor) loadAwaitedFollower() error {
 	return nil
 }
 
-// awaitFollower stops serving until the given member no longer follows a ZooKeeper. An id of 0 ends the wait.
+// awaitFollower stops serving until the given member no longer follows ZooKeeper. An id of 0 ends the wait.
 func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
 	if err := a.m.Store.SetFollowingPeer(id); err != nil {
 		a.log.Error().Err(err).Msg("after a restart this server may be wrong about whether another member follows a ZooKeeper")
@@ -107,7 +109,7 @@ func (a *peerActor) showAwaited(id messages.ServerID) {
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseStopped, Reason: reason})
 }
 
-// inheritTakeOver records that this server's ensemble took over from a ZooKeeper before this server became a member.
+// inheritTakeOver records that this server's ensemble took over from ZooKeeper before this server became a member.
 func (a *peerActor) inheritTakeOver(ctx actor.Context, zxid messages.Zxid) error {
 	if err := a.endFollowing(zxid); err != nil {
 		return err

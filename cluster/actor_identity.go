@@ -20,28 +20,28 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// The peer owns this server's identity: it presents it to other servers, learns from theirs, and stores the leader's roster. Package
-// roster has the rules, and actor_exclusion.go the consequences.
+// The peer owns this server's identity. It presents the identity to other servers, learns from theirs, and stores the leader's roster.
+// Package roster defines the rules, and actor_exclusion.go applies them.
 
-// identity is what the peer knows about its ensemble and its data directory.
+// identity is the peer's knowledge of its ensemble and its data directory.
 type identity struct {
 	persistence.Identity
-	// known includes what other servers have presented. A server without a confirmed id keeps that in memory only, because the other
-	// server may run on a wrong volume.
+	// known is the stored roster merged with the rosters that other servers have presented. A server without a confirmed ensemble id keeps
+	// it in memory only, because the other server may be running on the wrong volume.
 	known messages.Roster
 	empty bool // the directory held no transaction when the last search started
 	gate  *gate
-	// saving is the leader's update that could not be written yet.
+	// saving is a roster update from the leader that could not be written yet.
 	saving *zab.SaveRoster
 
 	differs  string // why the tree differs from that of other members; empty if it does not
-	outvoted bool   // a quorum agreed on another tree
+	outvoted bool   // a quorum agreed on a different tree
 }
 
 // gate implements link.Gate with values that the peer publishes.
 type gate struct {
 	own    atomic.Pointer[messages.Credentials]
-	barred atomic.Pointer[Exclusion] // nil unless this server may have no links at all
+	barred atomic.Pointer[Exclusion] // nil unless this server must refuse all links
 	report func(serverMet)
 }
 
@@ -51,11 +51,11 @@ type (
 		credentials *messages.Credentials
 		err         error
 	}
-	// retryRoster is the time to write identity.saving again.
+	// retryRoster is the timer message to retry writing identity.saving.
 	retryRoster struct{}
 )
 
-// rosterRetryInterval is the time between attempts to write the roster, as on a full disk.
+// rosterRetryInterval is the time between attempts to write the roster, for example on a full disk.
 const rosterRetryInterval = time.Second
 
 // Credentials implements link.Gate.
@@ -111,7 +111,7 @@ func (a *peerActor) publishIdentity() {
 	}
 }
 
-// storeIdentity makes a changed identity durable, and then uses it.
+// storeIdentity makes a changed identity durable and then applies it.
 func (a *peerActor) storeIdentity(next persistence.Identity) error {
 	if e, _ := roster.Entry(next.Roster, a.m.Self.ID); e.Directory == next.Directory && e.Admitted {
 		next.AdmittedAs, next.Member, next.Trusted = a.m.Self.ID, true, false
@@ -128,14 +128,14 @@ func (a *peerActor) storeIdentity(next persistence.Identity) error {
 	return nil
 }
 
-// serverMet learns from another server's credentials.
+// serverMet updates the identity from another server's credentials.
 func (a *peerActor) serverMet(ctx actor.Context, m serverMet) {
 	id, peer := &a.identity, m.credentials
 	if m.err != nil && !errors.Is(m.err, roster.ErrRetry) {
 		a.m.Board.PutRefusal(Refusal{Server: peer.Server, Ensemble: peer.Roster.Ensemble, Reason: m.err.Error(), AtMs: a.m.rt.Clock.WallMs()})
 	}
 	if a.follows() {
-		return // it has no vote, and belongs to no ensemble until its own takes over
+		return // this server has no vote and belongs to no ensemble until the takeover
 	}
 	superseded := id.Roster.Confirmed && id.SupersededBy == 0 && roster.Supersedes(peer, a.credentials())
 	merged := roster.Merge(id.known, peer.Roster)
@@ -163,7 +163,7 @@ func (a *peerActor) identityNotStored(err error) {
 	engine.Limited(a.m.rt).On(&a.log, zerolog.ErrorLevel, "identity").Err(err).Msg("failed to store the ensemble's roster")
 }
 
-// saveRoster stores the leader's roster, and acknowledges it.
+// saveRoster stores the leader's roster and acknowledges it.
 func (r *role) saveRoster(ctx actor.Context, m *zab.SaveRoster, leave leaveFunc) {
 	id, update := &r.identity, m.Update.Roster
 	if id.known.Confirmed && id.known.Ensemble != update.Ensemble {
@@ -194,8 +194,8 @@ func (a *peerActor) retryRoster(ctx actor.Context) {
 	}
 }
 
-// synchronised records that this server has an established leader's history. A leader without identities admits no directory, but counts
-// every follower, so the directory is trusted from then on, unless the history is in memory only.
+// synchronized records that this server has an established leader's history. A leader that runs a release without identities never
+// admits directories but counts every follower. The directory is therefore trusted from then on, unless the history is in memory only.
 func (a *peerActor) synchronised(onDisk bool) {
 	id := &a.identity
 	id.differs, id.outvoted = "", false
@@ -209,7 +209,7 @@ func (a *peerActor) synchronised(onDisk bool) {
 	}
 }
 
-// identifySearch updates the identity before an election. last is where this server's history ends.
+// identifySearch updates the identity before an election. last is this server's last zxid.
 func (a *peerActor) identifySearch(last messages.Zxid) {
 	id := &a.identity
 	id.empty = last == 0
@@ -236,12 +236,13 @@ func (a *peerActor) bootstrapExpect() int {
 	return min(a.m.BootstrapExpect, len(a.members.Current().Members))
 }
 
-// leaderIdentity returns what a leader starts with. digest is that of this server's tree.
+// leaderIdentity returns the identity that a leader starts with. digest is the digest of this server's tree.
 func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	if !a.mayVote() {
 		return nil, errors.New(a.status.Excluded.Reason)
 	}
-	// Survivors learn the recovered membership from a vote, before they have the recovery. Leading then would discard the chosen data.
+	// Survivors learn the recovered membership from a vote, before they have the recovered history. If one of them led at that point, the
+	// data chosen for the recovery would be discarded.
 	if epoch := a.members.Current().Version.Epoch(); a.identity.Member && epoch >= a.epochs.current+messages.RecoveryGap {
 		return nil, fmt.Errorf("the ensemble was recovered in epoch %d with the data of another server, which must lead first: start it; "+
 			"if it is lost too, stop all other survivors but one and run troupe recover again", epoch)

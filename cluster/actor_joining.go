@@ -15,13 +15,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// joining: a role has begun with discovery and synchronisation. There is no pipeline yet, and clients have to wait.
+// joining is the state in which a new role runs discovery and synchronization. There is no pipeline yet, so clients must wait.
 type joining struct {
 	role
-	disk *persistence.Recovered // nil while the learner has it
+	disk *persistence.Recovered // nil while the learner owns it
 }
 
-// join begins the role that an election has found.
+// join starts the role that an election has assigned.
 func (a *peerActor) join(ctx actor.Context, m *messages.Elected, disk *persistence.Recovered) {
 	a.become(a.stateOf(m), m.Leader)
 	a.joinRole(ctx, a.newRole(ctx, m), disk)
@@ -61,10 +61,10 @@ func (s *joining) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// serve builds the pipeline and lets clients in.
+// serve builds the pipeline and starts accepting clients.
 func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	disk := s.disk
-	s.disk = nil // the pipeline has it from now on
+	s.disk = nil // the pipeline owns it from now on
 	links.Commands = s.m.Commands
 	following, err := s.stagesFollowing(ctx, disk.Tree)
 	if err != nil {
@@ -89,13 +89,13 @@ func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	next.established(ctx, func() { s.admitClients(ctx, base.Role, pipeline) })
 }
 
-// leave implements leaveFunc. The role has served nobody, so the next one waits longer.
+// leave implements leaveFunc. The role never served clients, so the backoff grows.
 func (s *joining) leave(ctx actor.Context, reason string, _ bool) {
 	s.pause = pauseAfter(reason, s.pause)
 	s.endRole(ctx, reason, &leaving{disk: s.disk})
 }
 
-// A role that never served is begun again after a pause, which grows: what was wrong may not be over yet.
+// A role that ends before it serves is retried with exponential backoff, because the cause may persist.
 const (
 	failedPause    = 10 * time.Millisecond
 	failedPauseMax = time.Second

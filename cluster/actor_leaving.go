@@ -11,18 +11,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// leaving: everything of a role stops before the next one begins, because the log has one owner at a time and no message of an old
-// leader may reach the next role (ZOOKEEPER-2845, -4203, -4712).
+// leaving is the state in which all actors of a role stop before the next role starts. The transaction log has one owner at a time, and
+// no message from an old leader may reach the next role (ZOOKEEPER-2845, -4203, -4712).
 type leaving struct {
 	*peerActor
 	left  children
-	disk  *persistence.Recovered // nil: the state on disk has to be recovered
-	tree  *tree.Shared           // that it may be recovered with; nil: none
-	delay time.Duration          // before the next search, in addition to the pause
-	full  bool                   // the role has ended because the disk is full
+	disk  *persistence.Recovered // nil if the state must be recovered from disk
+	tree  *tree.Shared           // a tree that recovery may reuse, or nil
+	delay time.Duration          // delay before the next search, in addition to the backoff
+	full  bool                   // the role ended because the disk is full
 }
 
-// endRole closes the clients' connections and stops everything of the role. next has what is left of it.
+// endRole closes the client connections and stops all actors of the role. next holds the state that the role leaves behind.
 func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
 	a.restoreInterrupted(reason)
@@ -56,7 +56,7 @@ func (s *leaving) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// proceed begins the next search when the last of the role's actors has stopped.
+// proceed starts the next search once all of the role's actors have stopped.
 func (s *leaving) proceed(ctx actor.Context) {
 	if len(s.left) > 0 {
 		return
@@ -86,13 +86,13 @@ func (s *leaving) proceed(ctx actor.Context) {
 	s.look(ctx, s.disk)
 }
 
-// children are actors that are to stop and haven't stopped yet, by name.
+// children is the set of actors, by name, that were asked to stop and have not stopped yet.
 type children map[string]bool
 
 func (c children) add(pid *actor.PID)    { c[pid.Id] = true }
 func (c children) remove(pid *actor.PID) { delete(c, pid.Id) }
 
-// stopChildren stops all children but the permanent ones, and returns them.
+// stopChildren stops all children except the permanent ones, and returns the children that it stopped.
 func (a *peerActor) stopChildren(ctx actor.Context) children {
 	left := children{}
 	for _, child := range ctx.Children() {

@@ -11,13 +11,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// looking: an election is to find this server's role, which will begin with the state on disk.
+// looking is the state in which an election determines this server's role. The role starts from the state on disk.
 type looking struct {
 	*peerActor
 	disk *persistence.Recovered
 }
 
-// look begins to look for a leader, unless this server follows ZooKeeper's.
+// look starts looking for a leader, unless this server follows ZooKeeper.
 func (a *peerActor) look(ctx actor.Context, disk *persistence.Recovered) {
 	if a.follows() {
 		a.followZooKeeper(ctx, disk)
@@ -56,14 +56,14 @@ func (s *looking) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// search asks the election for a role that can begin with the state on disk.
+// search starts an election for a role that starts from the state on disk.
 func (a *peerActor) search(ctx actor.Context, disk *persistence.Recovered) {
 	start := a.beginSearch(ctx, disk.Tree.LastZxid())
 	start.Abstain = start.Abstain || disk.Full != nil
 	ctx.Send(a.election, start)
 }
 
-// beginSearch prepares everything for an election and returns what begins it. last is where this server's history ends.
+// beginSearch prepares an election and returns the message that starts it. last is this server's last zxid.
 func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.Start {
 	a.become(messages.Looking, 0)
 	a.updateListeners(ctx)
@@ -91,7 +91,8 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
 	start.AwaitFollower = a.follower.awaited
-	// Founders that found each other with --join start a moment apart, and their first election waits for the last one too.
+	// Founding members that discovered each other with --join start at slightly different times, so their first election also waits for
+	// the last one.
 	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0
 	if founder || a.m.Store.JustImported(last) {
 		start.PatienceMs = importPatience.Milliseconds()
@@ -99,15 +100,15 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	return start
 }
 
-// importPatience is how long members that have just imported the data of a ZooKeeper wait for each other. Any majority has all that was
-// ever acknowledged. The longest history has more, and members with larger folders take longer to read them.
+// importTimeout is how long members that have just imported ZooKeeper's data wait for each other. Any majority has every acknowledged
+// transaction, but the longest history may have more, and members with larger data directories take longer to load them.
 const importPatience = 5 * time.Second
 
-// lookAgain ends the pause before the next search.
+// lookAgain is the timer message that ends the delay before the next search.
 type lookAgain struct{}
 
-// pausing: the next search is put off. What made the last role fail may not be over yet, or many observers have lost their leader at
-// once.
+// pausing is the state in which the next search is delayed, either because the cause of the last role's failure may persist, or because
+// many observers have lost their leader at the same time.
 type pausing struct {
 	*peerActor
 	disk *persistence.Recovered

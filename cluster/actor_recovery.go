@@ -13,24 +13,25 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// How an ensemble goes on that has lost the majority of its servers for good. The server that knows most gets an order, and makes the
-// survivors the members, with a version that is newer than any other. The others hear of these members as of any change that they have
-// missed, and copy its data. So there is one disk on which the step is made, and one moment.
+// This file lets an ensemble continue after it has permanently lost a majority of its servers. The survivor with the most recent
+// history receives a recovery order and makes the survivors the new membership, with a version newer than any other. The other
+// survivors learn of that membership like any reconfiguration that they missed, and copy that server's data. The recovery therefore
+// takes effect on a single disk at a single moment.
 
-// Recover asks a server that looks for a leader to carry an order out. The sender has checked that no former member has a leader.
-// Answer is called once, by the peer actor, and must not wait.
+// Recover asks a server that is looking for a leader to execute a recovery order. The sender has checked that no former member has a
+// leader. The peer actor calls Answer once; it must not block.
 type Recover struct {
 	Order  *persistence.RecoveryOrder
 	Answer func(error)
 }
 
-// ErrNotLooking is the answer of a server that isn't looking for a leader just now. It may be a moment later.
+// ErrNotLooking is returned by a server that is not currently looking for a leader. A retry may succeed.
 var ErrNotLooking = errors.New("this server has a leader, or ends what it did with the last one: ask once more")
 
-// ErrOrderOutdated is the answer of a server whose history or promises have changed since the order was made.
+// ErrOrderOutdated is returned by a server whose history or accepted epoch has changed since the order was created.
 var ErrOrderOutdated = errors.New("the order is outdated")
 
-// recoverEnsemble carries out the order.
+// recoverEnsemble executes a recovery order.
 func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	last, mark := s.disk.Tree.LastZxid(), &m.Order.Mark
 	if last != mark.LastZxid || s.epochs.current != mark.LastEpoch || s.epochs.accepted >= mark.Epoch {
@@ -46,7 +47,7 @@ func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	if err == nil {
 		err = s.finishRecovery(s.disk)
 	}
-	if err != nil { // the next start finishes it
+	if err != nil { // the next start completes the recovery
 		s.closeLog(s.disk)
 		s.state = &halted{s.peerActor}
 		s.m.Failed(err)
@@ -57,7 +58,7 @@ func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	m.Answer(nil)
 }
 
-// runRecovery carries out the stored order, or drops it if it belongs to another history.
+// runRecovery executes the stored order, or drops it if it belongs to another history.
 func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 	done, err := a.m.Store.FinishRecovery(disk, a.members.Kept().Configured)
 	if err == nil && done != nil {
@@ -70,8 +71,9 @@ func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 	return err
 }
 
-// finishRecovery completes a recovery that a crash interrupted, reads both epochs, and notes whether the ensemble was ever recovered.
-// A stored order that has not begun waits for a Recover message, because the other members may have returned since it was written.
+// finishRecovery completes a recovery that a crash interrupted, reads both epochs, and records whether the ensemble was ever recovered.
+// A stored order that has not been started waits for a Recover message, because the other members may have returned since it was
+// written.
 func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
 	order, err := a.m.Store.StoredRecovery()
 	if order != nil && order.Mark.LastZxid != disk.Tree.LastZxid() {
@@ -94,10 +96,11 @@ func (a *peerActor) noteRecovery(disk *persistence.Recovered) {
 	a.recovery, a.status.Recovery = mark, mark
 }
 
-// leftBehindPause is how long a server waits that its leader keeps out. Only a person can change that.
+// leftBehindBackoff is how long a server waits after its leader has rejected it for predating a recovery. Only an operator can fix
+// that.
 const leftBehindPause = 30 * time.Second
 
-// pauseAfter is how long the next search waits after a role that ended before it served.
+// backoffAfter returns the delay before the next search after a role that ended before it served.
 func pauseAfter(reason string, last time.Duration) time.Duration {
 	if strings.HasPrefix(reason, zab.LeftBehind) {
 		return leftBehindPause
@@ -105,8 +108,8 @@ func pauseAfter(reason string, last time.Duration) time.Duration {
 	return longerPause(last)
 }
 
-// keepsMembers tells whether members outlive a restart. Where they can't be changed by request, the configuration says who they are,
-// unless the ensemble was recovered: then the configuration has lost members.
+// keepsMembers reports whether the stored membership survives a restart. If reconfiguration is disabled, the configuration file defines
+// the membership. A recovered ensemble is the exception, because its configuration still lists the lost members.
 func (a *peerActor) keepsMembers(m messages.Membership) bool {
 	return a.m.Reconfig || m.Version.Epoch() >= messages.RecoveryGap
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// How a backup replaces the state of a running ensemble. DESIGN.md has the reasons.
+// This file replaces the state of a running ensemble with a backup. DESIGN.md explains the design.
 
-// restore is one that this server carries out.
+// restore is a restore that this server is performing.
 type restore struct {
 	actors.ReplaceState
-	was *tree.Tree // the state that was replaced; nil: it hasn't been yet
+	was *tree.Tree // the replaced state; nil until it has been replaced
 }
 
-// finishFailed tells that the leader leads on, though it was to finish.
+// finishFailed reports that the leader could not finish its term and is still leading.
 type finishFailed struct {
 	generation int
 	err        error
 }
 
-// replaceState lets the leader finish first: everything that clients were promised is in the state that is replaced.
+// replaceState first asks the leader to finish, so that the state being replaced contains every write acknowledged to clients.
 func (s *serving) replaceState(ctx actor.Context, m actors.ReplaceState) {
 	switch {
 	case s.status.State != messages.Leading:
@@ -44,7 +44,7 @@ func (s *serving) replaceState(ctx actor.Context, m actors.ReplaceState) {
 	ctx.Send(s.pid, zab.Finish{Failed: func(err error) { root.Send(self, finishFailed{generation, err}) }})
 }
 
-// answerRestore ends a restore.
+// answerRestore reports the result of the restore in progress, if there is one.
 func (a *peerActor) answerRestore(err error) {
 	if r := a.restore; r != nil {
 		a.restore = nil
@@ -52,14 +52,15 @@ func (a *peerActor) answerRestore(err error) {
 	}
 }
 
-// restoreInterrupted ends a restore that hasn't changed anything yet, because this server's role ends.
+// restoreInterrupted fails a restore that has not changed anything yet, because this server's role is ending.
 func (a *peerActor) restoreInterrupted(reason string) {
 	if a.restore != nil && a.restore.was == nil {
 		a.answerRestore(fmt.Errorf("nothing was restored: %s", reason))
 	}
 }
 
-// restored tells the outcome when this server has a role again. With another leader it may have gone back to the state before.
+// restored reports the outcome of a restore once this server has a role again. Under another leader, this server may have reverted to
+// the state before the restore.
 func (a *peerActor) restored() {
 	if a.restore == nil || a.restore.was == nil {
 		return
@@ -76,14 +77,15 @@ func (a *peerActor) restored() {
 	a.answerRestore(err)
 }
 
-// replacing: the leader has finished, and its state is replaced. Its learners follow until this server looks for a leader with the new
-// state: they elect it again, since its history is the longest. If they looked first they would elect one of their own.
+// replacing is the state in which the leader has finished and its state is being replaced. Its learners stay connected until this
+// server looks for a leader with the new state. They then re-elect it, because its history is the longest. If they started an election
+// first, they would elect one of themselves.
 type replacing struct {
 	*peerActor
 	service
 	leader *actor.PID
 	left   children
-	failed bool // a stage has, so the tree may not be what the log says
+	failed bool // a stage has failed, so the tree may not match the log
 }
 
 func (s *serving) beginReplacing(ctx actor.Context, m *zab.Finished) {
@@ -114,7 +116,7 @@ func (s *replacing) receive(ctx actor.Context, msg any) {
 
 func (s *replacing) class(child string) (engine.FailureClass, bool) { return s.pipeline.Class(child) }
 
-// proceed replaces the state when nobody uses the old one any more.
+// proceed replaces the state once no actor uses the old one.
 func (s *replacing) proceed(ctx actor.Context) {
 	if len(s.left) > 0 {
 		return

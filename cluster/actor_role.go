@@ -13,19 +13,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// role is what the states joining, serving and transferJoining have in common: this server leads, follows or observes, and the
-// leader's or the learner's actor does it.
+// role holds what the states joining, serving and transferJoining have in common: this server leads, follows or observes, through a
+// leader actor or a learner actor.
 type role struct {
 	*peerActor
-	pid     *actor.PID // of that actor
-	removed bool       // this server was a member when the role began, and is none any more
-	digest  uint64     // of the tree when the role began
+	pid     *actor.PID // the leader or learner actor
+	removed bool       // this server was a member when the role started and has since been removed
+	digest  uint64     // the tree's digest when the role started
 }
 
-// leaveFunc ends the role in the way of the state that it is in. failed: the tree may not be what the log says.
+// leaveFunc ends the role as the current state requires. failed indicates that the tree may not match the log.
 type leaveFunc func(ctx actor.Context, reason string, failed bool)
 
-// newRole notes the role that an election has found, and tells everybody.
+// newRole records and publishes the role that an election has assigned.
 func (a *peerActor) newRole(ctx actor.Context, m *messages.Elected) role {
 	a.generation++
 	a.log.Info().Stringer("state", a.status.State).Uint8("leader", uint8(m.Leader)).Uint64("round", m.Round).
@@ -39,7 +39,7 @@ func (a *peerActor) newRole(ctx actor.Context, m *messages.Elected) role {
 	return role{peerActor: a}
 }
 
-// stateOf is what this server becomes by the outcome of an election.
+// stateOf returns the state that an election's outcome assigns to this server.
 func (a *peerActor) stateOf(m *messages.Elected) messages.ServerState {
 	if m.State == messages.Leading {
 		return messages.Leading
@@ -47,12 +47,13 @@ func (a *peerActor) stateOf(m *messages.Elected) messages.ServerState {
 	return a.learnerState()
 }
 
-// settled tells the election what this server is.
+// settled reports this server's role to the election actor.
 func (a *peerActor) settled(ctx actor.Context) {
 	ctx.Send(a.election, election.RoleSettled{State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current})
 }
 
-// begin spawns the leader's or the learner's actor. from is what the role begins with: the state on disk or, in place, a pipeline.
+// begin spawns the leader or learner actor. from holds the role's starting point: the state on disk or, after a leadership transfer, a
+// running pipeline.
 func (r *role) begin(ctx actor.Context, from zab.LearnerStart) error {
 	if r.barred() {
 		return errors.New(r.status.Excluded.Reason)
@@ -100,7 +101,7 @@ func (r *role) learn(ctx actor.Context, from zab.LearnerStart) (err error) {
 	return err
 }
 
-// receive handles what every role expects.
+// receive handles the messages that are common to all roles.
 func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 	switch m := msg.(type) {
 	case election.Restarted:
@@ -108,7 +109,7 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 	case election.LeaderElsewhere:
 		if r.follows() {
 			r.leaderBeside(m.Leader)
-		} else if m.Leader != r.status.Leader { // this role can come to nothing
+		} else if m.Leader != r.status.Leader { // this role can never be established
 			leave(ctx, leaderReplaced{by: m.Leader}.reason(), false)
 		}
 	case *zab.SaveEpoch:
@@ -145,7 +146,7 @@ func (r *role) class(child string) (engine.FailureClass, bool) {
 	return engine.Ordered, r.pid != nil && child == r.pid.Id
 }
 
-// leaderActive notes what is committed because this server is established as the leader.
+// leaderActive records what becomes committed when this server is established as the leader.
 func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links {
 	r.untold = r.members.LeaderFound() || r.untold
 	r.inEffect(ctx, m.Members)
@@ -153,8 +154,8 @@ func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links 
 	return stage.Links{Leader: r.pid, Member: r.pid}
 }
 
-// learnerActive notes what this server has taken over from its leader. keeps is false if it has another role among the members now than
-// the one that it has begun.
+// learnerActive records the epoch and membership that this server has received from its leader. keeps is false if that membership gives
+// this server a different role than the one it started.
 func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links stage.Links, keeps bool) {
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
 	r.untold = r.members.LeaderFound() || r.untold
@@ -168,7 +169,7 @@ func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links sta
 
 const reasonOtherRole = "this server has another role among the members now"
 
-// stageRole is the role of a pipeline by what this server is.
+// stageRole returns the pipeline role for a server state.
 func stageRole(s messages.ServerState) stage.Role {
 	switch s {
 	case messages.Leading:

@@ -15,14 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// service is a pipeline that serves clients, and what it was built from.
+// service is a pipeline that serves clients, with the environment that it was built from.
 type service struct {
 	pipeline *actors.Pipeline
 	base     stage.Env
 }
 
-// tree is what the next role may go on with when this service ends; nil: the tree may be ahead of the log, or damaged, and has to be
-// read from disk.
+// tree returns the tree that the next role may reuse when this service ends. It returns nil if the tree may be damaged or ahead of the
+// log, and must be reloaded from disk.
 func (s *service) tree(failed bool) *tree.Shared {
 	if failed || s.base.NoLog {
 		return nil
@@ -30,15 +30,15 @@ func (s *service) tree(failed bool) *tree.Shared {
 	return s.base.Tree
 }
 
-// serving: the role is established, and its pipeline serves clients.
+// serving is the state in which the role is established and its pipeline serves clients.
 type serving struct {
 	role
 	service
-	by *transfer // of leadership, with which the role has begun, until its time is up; nil: there is none
+	by *transfer // the leadership transfer that started this role, until it times out; otherwise nil
 }
 
-// established tells everybody that the role is there with its pipeline. admit tells the clients' listeners; they learn it first, so
-// that who sees the view and connects is served.
+// established publishes the role and its pipeline. admit notifies the client listeners. It runs before the view is published, so that a
+// client that sees the view and connects is served.
 func (s *serving) established(ctx actor.Context, admit func()) {
 	s.state = s
 	ctx.Send(s.pid, zab.PipelineReady{Links: s.pipeline.Links})
@@ -55,7 +55,7 @@ func (s *serving) established(ctx actor.Context, admit func()) {
 	}
 }
 
-// measureAvailable notes how long there was no service.
+// measureAvailable records how long the server was unavailable.
 func (s *serving) measureAvailable() {
 	took, metrics := s.m.now()-s.lostAt, s.m.rt.Metrics
 	metrics.UnavailableTime.Observe(took, 1)
@@ -110,7 +110,8 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// leaderReplaced ends the role of a learner whose leader has neither transferred its leadership to it nor closed the link by now.
+// leaderReplaced ends the role of a learner whose leader was replaced but has neither announced a leadership transfer nor closed the
+// link in time.
 type leaderReplaced struct {
 	generation int
 	by         messages.ServerID
@@ -118,8 +119,8 @@ type leaderReplaced struct {
 
 func (m leaderReplaced) reason() string { return fmt.Sprintf("a quorum has leader %d", m.by) }
 
-// leaderElsewhere gives a learner the time to read its leader's last message: if leadership was transferred, others may tell of the
-// successor before that message arrives, and leaving the role would cost the clients their connections.
+// leaderElsewhere gives a learner time to read its leader's last message. After a leadership transfer, other servers may announce the
+// successor before that message arrives, and leaving the role would disconnect the clients.
 func (s *serving) leaderElsewhere(ctx actor.Context, m election.LeaderElsewhere) {
 	if m.Leader == s.status.Leader {
 		return

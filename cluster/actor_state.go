@@ -14,46 +14,46 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// state is what the quorum peer is doing. Each state is a type that has what exists in this state only, and lists in receive which
-// messages it expects.
+// state is a state of the quorum peer. Each state is a type that holds the data that exists only in that state, and its receive method
+// lists the messages that it expects.
 //
-//	state             to others     what goes on
-//	looking           LOOKING       an election is to find this server's role
-//	readOnly          LOOKING       the same, and a pipeline serves reads meanwhile (readonlymode.enabled)
-//	endingReads       LOOKING       that pipeline stops
-//	joining           the role's    discovery and synchronisation, by the leader's or the learner's actor; clients wait
-//	serving           the role's    broadcast, and a pipeline serves clients
-//	transferDraining  the role's    leadership is being transferred: the old role finishes, and clients stay connected
-//	transferLooking   LOOKING       an election is to make the successor the leader
-//	transferJoining   the role's    discovery and synchronisation with the successor
-//	replacing         LEADING       a restore: the old role has finished, and its state is replaced
-//	leaving           LOOKING       everything of a role stops
-//	pausing           LOOKING       the next search is put off
-//	differing         OBSERVING     this server can't follow ZooKeeper any more: it serves nobody, and waits for a person
-//	halted                          the actor hasn't started, or is about to end
+//	state             reported as  activity
+//	looking           LOOKING      an election determines this server's role
+//	readOnly          LOOKING      the same, while a pipeline serves reads (readonlymode.enabled)
+//	endingReads       LOOKING      the read-only pipeline is stopping
+//	joining           the role     the leader or learner actor runs discovery and synchronization; clients wait
+//	serving           the role     broadcast; a pipeline serves clients
+//	transferDraining  the role     leadership transfer: the old role finishes, and clients stay connected
+//	transferLooking   LOOKING      an election makes the successor the leader
+//	transferJoining   the role     discovery and synchronization with the successor
+//	replacing         LEADING      restore: the old role has finished, and its state is being replaced
+//	leaving           LOOKING      all actors of a role are stopping
+//	pausing           LOOKING      the next search is delayed
+//	differing         OBSERVING    this server can no longer follow ZooKeeper; it serves no clients and waits for an operator
+//	halted                         the actor has not started, or is about to stop
 //
-// The role's state is LEADING, FOLLOWING or OBSERVING. These are the transitions:
+// "The role" is LEADING, FOLLOWING or OBSERVING. The transitions are:
 //
-//	halted → looking → joining → serving                                        the usual way
-//	serving → transferDraining → transferLooking → transferJoining → serving    leadership is transferred
+//	halted → looking → joining → serving                                        normal startup
+//	serving → transferDraining → transferLooking → transferJoining → serving    leadership transfer
 //	serving → replacing → looking                                               a backup is restored
 //	joining, serving, transfer… → leaving → (pausing →) looking                 a role or a transfer ends or fails
 //	looking → readOnly → endingReads → looking, or joining                      no leader is found for a while
 //	halted, leaving, pausing → joining                                          this server follows ZooKeeper (followZookeeper)
-//	halted, leaving → differing                                                 and its tree is not what ZooKeeper's is
-//	every state → halted                                                        the server stops, or can't read its disk
+//	halted, leaving → differing                                                 its tree differs from ZooKeeper's
+//	every state → halted                                                        the server stops, or cannot read its disk
 type state interface {
-	// receive handles a message that not every state expects. What this one doesn't expect either goes to outdated.
+	// receive handles a state-specific message. It passes messages that this state does not expect to outdated.
 	receive(ctx actor.Context, msg any)
-	// class says what happens when a child panics. ok is false if the child doesn't belong to this state: it is of an earlier one.
+	// class returns how a panic in a child is handled. ok is false if the child belongs to an earlier state.
 	class(child string) (c engine.FailureClass, ok bool)
 }
 
-// class implements state for those states that have no children of their own.
+// class implements state for the states that have no children of their own.
 func (a *peerActor) class(string) (engine.FailureClass, bool) { return engine.Ordered, false }
 
-// generationOf is the generation of the role that a message is from or for; ok is false for other messages. The last messages of a
-// role that has ended may arrive in the next one, and must not count there.
+// generationOf returns the generation of the role that a message belongs to; ok is false for other messages. The last messages of a
+// finished role may arrive during the next role, which must ignore them.
 func generationOf(msg any) (generation int, ok bool) {
 	switch m := msg.(type) {
 	case *zab.SaveEpoch:
@@ -90,7 +90,7 @@ func generationOf(msg any) (generation int, ok bool) {
 	return 0, false
 }
 
-// outdated handles what the present state doesn't expect: the message was sent to an earlier state, or comes too early.
+// outdated handles messages that the current state does not expect, because they were sent to an earlier state or arrive too early.
 func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case zab.TransferLeadership:
@@ -104,18 +104,18 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.LearnerActive:
 		a.closeLog(m.State) // the next role reads the log from disk
 	case *zab.MembersCommitted:
-		a.inEffect(ctx, m.Members) // what is committed holds in every state
+		a.inEffect(ctx, m.Members) // a committed membership applies in every state
 	case election.Restarted:
-		// The next search or role tells the election all that it must know.
+		// The next search or role sends the election actor everything that it needs.
 	case *messages.Elected, election.LeaderElsewhere:
-		// The search or the role that these are about has ended.
+		// The search or role that these messages refer to has ended.
 	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
-		// Without an answer the role promises nothing to anybody, and it is ending.
+		// The role is ending, and without a reply it acknowledges nothing.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
 		treeDiffers, takeOverRejected, *zab.TreeDiffers:
-		// The role has ended already.
+		// The role has already ended.
 	case stage.Quiet, transferLate, readOnlyDue, lookAgain:
-		// What waited for these has ended.
+		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
 		// No child of this state has stopped or failed, and it has no log to close.
 	default:
@@ -123,7 +123,7 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	}
 }
 
-// halted: the actor hasn't started yet, or it is about to end. Nothing begins any more.
+// halted is the state before the actor has started and when it is about to stop. No new work starts.
 type halted struct{ *peerActor }
 
 func (s *halted) receive(ctx actor.Context, msg any) { s.outdated(ctx, msg) }

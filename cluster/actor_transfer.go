@@ -14,32 +14,34 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// How the leader changes without its clients noticing. On every server the stages that clients depend on go on; the others and the
-// role stop; an election in which all servers vote for the same successor makes it the leader; and the stages get their new
-// neighbours. A server on which this fails or takes too long ends its role as at any other change of leaders.
+// This file changes the leader without disconnecting clients. On every server, the stages that clients depend on keep running, while
+// the other stages and the role stop. All servers then vote for the same successor, and the running stages are linked to the new role's
+// stages. If this fails or takes too long on a server, that server ends its role as in any other leader change.
 
-// transfer is a leadership transfer under way on this server.
+// transfer is a leadership transfer in progress on this server.
 type transfer struct {
 	service
 	to     messages.ServerID           // the successor
-	zxid   messages.Zxid               // where this server's history ends
-	owners []messages.SessionOwnership // for the successor
+	zxid   messages.Zxid               // this server's last zxid
+	owners []messages.SessionOwnership // session owners to hand to the successor
 }
 
-// transferLate ends a leadership transfer that doesn't come to an end.
+// transferTimeout is the timer message that aborts an unfinished leadership transfer.
 type transferLate struct{ transfer *transfer }
 
 const reasonTransferLate = "leadership was transferred, and no new leader was established in time"
 
-// transferDraining: the old role and the stages that belong to it alone finish and stop. The log and the tree finish what they have.
+// transferDraining is the state in which the old role and its role-specific stages finish and stop. The sync and commit stages finish
+// their pending work.
 type transferDraining struct {
 	*peerActor
 	*transfer
 	left  children
-	quiet int // how many of the log and the tree have finished
+	quiet int // how many of the sync and commit stages have finished
 }
 
-// beginTransfer follows the leader's last message, which names the successor. On the old leader itself its actor has said so.
+// beginTransfer handles the leader's last message, which names the successor. On the old leader the message comes from its own leader
+// actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership is being transferred; clients stay connected")
 	next := &transferDraining{
@@ -53,7 +55,7 @@ func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred)
 		next.left.add(pid)
 	}
 	if s.status.State == messages.Leading {
-		ctx.Send(s.pid, zab.Drain{}) // it stops when the learners have read all that was sent
+		ctx.Send(s.pid, zab.Drain{}) // the leader actor stops once the learners have read everything it sent
 	} else {
 		ctx.Stop(s.pid)
 	}
@@ -81,7 +83,7 @@ func (s *transferDraining) class(child string) (engine.FailureClass, bool) {
 	return s.pipeline.Class(child)
 }
 
-// proceed begins the election when the old role has stopped and this server's state is what it should be.
+// proceed starts the election once the old role has stopped and the tree has reached the transfer's zxid.
 func (s *transferDraining) proceed(ctx actor.Context) {
 	if len(s.left) > 0 || s.quiet < 2 {
 		return
@@ -95,7 +97,7 @@ func (s *transferDraining) proceed(ctx actor.Context) {
 	next.electSuccessor(ctx)
 }
 
-// receive handles what every state of a transfer expects.
+// receive handles the messages that are common to all transfer states.
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	switch m := msg.(type) {
 	case transferLate:
@@ -109,12 +111,12 @@ func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	}
 }
 
-// leave gives the transfer up.
+// leave aborts the transfer.
 func (t *transfer) leave(ctx actor.Context, a *peerActor, reason string, failed bool) {
 	a.endRole(ctx, reason, &leaving{tree: t.tree(failed)})
 }
 
-// transferLooking: an election is to make the successor the leader.
+// transferLooking is the state in which an election makes the successor the leader.
 type transferLooking struct {
 	*peerActor
 	*transfer
@@ -142,10 +144,10 @@ func (s *transferLooking) class(child string) (engine.FailureClass, bool) {
 	return s.pipeline.Class(child)
 }
 
-// elected begins the role that the election has found, with the pipeline that goes on.
+// elected starts the role that the election has assigned, reusing the running pipeline.
 func (s *transferLooking) elected(ctx actor.Context, m *messages.Elected) {
 	s.become(s.stateOf(m), m.Leader)
-	if s.base.NoLog != s.m.noLog(s.status.State) { // the log on disk would have a gap before what this role adds
+	if s.base.NoLog != s.m.noLog(s.status.State) { // the log on disk would have a gap before this role's transactions
 		s.leave(ctx, s.peerActor, "with a change of members this server begins or ends to keep a log", false)
 		return
 	}
@@ -157,7 +159,7 @@ func (s *transferLooking) elected(ctx actor.Context, m *messages.Elected) {
 	}
 }
 
-// transferJoining: discovery and synchronisation with the successor, while clients stay connected.
+// transferJoining is the state in which discovery and synchronization with the successor run while clients stay connected.
 type transferJoining struct {
 	role
 	*transfer
@@ -195,7 +197,7 @@ func (s *transferJoining) leave(ctx actor.Context, reason string, failed bool) {
 	s.transfer.leave(ctx, s.peerActor, reason, failed)
 }
 
-// serve gives the pipeline that has waited its new neighbours.
+// serve links the waiting pipeline to the new role's stages.
 func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	was, base := s.base.Role, s.base
 	if err := zab.CheckSuccession(base.Epoch, epoch); err != nil {
@@ -215,8 +217,8 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 	next.established(ctx, func() { next.keepClients(ctx, was) })
 }
 
-// keepClients tells the connections who their pipeline's new stages are. was is the server's role before the transfer. With
-// leaderServes=no a server that now leads sends its clients away, and one that led has none.
+// keepClients sends the pipeline's new stages to the client connections. was is the server's role before the transfer. With
+// leaderServes=no, the new leader disconnects its clients, and the old leader has none.
 func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
 	if s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
 		for _, l := range s.m.Listeners {

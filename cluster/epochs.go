@@ -5,11 +5,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// epochs are what this server has promised: accepted is the newest epoch whose leader it follows, current the newest one whose
-// leader's history it has taken over. Both are on disk in files of their own.
+// epochs holds Zab's two persistent epochs. accepted (acceptedEpoch) is the newest epoch that this server has promised to follow, and
+// current (currentEpoch) is the newest epoch whose leader's history it has adopted. Each is stored in its own file.
 type epochs struct{ accepted, current uint32 }
 
-// read reads both epochs. last is where the log ends.
+// read loads both epochs. last is the last zxid in the log.
 func (e *epochs) read(store *persistence.Store, last messages.Zxid) (err error) {
 	e.accepted, e.current, err = store.Epochs(last)
 	return err

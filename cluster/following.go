@@ -8,15 +8,15 @@ import (
 	zkdata "github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// comparison tells whether this server's tree is what ZooKeeper says that its own is.
+// comparison checks this server's tree against the digests that ZooKeeper reports for its own.
 type comparison struct {
 	own  *zkdata.Verifier
 	sums *zookeeper.Sums
-	zxid messages.Zxid // of the transaction in hand
+	zxid messages.Zxid // the transaction being applied
 	body messages.TxnBody
 }
 
-// begin looks at the tree as it is; zxid is its last transaction.
+// begin checks the tree in its current state; zxid is its last transaction.
 func (c *comparison) begin(zxid messages.Zxid) error {
 	c.zxid = zxid
 	return c.compare(c.own.Sum())
@@ -39,10 +39,10 @@ func (c *comparison) compare(own uint64) error {
 	return differsError{zxid: c.zxid, path: pathOf(c.body)}
 }
 
-// differsError says after which transaction the trees were found to differ.
+// differsError identifies the transaction after which the trees were found to differ.
 type differsError struct {
 	zxid messages.Zxid
-	path string // that it changed; "": none, or the tree differed when the comparison began
+	path string // the path that it changed; empty if there is none, or if the tree differed from the start
 }
 
 func (e differsError) Error() string {
@@ -53,8 +53,9 @@ func (e differsError) Error() string {
 	return fmt.Sprintf("this server's data are not what ZooKeeper's were after transaction %v%s", e.zxid, at)
 }
 
-// beyondError says that a ZooKeeper which was started again has led this server on after the others had taken over. Both ensembles have
-// given the same zxids to different transactions since, and with these this server could win an election that it must lose.
+// pastTakeOverError reports that this server followed a restarted ZooKeeper after the other members had taken over. The two ensembles
+// have since assigned the same zxids to different transactions, and with those zxids this server could win an election that it must
+// lose.
 type beyondError struct{ last, end messages.Zxid }
 
 func (e beyondError) Error() string {
@@ -62,7 +63,7 @@ func (e beyondError) Error() string {
 		"that ZooKeeper, or remove followZookeeper)", e.end, e.last)
 }
 
-// pathOf is the first path that a transaction changes.
+// pathOf returns the first path that a transaction changes.
 func pathOf(body messages.TxnBody) string {
 	if b, ok := body.(*messages.CloseSessionTxn); ok && len(b.Paths) > 0 {
 		return b.Paths[0]
@@ -70,21 +71,21 @@ func pathOf(body messages.TxnBody) string {
 	return messages.TxnPath(body)
 }
 
-// Limits beyond which an operator hears how the following goes.
+// Intervals and thresholds for the warnings about following ZooKeeper.
 const (
-	followLookMs  = 10_000 // between two looks
-	followAgainMs = 60_000 // between two lines that say the same
-	followBehind  = 10_000 // transactions
+	followLookMs  = 10_000 // time between checks
+	followAgainMs = 60_000 // minimum time between repeated warnings
+	followBehind  = 10_000 // in transactions
 )
 
-// followWatch finds out when an operator should look after the following.
+// followWatch decides when to warn that ZooKeeper's leader is unreachable or that this server is lagging.
 type followWatch struct {
-	alone  int64 // when there was no leader first, monotonic milliseconds; 0: there is one
-	behind int   // at the last look
+	alone  int64 // when the leader was first missing, in monotonic milliseconds; 0 if there is one
+	behind int   // the lag at the last check, in transactions
 	saidAt int64
 }
 
-// look returns what is to be said; "": nothing.
+// check returns the warning to log, or "" if there is none.
 func (w *followWatch) look(s *zookeeper.Status, now int64) (text string) {
 	was := w.behind
 	w.behind = 0

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Whoever asks for a transfer of leadership gets an answer in each state: here an error, because this server doesn't lead.
+// A leadership transfer request gets a response in every state. Here it is an error, because this server is not the leader.
 func TestEachStateAnswersATransferOfLeadership(t *testing.T) {
 	a := &peerActor{m: &member{}}
 	a.status.State = messages.Following
@@ -31,7 +31,7 @@ func TestEachStateAnswersATransferOfLeadership(t *testing.T) {
 	}
 }
 
-// The successor must check its quorum when its own transfer times out, also if the timer of an earlier transfer fires first.
+// The successor must check its quorum when its own transfer times out, even if the timer of an earlier transfer fires first.
 func TestTimerOfAnEarlierTransferIsIgnored(t *testing.T) {
 	latest := &transfer{}
 	s := &serving{role: role{peerActor: &peerActor{}}, by: latest}
@@ -41,7 +41,7 @@ func TestTimerOfAnEarlierTransferIsIgnored(t *testing.T) {
 	}
 }
 
-// Only a tree that is what the log says may be used again.
+// A tree may be reused only if it matches the log.
 func TestTreeOfAnEndedService(t *testing.T) {
 	kept := &tree.Shared{}
 	for _, c := range []struct{ noLog, failed, want bool }{{want: true}, {noLog: true}, {failed: true}} {

@@ -7,12 +7,12 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ExclusionKind is the class of reason for which a server does not vote or serve.
+// ExclusionKind classifies the reason why a server does not vote or serve.
 type ExclusionKind string
 
 // The kinds of exclusion. The values appear in JSON and in metrics.
 const (
-	// ExcludedNewDirectory lasts until the server has synchronised with a leader and a quorum has recorded its data directory.
+	// ExcludedNewDirectory lasts until the server has synchronized with a leader and a quorum has recorded its data directory.
 	ExcludedNewDirectory ExclusionKind = "new_directory"
 	// ExcludedReplaced means that another data directory has taken over this server id.
 	ExcludedReplaced ExclusionKind = "replaced"
@@ -31,9 +31,9 @@ type Exclusion struct {
 // Refusal records that a link with another server was refused because of that server's identity.
 type Refusal struct {
 	Server   messages.ServerID
-	Ensemble messages.EnsembleID // that the other server belongs to
+	Ensemble messages.EnsembleID // the other server's ensemble
 	Reason   string
-	AtMs     int64 // of the latest attempt, in milliseconds since 1970; a running server retries several times a second
+	AtMs     int64 // time of the latest attempt in Unix milliseconds; a running server retries several times per second
 }
 
 // Refusals returns the latest refusal for each server, sorted by id. The caller must not modify the result.
@@ -44,7 +44,7 @@ func (b *StatusBoard) Refusals() []Refusal {
 	return nil
 }
 
-// PutRefusal is called by the peer actor.
+// PutRefusal records the latest refusal for a server. The peer actor calls it.
 func (b *StatusBoard) PutRefusal(r Refusal) {
 	list := slices.DeleteFunc(slices.Clone(b.Refusals()), func(old Refusal) bool { return old.Server == r.Server })
 	list = append(list, r)

@@ -11,51 +11,51 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Party is who speaks at one end of a call. Its methods are called in turn and must not block.
+// Party handles one end of a call. Its methods are called sequentially and must not block.
 type Party interface {
-	// Begun comes first. The voice may be used from then on, by any goroutine.
+	// Begun is called first. From then on any goroutine may use the Voice.
 	Begun(Voice)
-	// Part is a part of what the other side has to say.
+	// Part delivers one part of the other side's data.
 	Part(*messages.CallPart)
-	// Credit lets this side send more parts.
+	// Credit allows this side to send that many more parts.
 	Credit(parts uint32)
-	// Ended comes last, once: the link is down.
+	// Ended is called last, exactly once, when the link is down.
 	Ended(reason string)
 }
 
-// Voice is how a party speaks. What it says after the call has ended is dropped.
+// Voice is a party's handle for sending. Anything sent after the call has ended is dropped.
 type Voice struct {
 	root *actor.RootContext
 	pid  *actor.PID
 }
 
-// Part sends a part, whose bytes nobody changes afterwards.
+// Part sends a part. Its bytes must not be modified afterwards.
 func (v Voice) Part(p *messages.CallPart) { v.root.Send(v.pid, said{p}) }
 
-// Credit lets the other side send more parts.
+// Credit allows the other side to send that many more parts.
 func (v Voice) Credit(parts uint32) { v.root.Send(v.pid, said{&messages.CallCredit{Parts: parts}}) }
 
-// End ends the call. What was sent before may be lost, unless the other side has answered it.
+// End ends the call. Parts sent earlier may be lost unless the other side has responded to them.
 func (v Voice) End(reason string) { v.root.Send(v.pid, link.Close{Reason: reason}) }
 
-// Accept gives a call that came from another member its party.
+// Accept returns the Party that handles an incoming call from another member.
 type Accept func(from messages.ServerID, c *messages.Call) Party
 
-// Dial asks the actor of NewActor to call a server; ID 0 stands for whoever is at the address.
+// Dial asks the actor created by NewActor to call a server. An ID of 0 accepts whichever server is at the address.
 type Dial struct {
 	To    link.Destination
 	Call  *messages.Call
 	Party Party
 }
 
-// Options say who calls, and how.
+// Options configure the actor created by NewActor.
 type Options struct {
 	Self    link.Identity
 	Network link.Network
 	Accept  Accept
 }
 
-// said is a message for the other side.
+// outgoing is a message to send to the other side.
 type said struct{ msg any }
 
 // callsActor is the parent of all calls of a server, in both directions.
@@ -67,7 +67,7 @@ type callsActor struct {
 	serial *uint64
 }
 
-// NewActor makes the props of a server's actor for calls: link listeners offer it the links for them.
+// NewActor returns the props of a server's call actor. Link listeners offer incoming call links to it.
 func NewActor(rt *engine.Runtime, o Options) *actor.Props {
 	serial := new(uint64)
 	return rt.SharedProps("calls", func() actor.Actor {
@@ -104,7 +104,7 @@ func (a *callsActor) spawn(ctx actor.Context, c *callActor) bool {
 	return err == nil
 }
 
-// callActor is one end of a call. It has either dialled or accepted.
+// callActor is one end of a call, either the dialing or the accepting one.
 type callActor struct {
 	engine.PrivateChildren
 	rt       *engine.Runtime
@@ -114,7 +114,7 @@ type callActor struct {
 	dial     *Dial
 	accepted *link.Accepted
 	accept   Accept
-	party    Party // of a call that was accepted: from its first message on
+	party    Party // for an accepted call, nil until its first message
 	link     *actor.PID
 	ended    bool
 }
@@ -146,7 +146,7 @@ func (a *callActor) Receive(ctx actor.Context) {
 	case link.Down:
 		a.end(m.Reason)
 		ctx.Stop(ctx.Self())
-	case *actor.Terminated: // the library tells of this before the link's last message has come
+	case *actor.Terminated: // the actor library delivers this before the link's last message
 		ctx.Send(ctx.Self(), link.Down{Link: m.Who, Reason: "the link was gone before it could be adopted"})
 	case *actor.Stopping:
 		a.end("the server is stopping, or the call's actor has failed")

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// stopTeller tells when the actor in it has stopped.
+// stopNotifier wraps an actor and signals when it has stopped.
 type stopTeller struct {
 	actor.Actor
 	stopped chan struct{}
@@ -23,7 +23,7 @@ func (s stopTeller) Receive(ctx actor.Context) {
 	}
 }
 
-// A link that was offered may be gone before it is adopted. Its call is over then.
+// An offered link may close before it is adopted. Its call must end too.
 func TestCallEndsWithLinkThatIsGone(t *testing.T) {
 	loops, stop := engine.NewLoops(0)
 	stopped := make(chan struct{})

@@ -1,6 +1,6 @@
-// Package call carries calls between members: one link for each, which ends with it. Who speaks at its ends is a Party, and what the
-// calls are about is none of this package's business.
+// Package call carries calls between members. Each call uses its own link, which closes when the call ends. A Party handles each end of
+// a call; this package does not interpret the contents.
 //
-// Whoever can open a link can call: calls are protected as all links between members are, by TLS and SASL or by a network that
-// nobody else can reach.
+// Any process that can open a link can make a call. Calls are protected like all links between members: by TLS and SASL, or by a
+// private network.
 package call

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/pack"
 )
 
-// Frames encodes messages as one server sends them to another.
+// Frames encodes messages in the wire format used between servers.
 func Frames(t testing.TB, msgs ...any) (out []byte) {
 	t.Helper()
 	for _, m := range msgs {

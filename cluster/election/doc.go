@@ -1,8 +1,9 @@
-// Package election finds the server that is to lead: ZooKeeper's fast leader election.
+// Package election chooses the leader, using ZooKeeper's fast leader election.
 //
-// What enters: what this server has on disk, the members, and the notifications of the other servers. What leaves: the server
-// that a quorum has agreed on, and news of members that this server doesn't know. What must always hold: an election ends when a
-// quorum can talk to each other. That there is one leader an epoch is not its business: discovery sees to that, in package zab.
+// Its inputs are this server's on-disk state, the membership, and the notifications of the other servers. Its outputs are the server
+// that a quorum has agreed on, and reports of memberships that this server does not know yet. An election always terminates if a quorum
+// of servers can reach each other. It does not guarantee a single leader per epoch; the discovery phase in package zab does.
 //
-// Election decides and is pure. An actor around it keeps one election peer for each other member, which keeps the link to it.
+// Election is the pure decision logic. The actor around it runs one election peer for each other member, which maintains the link to
+// that member.
 package election

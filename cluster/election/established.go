@@ -8,10 +8,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Which leader a server may join that looks for one: somebody who leads already, and has a quorum.
+// This file decides which leader a looking server may join: one that is already leading and has a quorum.
 
-// toJoin is the notification of a leader that this server may follow. Following is never unsafe: a disputed server may be taken to
-// follow whomever, and is followed itself where there is nobody else.
+// leaderToJoin returns the notification of a leader that this server may follow, or nil. Following is never unsafe, so a disputed
+// server (one whose id two processes claim) is assumed to follow any leader, and is itself followed if there is no other leader.
 func (e *Election) toJoin() *messages.Notification {
 	if l := e.establishedLeader(func(id messages.ServerID) bool { return e.disputed[id] }); l != nil {
 		return l
@@ -27,21 +27,22 @@ func (e *Election) toJoin() *messages.Notification {
 	return e.leaderOfOthers()
 }
 
-// establishedLeader is the notification of a leader that is one already: the leader itself says so, and a quorum has it. That its
-// followers say so isn't enough, for they may not have noticed its end. supposed are servers that are taken to follow it.
+// establishedLeader returns the notification of a server that itself reports that it leads and that a quorum follows, or nil. Reports
+// from its followers alone are not enough, because they may not have noticed that it stopped. supposed selects the servers that are
+// assumed to follow it.
 func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *messages.Notification {
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
 		l := e.heard[leader]
 		if l.State != messages.Leading || l.Vote.Leader != leader || !e.mayLead(leader) || !e.counts(leader, l) {
 			continue
 		}
-		// Followers of one leader may tell of different rounds and zxids, because they joined at different times.
+		// Followers of one leader may report different rounds and zxids, because they joined at different times.
 		epoch := func(id messages.ServerID) bool {
 			n := e.heard[id]
 			return n != nil && n.State != messages.Looking && e.counts(id, n) &&
 				n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
 		}
-		// In our round the votes of those who still look count as well, our own too.
+		// In this server's round, the votes of servers that are still looking count too, including its own.
 		round := func(id messages.ServerID) bool {
 			if id == e.o.Self {
 				return e.looking && e.proposal.Leader == leader
@@ -59,16 +60,16 @@ func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *mes
 	return nil
 }
 
-// followed tells whether the servers that follow a leader are enough to join it: a quorum of the members in effect. A change
-// that this server has heard of and that came to nothing must not keep it away, and following is never unsafe.
+// followed reports whether a leader has enough followers to be joined: a quorum of the current membership. A proposed membership is
+// ignored, because an abandoned reconfiguration must not keep this server from joining, and following is never unsafe.
 func (e *Election) followed(follows func(messages.ServerID) bool) bool {
 	return len(e.rules) > 0 && e.rules[0].Quorum(follows)
 }
 
-// leaderOfOthers is the notification of a leader whose configuration lists other members than this server's, and which has a quorum of
-// those. So it is while a person changes the configured members one server after the other. It is the leader who counts
-// acknowledgements, by its own members: it can have a quorum of them alone, and with this server it has no less. That there is a leader
-// already also keeps this server and others that know its members from electing a second one.
+// leaderOfOthers returns the notification of a leader whose configuration lists different members than this server's and that has a
+// quorum of those members, or nil. This happens while an operator changes the configured members in a rolling restart. Joining is safe
+// because the leader counts acknowledgments by its own membership, and one more learner cannot weaken its quorum. Joining also keeps
+// this server, and others with the same configuration, from electing a second leader.
 func (e *Election) leaderOfOthers() *messages.Notification {
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
 		l := e.heard[leader]
@@ -77,7 +78,7 @@ func (e *Election) leaderOfOthers() *messages.Notification {
 		}
 		members, err := messages.ParseMembership(l.Members)
 		if err != nil {
-			continue // the log says so where such members would count
+			continue // an invalid membership is logged where it would take effect
 		}
 		rule, err := quorum.RuleOf(members)
 		follows := func(id messages.ServerID) bool {
@@ -91,9 +92,10 @@ func (e *Election) leaderOfOthers() *messages.Notification {
 	return nil
 }
 
-// sameEnsemble tells whether a leader's members are another list of this server's ensemble, and not those of another one, or of a member
-// that went its own way: its history would replace this server's. A leader that this server knows must have it, or most of the members
-// that it knows, among its own. Of one that it doesn't know that isn't enough: a member that it knows must follow there.
+// sameEnsemble reports whether a leader's membership is another version of this server's ensemble. Otherwise it belongs to a different
+// ensemble or to a member that split off, and its history would replace this server's. If this server knows the leader, the leader's
+// membership must include this server or a majority of the members that this server knows. If it does not know the leader, the
+// membership must include that majority, and a known member must be following the leader.
 func (e *Election) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
 	if len(e.rules) == 0 {
 		return false
@@ -114,7 +116,7 @@ func (e *Election) sameEnsemble(leader messages.ServerID, theirs messages.Member
 	return most && followed
 }
 
-// placeOf is the line of a leader among its own members, if this server's have none for it.
+// unlistedLeader returns a leader's server line from its own membership, if this server's membership has no line for it.
 func (e *Election) placeOf(l *messages.Notification) *LeaderPlace {
 	if l.Members == e.members || e.mayLead(l.From) {
 		return nil

@@ -17,13 +17,13 @@ func listOf(ids ...messages.ServerID) string {
 	return b.String() + "version=0"
 }
 
-// A server that looks finds a leader whose configuration lists other members. It joins it where both are lists of one ensemble, and
-// nowhere else: what it has on disk would be replaced by another ensemble's history.
+// A looking server finds a leader whose configuration lists different members. It joins only if both lists describe the same ensemble,
+// because otherwise another ensemble's history would replace its data.
 func TestLeaderWithOtherMembers(t *testing.T) {
 	type ids = []messages.ServerID
 	for name, c := range map[string]struct {
 		own, theirs ids
-		follow      ids // the first of them leads
+		follow      ids // the first one is the leader
 		joins       bool
 	}{
 		"restarted, the ensemble grows":             {ids{1, 2, 3, 4, 5}, ids{1, 2, 3}, ids{3, 2}, true},

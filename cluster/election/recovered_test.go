@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A leader that has come back with a majority of those that were given up hears of the recovered ensemble, once. A change of members in a
-// later epoch alone is no sign of that.
+// A leader elected by a majority of the lost members learns of the recovered ensemble exactly once. An ordinary reconfiguration in a
+// later epoch is not mistaken for a recovery.
 func TestLostMajorityHearsOfRecovery(t *testing.T) {
 	e := looker(t)
 	e.Settled(messages.Leading, 1, 4, 0)

@@ -19,8 +19,8 @@ func transferring(t *testing.T) (*Election, messages.Zxid) {
 	return e, last
 }
 
-// The old leader restarted its search after its followers had decided, so it announces round 2. That must not pass for the result of the
-// transfer's election: the followers would stop voting, and the leader would find no quorum in round 3.
+// The old leader restarted its search after its followers had decided, so it announces round 2. That must not be taken for the result
+// of the transfer's election: the followers would stop voting, and the leader would find no quorum in round 3.
 func TestTransferIgnoresTheOldLeaderInALaterRound(t *testing.T) {
 	e, last := transferring(t)
 	wantNobody(t, e.Notified(notification(2, messages.Looking, 2, 3, 3, last), 3))

@@ -7,23 +7,24 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// While members follow a ZooKeeper ensemble none of them leads. They say that they observe nobody, which every release can read. A member
-// without data that isn't configured to follow must not found an ensemble with others of its kind: the same clients would find two truths.
+// While members follow a ZooKeeper ensemble, none of them leads. They announce the state Observing with no leader, which every release
+// can parse. Members that have no data and are not configured to follow must not bootstrap an ensemble among themselves, because the
+// same clients would then see two different trees.
 
-// FollowingMixed reports that of two members only one follows a ZooKeeper ensemble. It may be repeated. Follows is 0 when the member
-// that Start.AwaitFollower named no longer follows, and no other member is known to.
+// FollowingMixed reports that one member follows a ZooKeeper ensemble and another does not. It may be sent repeatedly. Follows is 0
+// when the member named by Start.AwaitFollower no longer follows ZooKeeper, and no other member is known to.
 type FollowingMixed struct {
 	Follows messages.ServerID
-	Looks   messages.ServerID // for a leader of their own
+	Looks   messages.ServerID // the member that is looking for a leader in its own ensemble
 }
 
-// followsZooKeeper tells whether a server's leader is a ZooKeeper's.
+// followsZooKeeper reports whether the sender of a notification follows ZooKeeper's leader.
 func followsZooKeeper(n *messages.Notification) bool {
 	return n != nil && n.State == messages.Observing && n.Vote.Leader == 0
 }
 
-// waitForZooKeeper tells whether this server elects nobody because a voter follows ZooKeeper. A server with data has an ensemble already:
-// if that has taken over from a ZooKeeper, the voter was away then.
+// waitForZooKeeper reports whether this server must not elect a leader because a voter follows ZooKeeper. A server with data does not
+// wait, because it already has an ensemble: if that ensemble took over from ZooKeeper, the voter was down at the time.
 func (e *Election) waitForZooKeeper() bool {
 	if e.own.Zxid != 0 {
 		return false
@@ -40,8 +41,8 @@ func (e *Election) waitForZooKeeper() bool {
 	return false
 }
 
-// awaitsFollower reports whether the search must not end, because a member is known to follow a ZooKeeper. Only a notification of that
-// member ends the wait: it may still serve ZooKeeper's tree while it is unreachable.
+// awaitsFollower reports whether the search must continue because a member is known to follow ZooKeeper. Only a notification from that
+// member ends the wait, because it may still serve ZooKeeper's tree while it is unreachable.
 func (e *Election) awaitsFollower() bool {
 	if n := e.heard[e.awaited]; n != nil && !followsZooKeeper(n) {
 		e.awaited = 0
@@ -55,7 +56,7 @@ func (e *Election) awaitsFollower() bool {
 	return e.awaited != 0
 }
 
-// seeks reports a notification that shows that only one of its sender and this server follows a ZooKeeper.
+// reportMixed emits FollowingMixed if a notification shows that only one of its sender and this server follows ZooKeeper.
 func (e *Election) seeks(n *messages.Notification) {
 	switch own := followsZooKeeper(e.notification); {
 	case own && n.State == messages.Looking && e.isVoter(n.From):

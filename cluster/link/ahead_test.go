@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// What the other side has sent waits in the connection, not in the mailbox, when the link's actor doesn't follow.
+// When the link actor falls behind, incoming data waits in the connection, not in the mailbox.
 func TestLinkReadsNoFurtherThanItsActor(t *testing.T) {
 	want := []any{&messages.Hello{Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: 1, To: 2}}
 	for i := range 400 {

@@ -1,12 +1,17 @@
-// Package link is the connections between the servers of an ensemble: who dials whom, the greeting, frames in and out, TLS and SASL.
+// Package link implements the connections between the servers of an ensemble: dialing, the handshake, framing, TLS and SASL.
 //
-// What enters: bytes of other servers, and the messages that the owner of a link sends to it. What leaves: the other server's
-// messages, as pointers and in the order in which they were sent, between one Up and one Down. What must always hold: a link is
-// one connection and never a second one; messages arrive in order and without a gap until the link is down, except that others may
-// overtake what a learner's clients ask (see Stream.Put); an unknown peer that says nothing costs a small buffer for two seconds.
+// A link is an actor. It encodes the messages that its owner sends to it, and delivers the other server's messages to the owner as
+// pointers, in order, between one Up and one Down. The invariants are:
 //
-//	dialled:   New → dial → Hello → Up …                              → Down
-//	accepted:  listener → Hello → Accepted → Adopt by the owner → Up … → Down
+//   - A link is exactly one connection and never reconnects.
+//   - Messages arrive in order and without gaps until the link is down, except that other messages may overtake the client requests
+//     that a learner forwards (see Stream.Put).
+//   - An unknown peer that sends nothing costs only a small buffer for two seconds.
 //
-// An owner that fails must stop and not be restarted: the link ends with it.
+// The life cycle of a link is:
+//
+//	dialed:   New → dial → Hello → Up …                               → Down
+//	accepted: listener → Hello → Accepted → Adopt by the owner → Up … → Down
+//
+// An owner that fails must be stopped, not restarted, because the link closes with it.
 package link

@@ -16,24 +16,25 @@ import (
 	"github.com/troupekeeper/troupe/messages/pack"
 )
 
-// SASL lets servers prove to each other who they are before the first message of a link, over TLS or without it. All servers of an
-// ensemble must have it before one proves itself to the others, and all must prove themselves before one demands it.
+// SASL lets servers authenticate to each other before the first message of a link, with or without TLS. It is enabled in three rolling
+// steps: all servers accept it, then all authenticate with it, then all require it.
 //
-// Who dials sends saslGreeting, then tokens, as the other side does: a length of 32 bits, -1 for the null token, and so many bytes. Before
-// each token who was dialled says in a byte how it stands.
+// The dialer sends saslGreeting, and both sides then exchange tokens. A token is a 32-bit length (-1 for the null token) followed by
+// that many bytes. The acceptor precedes each of its tokens with one byte that gives the state of the exchange.
 type SASL struct {
-	Server sasl.Mechanism // checks who dials
-	Client sasl.Mechanism // proves this server to whom it dials; nil: it dials as a server without SASL does
-	// Required refuses who dials without SASL.
+	Server sasl.Mechanism // authenticates incoming connections
+	Client sasl.Mechanism // authenticates this server when it dials; nil means that it dials without SASL
+	// Required rejects incoming connections that do not use SASL.
 	Required bool
-	// Admit tells whether a user whose name is proved may be a member; nil: each may. It may be called on any goroutine.
+	// Admit returns an error if an authenticated user may not be a member. If it is nil, every user may. It may be called on any
+	// goroutine.
 	Admit func(user string) error
 }
 
-// saslGreeting is as long as what any server answers at once, and begins as no frame does.
+// saslGreeting is long enough that a server without SASL responds immediately, and no frame starts with the same bytes.
 const saslGreeting = "SASL Troupe1"
 
-// How an exchange stands.
+// States of an exchange.
 const (
 	saslGoesOn  byte = '+'
 	saslDone    byte = '='
@@ -45,7 +46,7 @@ const (
 	saslTokenSize = 64 << 10
 )
 
-// dial proves this server to whom it has dialled.
+// dial authenticates this server to the server that it has dialed.
 func (s *SASL) dial(ctx context.Context, address string, conn net.Conn) error {
 	if s == nil || s.Client == nil {
 		return nil
@@ -129,7 +130,7 @@ func readAnswer(r io.Reader) (state byte, token []byte, err error) {
 	return state, token, err
 }
 
-// accept checks who has dialled on conn before anything else is read from it.
+// accept wraps conn so that the dialer is authenticated before anything else is read.
 func (s *SASL) accept(conn tlsConn) tlsConn {
 	if s == nil {
 		return conn
@@ -146,7 +147,7 @@ func (s *SASL) acceptPlain(c *net.TCPConn) (engine.Transport, error) {
 	return saslTransport{newTLSTransport(s.accept(&plainConn{TCPConn: c}), c), direct}, nil
 }
 
-// saslTransport writes what the socket takes at once, as nothing is to be encrypted.
+// saslTransport writes directly to the socket, because nothing needs to be encrypted.
 type saslTransport struct {
 	*tlsTransport
 	direct engine.Transport
@@ -160,11 +161,11 @@ func (t saslTransport) TryWrite(b []byte) (int, error) {
 	return t.direct.TryWrite(b)
 }
 
-// saslConn is a connection that was accepted.
+// saslConn is an accepted connection that authenticates the dialer during its handshake.
 type saslConn struct {
 	tlsConn
 	by    *SASL
-	first []byte // what who dialled without SASL has said already
+	first []byte // bytes already read from a dialer that does not use SASL
 }
 
 // Read implements net.Conn.
@@ -192,7 +193,7 @@ func (c *saslConn) Handshake() error {
 	case c.by.Required:
 		const reason = "it doesn't authenticate by SASL, which quorum.auth.serverRequireSasl=true demands: set " +
 			"quorum.auth.learnerRequireSasl=true there"
-		refusal, _ := pack.Encode(nil, &messages.HelloRefused{Reason: reason}) // always encoded
+		refusal, _ := pack.Encode(nil, &messages.HelloRefused{Reason: reason}) // cannot fail
 		return c.refuse(refusal, errors.New("the other side is not let in: "+reason))
 	}
 	c.first = first[:n]
@@ -231,7 +232,7 @@ func (c *saslConn) turnAway(reason error) error {
 	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("the other side is not let in: %w", reason))
 }
 
-// refuse says why, and reads on until the other side has it: a connection that is closed with unread bytes loses what was written.
+// refuse sends the reason and then drains the connection, because closing a connection with unread bytes can discard what was written.
 func (c *saslConn) refuse(answer []byte, reason error) error {
 	_, _ = c.Write(answer)
 	_ = c.CloseWrite()
@@ -240,7 +241,7 @@ func (c *saslConn) refuse(answer []byte, reason error) error {
 	return reason
 }
 
-// beginsAsSASL looks at the first bytes of all, which may come one by one, at a server without SASL.
+// beginsAsSASL reports whether a connection to a server without SASL starts with saslGreeting. The first bytes may arrive one by one.
 func (l *Stream) beginsAsSASL(chunk []byte) bool {
 	const mark = 4
 	return len(l.in) < mark && len(l.in)+len(chunk) >= mark && string(slices.Concat(l.in, chunk[:mark-len(l.in)])) == saslGreeting[:mark]

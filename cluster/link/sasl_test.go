@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// saslFor lets in who knows the secret, and dials with a password; "": without SASL.
+// saslFor returns settings that accept the password "secret" and dial with the given password, or without SASL if it is empty.
 func saslFor(password string, required bool) *link.SASL {
 	s := &link.SASL{
 		Server:   digestmd5.NewServer(digestmd5.Quorum, func(user string) (string, bool) { return "secret", user == "member" }),
@@ -22,7 +22,7 @@ func saslFor(password string, required bool) *link.SASL {
 	return s
 }
 
-// saslNetworks are one over TCP and one over TLS.
+// saslNetworks returns networks that use SASL over TCP, over TLS, and over either.
 func saslNetworks(t *testing.T, tls link.TLSOptions, s *link.SASL) map[string]link.Network {
 	t.Helper()
 	tls.TCP = link.DefaultTCPOptions()
@@ -41,7 +41,8 @@ func TestSASLCarries(t *testing.T) {
 	}
 }
 
-// An ensemble gets to SASL one server at a time, and back: first all take it, then all prove themselves, then all demand it.
+// An ensemble enables SASL one server at a time, and disables it in reverse: first all accept it, then all authenticate, then all
+// require it.
 func TestSASLBetweenSteps(t *testing.T) {
 	tls := newAuthority(t).issue("both", soon(), "127.0.0.1")
 	steps := []*link.SASL{nil, saslFor("", false), saslFor("secret", false), saslFor("secret", true)}
@@ -87,7 +88,7 @@ func TestSASLRefusesStrangers(t *testing.T) {
 	}
 }
 
-// endless is a mechanism that never comes to an end.
+// endless is a mechanism whose exchange never completes.
 type endless struct{ sasl.Mechanism }
 
 func (e endless) Start(string) (sasl.Exchange, error) { return e, nil }

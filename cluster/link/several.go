@@ -9,21 +9,21 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// SeveralOptions say how a server is dialled that has several addresses (multiAddress.enabled).
+// SeveralOptions specify how to dial a server that has several addresses (multiAddress.enabled).
 type SeveralOptions struct {
-	// AtOnce dials all of them at the same time and takes the first that answers; without it each attempt goes to the next one.
+	// AtOnce dials all addresses concurrently and uses the first that connects. Otherwise each attempt uses the next address.
 	AtOnce bool
-	// Timeout is how long an address may take to answer when all are dialled at once.
+	// Timeout is the connect timeout for each address when AtOnce is set.
 	Timeout time.Duration
 }
 
-// severalMark separates the addresses of one server, which is in no host's name.
+// addressSeparator separates the addresses of one server. It cannot occur in a host name.
 const severalMark = "|"
 
-// JoinAddresses makes one destination of a server's addresses, each host:port, for networks made by Several.
+// JoinAddresses combines a server's host:port addresses into one address for a network returned by Several.
 func JoinAddresses(addresses []string) string { return strings.Join(addresses, severalMark) }
 
-// Several lets a network dial what JoinAddresses has made. A single address is dialled as ever.
+// Several wraps a network so that it can dial the result of JoinAddresses. A single address is dialed as usual.
 func Several(n Network, o SeveralOptions) Network {
 	return &severalNetwork{Network: n, o: o, next: map[string]int{}}
 }
@@ -32,7 +32,7 @@ type severalNetwork struct {
 	Network
 	o    SeveralOptions
 	mu   sync.Mutex
-	next map[string]int // whose turn it is of a server's addresses
+	next map[string]int // for each server, the index of the address to dial next
 }
 
 // Dial implements Network.
@@ -59,10 +59,10 @@ func (n *severalNetwork) turn(address string, all []string) string {
 	return all[i]
 }
 
-// dialRace takes the first connection of several and closes the others.
+// dialRace keeps the first of several concurrent connections and closes the others.
 type dialRace struct {
 	mu     sync.Mutex
-	left   int // that haven't finished
+	left   int // attempts that have not finished
 	won    bool
 	failed []string
 	done   func(engine.Transport, error)

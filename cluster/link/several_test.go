@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// dialBook is a network that only notes who is dialled. The test says what comes of it.
+// dialRecorder is a network that only records the dialed addresses. The test supplies the results.
 type dialBook struct {
 	link.Network
 	dialled []string
@@ -30,7 +30,7 @@ type closable struct {
 
 func (c *closable) Close() { c.closed = true }
 
-// The first address that answers is used, and an error tells of all of them.
+// The first address that connects is used, and an error lists the failures of all addresses.
 func TestSeveralAddressesAtOnce(t *testing.T) {
 	book := &dialBook{done: map[string]func(engine.Transport, error){}}
 	n := link.Several(book, link.SeveralOptions{AtOnce: true, Timeout: time.Second})

@@ -6,29 +6,30 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Servers exchange credentials between the two Hellos of a link for elections or learning:
+// Servers exchange credentials between the two Hellos of an election link or a leader-learner link:
 //
-//	dialler                      acceptor
+//	dialer                       acceptor
 //	Hello (credentialsFlag) →
 //	                           ← Credentials
 //	Credentials →
 //	                           ← Hello or HelloRefused
 //
-// Each side checks the other's credentials and logs a mismatch. A release without identities neither sets the flag nor reacts to it, so it
-// never receives a message that it cannot decode.
+// Each side checks the other's credentials and logs a mismatch. A release without identities neither sets the flag nor reacts to it, so
+// it never receives a message that it cannot decode.
 
-// credentialsFlag is set in the Incarnation of a dialler's Hello, whose fields cannot be extended. An incarnation is a time in milliseconds
-// shifted by 20 bits, and never reaches this bit.
+// credentialsFlag is set in the Incarnation of a dialer's Hello, because Hello cannot be extended with new fields. An incarnation is a
+// time in milliseconds shifted by 20 bits, and never reaches this bit.
 const credentialsFlag = 1 << 63
 
-// credentialsLimit is the longest body of Credentials, in bytes: 255 entries with host names of the maximum length.
+// credentialsLimit is the maximum size of a Credentials body, in bytes. It allows 255 entries with host names of the maximum length.
 const credentialsLimit = 128 << 10
 
 // Gate checks the identity of other servers. Links call it from any goroutine.
 type Gate interface {
 	// Credentials returns this server's current credentials.
 	Credentials() *messages.Credentials
-	// Check returns why there may be no link with a server, or nil. peer is nil if the server runs a release without identities.
+	// Check returns the reason why a link with a server must be refused, or nil. peer is nil if the server runs a release without
+	// identities.
 	Check(peer *messages.Credentials) error
 }
 

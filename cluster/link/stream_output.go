@@ -7,13 +7,14 @@ import (
 	"github.com/troupekeeper/troupe/messages/pack"
 )
 
-// requestsAhead is how many bytes may wait to be written before requests wait to be encoded.
+// requestBacklogLimit is the amount of pending output, in bytes, above which the encoding of client requests is deferred.
 const requestsAhead = 4 << 20
 
-// Put encodes a message for the other side. After an error the link must end: a message that is left out would be a gap.
+// Put encodes a message for the other side. After an error the link must be closed, because a dropped message would leave a gap.
 //
-// What clients of a learner ask is encoded only when there is room. Each request carries all identities of its client, so that what
-// one client sends at once may be many times as long here; as Go values the requests share them. Other messages overtake these.
+// Client requests that a learner forwards are encoded only when the output buffer has space, so other messages may overtake them. Each
+// encoded request repeats all identities of its client, so a burst from one client can be many times larger on the link than it was on
+// arrival. Until they are encoded, the requests share those identities.
 func (l *Stream) Put(msg any) error {
 	switch msg.(type) {
 	case *messages.Requests, *messages.Revalidate:
@@ -27,7 +28,7 @@ func (l *Stream) Put(msg any) error {
 
 func (l *Stream) crowded() bool { return l.Waiting() >= min(requestsAhead, l.opts.OutputLimit/2) }
 
-// Refill encodes what has waited for room.
+// Refill encodes the deferred messages while the output buffer has space.
 func (l *Stream) Refill() error {
 	for len(l.later) > 0 && !l.crowded() {
 		if err := l.put(l.later[0]); err != nil {
@@ -49,14 +50,15 @@ func (l *Stream) put(msg any) (err error) {
 	return l.room(len(l.out) - before)
 }
 
-// PutFrames takes messages that are encoded already.
+// PutFrames queues messages that are already encoded.
 func (l *Stream) PutFrames(frames []byte) error {
 	l.out = append(l.out, frames...)
 	return l.room(len(frames))
 }
 
-// room ends a piece, and a link whose other side reads too slowly. size is that of the latest message. One that takes more than half
-// of the limit by itself doesn't count if the other half is free: else no side would be quick enough for it.
+// checkOutput starts a new output buffer when the current one is full, and returns an error if the other side reads too slowly. size is
+// the size of the latest message. A single message larger than half the limit is not counted if the other half is free, because no
+// receiver could otherwise be fast enough for it.
 func (l *Stream) room(size int) error {
 	n, limit := l.Waiting(), l.opts.OutputLimit
 	if n-size <= limit/2 {
@@ -82,10 +84,10 @@ func (l *Stream) buffer() (b []byte) {
 	return b
 }
 
-// Waiting is how many bytes wait to be written.
+// Waiting returns the number of bytes waiting to be written.
 func (l *Stream) Waiting() int { return l.writing + l.queued + len(l.out) }
 
-// Take gives a piece of output to be written, the oldest one, and nothing while there is one that isn't.
+// Take returns the oldest output buffer for writing. It returns nil while the previous buffer is still being written.
 func (l *Stream) Take() (out []byte) {
 	switch {
 	case l.writing > 0:
@@ -101,7 +103,7 @@ func (l *Stream) Take() (out []byte) {
 	return out
 }
 
-// Wrote gives back what Take gave, when all of it is written.
+// Wrote releases a buffer returned by Take once it has been written completely.
 func (l *Stream) Wrote(out []byte) {
 	l.writing = 0
 	if c := cap(out); c > 0 && c <= keepLinkBuffer && len(l.spare) < keepPieces {

@@ -6,15 +6,16 @@ import (
 	"slices"
 )
 
-// errZooKeeper is what the log says when a ZooKeeper server connects, as it does when it is listed as a member.
+// errZooKeeper is logged when a ZooKeeper server connects, which happens when it is listed as a member.
 var errZooKeeper = errors.New("a ZooKeeper server has connected: ZooKeeper and Troupe can't be members of one ensemble; " +
 	"correct the server lines, or run Troupe on all members")
 
-// zooKeeperMark is how long what a ZooKeeper server says first must be to tell it from all else.
+// zooKeeperPrefixLen is the number of initial bytes needed to recognize a ZooKeeper server.
 const zooKeeperMark = 4
 
-// beginsAsZooKeeper looks at the first bytes of all, which may come one by one. At an election port a ZooKeeper server begins with a
-// negative version of 64 bits, at a leader's port with one of two types of packets (FOLLOWERINFO and OBSERVERINFO).
+// beginsAsZooKeeper reports whether a connection's first bytes, which may arrive one by one, come from a ZooKeeper server. On the
+// election port, ZooKeeper starts with a negative 64-bit version. On the quorum port, it starts with the packet type FOLLOWERINFO or
+// OBSERVERINFO.
 func (l *Stream) beginsAsZooKeeper(chunk []byte) bool {
 	if len(l.in) >= zooKeeperMark || len(l.in)+len(chunk) < zooKeeperMark {
 		return false
@@ -24,5 +25,5 @@ func (l *Stream) beginsAsZooKeeper(chunk []byte) bool {
 	return first == -1 || first == followerInfo || first == observerInfo
 }
 
-// zooKeeperHint is added when the other side ends a connection without having said a word.
+// zooKeeperHint is appended to the reason when the other side closes a connection without sending anything.
 const zooKeeperHint = " without a word; if it is a ZooKeeper server: these and Troupe can't be members of one ensemble"

@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// admission stands beside a server's clients' listener and checks that a role is shown when clients are let in, never before: who sees
-// that a server serves and connects at once would be sent away.
+// admission acts as an extra client listener of a server. It checks that the server publishes its role only after it has told the
+// listeners to accept clients. Otherwise a client that sees the role and connects immediately would be rejected.
 func (s *server) admission(l *life) *actor.PID {
 	return actortest.Hearer(func(msg any) {
 		m, ok := msg.(connection.Serve)

@@ -14,11 +14,11 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// joining runs join.Bootstrap on waiting servers and the join.Reconciler actor on members, and carries their calls.
+// joining runs join.Bootstrap on waiting servers and the join.Reconciler actor on members, and delivers their calls.
 type joining struct {
 	waiting map[*process]*join.Bootstrap
 	members map[*life]*joinedMember
-	// adjust changes a reconciler before it starts; nil: it stays as the product configures it.
+	// adjust, if not nil, modifies a reconciler before it starts.
 	adjust func(*join.Reconciler)
 }
 
@@ -83,7 +83,7 @@ func call[T any](from *server, address string, timeout time.Duration, handle fun
 
 func electionAddress(m messages.Member) string { return m.Addresses[0].Host + ":3888" }
 
-// query asks for the presence at each address. by is the caller's own, or empty.
+// query requests the join.Presence of the server at each address. by is the caller's own presence, or empty.
 func (j *joining) query(from *server, by join.Presence, addresses []string, done func([]join.Presence)) {
 	all, open := make([]join.Presence, len(addresses)), len(addresses)
 	if open == 0 {
@@ -173,7 +173,7 @@ func connected(s cluster.Status, id messages.ServerID) bool {
 	return slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.ID == id })
 }
 
-// enter handles a request for a place as join.Host does.
+// enter handles a request to join, as join.Host does.
 func (j *joining) enter(s *server, r join.Request, reply func(join.Answer)) {
 	if s.life == nil {
 		reply(join.Answer{})
@@ -217,7 +217,7 @@ func (j *joining) enter(s *server, r join.Request, reply func(join.Answer)) {
 	})
 }
 
-// survey asks members for their presence.
+// survey requests the join.Presence of each member.
 func (j *joining) survey(s *server, members []messages.Member, done func(map[messages.ServerID]join.Presence)) {
 	var addresses []string
 	for _, m := range members {
@@ -232,7 +232,7 @@ func (j *joining) survey(s *server, members []messages.Member, done func(map[mes
 	})
 }
 
-// changeMembers proposes a change on the leader, and reports the members when they are in effect.
+// changeMembers proposes a reconfiguration on the leader, and reports the new membership once it is in effect.
 func (l *life) changeMembers(c messages.MembershipChange, done func(messages.Membership, error)) {
 	view := l.view.Load()
 	if view == nil || view.Role != stage.RoleLeader {
@@ -276,7 +276,7 @@ func (j *joining) starting(s *server, _ *cluster.Options) {
 	if j.adjust != nil {
 		j.adjust(r)
 	}
-	r.Start(l.rt) // it ends with the simulated process
+	r.Start(l.rt) // it stops with the simulated process
 }
 
 // leave handles troupe leave as join.Host and join.Remove do.

@@ -13,8 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// The services of package server block on calls between members, which a run on one goroutine cannot do. So the commands here collect
-// the same facts from the simulated servers, pass them to the product's decision functions, and send the product's messages.
+// The services of package server block on calls between members, which a simulation on one goroutine cannot do. The commands here
+// therefore collect the same facts from the simulated servers, pass them to the production decision functions, and send the production
+// messages.
 
 func (j *joining) commands() *commands {
 	return &commands{discover: j.discover, starting: j.starting, leave: j.leave, recover: decideRecovery, backup: takeBackup}
@@ -48,7 +49,7 @@ func decideRecovery(at *server, reachable []*server) (*persistence.RecoveryOrder
 	return order, report.Missing != ""
 }
 
-// takeBackup confirms the leadership with a quorum, waits until the tree has what was committed, and takes a snapshot.
+// takeBackup confirms leadership with a quorum, waits until the tree has applied all committed transactions, and takes a snapshot.
 func takeBackup(s *server, done func(messages.Zxid, error)) {
 	l, view := s.life, s.life.view.Load()
 	var whenApplied func(messages.Zxid, error)

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// trio is three serving voters without faults.
+// trio is an ensemble of three serving voters without injected faults.
 type trio struct {
 	*World
 	t                       *testing.T
@@ -59,7 +59,7 @@ func (e *trio) connect(s *server) *client {
 	return c
 }
 
-// create asks for a new node without waiting.
+// create sends a request to create a node and does not wait for the reply.
 func (e *trio) create(c *client, size int) {
 	e.nodes++
 	r := jute.CreateRequest{Path: fmt.Sprintf("/n%d", e.nodes), Data: make([]byte, size), ACL: messages.WorldACL(messages.PermAll)}
@@ -81,7 +81,7 @@ func (e *trio) write(c *client, nodes, size int) {
 
 func (e *trio) rolesLeft() int { return strings.Count(e.log.String(), "leaving the role") }
 
-// powerCut restarts all servers from what is durable. The world's checks fail if a committed write is lost.
+// powerCut restarts all servers from their durable state. The simulation's checks fail if a committed write is lost.
 func (e *trio) powerCut() {
 	e.t.Helper()
 	e.dismiss()

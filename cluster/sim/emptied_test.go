@@ -9,14 +9,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// Two of three servers begin anew without their data, and give zxids a second time. When they meet the third one, nobody takes anything
-// over from a history that isn't its own, and the log says so.
+// Two of three servers restart without their data and reuse zxids. When they meet the third server, no server adopts anything from the
+// other history, and the conflict is logged.
 func TestEmptiedMajority(t *testing.T) {
 	const sameZxids = "different data under the same zxids"
 	for name, c := range map[string]struct {
 		lives    int
-		released bool // the third server's data is of a release without identities
-		serving  int  // at most
+		released bool // the third server's data was written by a release without identities
+		serving  int  // maximum number of servers that may serve
 		logged   string
 	}{
 		"in the same epoch":   {1, true, 2, sameZxids},
@@ -41,7 +41,7 @@ func TestEmptiedMajority(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			w.history, w.leaders, w.told = newHistory(w), map[uint32]string{}, 0 // what is checked is the new ensemble
+			w.history, w.leaders, w.told = newHistory(w), map[uint32]string{}, 0 // the checks now apply to the new ensemble
 			for _, s := range all {
 				s.applied, s.disk = 0, disk.NewMemFS()
 			}

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// diskFaults belong to themes alone: what a seed draws from allFaults depends on how many there are.
+// diskFaults are used only by fault profiles. Adding them to allFaults would change the faults that every seed draws.
 var diskFaults = []fault{
 	{"an fsync fails and loses what it was to write", (*World).loseSync},
 	{"a data folder is emptied", (*World).emptyOne},
@@ -24,7 +24,7 @@ const (
 	permitFile = dataFolder + "/initialize"
 )
 
-// newDisk is that of a server that has never run. Where an empty folder is distrusted it has the permit to vote once.
+// newDisk returns the disk of a server that has never run. If empty directories may not vote, it contains the initialize file.
 func (w *World) newDisk() *disk.MemFS {
 	m := disk.NewMemFS()
 	if w.plan.distrustEmpty && !w.plan.joins {
@@ -33,14 +33,15 @@ func (w *World) newDisk() *disk.MemFS {
 	return m
 }
 
-// permit lets an empty directory vote.
+// permit creates the initialize file, which lets an empty directory vote.
 func (w *World) permit(m *disk.MemFS) {
 	if err := errors.Join(disk.MkdirDurable(m, dataFolder), disk.WriteFileAtomic(m, permitFile, nil)); err != nil {
 		w.fail("harness", "%v", err)
 	}
 }
 
-// loseSync lets an fsync of a file or a folder fail as Linux does: until the power goes, reads show what isn't on the disk.
+// loseSync makes an fsync of a file or directory fail as it does on Linux: until the next power loss, reads return data that is not on
+// disk.
 func (w *World) loseSync() bool {
 	s := w.victim()
 	if s == nil {
@@ -53,14 +54,14 @@ func (w *World) loseSync() bool {
 	return true
 }
 
-// remembers tells whether a server has all that it has acknowledged.
+// hasAllData reports whether a server still has everything that it has acknowledged.
 func (s *server) remembers() bool {
 	_, err := s.disk.Stat(path.Join(ownFolder, "format"))
 	_, unsynced := s.disk.Stat(path.Join(ownFolder, "unsynced"))
 	return err == nil && unsynced != nil && s.mounted == nil
 }
 
-// emptyOne takes a server's data away, unless too few voters were left who remember: nobody could be elected any more.
+// emptyOne deletes a server's data, unless too few voters with intact data would remain to elect a leader.
 func (w *World) emptyOne() bool {
 	s := w.anyServer()
 	if !w.plan.distrustEmpty || s.mounted != nil || !w.quorumWithout(s) {
@@ -83,7 +84,8 @@ func (w *World) quorumWithout(s *server) bool {
 	})
 }
 
-// unmountLog starts a server without its log. If something is missing it must refuse to, or not vote until it has copied that.
+// unmountLog starts a server without its transaction log. If data is missing, the server must refuse to start, or abstain from voting
+// until it has copied that data.
 func (w *World) unmountLog() bool {
 	s := w.anyServer()
 	if s.mounted != nil || (w.plan.distrustEmpty && !w.quorumWithout(s)) {

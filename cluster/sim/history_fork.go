@@ -43,7 +43,7 @@ func (w *World) lastShared(s *server) (last messages.Zxid, err error) {
 	}
 }
 
-// truncate removes all transactions after fork. Only a recovery from the loss of the majority may do that.
+// truncate removes all transactions after fork. Only a recovery from quorum loss may do that.
 func (h *history) truncate(fork messages.Zxid) {
 	after := func(z messages.Zxid) bool { return z > fork }
 	h.entries = slices.DeleteFunc(h.entries, func(e entry) bool { return after(e.header.Zxid) })

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The five invariants that operator actions must keep, as Result.Property names them. Equal digests, one leader per epoch and the
-// durability of acknowledged writes are checked in every run (checks.go).
+// The five invariants that operator actions must preserve, by their names in Result.Property. Equal digests, one leader per epoch and
+// the durability of acknowledged writes are checked in every run (checks.go).
 const (
 	oneIdentity       = "identity"
 	bootstrapOnce     = "bootstrap once"
@@ -19,21 +19,21 @@ const (
 	successIsTrue     = "success is verified"
 )
 
-// seat is a volume under a server id.
+// mountedVolume is a volume used under a server id.
 type seat struct {
 	id     messages.ServerID
 	volume *volume
 }
 
-// invariants is what the checks remember.
+// invariants is the state of the invariant checks.
 type invariants struct {
 	ensemble     messages.EnsembleID
 	bootstrapped bool                          // a leader has served
-	counted      map[messages.ServerID]*volume // with which each member last served and counted
-	retired      map[seat]string               // must never serve again, and why
+	counted      map[messages.ServerID]*volume // the volume with which each member last served
+	retired      map[seat]string               // volumes that must never serve again, with the reason
 	named        map[messages.ServerID]bool    // members that the current procedure removes or replaces
-	reported     []removal                     // and not checked yet
-	recoveries   map[uint32]recoveryOrder      // that were ordered, by epoch
+	reported     []removal                     // reported removals that have not been checked yet
+	recoveries   map[uint32]recoveryOrder      // ordered recoveries, by epoch
 	recovered    uint32                        // epoch of the last recovery that took effect
 	counters
 }
@@ -53,11 +53,11 @@ func (o *operator) startsServing(s *server, view *actors.View) {
 	}
 	o.checkIdentity(s)
 	o.startTimeline(s, last)
-	s.applied = min(s.applied, o.history.last()) // the rest was lost in a recovery
+	s.applied = min(s.applied, o.history.last()) // later transactions were lost in a recovery
 }
 
-// checkIdentity checks that a serving server has a directory of this ensemble that has not been replaced. A server counts for quorums
-// from the moment at which it serves, so its directory then replaces the previous one of its id.
+// checkIdentity checks that a serving server has a directory of this ensemble that has not been replaced. A server counts toward
+// quorums as soon as it serves, so its directory then replaces the previous directory of its id.
 func (o *operator) checkIdentity(s *server) {
 	if !s.serving() {
 		return
@@ -95,7 +95,7 @@ func (o *operator) checkBootstrap(s *server, last messages.Zxid) {
 	}
 }
 
-// checkFounder checks a server with --join that has decided to found an ensemble.
+// checkFounder checks a server with --join that has decided to bootstrap an ensemble.
 func (o *operator) checkFounder(s *server) {
 	if o.bootstrapped && o.counted[s.id] != nil {
 		o.fail(bootstrapOnce, "%s founds an ensemble as server %d, although that member has served before", s.name, s.id)
@@ -124,13 +124,14 @@ func (o *operator) checkRemovals(prev, z messages.Zxid) {
 	}
 }
 
-// removal is a member that leave has reported as removed, with the version of the remaining members.
+// removal is a member that leave has reported as removed, with the version of the resulting membership.
 type removal struct {
 	id      messages.ServerID
 	version messages.Zxid
 }
 
-// checkReportedRemovals checks that the history has them. One that is newer than the history has only just been committed.
+// checkReportedRemovals checks that the history contains the reported removals. A removal that is newer than the history has only just
+// been committed, and is checked later.
 func (o *operator) checkReportedRemovals() {
 	o.reported = slices.DeleteFunc(o.reported, func(r removal) bool {
 		if r.version > o.history.last() {

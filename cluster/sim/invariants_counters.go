@@ -12,12 +12,12 @@ import (
 // counters records what clients could have seen before a restore. The values come from the servers' trees, not from the history's model
 // of a restore.
 type counters struct {
-	seen     map[string][]counterState // by path, oldest first
-	recorded messages.Zxid             // up to which they are recorded
+	seen     map[string][]counterState // the states of each path, oldest first
+	recorded messages.Zxid             // the zxid up to which they are recorded
 	grants   []grant
 }
 
-// counterState is a node's counters from a zxid on.
+// counterState holds a node's counters as of a zxid.
 type counterState struct {
 	zxid messages.Zxid
 	stat messages.Stat
@@ -25,14 +25,15 @@ type counterState struct {
 	next int32 // sequence number of the next child
 }
 
-// grant is a new session, and when its client received it.
+// grant records a new session and when its client received it.
 type grant struct {
 	opened messages.Zxid
 	at     int64
 }
 
-// checkCounters records the counters of a tree that is newer than all before it. If a restore lies in between, each restored node must be
-// at or above all values that it has had since the backup, and above each version that meant other data.
+// checkCounters records the counters of a tree that is newer than all previous ones. If a restore happened in between, each restored
+// node's counters must be at least as high as every value that they have had since the backup, and its version must be higher than any
+// version that had different data.
 func (o *operator) checkCounters(s *server, shared *tree.Shared) {
 	last := shared.LastZxid()
 	if last <= o.recorded {
@@ -76,7 +77,7 @@ func (o *operator) checkRestored(s *server, path string, now counterState, backu
 	}
 }
 
-// forgetAfter drops what a recovery has lost.
+// forgetAfter drops the records of transactions that a recovery has lost.
 func (c *counters) forgetAfter(fork messages.Zxid) {
 	c.recorded = min(c.recorded, fork)
 	c.grants = slices.DeleteFunc(c.grants, func(g grant) bool { return g.opened > fork })

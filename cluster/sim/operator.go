@@ -10,25 +10,25 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// commands connect the simulation to the code that runs above package cluster, which this package must not import: its tests supply
-// them. None of them blocks. A test plants a bug by replacing one.
+// commands connects the simulation to the code above package cluster. This package must not import that code, so its tests supply the
+// functions. None of them blocks. A test injects a bug by replacing one.
 type commands struct {
 	// discover runs a server that has no membership yet. It calls s.joined when it has one.
 	discover func(s *server)
-	// starting is called before a member's peer starts with the options. It starts the member's background actors.
+	// starting is called before a member's peer starts with the given options. It starts the member's background actors.
 	starting func(s *server, o *cluster.Options)
-	// leave asks a leader to remove a member, and reports the membership without it.
+	// leave asks a leader to remove a member, and reports the resulting membership.
 	leave func(leader *server, id messages.ServerID, done func(messages.Membership, error))
-	// recover decides about a recovery that is requested at one server, from the responses of the reachable ones. A nil order is a
-	// refusal. mayLose reports whether the operator is warned that acknowledged writes may be lost.
+	// recover decides on a recovery requested at one server, based on the responses of the reachable servers. A nil order is a refusal.
+	// mayLose reports whether the operator is warned that acknowledged writes may be lost.
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
 	// backup asks a server that considers itself the leader for a backup, and reports its last zxid.
 	backup func(leader *server, done func(messages.Zxid, error))
 }
 
-// operator carries out the procedures of the manual, and makes the usual mistakes, while faults and client requests continue. It works
-// on one procedure at a time and waits until all members are in sync before the next, so a quorum of directories is intact except
-// where a procedure destroys it on purpose.
+// operator performs the procedures in the manual, and makes common mistakes, while faults and client requests continue. It performs one
+// procedure at a time and waits until all members are in sync before the next, so a quorum of directories stays intact unless a
+// procedure deliberately destroys it.
 type operator struct {
 	*World
 	invariants
@@ -42,7 +42,7 @@ func newOperator(w *World, c *commands) *operator {
 // procedure is one task of the operator.
 type procedure struct {
 	name string
-	fits func(*plan) bool // nil: it fits every ensemble
+	fits func(*plan) bool // nil if it applies to every ensemble
 	run  func(*operator)
 }
 
@@ -69,7 +69,7 @@ func procedures() []procedure {
 	}
 }
 
-// operatorFaults may happen at any moment of a run with an operator, also in the middle of a procedure.
+// operatorFaults may happen at any time in a run with an operator, even in the middle of a procedure.
 var operatorFaults = []fault{
 	{"a waiting server is killed", (*World).killWaiting},
 	{"the reconciler panics", (*World).panicReconciler},
@@ -77,14 +77,15 @@ var operatorFaults = []fault{
 	{"recover is tried", func(w *World) bool { return w.operator.tryRecover(w.anyServer()) }},
 }
 
-// drawOperations turns a plan into one for an operator. Such a run is short, so that thousands take minutes.
+// drawOperations adapts a plan for a run with an operator. Such runs are short, so that thousands take only minutes.
 func (p *plan) drawOperations(r *rand.Rand) {
 	p.voters, p.observers, p.spares, p.clients = pick(r, 3, 3, 3, 5), 0, 0, 2+r.IntN(3)
 	p.tick, p.stepCost, p.lastCounter = pick[time.Duration](r, 200, 500)*time.Millisecond, 0, pick[uint32](r, 0, 0, 0, 40)
 	p.delay, p.diskDelay = min(p.delay, 2*time.Millisecond), min(p.diskDelay, 10*time.Millisecond)
 	p.snapCount, p.segmentBytes, p.largest = pick(r, 10, 30, 100), min(p.segmentBytes, 16<<10), min(p.largest, 2000)
 	p.leaderRefuses, p.bootstrapExpect = false, p.voters
-	// The wait after a restore is measured by clocks, like a session timeout, so it requires similar rates. Other runs drift by up to 50%.
+	// The wait after a restore is measured by clocks, like a session timeout, so it requires similar clock rates. Other runs drift by up
+	// to 50%.
 	p.drift = min(p.drift, 50)
 	p.joins = r.IntN(2) == 0
 	p.reconfig, p.distrustEmpty = p.joins || r.IntN(2) == 0, p.joins || r.IntN(2) == 0
@@ -111,7 +112,7 @@ func (p *plan) drawOperations(r *rand.Rand) {
 	}
 }
 
-// work goes through the phases of a run.
+// work executes the phases of a run.
 func (o *operator) work() {
 	o.chaos = true
 	for range o.plan.clients {
@@ -153,7 +154,7 @@ func (o *operator) proceed() {
 	}
 }
 
-// proceedFor does so for at least d.
+// proceedFor is like proceed, but runs for at least d.
 func (o *operator) proceedFor(d time.Duration) {
 	for end := o.clock.us + d.Microseconds(); o.clock.us < end && !o.failed(); {
 		o.move()
@@ -215,7 +216,7 @@ func (o *operator) otherThan(s *server) *server {
 	return pick(o.rand, slices.DeleteFunc(slices.Clone(o.servers), func(other *server) bool { return other == s })...)
 }
 
-// cutOff separates some servers from the others for d. Clients still reach all of them.
+// cutOff partitions some servers from the others for d. Clients can still reach all of them.
 func (o *operator) cutOff(d time.Duration, side ...*server) {
 	inside := func(s *server) bool { return slices.Contains(side, s) }
 	o.partitionFor(d, o.names(inside), o.names(func(s *server) bool { return !inside(s) }))

@@ -29,7 +29,8 @@ func (o *operator) backup(s *server) bool {
 	return true
 }
 
-// backupDeposed suspends the leader until its successor has acknowledged a write, and requests a backup from it as it resumes.
+// backupDeposed suspends the leader until its successor has acknowledged a write, and requests a backup from the old leader as it
+// resumes.
 func (o *operator) backupDeposed() {
 	old := o.awaitLeader()
 	if old == nil {
@@ -63,7 +64,7 @@ func (o *operator) restoreWithoutFollower() {
 	if i := slices.IndexFunc(o.clients, busy); i >= 0 {
 		follower = o.clients[i].visit.s
 	}
-	// The partition outlasts the longest time for which new sessions have to wait.
+	// The partition lasts longer than the maximum delay for new sessions.
 	d := time.Duration(o.plan.sessionTimeout())*time.Millisecond + time.Second
 	o.cutOff(d, follower)
 	if !o.restoreBackup() {

@@ -12,8 +12,8 @@ import (
 
 // volume is the identity of a disk. The simulation tracks it itself, so that no check depends on the ids that the servers record.
 type volume struct {
-	foreign bool // its data is another ensemble's
-	// id and members are what a server that was started with --join has stored about its ensemble; id 0: nothing yet.
+	foreign bool // its data belongs to another ensemble
+	// id and members are what a server started with --join has stored about its ensemble. id is 0 if it has stored nothing yet.
 	id      messages.ServerID
 	members messages.Membership
 }
@@ -37,7 +37,7 @@ func (o *operator) mount(s *server, m medium, action string) (previous medium) {
 	return previous
 }
 
-// tempt gives a server that must not count the chance to form a quorum: for a while it reaches only a minority of the others.
+// offerQuorum gives a server that must not count the chance to form a quorum: for a while it can reach only a minority of the others.
 func (o *operator) tempt(s *server) {
 	d := o.between(time.Second, 3*time.Second)
 	if o.rand.IntN(3) > 0 {
@@ -58,7 +58,7 @@ func (o *operator) emptyDisk() {
 	o.tempt(s)
 }
 
-// mountReplaced gives a member a new disk, and later by mistake the one that it had before.
+// mountReplaced gives a member a new disk, and later mounts its previous disk by mistake.
 func (o *operator) mountReplaced() {
 	s := o.anyServer()
 	replaced := o.mount(s, emptyMedium(), "disk emptied")
@@ -68,10 +68,10 @@ func (o *operator) mountReplaced() {
 	o.mount(s, current, "own disk mounted again")
 }
 
-// mountOlderCopy rolls a member back to a copy of its own directory, as a restored machine image does. The copy has the same directory
-// id, so no server can detect that the member has forgotten its acknowledgements. The precondition is therefore that all other members
-// have every transaction and epoch that it has acknowledged, that the copy has the current membership, and that nothing fails until
-// it is in sync.
+// mountOlderCopy rolls a member back to a copy of its own directory, as restoring a machine image does. The copy has the same directory
+// id, so no server can detect that the member has forgotten its acknowledgments. The preconditions are therefore that all other members
+// have every transaction and epoch that it has acknowledged, that the copy has the current membership, and that nothing fails until it
+// is in sync.
 func (o *operator) mountOlderCopy() {
 	s := o.anyServer()
 	if !s.up() {
@@ -91,8 +91,8 @@ func (o *operator) mountOlderCopy() {
 	o.waitFor("the older copy is in sync", s.serving)
 }
 
-// mountOtherMember starts a member on a copy of another member's directory. The operator empties it afterwards even if it was admitted:
-// two directories with one id cannot be told apart in a later swap.
+// mountOtherMember starts a member on a copy of another member's directory. The operator empties it afterwards even if it was admitted,
+// because two directories with the same id could not be distinguished in a later swap.
 func (o *operator) mountOtherMember() {
 	s := o.anyServer()
 	o.mount(s, medium{&volume{}, o.otherThan(s).disk.CrashClone(nil)}, "copy of another member's disk mounted")
@@ -100,7 +100,7 @@ func (o *operator) mountOtherMember() {
 	o.mount(s, emptyMedium(), "disk emptied")
 }
 
-// swapDisks mixes up the disks of two members of three, and corrects that later.
+// swapDisks swaps the disks of two of three members, and swaps them back later.
 func (o *operator) swapDisks() {
 	a := o.anyServer()
 	b := o.otherThan(a)
@@ -116,7 +116,7 @@ func (o *operator) swapDisks() {
 // mountForeign starts a member on the disk that has the same server id in another ensemble.
 func (o *operator) mountForeign() {
 	s := o.anyServer()
-	disks, err := foreignDisks(pick(o.rand, 1, 20)) // the second one wins most elections
+	disks, err := foreignDisks(pick(o.rand, 1, 20)) // the ensemble with 20 epochs wins most elections
 	if err != nil {
 		o.fail("harness", "%v", err)
 		return
@@ -153,7 +153,7 @@ func foreignDisks(epochs int) (disks []*disk.MemFS, err error) {
 	return disks, nil
 }
 
-// oneLife lets some servers serve, writes to each, and kills them.
+// serveAndKill starts some servers, writes to each, and kills them.
 func (w *World) oneLife(servers []*server) {
 	defer func(all []*server) { w.servers = all }(w.servers)
 	w.servers = servers
@@ -168,7 +168,7 @@ func (w *World) oneLife(servers []*server) {
 	}
 }
 
-// dismiss ends all clients: what follows is not for them to see.
+// dismiss stops all clients, so that they do not observe what follows.
 func (w *World) dismiss() {
 	for _, c := range w.clients {
 		c.gone = true

@@ -27,7 +27,8 @@ func (w *World) joinHosts() (hosts []string) {
 	return append(hosts, w.names(func(s *server) bool { return !slices.Contains(hosts, s.name) })...)
 }
 
-// joined stores the membership that a waiting server has found, and starts it as a member. Only a new ensemble's has the version 0.
+// joined stores the membership that a waiting server has found, and starts it as a member. Only a new ensemble's membership has version
+// 0.
 func (s *server) joined(id messages.ServerID, m messages.Membership) {
 	o := s.w.operator
 	s.kill("has found its ensemble")

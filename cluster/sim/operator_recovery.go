@@ -12,18 +12,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// recoveryOrder is an order to continue without the majority.
+// recoveryOrder is an order to continue after quorum loss.
 type recoveryOrder struct {
 	fork    messages.Zxid // the last transaction of the history that the chosen server has
 	mayLose bool          // the operator was warned that acknowledged writes may be lost
 }
 
-// reachable returns the servers that respond to the operator, whose own connections are not affected by partitions between servers.
+// reachable returns the servers that respond to the operator. Partitions between servers do not affect the operator's connections.
 func (o *operator) reachable() []*server {
 	return slices.DeleteFunc(slices.Clone(o.servers), func(s *server) bool { return !s.responds() })
 }
 
-// responds reports whether the server's process runs and has read its state.
+// responds reports whether the server's process is running and has loaded its state.
 func (s *server) responds() bool {
 	return s.up() && !s.life.process.paused && !s.life.stopping && s.life.board.Status().ID != 0
 }
@@ -42,7 +42,7 @@ func (o *operator) tryRecover(at *server) bool {
 	return true
 }
 
-// recoverBesideLeader requests a recovery at a member that has lost contact with the others.
+// recoverDespiteLeader requests a recovery at a member that has lost contact with the others.
 func (o *operator) recoverBesideLeader() {
 	s := o.anyServer()
 	timeout := time.Duration(o.plan.syncLimit+2) * o.plan.tick
@@ -53,8 +53,8 @@ func (o *operator) recoverBesideLeader() {
 
 // recoverMajority loses a majority of the machines, recovers the ensemble with the rest, and adds the lost ones again with empty disks.
 //
-// The operator keeps to the manual's preconditions: each member is either reachable or switched off when recover runs, and no majority
-// of the lost members is started again with its old data.
+// The operator observes the manual's preconditions: each member is either reachable or switched off when recover runs, and a majority
+// of the lost members is never restarted with its old data.
 func (o *operator) recoverMajority() {
 	machines := slices.Clone(o.servers)
 	o.rand.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
@@ -71,7 +71,7 @@ func (o *operator) recoverMajority() {
 	o.orderRecovery(true)
 	o.proceed()
 	o.orderRecovery(false) // a crash may have interrupted the first attempt
-	// A server without any node discards its directory and joins as a new member, which is not the case to test here.
+	// A server without any node discards its directory and joins as a new member, which is not the case under test here.
 	if back := lost[0]; o.recovered != before && o.rand.IntN(2) == 0 && !holdsNoNode(back.disk) {
 		o.retired[seat{back.id, back.volume}] = "was given up by a recovery"
 		o.did(back, "lost machine returns after a recovery")
@@ -92,7 +92,8 @@ func holdsNoNode(d *disk.MemFS) bool {
 	return err == nil && stopped.Close() == nil && t.NodeCount() == tree.New().NodeCount()
 }
 
-// orderRecovery runs recover until there is a leader with a quorum. The first attempt ends with its order, and may be hit by a power cut.
+// orderRecovery runs recover until there is a leader with a quorum. The first attempt stops once its order is sent, and may be
+// interrupted by a power loss.
 func (o *operator) orderRecovery(first bool) {
 	o.heal()
 	o.waitFor("recover is possible or unnecessary", func() bool {
@@ -135,8 +136,8 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	}})
 }
 
-// startTimeline is called when a server starts to serve at a zxid. If that is the first one after a recovery, the history returns to the
-// point up to which the chosen server shared it.
+// startTimeline is called when a server starts to serve at a zxid. If it is the first to do so after a recovery, the history is rewound
+// to the last transaction that the chosen server shared with it.
 func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	var epoch uint32
 	for e := range maps.Keys(o.recoveries) {

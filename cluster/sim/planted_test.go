@@ -10,12 +10,12 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// plantedBug is a bug that the simulation adds to the product from the outside.
+// plantedBug is a bug that the simulation injects into the production code from the outside.
 type plantedBug struct {
 	name      string
 	invariant string
 	procedure string
-	joins     bool // an ensemble of five with --join, instead of a list of three
+	joins     bool // use an ensemble of five with --join instead of a configured list of three
 	plant     func(*commands, *joining)
 }
 
@@ -98,7 +98,7 @@ func TestPlantedBugs(t *testing.T) {
 	}
 }
 
-// tune leaves one procedure and no faults, so that few seeds are needed.
+// tune keeps only one procedure and no faults, so that few seeds are needed.
 func (b plantedBug) tune(p *plan) {
 	p.voters, p.joins, p.removeAfter, p.faults, p.procedures = 3, b.joins, 0, nil, nil
 	if b.joins {

@@ -11,15 +11,15 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Restores of backups. In the history one is an entry as any other: at its zxid everything is as it was at the backup's, but for the
-// members and the counters, and without sessions and their nodes.
+// This file simulates restores of backups. A restore is an ordinary entry in the history. At its zxid the state equals the backup's,
+// except that the membership and the counters differ and there are no sessions or ephemeral nodes.
 
-// restored are the zxids of restores that were prepared, and of their backups.
+// restores maps the zxid of each prepared restore to the zxid of its backup.
 type restores map[messages.Zxid]messages.Zxid
 
 var restoreFaults = []fault{{"a backup is restored", (*World).restoreBackup}}
 
-// restoreBackup lets the leader restore one of its snapshots, which are backups as good as any.
+// restoreBackup makes the leader restore one of its snapshots, which are valid backups.
 func (w *World) restoreBackup() bool {
 	for _, s := range w.servers {
 		if s.serving() && s.leads() {
@@ -66,8 +66,8 @@ func (s *server) restoreBackup(done func(error)) bool {
 	return true
 }
 
-// finished adds all that a leader has committed before a restore to the history. Its pipeline may stop before it has applied that, and
-// a follower may apply it only after the restore has become history.
+// finished adds everything that a leader has committed before a restore to the history. Its pipeline may stop before it has applied
+// those transactions, and a follower may apply them only after the restore is in the history.
 func (w *World) finished(s *server, committed messages.Zxid) {
 	if committed <= w.history.last() {
 		return
@@ -77,18 +77,18 @@ func (w *World) finished(s *server, committed messages.Zxid) {
 	}
 }
 
-// restoreAnswered checks what is said of a restore.
+// restoreAnswered checks the reported result of a restore.
 func (w *World) restoreAnswered(s *server, z messages.Zxid, was *tree.Tree, err error) {
 	_, known := w.history.index[z]
 	switch {
 	case err == nil && !known:
-		w.kept = append(w.kept, z) // the role is only just established
+		w.kept = append(w.kept, z) // the role has only just been established
 	case err != nil && known && (was == nil || errors.Is(err, actors.ErrRestoreLost)):
 		w.fail("restore", "%s says of the restore of %v, which is history: %v", s.name, z, err)
 	}
 }
 
-// restoresFound adds restores to the history with which a server begins.
+// restoresFound adds the restores in a server's starting state to the history.
 func (w *World) restoresFound(s *server, last messages.Zxid) error {
 	files, err := snapshot.List(s.disk, s.life.store.Dir().SnapshotDir)
 	if err != nil {
@@ -108,7 +108,7 @@ func (w *World) restoresFound(s *server, last messages.Zxid) error {
 	return nil
 }
 
-// keptRestores checks that every restore that was reported is history.
+// keptRestores checks that every restore reported as successful is in the history.
 func (w *World) keptRestores() {
 	for _, z := range w.kept {
 		if _, known := w.history.index[z]; !known {
@@ -117,7 +117,8 @@ func (w *World) keptRestores() {
 	}
 }
 
-// restore takes the counters from the restored tree, as they may jump, and checks that they are above all earlier ones.
+// restore adds a restore to the history. It takes the counters from the restored tree, because they may jump, and checks that they are
+// higher than all earlier values.
 func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 	h.index[z] = len(h.entries)
 	h.entries = append(h.entries, entry{header: messages.TxnHeader{Zxid: z}, by: by})
@@ -127,7 +128,7 @@ func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 		switch {
 		case path == messages.ConfigPath:
 			continue
-		case path == messages.RecoveryPath: // the ensemble's own mark is created again
+		case path == messages.RecoveryPath: // the ensemble's own recovery mark is recreated
 			now := h.at(path, z)
 			s = nodeState{exists: now.exists, data: now.data, czxid: z, mzxid: z}
 		case s.owner != 0:

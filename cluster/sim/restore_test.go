@@ -13,8 +13,8 @@ import (
 
 var restoreSeeds = flag.Uint64("restores", 6, "seeds of runs in which backups are restored")
 
-// Backups are restored again and again while servers are killed, lose their power and are cut off. All have the same history in the end:
-// each restore happened everywhere or nowhere.
+// Backups are restored repeatedly while servers are killed, lose power and are partitioned. All servers end with the same history: each
+// restore happens everywhere or nowhere.
 func TestRestoresAmidFaults(t *testing.T) {
 	stats := newStats()
 	for seed := range *restoreSeeds {
@@ -26,7 +26,7 @@ func TestRestoresAmidFaults(t *testing.T) {
 	t.Log(stats.String())
 }
 
-// restoring is an ensemble whose leader has just been told to restore a backup.
+// restoring returns an ensemble whose leader has just been asked to restore a backup.
 func restoring(t *testing.T, seed uint64, voters int, log *bytes.Buffer) (w *World, leader *server) {
 	t.Helper()
 	w = newWorld(Options{Seed: seed, Log: log, tune: func(p *plan) {
@@ -47,7 +47,8 @@ func restoring(t *testing.T, seed uint64, voters int, log *bytes.Buffer) (w *Wor
 	return w, leader
 }
 
-// endWithout lets some lose their power, and come back when the others have gone on. restored tells whether the restore is history.
+// endWithout cuts the power of some servers and restarts them after the others have moved on. restored reports whether the restore is
+// in the history.
 func (w *World) endWithout(t *testing.T, log *bytes.Buffer, victims ...*server) (restored bool) {
 	t.Helper()
 	for _, s := range victims {
@@ -72,7 +73,7 @@ func (w *World) endWithout(t *testing.T, log *bytes.Buffer, victims ...*server) 
 	})
 }
 
-// The leader dies at one step after the other of a restore.
+// The leader dies at successive steps of a restore.
 func TestRestoreInterrupted(t *testing.T) {
 	outcomes := map[bool]int{}
 	for cut := 0; cut < 1400; cut += 200 {
@@ -88,8 +89,8 @@ func TestRestoreInterrupted(t *testing.T) {
 	}
 }
 
-// The leader and the only follower that has the restored state die, and the others go on without it. The two give it up when they come
-// back.
+// The leader and the only follower that has the restored state die, and the others continue without the restore. The two discard it
+// when they return.
 func TestRestoreThatOnlyAMinorityHas(t *testing.T) {
 	var log bytes.Buffer
 	w, leader := restoring(t, 1, 5, &log)

@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The members of an ensemble without reconfiguration change as its servers are started anew, one after the other, with files that list
-// others. At each step all that run serve, every write is kept, and no second leader comes up.
+// Without dynamic reconfiguration, the membership changes through a rolling restart with new configuration files. At each step all
+// running servers serve, every write is kept, and no second leader appears.
 func TestConfiguredMembersChange(t *testing.T) {
 	steps := func(list []messages.ServerID, servers ...messages.ServerID) (all []staticStep) {
 		for _, id := range servers {
@@ -31,7 +31,7 @@ func TestConfiguredMembersChange(t *testing.T) {
 		"five to three, the leaving ones stop last": {
 			steps(five, five...), append(steps(three, three...), staticStep{stop: 5}, staticStep{stop: 4}),
 		},
-		// This isn't safe where the network is parted at that moment; where it isn't, the leader that there is must be found.
+		// This is unsafe if the network is partitioned at that moment. Without a partition, the existing leader must be found.
 		"three to five, a majority of the new list at once": {
 			steps(three, three...), []staticStep{{start: 1, list: five, more: true}, {start: 4, list: five, more: true}, {start: 5, list: five}},
 		},
@@ -65,11 +65,11 @@ func lastLines(text string, n int) string {
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }
 
-// staticStep starts a server, anew if it runs, with a list of members, or stops one for good.
+// staticStep starts or restarts a server with a list of members, or stops a server permanently.
 type staticStep struct {
 	start, stop messages.ServerID
 	list        []messages.ServerID
-	more        bool // the next step doesn't wait for this one
+	more        bool // the next step does not wait for this one
 }
 
 func staticWorld(seed uint64, log *bytes.Buffer) *World {
@@ -100,7 +100,7 @@ func (w *World) take(all []*server, step staticStep) {
 	s.start()
 }
 
-// allServe waits until all servers that run serve, and has each of them write.
+// allServe waits until all running servers serve, and writes through each of them.
 func (w *World) allServe(when string) {
 	if w.failed() {
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A dozen epochs exhaust their counter in quick succession, while one member after the other stalls briefly, as on an overloaded machine.
+// A dozen epochs exhaust their counter in quick succession, while the members take turns stalling briefly, as on an overloaded machine.
 // No member leaves its role, so no client loses its connection.
 func TestShortEpochsKeepEveryMember(t *testing.T) {
 	for seed := range uint64(6) {

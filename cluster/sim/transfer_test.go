@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Other servers may tell an observer of the successor before the old leader's last message arrives. Its clients stay connected all the
-// same.
+// An observer may learn of the successor from other servers before the old leader's last message arrives. Its clients still stay
+// connected.
 func TestTransferWithASlowLinkToTheObserver(t *testing.T) {
 	var log bytes.Buffer
 	w := newWorld(Options{Seed: 1, Log: &log, tune: func(p *plan) {
@@ -54,14 +54,14 @@ func TestTransferWithASlowLinkToTheObserver(t *testing.T) {
 	}
 }
 
-// leadsNow tells whether a server leads and is past its synchronisation.
+// leadsNow reports whether a server is a leader in the broadcast phase.
 func leadsNow(s *server) bool {
 	st := s.life.board.Status()
 	return st.State == messages.Leading && st.Phase == zab.PhaseBroadcast
 }
 
-// The successor loses the others amid the transfer, at whatever point. Nobody gets a session from it, or an answer to a write, that a
-// majority doesn't back: the others may have ended the session meanwhile, or elect a leader that knows nothing of either.
+// The successor is partitioned from the others at an arbitrary point in the transfer. It must not grant a session or acknowledge a
+// write without a quorum, because the others may have expired the session or may elect a leader that knows of neither.
 func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 	for cut := 0; cut < 1000; cut += 45 {
 		var log bytes.Buffer
@@ -91,7 +91,7 @@ func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 			w.step(w.clock.us + 1_000_000)
 		}
 		w.net.Partition([]string{successor.name}, w.names(func(s *server) bool { return s != successor }))
-		w.pass(10 * time.Millisecond) // what has arrived is done with
+		w.pass(10 * time.Millisecond) // let the delivered messages be processed
 		fresh := idler()
 		moves.hangUp()
 		moves.connect(successor)
@@ -111,7 +111,7 @@ func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 				w.fail("majority", "%s leads alone while the others have a leader", successor.name)
 			case fresh.session != 0:
 				w.fail("majority", "%s gives %s a new session", successor.name, fresh.name)
-			case moved.ready && !led: // an established leader speaks for the others until they may have another one
+			case moved.ready && !led: // an established leader may reattach sessions until the others could have a new leader
 				w.fail("majority", "%s gives %s its session again", successor.name, moves.name)
 			case wrote != nil && !wrote.closed && len(wrote.asked) == 0:
 				w.fail("majority", "%s answers a write of %s", successor.name, writes.name)

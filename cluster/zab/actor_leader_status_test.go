@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// lastStatus keeps what a leader has reported most recently.
+// lastStatus records the status that a leader reported most recently.
 type lastStatus struct {
 	phase  Phase
 	leader LeaderStatus

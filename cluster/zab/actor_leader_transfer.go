@@ -8,9 +8,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// How a leader's actor comes to its end in good order: another server is to lead, or this server's state is to be replaced.
+// This file ends a leader's term gracefully, either to transfer leadership or to replace this server's state with a backup.
 
-// transferLeadership begins a leadership transfer. Who has asked is answered when this leader has finished.
+// transferLeadership starts a leadership transfer. The caller gets the result when this leader has finished.
 func (a *leaderActor) transferLeadership(m TransferLeadership, now int64) {
 	if err := a.core.TransferLeadership(m.To, now); err != nil {
 		m.Answer(err)
@@ -19,7 +19,7 @@ func (a *leaderActor) transferLeadership(m TransferLeadership, now int64) {
 	a.transfer = m
 }
 
-// drain ends the leader when its handlers have sent everything to their learners.
+// drain stops the leader once its handlers have sent everything to their learners.
 func (a *leaderActor) drain(ctx actor.Context) {
 	a.draining = true
 	a.tellHandlers(ctx, Drain{})

@@ -11,18 +11,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A learner with a full disk keeps serving its clients, with leaders of any release, and is never part of a quorum for data that it has
-// not logged.
+// A learner with a full disk keeps serving its clients, under a leader of any release, and never counts toward a quorum for data that
+// it has not logged.
 //
-//   - If the disk fills up during the broadcast, the learner stays a follower and applies what the others commit. Its sync stage
-//     acknowledges nothing until the log has caught up.
-//   - If there is no space to synchronise, the learner presents itself as an observer, whose promises no leader counts, and takes the
-//     leader's history into memory only. When there is space it ends the role, its tree is saved, and it synchronises as usual.
+//   - If the disk fills up during broadcast, the learner stays a follower and applies the transactions that the others commit. Its sync
+//     stage acknowledges nothing until the log has caught up.
+//   - If there is no space to synchronize, the learner presents itself as an observer, whose acknowledgments no leader counts, and
+//     loads the leader's history into memory only. When space becomes available, it ends the role, its tree is saved, and it
+//     synchronizes as usual.
 
 // inMemory reports whether the learner must not write to the disk.
 func (s *LearnerStart) inMemory() bool { return s.State != nil && s.State.Full != nil }
 
-// diskSpace handles a report of the sync stage.
+// diskSpace handles a disk space report from the sync stage.
 func (a *learnerActor) diskSpace(ctx actor.Context, m *messages.DiskSpace) {
 	switch {
 	case !m.Full && a.start.inMemory():
@@ -37,15 +38,16 @@ func (a *learnerActor) diskSpace(ctx actor.Context, m *messages.DiskSpace) {
 	a.diskFull = m.Full
 }
 
-// acknowledgeCommitted keeps the leader from dropping a follower that cannot log. It acknowledges only what the leader has already
-// committed, which cannot complete any quorum. It follows a Pong that reports the full disk, so the follower is no successor either.
+// acknowledgeCommitted keeps the leader from dropping a follower that cannot write its log. It acknowledges only transactions that the
+// leader has already committed, so the acknowledgment cannot complete any quorum. It is sent after a Pong that reports the full disk,
+// so the leader does not choose this follower as its successor either.
 func (a *learnerActor) acknowledgeCommitted(ctx actor.Context) {
 	if a.diskFull && !a.observer && a.core.applied.Epoch() == a.core.epoch {
 		ctx.Send(a.link, &messages.Ack{Server: a.env.Self.ID, Zxid: a.core.applied})
 	}
 }
 
-// synchroniseInMemory replaces the steps of the synchronisation that write to the disk, if the disk is full.
+// synchronizeInMemory replaces the synchronization steps that write to the disk, if the disk is full.
 func (a *learnerActor) synchroniseInMemory(ctx actor.Context, msg any) (handled bool, err error) {
 	if !a.start.inMemory() {
 		return false, nil
@@ -61,7 +63,7 @@ func (a *learnerActor) synchroniseInMemory(ctx actor.Context, msg any) (handled 
 			ctx.Send(a.link, &messages.EpochAck{CurrentEpoch: a.core.current, Last: a.last()})
 		}
 	case *messages.Truncate:
-		a.state.Tree = tree.New() // a tree cannot go back, so the leader sends everything
+		a.state.Tree = tree.New() // a tree cannot be rolled back, so the leader sends everything
 		ctx.Send(a.link, &messages.Truncated{})
 	case *messages.SnapBegin:
 		a.loading = tree.NewLoader()

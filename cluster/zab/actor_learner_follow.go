@@ -8,16 +8,16 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// How a learner follows a ZooKeeper ensemble: as any leader's observer. What differs is that its leader may change without an end of the
-// role. The new epoch is durable behind everything that was before it, in the order in which a synchronisation would have left it.
+// A learner follows a ZooKeeper ensemble like an observer of any leader, except that the leader may change without ending the role. A
+// new epoch is made durable only after all earlier transactions, which is the order that synchronization would have produced.
 
-// beginEpoch waits until the log has all that came before the epoch.
+// beginEpoch waits until the log has every transaction from before the new epoch.
 func (a *learnerActor) beginEpoch(ctx actor.Context, m zookeeper.EpochBegun) {
 	a.epochBegun = m.Epoch
 	ctx.Send(a.links.Sync, stage.Quiesce{To: ctx.Self()})
 }
 
-// saveEpoch has the peer write one of its epochs: this actor never blocks once the pipeline runs.
+// saveEpoch asks the peer to write one of its epoch files, because this actor must not block once the pipeline runs.
 func (a *learnerActor) saveEpoch(ctx actor.Context, file string) {
 	ctx.Send(a.peer, &SaveEpoch{Generation: a.generation, File: file, Epoch: a.epochBegun})
 }
@@ -31,7 +31,7 @@ func (a *learnerActor) epochSaved(ctx actor.Context, m *EpochSaved) {
 	ctx.Send(a.link, zookeeper.EpochKept{Epoch: m.Epoch})
 }
 
-// childEnded ends the role if what stands for ZooKeeper's leader has failed. A link says itself why it ends.
+// childEnded ends the role if the actor that represents ZooKeeper's leader has failed. An ordinary link reports its own failure.
 func (a *learnerActor) childEnded(ctx actor.Context) {
 	if a.start.ZooKeeper != nil {
 		a.end(ctx, "the connection with ZooKeeper has failed")

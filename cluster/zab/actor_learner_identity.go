@@ -10,13 +10,13 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// The learner's side of leader_roster.go and leader_digest.go.
+// This file is the learner's side of leader_roster.go and leader_digest.go.
 
 // learnerDigests holds the two digests of a comparison, which arrive in either order.
 type learnerDigests struct {
-	expected    bool // the leader sends its digest during synchronisation
+	expected    bool // the leader sends its digest during synchronization
 	own, leader *messages.TreeDigest
-	newLeader   *messages.NewLeader // is acknowledged when the digests have matched
+	newLeader   *messages.NewLeader // acknowledged once the digests have matched
 }
 
 // identity handles the messages about the roster and the tree digests.
@@ -29,7 +29,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	case *messages.RosterAck:
 		ctx.Send(a.link, m)
 	case *messages.DigestQuery:
-		if a.links != nil && a.saving == nil { // otherwise commits are waiting, and the next query is early enough
+		if a.links != nil && a.saving == nil { // otherwise commits are pending, and the comparison can wait for the next query
 			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
 		}
 	case stage.Digest:
@@ -42,8 +42,8 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	}
 }
 
-// verifyTree compares the synchronised tree with the leader's before the learner takes over the leader's epoch. After a leadership
-// transfer the tree belongs to the pipeline, and the periodic comparison covers it.
+// verifyTree compares the synchronized tree with the leader's before the learner adopts the leader's epoch. After a leadership transfer
+// the pipeline owns the tree, and the periodic comparison covers it.
 func (a *learnerActor) verifyTree(ctx actor.Context, m *messages.NewLeader) error {
 	if !a.digests.expected || a.start.InPlace != nil || a.last() != m.Last {
 		return a.acceptHistory(ctx, m)

@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Environment is what the leader, the learner and the learner handlers of one server work with. It is the same in all of the
-// server's roles, and nobody changes it.
+// Environment holds the dependencies of one server's leader, learner and learner handlers. It is the same in all of the server's roles
+// and is never modified.
 type Environment struct {
 	Runtime *engine.Runtime
 	Self    link.Identity
@@ -17,17 +17,18 @@ type Environment struct {
 	Store   *persistence.Store
 	Status  StatusReporter
 	Limits  Limits
-	// SnapshotFactor is how much log is sent instead of a snapshot, relative to the snapshot's size; below 0: none.
+	// SnapshotFactor is the maximum amount of log to send instead of a snapshot, relative to the snapshot's size. If it is negative, no
+	// log is sent instead.
 	SnapshotFactor float64
-	// LeaderDial is how long a learner tries to connect to an elected leader, which may not listen yet.
+	// LeaderDial is how long a learner keeps trying to connect to an elected leader, which may not be listening yet.
 	LeaderDial time.Duration
-	// ObserverLog tells whether an observer keeps a log.
+	// ObserverLog specifies whether an observer keeps a transaction log.
 	ObserverLog bool
 }
 
-// now is the monotonic time in milliseconds.
+// now returns the monotonic time in milliseconds.
 func (e *Environment) now() int64 { return e.Runtime.Clock.MonoUs() / 1000 }
 
-// lookEvery is how often leaders and learners look at their limits of time: fine enough that a silent leader is replaced
-// a fraction of a second after syncLimit.
+// checkInterval is how often leaders and learners check their timeouts. It is short enough that a silent leader is replaced a fraction
+// of a second after syncLimit.
 const lookEvery = 25 * time.Millisecond

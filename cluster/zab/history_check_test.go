@@ -13,8 +13,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// A learner of this leader's own epoch has transactions that the leader has never proposed: one of them has begun the epoch without
-// its data. A leader that has nothing at all lets the other one lead.
+// A learner in this leader's own epoch has transactions that the leader never proposed, so one of the two started the epoch without its
+// data. A leader that has no transactions at all steps down in favor of the learner.
 func TestLeaderNoticesItsEpochTwice(t *testing.T) {
 	for _, proposed := range []int{0, 2} {
 		r := newTerm(t, 3, 0, 0, 0)
@@ -34,7 +34,7 @@ func TestLeaderNoticesItsEpochTwice(t *testing.T) {
 	}
 }
 
-// A learner compares the leader's transaction with its own one of the same zxid. Where it has none there is nothing to compare.
+// A learner compares the leader's transaction with its own transaction of the same zxid. If it has none, there is nothing to compare.
 func TestLearnerComparesHistories(t *testing.T) {
 	store, err := persistence.OpenStore(persistence.StoreOptions{FS: disk.NewMemFS(), DataDir: "/data", NewDatabaseID: 1})
 	disktest.Must(t, err)

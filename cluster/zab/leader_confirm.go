@@ -6,16 +6,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ConfirmLeadership asks the leader for the quorum round of a sync, on behalf of a caller that has no session, such as a backup.
+// ConfirmLeadership asks the leader to confirm its leadership with a quorum, as a sync does, for a caller that has no session, such as
+// a backup.
 //
-// Done is called at most once, on the leader's loop, and must not block. Without an error, every write that was acknowledged before
-// this message is at or below committed; the tree may not have applied that zxid yet. A leader without a quorum never calls Done, so
-// the caller needs a timeout.
+// Done is called at most once, on the leader's loop, and must not block. If err is nil, every write that was acknowledged before this
+// message is at or below committed; the tree may not have applied that zxid yet. A leader without a quorum never calls Done, so the
+// caller needs a timeout.
 type ConfirmLeadership struct {
 	Done func(committed messages.Zxid, err error)
 }
 
-// confirmation waits until a quorum has answered a heartbeat.
+// confirmation is a request that waits for a quorum to reply to a heartbeat.
 type confirmation struct {
 	ConfirmLeadership
 	beat      uint64
@@ -34,7 +35,7 @@ func (l *Leader) confirm(m ConfirmLeadership, now int64) {
 	l.completeConfirmations()
 }
 
-// completeConfirmations completes the requests whose heartbeat a quorum has answered.
+// completeConfirmations completes the requests whose heartbeat a quorum has replied to.
 func (l *Leader) completeConfirmations() {
 	for len(l.confirmations) > 0 {
 		c := l.confirmations[0]

@@ -6,9 +6,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Members compare the digests of their trees when a learner synchronises, and periodically afterwards. A query travels in order with the
-// commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares, and stops serving
-// if they differ. If a quorum agrees on another digest than the leader's, the leader is the one that is wrong.
+// Members compare the digests of their trees when a learner synchronizes, and periodically afterwards. A query travels in order with
+// the commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares them and
+// stops serving if they differ. If a quorum agrees on a digest other than the leader's, the leader is the one that is wrong.
 
 // digestInterval is the time between two comparisons, in milliseconds.
 const digestInterval = 5000
@@ -18,25 +18,25 @@ type (
 	TreeDiffers struct {
 		Generation int
 		Reason     string
-		Outvoted   bool // a quorum agrees on another tree, so this server must not lead again
+		Outvoted   bool // a quorum agrees on a different tree, so this server must not lead again
 	}
 
-	// digestQuery asks this server's pipeline for the digest after everything that is committed.
+	// digestQuery asks this server's pipeline for the tree digest after all committed transactions.
 	digestQuery struct{}
 
 	// leaderDigests is the state of the comparisons.
 	leaderDigests struct {
 		own       messages.TreeDigest
 		compared  int64                                     // when the last periodic comparison started
-		awaited   map[messages.ServerID]messages.Zxid       // at which each learner waits for the leader's digest
-		differing map[messages.ServerID]messages.TreeDigest // the last one that each learner reported
+		awaited   map[messages.ServerID]messages.Zxid       // the zxid at which each learner awaits the leader's digest
+		differing map[messages.ServerID]messages.TreeDigest // the last mismatching digest that each learner reported
 	}
 )
 
 const digestRemedy = "compare the output of the command hash on all members; on the one with the wrong data, stop the server, " +
 	"move the directory troupe in its dataDir and dataLogDir away, and start it"
 
-// sendDigest makes a learner that starts to synchronise get the leader's digest at the end of the history that it is sent.
+// sendDigest arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
 func (l *Leader) sendDigest(s *learnerState) {
 	if s.credentials == nil {
 		return
@@ -66,7 +66,7 @@ func (l *Leader) compareDigests(now int64) {
 	}
 }
 
-// ownDigest passes this server's digest on to the learners that wait for it.
+// ownDigest forwards this server's digest to the learners that are waiting for it.
 func (l *Leader) ownDigest(d messages.TreeDigest) {
 	l.digests.own = d
 	l.each(func(s *learnerState) {

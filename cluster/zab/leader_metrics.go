@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// show puts up what only a leader knows.
+// publishStatus publishes the status that only a leader has.
 func (a *leaderActor) show() {
 	phase := PhaseDiscovery
 	switch {
@@ -30,10 +30,10 @@ func (a *leaderActor) show() {
 	a.env.Status.PutLeader(s)
 }
 
-// serverSummaries has the summary of each server that was needed so far.
+// serverSummaries caches the metric summary of each server.
 type serverSummaries map[messages.ServerID]*engine.Summary
 
-// measureAck notes how old the transactions are that a server acknowledges.
+// measureAck records the age of the transactions that a server acknowledges.
 func (a *leaderActor) measureAck(m *messages.Ack) {
 	acked := a.acks[m.Server]
 	if acked == nil {
@@ -49,8 +49,8 @@ func (a *leaderActor) measureAck(m *messages.Ack) {
 	})
 }
 
-// newlyAcked gives the transactions that an acknowledgement is about, as far as they are in memory: a server that is far behind may
-// acknowledge older ones. Call it before Ack.
+// newlyAcked yields the transactions that an acknowledgment covers for the first time, as far as they are still in memory. A server
+// that lags far behind may acknowledge older ones. It must be called before Ack.
 func (l *Leader) newlyAcked(m *messages.Ack, yield func([]messages.Proposal)) {
 	after := l.durable
 	if m.Server != l.self {
@@ -67,7 +67,7 @@ func (l *Leader) newlyAcked(m *messages.Ack, yield func([]messages.Proposal)) {
 	}
 }
 
-// between is the part of transactions in zxid order that lies behind after, up to upTo.
+// between returns the transactions with a zxid in the range (after, upTo]. items must be sorted by zxid.
 func between(items []messages.Proposal, after, upTo messages.Zxid) []messages.Proposal {
 	behind := func(zxid messages.Zxid) int {
 		return sort.Search(len(items), func(i int) bool { return items[i].Header.Zxid > zxid })
@@ -75,7 +75,7 @@ func between(items []messages.Proposal, after, upTo messages.Zxid) []messages.Pr
 	return items[behind(after):behind(max(after, upTo))]
 }
 
-// slot is about the turn of a learner to be synchronised.
+// slot handles a learner's request for a synchronization slot, or the end of its synchronization.
 func (a *leaderActor) slot(server messages.ServerID, msg any) {
 	kind := a.core.slots.kinds[server]
 	if m, ok := msg.(wantSlot); ok {
@@ -87,14 +87,14 @@ func (a *leaderActor) slot(server messages.ServerID, msg any) {
 	a.measureSyncs(kind)
 }
 
-// measureSyncs notes how many learners are being sent that at the moment.
+// measureSyncs records how many synchronizations of the given kind are in progress.
 func (a *leaderActor) measureSyncs(kind syncKind) {
 	inFlight := &a.env.Runtime.Metrics.DiffsInFlight
 	if kind == syncSnapshot {
 		inFlight = &a.env.Runtime.Metrics.SnapsInFlight
 	}
 	n := int64(0)
-	for _, k := range a.core.slots.kinds { // a count: the order makes no difference
+	for _, k := range a.core.slots.kinds { // iteration order does not matter for a count
 		if k == kind {
 			n++
 		}
@@ -102,7 +102,7 @@ func (a *leaderActor) measureSyncs(kind syncKind) {
 	inFlight.Observe(n, 1)
 }
 
-// measureEnd counts leaders that have ended before a quorum had come: who had voted for them has gone elsewhere.
+// measureEnd counts leaders that quit before a quorum connected, because their voters went to another leader.
 func (a *leaderActor) measureEnd() {
 	if a.core.epoch == 0 {
 		a.env.Runtime.Metrics.QuitLeading.Inc()

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// An acknowledgement counts for each transaction that it is the first to cover, also for those that others have committed before.
+// An acknowledgment is measured for each transaction that it covers for the first time, including those that are already committed.
 func TestNewlyAckedTransactions(t *testing.T) {
 	r := newTerm(t, 3, 0, 0, 0)
 	r.establish()

@@ -6,17 +6,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// How a leader keeps those out who belong to the time before its ensemble lost its majority and was recovered (troupe recover). What such
-// a server has that the survivors lack would be cut off, and its operator may want it. A survivor may follow, and so may who has promised
-// an epoch since: it has got this ensemble's data.
+// This file lets a leader reject servers whose data predates the ensemble's recovery from quorum loss (troupe recover). Transactions
+// that only such a server has would be truncated, and its operator may want them. A survivor may follow, and so may a server that has
+// accepted an epoch since the recovery, because it has this ensemble's data.
 
-// LeftBehind begins what a learner says when its leader has kept it out for that reason.
+// LeftBehind is the prefix of a learner's error when its leader has rejected it because its data predates a recovery.
 const LeftBehind = "the ensemble has lost its majority and was recovered (troupe recover) without this server"
 
-// leftBehind is what a person can do about it.
+// leftBehindRemedy describes how an operator lets such a server rejoin.
 const leftBehind = "stop it, set the folder troupe in its dataDir and dataLogDir aside, and start it again: it copies the data then"
 
-// keptOut says why a learner that has promised an epoch may not follow; "": it may.
+// leftBehindReason returns why a learner that has accepted an epoch must not follow, or "" if it may.
 func (l *Leader) keptOut(m *messages.LearnerInfo) string {
 	r := l.recovery
 	if r == nil || m.AcceptedEpoch == 0 || m.AcceptedEpoch >= r.Epoch || r.Survived(m.Server) {
@@ -26,7 +26,8 @@ func (l *Leader) keptOut(m *messages.LearnerInfo) string {
 		m.Server, r.Epoch, leftBehind)
 }
 
-// foreignHistory says why a learner's history may not be cut: it goes further than that with which the ensemble was recovered.
+// foreignHistory returns why a learner's history must not be truncated: it extends beyond the history that the ensemble was recovered
+// from. It returns "" otherwise.
 func (l *Leader) foreignHistory(server messages.ServerID, m *messages.EpochAck) string {
 	r, forked := l.recovery.ForkedFrom(m.CurrentEpoch, m.Last)
 	if !forked {

@@ -9,7 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// A recovered ensemble of servers 1 and 2 lets in whom it knows to have its data, or none, and keeps out who may have other ones.
+// A recovered ensemble of servers 1 and 2 admits servers that are known to have its data or no data, and rejects servers that may have
+// different data.
 func TestWhoFollowsAfterRecovery(t *testing.T) {
 	const epoch = 2 * messages.RecoveryGap
 	last := messages.MakeZxid(5, 90)

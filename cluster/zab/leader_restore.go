@@ -2,20 +2,21 @@ package zab
 
 import "github.com/troupekeeper/troupe/messages"
 
-// A restore replaces the leader's state when nothing is under way any more. The learners aren't told: the leader is elected again because
-// its history is the longest then, and synchronises them as any new leader does.
+// A restore replaces the leader's state once no proposal is in flight. The learners are not notified. The leader is re-elected because
+// its history is then the longest, and synchronizes them as any new leader does.
 
 type (
-	// Finish asks a leader to end when everything that was proposed is committed. Failed is called, once at most, if it leads on.
+	// Finish asks a leader to end its term once all proposals are committed. Failed is called, at most once, if the leader continues
+	// instead.
 	Finish struct{ Failed func(error) }
-	// Finished tells the peer that it has: this server's state ends at Zxid. The learners' links are still up.
+	// Finished reports to the peer that the leader has ended its term at Zxid. The links to the learners are still up.
 	Finished struct {
 		Generation int
 		Zxid       messages.Zxid
 	}
 )
 
-// Finish begins that. The error says why it can't be.
+// Finish starts ending the term for a restore, or returns the reason why it cannot.
 func (l *Leader) Finish(now int64) error {
 	err := l.TransferLeadership(l.self, now)
 	l.transfer.silent = l.transfer.silent || err == nil

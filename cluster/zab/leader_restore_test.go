@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// A leader whose state is to be replaced ends when everything is committed, and no learner hears of it.
+// A leader whose state is being replaced ends its term once everything is committed, without notifying any learner.
 func TestALeaderFinishesInSilence(t *testing.T) {
 	r := newTerm(t, 3, 0, 0, 0)
 	if err := r.l.Finish(r.now); err == nil {
@@ -28,7 +28,7 @@ func TestALeaderFinishesInSilence(t *testing.T) {
 	r.expect("commit: Committed 2", "2: Commit 0x100000002", "peer: Finished")
 }
 
-// A learner with a restore that never became history cuts it off, or gets a snapshot that replaces it.
+// A learner with a restore that was never committed truncates it, or receives a snapshot that replaces it.
 func TestPlanForARestoreThatIsNoHistory(t *testing.T) {
 	restored := persistence.RestoreZxid(1, 0)
 	b := &BeginSync{Base: messages.MakeZxid(2, 5), Committed: messages.MakeZxid(2, 5)}

@@ -13,13 +13,13 @@ import (
 
 // LeaderIdentity is what a leader needs to maintain the roster and to compare trees.
 type LeaderIdentity struct {
-	Credentials messages.Credentials // of this server
-	// NewID and NowMs (since 1970) are used if the ensemble has no id yet.
+	Credentials messages.Credentials // this server's credentials
+	// NewID and NowMs (Unix milliseconds) are used if the ensemble has no id yet.
 	NewID messages.EnsembleID
 	NowMs int64
-	// Expect is how many servers, this one included, must be present to bootstrap an ensemble; 0: a quorum.
+	// Expect is how many servers, including this one, must be present to bootstrap an ensemble. 0 means a quorum.
 	Expect int
-	Digest uint64 // of this server's tree when the term starts
+	Digest uint64 // the digest of this server's tree when the term starts
 }
 
 type (
@@ -31,20 +31,20 @@ type (
 
 	// leaderRoster is the leader's roster and the progress of storing it.
 	leaderRoster struct {
-		*LeaderIdentity // nil: this leader maintains no roster
+		*LeaderIdentity // nil if this leader maintains no roster
 		current         messages.Roster
-		presented       map[messages.ServerID]*messages.Credentials // by each learner's newest link
-		proposed        bool                                        // the id is that of this term, or confirmed
+		presented       map[messages.ServerID]*messages.Credentials // the credentials from each learner's newest link
+		proposed        bool                                        // the ensemble id was proposed in this term, or is confirmed
 		published       messages.RosterUpdate
 		saved           uint64 // serial of the last update that is durable on this server
 	}
 
-	// learnerRoster is one learner's part in it.
+	// learnerRoster is the roster state of one learner.
 	learnerRoster struct {
-		credentials *messages.Credentials // nil: it runs a release without identities
-		isNew       bool                  // its directory is not admitted, so it counts for no quorum
+		credentials *messages.Credentials // nil if the learner runs a release without identities
+		isNew       bool                  // its directory is not admitted, so it does not count toward any quorum
 		entered     bool                  // this leader has entered its directory for admission
-		sent, saved uint64                // serials of updates
+		sent, saved uint64                // serials of the last updates sent to it and stored by it
 	}
 )
 
@@ -99,7 +99,7 @@ func (l *Leader) awaitsBootstrap() bool {
 	if r.LeaderIdentity == nil || r.Credentials.Member || r.current.Confirmed {
 		return false
 	}
-	for _, s := range l.learners { // the order makes no difference
+	for _, s := range l.learners { // iteration order does not matter
 		if s.credentials != nil && s.credentials.Member || s.credentials == nil && s.accepted > 0 {
 			return false
 		}
@@ -137,7 +137,7 @@ func (l *Leader) maintainRoster() {
 	}
 	update := r.published
 	l.each(func(s *learnerState) {
-		// A new directory takes the ensemble's id only when it has the ensemble's data.
+		// A new directory receives the ensemble id only after it has the ensemble's data.
 		if promisedWithCredentials(s) && (!s.isNew || s.phase >= learnerSynced) && s.sent != update.Serial {
 			s.sent = update.Serial
 			l.send(ToLearner, s.id, &update)
@@ -149,7 +149,7 @@ func promisedWithCredentials(s *learnerState) bool {
 	return s.credentials != nil && s.phase >= learnerPromised
 }
 
-// proposeID chooses the ensemble id, unless too few learners know identities.
+// proposeID chooses the ensemble id and reports whether it could. It cannot if too few learners run a release with identities.
 func (l *Leader) proposeID() bool {
 	r := &l.roster
 	if !r.current.Confirmed {
@@ -210,7 +210,7 @@ func (l *Leader) enterMembers() {
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
 			l.admit(s.id, s.credentials.Directory)
 		case s.phase == learnerSynced && l.phase == leaderBroadcasts && !s.entered:
-			// The entry is written even if an earlier leader left the same one: a quorum must store it after this synchronisation.
+			// The entry is written even if an earlier leader left the same one: a quorum must store it after this synchronization.
 			s.entered = true
 			e, _ := roster.Entry(r.current, s.id)
 			e.Directory, e.Admitted = s.credentials.Directory, false
@@ -226,13 +226,15 @@ func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID)
 	}
 }
 
-// rosterSettled reports whether the leader may start to serve: no write is acknowledged before the id that can be confirmed is durable.
+// rosterSettled reports whether the leader may start to serve. If the ensemble id can be confirmed, it must be durable before any write
+// is acknowledged.
 func (l *Leader) rosterSettled() bool {
 	r := &l.roster
 	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
 }
 
-// admitted reports whether a synchronised learner may start to serve. A follower that serves clients therefore also counts for quorums.
+// admitted reports whether a synchronized learner may start to serve. It ensures that a follower that serves clients also counts toward
+// quorums.
 func (l *Leader) admitted(s *learnerState) bool {
 	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.observer || s.saved == l.roster.published.Serial)
 }

@@ -8,42 +8,42 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TransferLeadership asks a leader to transfer its leadership to another server; 0: to the voter whose log is longest. Done is called
-// once: with nil when this leader has finished, else with the reason why it leads on.
+// TransferLeadership asks a leader to transfer leadership to server To, or to the voter with the longest log if To is 0. Done is called
+// once: with nil when this leader has finished, or with the reason why it remains the leader.
 type TransferLeadership struct {
 	To   messages.ServerID
 	Done func(error)
 }
 
-// Answer calls Done, if there is one.
+// Answer calls Done if it is not nil.
 func (m TransferLeadership) Answer(err error) {
 	if m.Done != nil {
 		m.Done(err)
 	}
 }
 
-// TransferLimit is how long clients stay connected without a leader while leadership is transferred. After it their
-// connections are closed, as at any other change of leaders.
+// TransferLimit is how long clients stay connected without a leader during a leadership transfer. After that their connections are
+// closed, as in any other leader change.
 const TransferLimit = 2 * time.Second
 
-// TransferOver tells a leader to whom leadership was transferred that the time for that is up: whoever doesn't follow it by now looks for
-// another leader.
+// TransferOver notifies the successor that the leadership transfer's time limit has passed. Any server that does not follow it by now
+// looks for another leader.
 type TransferOver struct{}
 
-// Serves tells that this server's pipeline runs, and that learners have been told to serve.
+// Serves records that this server's pipeline is running and that the learners have been told to serve.
 func (l *Leader) Serves(now int64) { l.took = l.beat(now) }
 
-// TransferOver ends the leader unless a quorum has shown that it follows. Without it the others may have a leader long before this one
-// finds out by their silence (syncLimit), and would end sessions that clients are still told here to have.
+// TransferOver ends the term unless a quorum has confirmed that it follows. Without this check, the others could elect a leader long
+// before this one times out (syncLimit), and expire sessions that this server still reports to clients as alive.
 func (l *Leader) TransferOver() {
 	if l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
 		l.end("leadership was transferred to this server, and no quorum has shown within %v that it follows", TransferLimit)
 	}
 }
 
-// CheckSuccession tells whether clients may stay connected from one epoch to another. They may only from an epoch to the very
-// next one: with another epoch in between their sessions may have been on other servers meanwhile, and what they had asked for
-// here before that must not be carried out now.
+// CheckSuccession returns an error unless clients may stay connected from epoch was to epoch is. They may only if the epochs are
+// consecutive. With another epoch in between, their sessions may have moved to other servers, and the requests that they sent here
+// earlier must not be executed now.
 func CheckSuccession(was, is uint32) error {
 	if is == was+1 {
 		return nil
@@ -52,38 +52,39 @@ func CheckSuccession(was, is uint32) error {
 		"so clients have to connect anew", was, is)
 }
 
-// transfer is a leadership transfer under way. It costs no client its connection: prep is held, everything that prep has let
-// through is committed and answered on all servers, and then all of them are told who is to lead next. If that takes too long
-// prep goes on, and nothing has happened.
+// transfer is a leadership transfer in progress. It does not disconnect any client. The leader holds the prep stage, waits until every
+// request that passed prep is committed and answered on all servers, and then announces the successor. If that takes too long, prep
+// resumes and nothing has changed.
 type transfer struct {
-	to    messages.ServerID // 0: none is under way
-	held  bool              // prep is
+	to    messages.ServerID // the successor; 0 if no transfer is in progress
+	held  bool              // prep has stopped
 	homes []messages.SessionOwnership
 	began int64
-	full  bool // this server's disk is
-	// silent: no learner is told, because this server's state is to be replaced; see Finish.
+	full  bool // this server's disk is full
+	// silent means that no learner is notified, because this server's state is being replaced; see Finish.
 	silent bool
 }
 
-// LeadershipTransferred tells the peer that the leader, its own or another server's, has finished and To is to lead next. This
-// server's state ends, or is about to end, at Zxid.
+// LeadershipTransferred notifies the peer that the leader, on this server or another, has finished and that To is the successor. Zxid
+// is the last transaction, which this server has applied or is about to apply.
 type LeadershipTransferred struct {
 	Generation int
 	To         messages.ServerID
 	Zxid       messages.Zxid
-	Homes      []messages.SessionOwnership // for To
+	Homes      []messages.SessionOwnership // session owners to hand to the successor
 }
 
-// prepOrder tells this server's prep to stop, or to go on because the transfer has come to nothing.
+// prepOrder asks this server's prep stage to stop, or to resume because the transfer was canceled.
 type prepOrder struct {
 	hold   bool
 	reason string
 }
 
-// drainLimit is how long writes may wait for a transfer that doesn't come to its end, in milliseconds.
+// drainTimeoutMs is how long writes may wait for a transfer to complete before it is canceled.
 const drainLimit = 2000
 
-// TransferLeadership begins a transfer to a server; 0: to the voter whose log is longest. The error says why it can't be.
+// TransferLeadership starts a transfer to the given server, or to the voter with the longest log if to is 0. It returns an error if the
+// transfer cannot start.
 func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	switch {
 	case l.phase != leaderBroadcasts:
@@ -124,7 +125,7 @@ func (l *Leader) maySucceed(id messages.ServerID) bool {
 	return true
 }
 
-// bestSuccessor is the voter that has acknowledged most; 0 if there is none.
+// bestSuccessor returns the eligible voter with the highest acknowledged zxid, or 0 if there is none.
 func (l *Leader) bestSuccessor() (best messages.ServerID) {
 	l.each(func(s *learnerState) {
 		if l.maySucceed(s.id) && (best == 0 || s.acked > l.learners[best].acked) {
@@ -134,7 +135,7 @@ func (l *Leader) bestSuccessor() (best messages.ServerID) {
 	return best
 }
 
-// PrepHeld tells that prep has decided all that it will.
+// PrepHeld records that the prep stage has stopped and will issue no more proposals.
 func (l *Leader) PrepHeld(homes []messages.SessionOwnership) {
 	if l.transfer.to != 0 {
 		l.transfer.held, l.transfer.homes = true, homes
@@ -142,7 +143,7 @@ func (l *Leader) PrepHeld(homes []messages.SessionOwnership) {
 	}
 }
 
-// finishTransfer ends the leader when everything is committed and on disk, here and at the successor.
+// finishTransfer ends the term once everything is committed and durable on both this server and the successor.
 func (l *Leader) finishTransfer() {
 	if !l.transfer.held || l.phase != leaderBroadcasts || l.committed != l.proposed || l.durable != l.proposed {
 		return
@@ -169,8 +170,9 @@ func (l *Leader) finishTransfer() {
 	l.send(ToPeer, 0, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.homes})
 }
 
-// checkTransfer gives a transfer up that takes too long. If that is because what was proposed waits for room in this server's
-// own log, no transfer would ever come to its end: the leader ends, as if the server had failed. Others have what is committed.
+// checkTransfer cancels a transfer that takes too long. If the cause is that proposals are waiting for space in this server's own log,
+// no transfer could ever complete. The leader then steps down as if the server had failed; other servers have every committed
+// transaction.
 func (l *Leader) checkTransfer(now int64) {
 	switch {
 	case l.transfer.to == 0 || now-l.transfer.began <= drainLimit:
@@ -185,12 +187,12 @@ func (l *Leader) cancelTransfer(reason string) {
 	l.transfer = transfer{}
 	l.send(ToPrep, 0, prepOrder{reason: reason})
 	if l.leaving.reason != "" {
-		l.leave(l.ticked) // it can't stay
+		l.leave(l.ticked) // this server cannot remain the leader
 	}
 }
 
-// DiskFull transfers leadership to a voter that has room for more log, if there is one. Without one this leader goes on and
-// rejects writes.
+// DiskFull transfers leadership to a voter that has free disk space, if there is one. Otherwise this leader continues and rejects
+// writes.
 func (l *Leader) DiskFull(now int64) {
 	_ = l.TransferLeadership(0, now)
 	l.transfer.full = l.transfer.to != 0

@@ -7,8 +7,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// keptOut says why the leader doesn't want this server. Servers whose folders were emptied may have found each other before they have found
-// the leader, and have founded an ensemble: one that holds nothing yet is given up, so that the next attempt begins with an empty folder.
+// handleLeftBehind returns the error for a learner that the leader has rejected because of a recovery. Servers whose data directories
+// were emptied may find each other before they find the leader, and bootstrap a new ensemble. If that ensemble holds no nodes yet, it
+// is discarded, so that the next attempt starts with an empty directory.
 func (a *learnerActor) keptOut() error {
 	if a.start.InPlace != nil || a.state.Tree.NodeCount() > tree.New().NodeCount() {
 		return errors.New(LeftBehind + ", whose data are of before: " + leftBehind)

@@ -17,8 +17,8 @@ type (
 	}
 )
 
-// leaderActor is to a learner what its link to a leader is, and to ZooKeeper's leader one of its observers. It is the shell of Observer:
-// it looks for the leader, owns the connection to it, and measures time.
+// leaderActor acts as the link to a leader for this server's learner, and as an observer for ZooKeeper's leader. It does the I/O for
+// Observer: it finds the leader, owns the connection to it, and keeps time.
 type leaderActor struct {
 	engine.PrivateChildren
 	opts  Options
@@ -27,22 +27,23 @@ type leaderActor struct {
 	log   zerolog.Logger
 
 	servers  []*server
-	conn     *connection // to the leader; nil: there is none
+	conn     *connection // the connection to the leader, or nil
 	dialled  int
-	output   []byte // waits until the transport has written what it has in hand
+	output   []byte // queued until the transport has finished its current write
 	writing  bool
 	timer    engine.Timer
 	ticks    int
-	heard    int64 // when the leader last said something while this server was up to date with it, monotonic microseconds
+	heard    int64 // when the leader last sent something while this server was in sync, in monotonic microseconds
 	over     bool
 	previous Status
 }
 
-// NewLeader makes the props of the actor that stands for a leader to the learner that owns it. The owner spawns it as its child, and gets
-// link.Up at once, and then what a leader tells its observers; it answers as an observer does. It gets link.Down when this can't go on: if
-// the status' phase is PhaseStopped then, beginning anew is of no use. A TakeOver is sent to the actor itself. Done gets the reason if the
-// actor refuses it; if not, the learner gets messages.TransferLeadership as its last message, and who has sent the TakeOver calls Done when
-// the end of the following is durable.
+// NewLeader returns the props of the actor that represents ZooKeeper's leader to the learner that owns it. The owner spawns the actor
+// as its child and immediately receives link.Up, followed by the messages that a leader sends to its observers. It replies as an
+// observer does. It receives link.Down when the actor cannot continue; if the status is then PhaseStopped, retrying is pointless.
+//
+// A TakeOver is sent directly to the actor. If the actor rejects it, Done is called with the reason. Otherwise the learner receives
+// messages.TransferLeadership as its last message, and the sender of the TakeOver calls Done once the takeover is durable.
 func NewLeader(o Options, start Start, owner *actor.PID) *actor.Props {
 	core := NewObserver(&o, start, func(id messages.ConnID) bool { return o.Runtime.Conns.PID(id) != nil })
 	return o.Runtime.PinnedProps("zookeeper", func() actor.Actor {
@@ -120,7 +121,7 @@ func (a *leaderActor) arrived(m arrived) {
 	}
 }
 
-// flush does what the core has decided.
+// flush carries out the core's output.
 func (a *leaderActor) flush(ctx actor.Context) {
 	out := a.core.Flush()
 	for _, m := range out.Learner {
@@ -144,13 +145,13 @@ func (a *leaderActor) flush(ctx actor.Context) {
 	}
 }
 
-// phaseTexts are what the log says when a phase begins.
+// phaseTexts holds the log message for the start of each phase.
 var phaseTexts = map[Phase]string{
 	PhaseLooking: "looking for ZooKeeper's leader", PhaseCopying: "copying what ZooKeeper has", PhaseFollowing: "following ZooKeeper",
 	PhaseTakenOver: "following ZooKeeper no more: this ensemble takes over",
 }
 
-// tell keeps the status current, and the log.
+// publishStatus publishes the status and logs its changes.
 func (a *leaderActor) tell(s Status) {
 	was := a.previous
 	if s == was {
@@ -188,14 +189,15 @@ func (a *leaderActor) write(ctx actor.Context, b []byte) {
 	}
 	a.writing = true
 	if err != nil {
-		return // as in wrote
+		return // see writeDone
 	}
 	self, root, conn := ctx.Self(), a.opts.Runtime.System.Root, a.conn
 	conn.transport.WriteRest(b[n:], func(err error) { root.Send(self, wrote{conn, err}) })
 }
 
-// wrote goes on with what has come since. After an error nothing more is written, but all that the leader has sent is still taken in
-// until the connection itself says that it has ended: these may be the last transactions of an ensemble that has ended.
+// writeDone writes the output that was queued in the meantime. After a write error nothing more is written, but the actor keeps reading
+// until the connection reports that it is closed, because the remaining data may be the last transactions of an ensemble that has
+// stopped.
 func (a *leaderActor) wrote(ctx actor.Context, m wrote) {
 	if m.conn != a.conn || m.err != nil {
 		return
@@ -207,7 +209,7 @@ func (a *leaderActor) wrote(ctx actor.Context, m wrote) {
 	}
 }
 
-// end tells the learner that nothing more comes.
+// end notifies the learner that no more messages will follow.
 func (a *leaderActor) end(ctx actor.Context, reason string) {
 	if !a.over {
 		a.stop()

@@ -14,9 +14,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// What a connection tells its owner, in this order.
+// A connection sends these messages to its owner, in this order.
 type (
-	// led: the other side is a leader, and has said which epoch it leads in. The owner writes to the connection from now on.
+	// leaderFound reports that the other side is a leader in the given epoch. From now on the owner writes to the connection.
 	led struct {
 		conn  *connection
 		epoch uint32
@@ -32,25 +32,25 @@ type (
 )
 
 const (
-	// dialTimeout covers everything up to a connection that packets can be sent on.
+	// dialTimeout covers all steps until packets can be sent on the connection.
 	dialTimeout = 5 * time.Second
-	// mostEvents are told at once.
+	// maxEvents is the maximum number of events in one message to the owner.
 	mostEvents = 1000
 )
 
-// errGivenUp is why a connection ends that its owner has given up.
+// errAbandoned is the error of a connection that its owner has abandoned.
 var errGivenUp = errors.New("given up")
 
-// connection is a connection to one of ZooKeeper's servers, or the attempt to make one. It is an actor with a goroutine of its own, which
-// reads until the end: a snapshot has no length, so whoever takes it in must be able to wait for its next byte.
+// connection is a connection, or connection attempt, to one ZooKeeper server. It is an actor with its own goroutine that reads until
+// the connection closes. A snapshot has no length prefix, so its reader must be able to block for the next byte.
 type connection struct {
 	opts      *Options
 	address   string
 	owner     *actor.PID
-	pid       *actor.PID   // its own; belongs to the owner
-	waits     atomic.Int64 // since when it waits for the other side, monotonic microseconds; 0: it has something to do
+	pid       *actor.PID   // this actor's PID; accessed only by the owner
+	waits     atomic.Int64 // when the pending read started, in monotonic microseconds; 0 while it is not blocked
 	transport engine.Transport
-	in        *io.PipeReader // what the transport has read
+	in        *io.PipeReader // the data that the transport has received
 	fill      *io.PipeWriter
 	gone      chan struct{} // closed by the owner
 }
@@ -62,13 +62,13 @@ func newConnection(o *Options, address string, owner *actor.PID) *connection {
 	return c
 }
 
-// giveUp is called once, by the owner.
+// abandon closes the connection. The owner calls it once.
 func (c *connection) giveUp() {
 	close(c.gone)
 	_ = c.in.CloseWithError(errGivenUp)
 }
 
-// silent is for how many microseconds nothing has come.
+// silent returns how many microseconds the connection has been waiting for data.
 func (c *connection) silent(now int64) int64 {
 	if since := c.waits.Load(); since != 0 {
 		return now - since
@@ -94,7 +94,7 @@ func (c *connection) Receive(ctx actor.Context) {
 	if c.transport != nil {
 		c.transport.Close()
 	}
-	ctx.Send(c.owner, ended{c, err}) // the owner stops it: Terminated would overtake this message
+	ctx.Send(c.owner, ended{c, err}) // the owner stops this actor, because Terminated would overtake this message
 }
 
 func (c *connection) run(ctx actor.Context) error {
@@ -104,7 +104,7 @@ func (c *connection) run(ctx actor.Context) error {
 	c.transport.Start(func(chunk []byte, err error) {
 		switch {
 		case len(chunk) > 0:
-			_, _ = c.fill.Write(chunk) // fails when nobody reads any more
+			_, _ = c.fill.Write(chunk) // fails once the reader has stopped
 		case err != nil:
 			_ = c.fill.CloseWithError(err)
 		default:
@@ -125,14 +125,14 @@ func (c *connection) run(ctx actor.Context) error {
 	return c.read(ctx, NewStream(r))
 }
 
-// dial connects, unless the owner gives it up before.
+// dial connects, unless the owner abandons the attempt first.
 func (c *connection) dial() error {
 	type result struct {
 		transport engine.Transport
 		err       error
 	}
 	dialled := make(chan result, 1)
-	tooLate := func() { // called by both sides, as either may come last
+	tooLate := func() { // called by both goroutines, because either may finish last
 		select {
 		case r := <-dialled:
 			if r.transport != nil {
@@ -159,7 +159,7 @@ func (c *connection) dial() error {
 	}
 }
 
-// greet says who this server is. Only a leader answers.
+// greet sends OBSERVERINFO and returns the leader's epoch. Only a leader responds.
 func (c *connection) greet(r io.Reader) (epoch uint32, err error) {
 	info := observerInfo(c.opts.Self)
 	if _, err := (wire{r, c}).Write(info.Append(nil)); err != nil {
@@ -177,7 +177,7 @@ func (c *connection) greet(r io.Reader) (epoch uint32, err error) {
 	return p.Zxid.Epoch(), nil
 }
 
-// read hands on what comes, all that is there at once.
+// read forwards events to the owner, batching those that have already arrived.
 func (c *connection) read(ctx actor.Context, s *Stream) error {
 	var events []Event
 	for {
@@ -195,13 +195,13 @@ func (c *connection) read(ctx actor.Context, s *Stream) error {
 	}
 }
 
-// host is that of an address, host:port, without the brackets of IPv6.
+// host returns the host of a host:port address, without IPv6 brackets.
 func host(address string) string {
 	name := address[:max(strings.LastIndexByte(address, ':'), 0)]
 	return strings.Trim(name, "[]")
 }
 
-// wire lets the connection's own goroutine write, and waits for it.
+// wire provides blocking writes for the connection's own goroutine.
 type wire struct {
 	io.Reader
 	c *connection

@@ -16,32 +16,33 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// How ZooKeeper's leader is found, and lost.
+// This file finds ZooKeeper's leader and detects its loss.
 
 const (
 	lookEvery = 100 * time.Millisecond
-	// beatEvery is how many of these are between two questions to the learner for clients that are alive. ZooKeeper's leader asks every
-	// half tick.
+	// beatTicks is the number of poll intervals between requests to the learner for its active sessions. ZooKeeper's leader asks for them
+	// every half tick.
 	beatEvery = 3
-	// detachEvery is how many of these are between two looks for clients that have to go.
+	// detachTicks is the number of poll intervals between checks for clients that must be disconnected.
 	detachEvery = 10
-	// dialPause is between two attempts to connect to one server.
+	// dialBackoff is the initial delay between attempts to connect to one server.
 	dialPause = 200 * time.Millisecond
 )
 
-// server is one of ZooKeeper's, and how the last attempt to find the leader there went.
+// server is a ZooKeeper server, with the result of the last attempt to find the leader there.
 type server struct {
 	address string
-	conn    *connection // the attempt under way; nil: there is none
-	ended   int64       // monotonic microseconds
-	begun   int         // how many times in a row it led, and this server never was up to date with it
+	conn    *connection // the attempt in progress, or nil
+	ended   int64       // when the last attempt ended, in monotonic microseconds
+	begun   int         // consecutive attempts in which it was the leader but synchronization did not complete
 	reason  string
 }
 
-// pause is before the next attempt. A leader that sends enough snapshots already hangs up, and may do so for minutes.
+// backoff returns the delay before the next attempt. A leader that is already sending its maximum number of snapshots closes new
+// connections, and may do so for minutes.
 func (s *server) pause() time.Duration { return dialPause << min(s.begun, 4) }
 
-// know makes the list of servers of the configured ones and of those that ZooKeeper's own configuration names.
+// addServers builds the server list from the configured addresses and the members in ZooKeeper's own configuration.
 func (a *leaderActor) know(members []messages.Member) {
 	addresses := slices.Clone(a.opts.Servers)
 	for _, m := range members {
@@ -57,7 +58,7 @@ func (a *leaderActor) know(members []messages.Member) {
 	}
 }
 
-// look does what time asks for: only a leader takes observers, so all servers are tried again and again until there is one.
+// poll does the periodic work. Only a leader accepts observers, so all servers are dialed repeatedly until one does.
 func (a *leaderActor) look(ctx actor.Context) {
 	if a.over {
 		return
@@ -110,7 +111,7 @@ func (a *leaderActor) serverOf(c *connection) *server {
 	return nil
 }
 
-// giveUp ends a connection.
+// abandon closes a server's connection.
 func (a *leaderActor) giveUp(s *server, reason string) {
 	s.conn.giveUp()
 	a.opts.Runtime.System.Root.Stop(s.conn.pid)
@@ -121,11 +122,11 @@ func (a *leaderActor) gone(s *server, reason string) {
 	s.conn, s.ended, s.reason = nil, a.opts.Runtime.Clock.MonoUs(), reason
 }
 
-// led goes on with the first leader that there is.
+// leaderFound continues with the first leader that responds.
 func (a *leaderActor) led(ctx actor.Context, m led) {
 	s := a.serverOf(m.conn)
 	if s == nil {
-		return // given up
+		return // the connection was abandoned
 	}
 	if err := a.core.Connected(s.address, m.epoch); err != nil {
 		a.giveUp(s, err.Error())
@@ -140,14 +141,14 @@ func (a *leaderActor) led(ctx actor.Context, m led) {
 	}
 }
 
-// ended: the connection's own last word.
+// connClosed handles a connection's final message.
 func (a *leaderActor) ended(c *connection, err error) {
 	s := a.serverOf(c)
 	switch {
 	case s == nil:
 	case c != a.conn:
 		reason := err.Error()
-		if errors.Is(err, syscall.ECONNREFUSED) { // as all are that don't lead
+		if errors.Is(err, syscall.ECONNREFUSED) { // servers that are not the leader refuse connections
 			reason = s.address + " refuses"
 		}
 		a.giveUp(s, reason)
@@ -162,14 +163,15 @@ func (a *leaderActor) ended(c *connection, err error) {
 	}
 }
 
-// hangsUp ends the reason of a server that doesn't say why, and whyHangsUp tells once for all of them what that may mean.
+// closedSilently is the suffix of the reason for a server that closes the connection without responding. closedSilentlyHint lists the
+// likely causes once for all such servers.
 const (
 	hangsUp    = " hangs up without a word"
 	whyHangsUp = ". It must be the first port of a server.N line there; if it is, the server demands TLS (sslQuorum) or SASL " +
 		"(quorum.auth.serverRequireSasl)"
 )
 
-// noLeader says why none is found, when all servers have been tried.
+// noLeader reports why no leader was found, once all servers have been tried.
 func (a *leaderActor) noLeader() {
 	reasons, hint := make([]string, len(a.servers)), ""
 	for i, s := range a.servers {
@@ -183,7 +185,7 @@ func (a *leaderActor) noLeader() {
 	a.core.Lost("no server of ZooKeeper leads: " + strings.Join(reasons, "; ") + hint)
 }
 
-// childGone is about a connection that has failed without a last word.
+// childGone handles a connection actor that failed without sending its final message.
 func (a *leaderActor) childGone(who *actor.PID) {
 	for _, s := range a.servers {
 		if s.conn != nil && s.conn.pid.Equal(who) {
@@ -192,7 +194,7 @@ func (a *leaderActor) childGone(who *actor.PID) {
 	}
 }
 
-// lost looks for the next leader.
+// lost closes the connection to the leader and starts looking for the next one.
 func (a *leaderActor) lost(reason string) {
 	for _, s := range a.servers {
 		s.reason = ""

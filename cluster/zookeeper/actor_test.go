@@ -54,7 +54,7 @@ func (l *leader) say(packets ...Packet) {
 	}
 }
 
-// lead accepts an observer in an epoch, and returns where its history ends. Attempts that were given up meanwhile are passed over.
+// lead accepts an observer in an epoch and returns the observer's last zxid. It skips connections that the observer has abandoned.
 func lead(t *testing.T, at net.Listener, epoch uint32) (l *leader, last messages.Zxid) {
 	t.Helper()
 	for {
@@ -70,7 +70,7 @@ func lead(t *testing.T, at net.Listener, epoch uint32) (l *leader, last messages
 	}
 }
 
-// synchronise sends a DIFF with these transactions.
+// synchronize sends a DIFF with the given transactions.
 func (l *leader) synchronise(epoch uint32, informs ...Packet) {
 	l.Helper()
 	l.say(Packet{Type: PacketDiff})
@@ -80,15 +80,15 @@ func (l *leader) synchronise(epoch uint32, informs ...Packet) {
 	l.expect(PacketAck)
 }
 
-// rejection is the INFORM of the simplest transaction of all.
+// rejection returns the INFORM packet of an error transaction, which is the simplest kind.
 func rejection(zxid messages.Zxid) Packet {
 	data := jute.AppendInt(jute.AppendLong(nil, int64(someSession)), 1)
 	data = jute.AppendInt(jute.AppendLong(jute.AppendLong(data, int64(zxid)), 0), int32(messages.OpError))
 	return Packet{Type: PacketInform, Zxid: zxid, Data: jute.AppendInt(data, int32(messages.ErrNoNode))}
 }
 
-// TestNextLeader: a leader that hangs up on the observer, as one does that sends too many snapshots already, is asked again; one that has
-// fallen silent is left for its successor.
+// A leader that closes the connection, as it does when it is already sending too many snapshots, is retried. A leader that goes silent
+// is abandoned for its successor.
 func TestNextLeader(t *testing.T) {
 	first, second := listen(t), listen(t)
 	w := startWorldWith(t, func(o *Options) { o.SyncLimit = 300 * time.Millisecond }, first.Addr().String(), second.Addr().String())
@@ -108,7 +108,7 @@ func TestNextLeader(t *testing.T) {
 	w.await("the second leader's transaction", func(l *testLearner) bool { return l.tree.LastZxid() == zx(2, 1) })
 }
 
-// TestLastWords: all that a leader has sent before it was killed counts, also when nothing can be sent to it any more.
+// Everything that a leader sent before it was killed is applied, even after writes to it have started to fail.
 func TestLastWords(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())
@@ -130,8 +130,8 @@ func TestLastWords(t *testing.T) {
 	w.await("the last transaction", func(l *testLearner) bool { return l.tree.LastZxid() == zx(1, 1+many) })
 }
 
-// TestCutOff: ZooKeeper may go on without this server, and end the sessions of its clients. They must not believe for longer than a session
-// lasts that they still have their locks.
+// ZooKeeper may continue without this server and expire the sessions of its clients. The clients must not believe for longer than their
+// session timeout that they still hold their locks.
 func TestCutOff(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())
@@ -141,7 +141,7 @@ func TestCutOff(t *testing.T) {
 	for id, timeout := range map[messages.ConnID]int32{1: 200, 2: 200, 3: 100_000} {
 		stats := &engine.ConnStats{}
 		stats.Timeout.Store(timeout)
-		if id != 2 { // which has no session yet
+		if id != 2 { // connection 2 has no session yet
 			stats.Session.Store(int64(id))
 		}
 		w.rt.Conns.Add(engine.ConnEntry{ID: id, PID: w.pid, Stats: stats})
@@ -156,7 +156,7 @@ func TestCutOff(t *testing.T) {
 	})
 }
 
-// TestUnknownTransaction: what this server can't read it can't follow, and it says so instead of trying for ever.
+// A transaction that cannot be decoded stops the following with an error, instead of causing endless retries.
 func TestUnknownTransaction(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())
@@ -172,7 +172,7 @@ func TestUnknownTransaction(t *testing.T) {
 	})
 }
 
-// TestLogin plays the part of quorum.auth of a ZooKeeper.
+// TestLogin simulates the quorum.auth side of a ZooKeeper server.
 func TestLogin(t *testing.T) {
 	server := digestmd5.NewServer(digestmd5.Quorum, func(user string) (string, bool) { return "secret", user == "troupe" })
 	try := func(password string) error {

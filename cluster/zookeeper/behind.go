@@ -1,6 +1,6 @@
 package zookeeper
 
-// Behind is how many transactions this server lacks of those that the leader had proposed when it last pinged.
+// Behind returns how many transactions this server lags behind the leader's last proposal, as of the leader's last ping.
 func (s *Status) Behind() int {
 	switch {
 	case s.Proposed <= s.Zxid:
@@ -8,5 +8,5 @@ func (s *Status) Behind() int {
 	case s.Proposed.Epoch() == s.Zxid.Epoch():
 		return int(s.Proposed - s.Zxid)
 	}
-	return int(s.Proposed.Counter()) // and those of earlier epochs, which nobody can count
+	return int(s.Proposed.Counter()) // plus an unknown number from earlier epochs
 }

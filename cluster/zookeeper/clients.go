@@ -5,17 +5,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// When clients of this server have to connect anew. Their sessions live on.
+// This file decides when this server's clients must reconnect. Their sessions stay alive.
 
-// hears keeps up to date when this server last heard of ZooKeeper's leader.
+// updateLastContact records when this server last received data from ZooKeeper's leader.
 func (a *leaderActor) hears(now int64) {
 	if a.conn != nil && a.core.UpToDate() {
 		a.heard = now - a.conn.silent(now)
 	}
 }
 
-// detach closes the connections of clients whose sessions ZooKeeper may have ended by now. A leader that lives on without this server hears
-// nothing of them, and gives their locks to others; so they mustn't believe any longer that all is well.
+// detach closes the connections of clients whose sessions ZooKeeper may have expired by now. A leader that continues without this
+// server receives no heartbeats for those sessions and gives their locks to other clients, so the clients must stop relying on them.
 func (a *leaderActor) detach(now int64) {
 	alone := (now - a.heard) / 1000 // milliseconds
 	a.closeConns("no leader of ZooKeeper has been heard of for as long as its session lasts", func(s *engine.ConnStats) bool {
@@ -23,7 +23,7 @@ func (a *leaderActor) detach(now int64) {
 	})
 }
 
-// reattach has all clients come back, with their sessions.
+// reattach closes all client connections, so that the clients reconnect with their sessions.
 func (a *leaderActor) reattach() {
 	a.closeConns("this server has connected anew to ZooKeeper's leader, and its session must be reattached there",
 		func(*engine.ConnStats) bool { return true })

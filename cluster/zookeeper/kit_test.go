@@ -23,10 +23,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// patience ends a test that waits in vain.
+// testTimeout limits how long a test waits.
 const patience = 20 * time.Second
 
-// testLearner answers as this server's learner does, and applies what it gets.
+// testLearner replies as this server's learner does, and applies the transactions that it receives.
 type testLearner struct {
 	tree     *tree.Tree
 	loader   *tree.Loader
@@ -35,9 +35,9 @@ type testLearner struct {
 	checked  int
 	epoch    uint32
 	up       bool
-	notes    []string // what it was told beside the tree's transactions
+	notes    []string // the messages that it received other than transactions
 	outcomes []messages.Completion
-	tickets  map[messages.RequestID]messages.Zxid // of requests that became transactions
+	tickets  map[messages.RequestID]messages.Zxid // the zxids of requests that became transactions
 	pongs    bool
 }
 
@@ -45,7 +45,7 @@ func newTestLearner(sums *Sums) *testLearner {
 	return &testLearner{tree: tree.New(), sums: sums, tickets: map[messages.RequestID]messages.Zxid{}}
 }
 
-// take returns its answer; nil: none. An error is a fault of the leader.
+// take handles a message and returns the reply, or nil. An error indicates a bug in the leader.
 func (l *testLearner) take(msg any) (answer any, err error) {
 	switch m := msg.(type) {
 	case link.Up:
@@ -143,18 +143,18 @@ func (l *testLearner) compare(have uint64) error {
 	return nil
 }
 
-// world is a learner with the actor under test, in real time.
+// world runs a learner with the actor under test, in real time.
 type world struct {
 	t       *testing.T
 	rt      *engine.Runtime
 	status  atomic.Pointer[Status]
 	learner *testLearner
-	pid     *actor.PID // the learner's
-	leader  *actor.PID // of the actor under test
+	pid     *actor.PID // the learner
+	leader  *actor.PID // the actor under test
 	changed chan struct{}
 }
 
-// ownerActor is testLearner as an actor. Functions that it gets run in it.
+// ownerActor wraps testLearner in an actor. It runs any function that it receives as a message.
 type ownerActor struct {
 	engine.PrivateChildren
 	w *world
@@ -186,7 +186,7 @@ func (a *ownerActor) Receive(ctx actor.Context) {
 	}
 }
 
-// ownServers is the network with nobody in it but the test's own listeners: recorded leaders name other servers, too.
+// ownServers is a network that reaches only the test's own listeners, because the recorded leaders also name other servers.
 type ownServers struct {
 	link.Network
 	addresses []string
@@ -230,14 +230,14 @@ func startWorldWith(t *testing.T, change func(*Options), servers ...string) *wor
 	return w
 }
 
-// look runs f in the learner.
+// inspect runs f in the learner's actor.
 func (w *world) look(f func(*testLearner)) {
 	done := make(chan struct{})
 	w.rt.System.Root.Send(w.pid, func() { f(w.learner); close(done) })
 	<-done
 }
 
-// await waits until the learner is as it should be.
+// await waits until the learner satisfies a condition.
 func (w *world) await(what string, is func(*testLearner) bool) {
 	w.t.Helper()
 	deadline := time.After(patience)
@@ -256,7 +256,7 @@ func (w *world) await(what string, is func(*testLearner) bool) {
 	}
 }
 
-// listen is a port at which a test plays ZooKeeper's leader.
+// listen opens a port on which the test acts as ZooKeeper's leader.
 func listen(t *testing.T) net.Listener {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -266,7 +266,7 @@ func listen(t *testing.T) net.Listener {
 	return l
 }
 
-// play sends a recorded stream to who connects next, and reads until that hangs up.
+// play sends a recorded stream on the next connection, and reads until the other side closes it.
 func play(t *testing.T, l net.Listener, stream []byte) {
 	conn, err := l.Accept()
 	if err != nil {

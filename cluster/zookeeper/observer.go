@@ -10,40 +10,42 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// Observer decides what an observer says to ZooKeeper's leader, and what the learner of this server hears of it. It knows neither sockets
-// nor time. Each of its methods takes one message; Flush returns what follows from those since the last call.
+// Observer decides which packets to send to ZooKeeper's leader and which messages to send to this server's learner. It does no I/O and
+// has no clock. Each method handles one message, and Flush returns the output accumulated since the last call.
 //
-//   - A new leader has said which epoch it leads in. Then come ACKEPOCH with the last transaction, DIFF or a snapshot, NEWLEADER, ACK,
-//     UPTODATE and ACK. From then on this server has what the leader has, and clients' requests go there.
-//   - The first time the learner is then synchronised as by a leader of Troupe. Later leaders of ZooKeeper only add transactions.
-//   - A leader sends its history before a majority has it. Until UPTODATE the next one may lack its end, so none of it is passed on.
-//   - A request waits for its transaction. When the leader is lost, those whose transaction the next leader has are answered by it. The
-//     others never happened, and are sent again.
+//   - After a new leader has announced its epoch, the exchange is ACKEPOCH with the last zxid, DIFF or a snapshot, NEWLEADER, ACK,
+//     UPTODATE and ACK. From then on this server is in sync with the leader and forwards client requests to it.
+//   - The first time, the learner is then synchronized as it would be by a Troupe leader. Later ZooKeeper leaders only add
+//     transactions.
+//   - A leader sends its history before a quorum has it. Until UPTODATE, the next leader may lack the end of that history, so none of
+//     it is forwarded to the learner.
+//   - A request waits for its transaction. If the leader is lost, the next leader's history completes the requests whose transactions
+//     it contains. The other requests were never executed and are sent again.
 type Observer struct {
 	self    messages.ServerID
-	alive   func(messages.ConnID) bool // whether a connection of a client still exists
-	sums    *Sums                      // nil: nobody compares
-	longest int                        // bytes of a request's packet
-	members string                     // of this server's ensemble; "": the copy says whom ZooKeeper has
+	alive   func(messages.ConnID) bool // reports whether a client connection still exists
+	sums    *Sums                      // nil if digests are not compared
+	longest int                        // maximum size of a request packet, in bytes
+	members string                     // this ensemble's membership; if empty, the copy keeps ZooKeeper's
 
 	step     joinStep
-	epoch    uint32 // the highest seen
-	joined   uint32 // that of the last leader that this server was up to date with
-	old      bool   // the leader is of ZooKeeper 3.4
+	epoch    uint32 // the highest epoch seen
+	joined   uint32 // the epoch of the last leader that this server was in sync with
+	old      bool   // the leader runs ZooKeeper 3.4
 	last     messages.Zxid
-	unsure   []*txn.Txn // behind last: the leader's history, until it says that this server is up to date
-	digest   digest     // after last
+	unsure   []*txn.Txn // the leader's history after last, held back until UPTODATE
+	digest   digest     // ZooKeeper's digest after last
 	sessions *sessions
 	requests requests
 	asked    []*messages.Revalidate
 	touched  map[messages.SessionID]struct{}
 
-	learner  messages.ServerID // Troupe's id of this server
+	learner  messages.ServerID // this server's Troupe id
 	sync     learnerSync
 	beat     uint64
 	heard    uint64
-	informs  []messages.Proposal   // for the learner, to be sent now
-	outcomes []messages.Completion // … before them
+	informs  []messages.Proposal   // transactions to send to the learner
+	outcomes []messages.Completion // completions to send before those transactions
 	status   Status
 	out      Output
 }
@@ -52,34 +54,34 @@ type Observer struct {
 type Output struct {
 	Leader  []byte // packets for ZooKeeper's leader
 	Learner []any
-	// HangUp ends the connection to ZooKeeper's leader, for the reason in the status; the next one is looked for.
+	// HangUp requests closing the connection to ZooKeeper's leader and looking for the next one. The status has the reason.
 	HangUp bool
-	// End ends the following, with the reason for the learner.
+	// End, if not empty, stops following ZooKeeper. It is the reason to give to the learner.
 	End string
-	// Reattach closes the connections of all clients that have a session: ZooKeeper's leader takes their writes only when they have
-	// reattached it.
+	// Reattach requests closing all client connections that have a session, because ZooKeeper's leader accepts their writes only after
+	// they have reattached their sessions.
 	Reattach bool
 	Status   Status
 }
 
-// joinStep is how far the conversation with a leader has come.
+// joinStep is the progress of the exchange with ZooKeeper's leader.
 type joinStep uint8
 
 const (
 	joinAway    joinStep = iota // there is no leader
-	joinChooses                 // DIFF, TRUNC or SNAP
-	joinCopies                  // transactions up to UPTODATE
+	joinChooses                 // waiting for DIFF, TRUNC or SNAP
+	joinCopies                  // receiving transactions until UPTODATE
 	joinOver                    // this server is up to date
-	joinEnded                   // for good
+	joinEnded                   // permanently stopped
 )
 
-// defaultBuffer is ZooKeeper's default of jute.maxbuffer in bytes, and bufferExtra what every release allows a packet beyond it.
+// defaultBuffer is ZooKeeper's default jute.maxbuffer in bytes. bufferExtra is how far every ZooKeeper release lets a packet exceed it.
 const (
 	defaultBuffer = 1_048_575
 	bufferExtra   = 1024
 )
 
-// NewObserver makes the observer of a server that begins with this.
+// NewObserver creates the observer for a server with the given starting state.
 func NewObserver(o *Options, start Start, alive func(messages.ConnID) bool) *Observer {
 	longest := o.MaxBuffer
 	if longest == 0 {
@@ -94,7 +96,8 @@ func NewObserver(o *Options, start Start, alive func(messages.ConnID) bool) *Obs
 	}
 }
 
-// Connected begins with the leader at that address, which begins or leads an epoch. An error tells why not.
+// Connected starts the exchange with the leader at address, which leads or is starting the given epoch. It returns an error if that
+// leader must not be followed.
 func (o *Observer) Connected(address string, epoch uint32) error {
 	if o.step != joinAway {
 		return errors.New("this server looks for no leader")
@@ -104,7 +107,7 @@ func (o *Observer) Connected(address string, epoch uint32) error {
 	}
 	o.step, o.epoch, o.status.Epoch, o.status.Leader = joinChooses, epoch, epoch, address
 	last := o.last
-	if last.Counter() == 0 { // no log has a transaction like this
+	if last.Counter() == 0 { // no transaction has a zero counter
 		last = noZxid
 	}
 	const noPromise = -1
@@ -112,7 +115,7 @@ func (o *Observer) Connected(address string, epoch uint32) error {
 	return nil
 }
 
-// Lost tells that there is no leader, and why.
+// Lost records that there is no leader, and the reason.
 func (o *Observer) Lost(reason string) {
 	if o.step == joinEnded {
 		return
@@ -126,7 +129,7 @@ func (o *Observer) hangUp(format string, args ...any) {
 	o.out.HangUp = true
 }
 
-// stop ends the following for good: what is wrong would be wrong again.
+// stop permanently stops following ZooKeeper, for an error that a retry would only repeat.
 func (o *Observer) stop(format string, args ...any) {
 	o.end(PhaseStopped, fmt.Sprintf(format, args...))
 }
@@ -142,7 +145,7 @@ func (o *Observer) end(phase Phase, reason string) {
 
 func (o *Observer) send(p Packet) { o.out.Leader = p.Append(o.out.Leader) }
 
-// Take takes what the leader has said.
+// Take handles an event from the leader.
 func (o *Observer) Take(e Event) {
 	switch {
 	case o.step == joinAway || o.step == joinEnded:
@@ -188,7 +191,8 @@ func (o *Observer) begins(phase Phase) {
 	o.step, o.status.Phase, o.status.Reason = joinCopies, phase, ""
 }
 
-// truncate is what a leader sends if it doesn't have this server's last transaction. An observer only has what was committed.
+// truncate handles TRUNC, which a leader sends if it lacks this server's last transaction. An observer has only committed transactions,
+// so it never needs to discard any.
 func (o *Observer) truncate(after messages.Zxid) {
 	if after < o.last {
 		o.stop("this server has transactions up to %v, and ZooKeeper's leader at %s none after %v: they are not of one history. Check whom "+
@@ -198,8 +202,8 @@ func (o *Observer) truncate(after messages.Zxid) {
 	o.begins(PhaseCopying)
 }
 
-// snapshot comes when the leader's log doesn't reach back to this server's last transaction. Clients that are served here can't be told
-// then what became of their writes.
+// snapshot handles SNAP, which a leader sends if its log does not reach back to this server's last transaction. If this server is
+// serving clients, the outcome of their pending writes can then no longer be determined.
 func (o *Observer) snapshot() {
 	if o.sync.step != syncWaits {
 		o.end(PhaseLooking, "this server was away from ZooKeeper's leader for so long that it needs the whole tree anew")
@@ -208,7 +212,7 @@ func (o *Observer) snapshot() {
 	o.begins(PhaseCopying)
 }
 
-// copied takes the leader's tree in place of this server's.
+// copied replaces this server's tree with the leader's.
 func (o *Observer) copied(c *Copy) {
 	last := c.Tree.LastZxid()
 	if last < o.sync.start {
@@ -233,11 +237,11 @@ func (o *Observer) newLeader(p *Packet) {
 	o.ack()
 }
 
-// configured takes note of ZooKeeper's members. An observer may be among them, but no voter may have its id: the leader would take the
-// signs of life of the one for the other's, and go on without a majority.
+// configured records ZooKeeper's membership. This server's id may be listed as an observer, but not as a voter: the leader would take
+// this server's heartbeats for the voter's, and could continue without a quorum.
 func (o *Observer) configured(text string) {
 	o.status.Members = text
-	members, _ := messages.ParseMembership(text) // what can't be read names nobody
+	members, _ := messages.ParseMembership(text) // an unparsable membership is treated as empty
 	if m, ok := members.Member(o.self); ok && m.Role == messages.Participant {
 		o.stop("server.%d is one of ZooKeeper's own, at %v: followZookeeperId must be an id that none of these has", o.self, m.Addresses[0])
 	}
@@ -245,7 +249,7 @@ func (o *Observer) configured(text string) {
 
 func (o *Observer) ack() { o.send(Packet{Type: PacketAck, Zxid: messages.MakeZxid(o.epoch, 0)}) }
 
-// upToDate: this server has what the leader has, and all that earlier leaders have committed.
+// upToDate handles UPTODATE. This server now has the leader's history, which includes everything that earlier leaders committed.
 func (o *Observer) upToDate() {
 	if o.step != joinCopies {
 		o.hangUp("ZooKeeper's leader at %s says out of turn that this server is up to date", o.status.Leader)
@@ -264,7 +268,7 @@ func (o *Observer) upToDate() {
 	o.resume()
 }
 
-// synchronise begins to bring the learner to where this server is.
+// synchronize starts bringing the learner up to the observer's last zxid.
 func (o *Observer) synchronise() {
 	if t := o.sync.copied; t != nil && t.LastZxid() == o.sync.start { // the learner's own tree should be the same
 		o.sync.copied = nil
@@ -283,10 +287,10 @@ func (o *Observer) newEpoch(epoch uint32) {
 	o.sync.newEpoch(epoch)
 }
 
-// UpToDate tells whether this server has all that ZooKeeper's leader has, and hears from it by the second.
+// UpToDate reports whether this server is in sync with ZooKeeper's leader and receives its regular pings.
 func (o *Observer) UpToDate() bool { return o.step == joinOver }
 
-// Flush returns what is to be done.
+// Flush returns and clears the pending output.
 func (o *Observer) Flush() Output {
 	o.pass()
 	out := o.out
@@ -303,7 +307,7 @@ func (o *Observer) Flush() Output {
 	return out
 }
 
-// TakeOver ends the following, or returns why it goes on.
+// TakeOver stops following ZooKeeper, or returns the reason why it cannot.
 func (o *Observer) TakeOver(m *TakeOver) error {
 	switch {
 	case o.step == joinEnded:
@@ -321,6 +325,6 @@ func (o *Observer) TakeOver(m *TakeOver) error {
 	o.pass()
 	o.sync.send(&messages.TransferLeadership{To: m.To, Zxid: m.Zxid})
 	o.end(PhaseTakenOver, "this server's ensemble goes on without ZooKeeper")
-	o.out.End = "" // the learner says when it is done with this
+	o.out.End = "" // the learner ends the link itself when it is done
 	return nil
 }

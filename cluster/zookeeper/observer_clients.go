@@ -11,12 +11,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// What the learner tells its leader, most of all for its clients.
+// This file handles the messages that the learner sends to its leader, mostly on behalf of clients.
 
-// LearnerInfo tells who the learner is.
+// LearnerInfo records the learner's server id.
 func (o *Observer) LearnerInfo(m *messages.LearnerInfo) { o.learner = m.Server }
 
-// Learner takes the learner's steps through the synchronisation.
+// Learner handles the learner's replies during synchronization.
 func (o *Observer) Learner(msg any) {
 	var err error
 	switch m := msg.(type) {
@@ -34,7 +34,7 @@ func (o *Observer) Learner(msg any) {
 	}
 }
 
-// Beat asks the learner which sessions' clients are alive.
+// Beat asks the learner which sessions are active.
 func (o *Observer) Beat() {
 	if o.step != joinEnded {
 		o.beat++
@@ -42,18 +42,18 @@ func (o *Observer) Beat() {
 	}
 }
 
-// Pong takes the learner's answer, and Touches the sessions.
+// Pong handles the learner's reply to Beat. The active sessions arrive through Touches.
 func (o *Observer) Pong(m *messages.Pong) { o.heard = max(o.heard, m.Beat) }
 
-// Touches notes whose clients are alive.
+// Touches records the sessions whose clients are active.
 func (o *Observer) Touches(m *messages.Touches) {
 	for _, id := range m.Sessions {
 		o.touched[id] = struct{}{}
 	}
 }
 
-// ping answers the leader's heartbeat. ZooKeeper's leader ends the sessions that nobody names. Before this server is up to date a leader
-// doesn't expect an answer.
+// ping replies to the leader's heartbeat with the active sessions. ZooKeeper's leader expires sessions that no server reports. It
+// expects no reply until this server is up to date.
 func (o *Observer) ping(p *Packet) {
 	if o.step != joinOver {
 		return
@@ -70,10 +70,10 @@ func (o *Observer) ping(p *Packet) {
 	o.send(Packet{Type: PacketPing, Zxid: p.Zxid, Data: data})
 }
 
-// Requests takes what clients ask for, a session's requests in their order.
+// Requests handles client requests. Each session's requests arrive in order.
 func (o *Observer) Requests(m *messages.Requests) {
 	if o.step == joinEnded {
-		return // the next leader gets them
+		return // the next leader receives them
 	}
 	for i := range m.Items {
 		r := &request{Request: m.Items[i]}
@@ -94,41 +94,42 @@ func (o *Observer) submit(r *request) {
 	}
 }
 
-// complete answers a request without a transaction of its own.
+// complete finishes a request that has no transaction of its own.
 func (o *Observer) complete(r *request, code messages.ErrCode, results []messages.ErrCode) {
 	o.outcomes = append(o.outcomes, messages.Completion{Origin: o.learner, Ticket: r.Ticket, After: o.last, Err: code, Results: results})
 }
 
-// unknown ends a client's connection in place of an answer, because nobody can say whether the request has happened or will.
+// completeUnknown closes the clients' connections instead of replying, because it is unknown whether these requests have been or will
+// be executed.
 func (o *Observer) unknown(list ...*request) {
 	for _, r := range list {
 		o.complete(r, messages.ErrSessionMoved, nil)
 	}
 }
 
-// answered finds the request that a transaction comes from.
+// answered returns the request that produced a transaction, or nil.
 func (o *Observer) answered(h *messages.TxnHeader) *request {
 	r, before := o.requests.answered(h)
 	o.unknown(before...)
 	return r
 }
 
-// synced answers the oldest sync: all that was committed when the leader got it has come.
+// synced completes the oldest sync. Every transaction that was committed when the leader received it has arrived.
 func (o *Observer) synced() {
 	if r := o.requests.synced(); r != nil {
 		o.complete(r, messages.ErrOK, nil)
 	}
 }
 
-// resume sends the requests that wait to a leader that this server has just caught up with.
+// resume sends the pending requests to a leader that this server has just caught up with.
 //
-// If it is the leader of before, and only the connection is new, requests may still be on their way from the old one, and the sessions
-// belong to that: their clients have to reattach them, as they would at a ZooKeeper.
+// If the leader is unchanged and only the connection is new, requests from the old connection may still be in flight, and the sessions
+// are still bound to it. The clients must then reattach their sessions, as they would with a ZooKeeper observer.
 func (o *Observer) resume() {
 	again := o.joined == o.epoch
 	o.joined = o.epoch
 	for _, r := range o.requests.takeAll() {
-		harmless := r.Op == messages.OpCreateSession || r.Op == messages.OpCloseSession // a second one changes nothing
+		harmless := r.Op == messages.OpCreateSession || r.Op == messages.OpCloseSession // repeating these has no effect
 		gone := r.Conn != 0 && r.Op != messages.OpCloseSession && !o.alive(r.Conn)
 		if again && !harmless || gone || r.sent >= mostSent {
 			o.unknown(r)
@@ -142,8 +143,8 @@ func (o *Observer) resume() {
 	o.out.Reattach = o.out.Reattach || again
 }
 
-// Revalidate asks the leader whether a session lives that a client wants to reattach. The password is checked here, because the leader
-// isn't told it.
+// Revalidate asks the leader whether a session that a client wants to reattach is still alive. The password is checked here, because it
+// is not sent to the leader.
 func (o *Observer) Revalidate(m *messages.Revalidate) {
 	switch {
 	case o.step == joinEnded:
@@ -180,7 +181,7 @@ func (o *Observer) revalidated(p *Packet) {
 	o.tell(m, valid)
 }
 
-// tell answers in place: the client may have seen all that has come up to here.
+// replyRevalidated queues the reply after all transactions received so far, because the client may have seen any of them.
 func (o *Observer) tell(m *messages.Revalidate, valid bool) {
 	o.pass()
 	o.sync.send(&messages.Revalidated{

@@ -5,9 +5,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// How ZooKeeper's transactions reach the learner, and the clients that wait for them.
+// This file delivers ZooKeeper's transactions to the learner and matches them with pending client requests.
 
-// takeHistory takes what the leader has sent until now, and tells whether it is whole.
+// takeHistory processes the history that the leader has sent so far, and reports whether it was valid and without gaps.
 func (o *Observer) takeHistory() bool {
 	history := o.unsure
 	o.unsure = nil
@@ -19,7 +19,7 @@ func (o *Observer) takeHistory() bool {
 	return true
 }
 
-// transaction passes one on, and answers the request that it came from.
+// transaction forwards a transaction to the learner and completes the request that produced it.
 func (o *Observer) transaction(t *txn.Txn) {
 	zxid := t.Header.Zxid
 	known := zxid <= o.last
@@ -28,7 +28,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 		return
 	}
 	if o.status.Quiet = 0; known {
-		// A request that the leader can't read is answered under the zxid of another one.
+		// The leader rejects a request that it cannot decode under the zxid of another transaction.
 		if r := o.answered(&t.Header); r != nil {
 			o.complete(r, t.Err, t.Results)
 		}
@@ -64,7 +64,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 	o.informs = append(o.informs, p)
 }
 
-// ownMembers keeps ZooKeeper's members out of the node that has this ensemble's.
+// ownMembers keeps ZooKeeper's membership out of /zookeeper/config, which holds this ensemble's membership.
 func (o *Observer) ownMembers(t *txn.Txn) messages.TxnBody {
 	if set, ok := t.Body.(*messages.SetDataTxn); ok && set.Path == messages.ConfigPath {
 		o.configured(string(set.Data))
@@ -73,8 +73,8 @@ func (o *Observer) ownMembers(t *txn.Txn) messages.TxnBody {
 	return t.Body
 }
 
-// pass hands on what has been gathered. Rejected writes go first: the stage that answers clients must know of them before a later write
-// of the same session comes.
+// forward sends the accumulated output to the learner. Rejected writes go first, because the stage that replies to clients must learn
+// of them before a later write of the same session arrives.
 func (o *Observer) pass() {
 	if len(o.outcomes) > 0 {
 		o.sync.send(&messages.RemoteCompletions{Server: o.learner, Items: o.outcomes})

@@ -17,14 +17,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// script is an observer between a learner that answers at once and a leader that says what the test wants.
+// script runs an observer between a learner that replies immediately and a leader that the test controls.
 type script struct {
 	*testing.T
 	core    *Observer
 	learner *testLearner
-	sent    []Packet // to the leader, since the last call of takeSent
+	sent    []Packet // packets sent to the leader since the last call of takeSent
 	last    Output
-	closed  map[messages.ConnID]bool // connections that clients have given up
+	closed  map[messages.ConnID]bool // connections that clients have closed
 }
 
 const (
@@ -41,7 +41,7 @@ func newScript(t *testing.T, o Options) *script {
 	return s
 }
 
-// turn lets everybody answer until all is quiet.
+// turn exchanges messages until none are left.
 func (s *script) turn() {
 	s.Helper()
 	for {
@@ -79,7 +79,7 @@ func (s *script) takeSent() []Packet {
 	return sent
 }
 
-// lead has a leader of an epoch send these transactions, and say that they are all.
+// lead simulates a leader of an epoch that sends the given transactions and then UPTODATE.
 func (s *script) lead(epoch uint32, items ...*txn.Txn) {
 	s.Helper()
 	if err := s.core.Connected("zk:2888", epoch); err != nil {
@@ -105,7 +105,7 @@ func (s *script) commit(items ...*txn.Txn) {
 	s.turn()
 }
 
-// ask is a client's request to create a node. Its ticket is the xid.
+// submitCreate submits a client's request to create a node. Its request id is the xid.
 func (s *script) ask(xid int32) {
 	s.Helper()
 	s.request(messages.Request{Op: messages.OpCreate, Xid: xid, Body: createBody(fmt.Sprintf("/n%d", xid))})
@@ -123,7 +123,7 @@ func createBody(path string) []byte {
 	return r.Append(nil, messages.OpCreate)
 }
 
-// asked lists the xids of the requests that the leader has got.
+// forwardedXids returns the xids of the requests that the leader has received.
 func (s *script) asked() (xids []int32) {
 	for _, p := range s.takeSent() {
 		if p.Type == PacketRequest {
@@ -149,7 +149,7 @@ func (s *script) answers(want ...string) {
 
 func zx(epoch, counter uint32) messages.Zxid { return messages.MakeZxid(epoch, counter) }
 
-// opened begins the session of all requests.
+// opened returns the transaction that creates the session used by all requests.
 func opened(zxid messages.Zxid) *txn.Txn {
 	return &txn.Txn{
 		Header: messages.TxnHeader{Zxid: zxid, Session: someSession, Op: messages.OpCreateSession},
@@ -157,7 +157,7 @@ func opened(zxid messages.Zxid) *txn.Txn {
 	}
 }
 
-// created is the outcome of ask.
+// created returns the transaction that results from submitCreate.
 func created(zxid messages.Zxid, xid int32) *txn.Txn {
 	return &txn.Txn{
 		Header: messages.TxnHeader{Zxid: zxid, Session: someSession, Xid: xid, Op: messages.OpCreate},
@@ -172,8 +172,8 @@ func rejected(zxid messages.Zxid, xid int32, code messages.ErrCode) *txn.Txn {
 	}
 }
 
-// TestLeaderChangesUnderWrites: of four writes that are under way when the leader dies, the next leader has the first, rejected the second,
-// and never heard of the others. Each has one outcome.
+// Four writes are in flight when the leader dies. The next leader has committed the first, rejected the second, and never received the
+// others. Each write gets exactly one outcome.
 func TestLeaderChangesUnderWrites(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -199,8 +199,8 @@ func TestLeaderChangesUnderWrites(t *testing.T) {
 	}
 }
 
-// TestUnsureHistory: a leader sends its history before a majority has it. If it dies before it says that this server is up to date, the
-// next leader may lack some of that. So no client may see it, and no write is answered by it.
+// A leader sends its history before a quorum has it. If it dies before UPTODATE, the next leader may lack part of that history, so no
+// client may see it and it must not complete any write.
 func TestUnsureHistory(t *testing.T) {
 	for _, first := range []bool{false, true} {
 		s := newScript(t, Options{})
@@ -236,7 +236,7 @@ func TestUnsureHistory(t *testing.T) {
 	}
 }
 
-// TestZxidOfAnUnfinishedCopy: members take over by what each has on its disk, and not by what is still on the way there.
+// The status reports the zxid on disk, not one that is still being written, because the takeover relies on it.
 func TestZxidOfAnUnfinishedCopy(t *testing.T) {
 	s := newScript(t, Options{})
 	if err := s.core.Connected("zk:2888", 1); err != nil {
@@ -252,8 +252,8 @@ func TestZxidOfAnUnfinishedCopy(t *testing.T) {
 	}
 }
 
-// TestSameLeaderAgain: the connection breaks and the leader stays. What was sent on the old one may still happen, and the sessions
-// belong to it: no write is sent twice, and the clients have to come back.
+// The connection breaks and the leader stays the same. Requests sent on the old connection may still be executed, and the sessions are
+// bound to it, so no write is sent twice and the clients must reconnect.
 func TestSameLeaderAgain(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -266,14 +266,13 @@ func TestSameLeaderAgain(t *testing.T) {
 	if got := s.asked(); got != nil || !s.last.Reattach {
 		t.Fatalf("the leader got %v again; clients reattach: %v", got, s.last.Reattach)
 	}
-	s.commit(created(zx(1, 3), 2)) // it comes late, and answers nobody
+	s.commit(created(zx(1, 3), 2)) // it arrives late and completes no request
 	if got := s.learner.tickets; got[1] != zx(1, 2) || len(got) != 1 {
 		t.Errorf("the clients' transactions are %v", got)
 	}
 }
 
-// TestStaleWrites: a client that has gone on at another server must not have its old writes done behind the newer ones, nor one that is
-// gone.
+// Old writes must not be executed after a client has continued on another server, or after it has disconnected.
 func TestStaleWrites(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -283,7 +282,7 @@ func TestStaleWrites(t *testing.T) {
 	s.answers("1 session moved")
 	s.core.Lost("it was killed, too")
 	s.ask(9)
-	s.lead(3, created(zx(2, 1), 1)) // by a client that counts anew
+	s.lead(3, created(zx(2, 1), 1)) // from a client that restarts its xids
 	s.answers("9 session moved")
 	s.core.Lost("so was this one")
 	s.ask(6)
@@ -296,7 +295,7 @@ func TestStaleWrites(t *testing.T) {
 	}
 }
 
-// TestDeadlyRequest: a request at which one leader after the other ends isn't sent for ever.
+// A request that crashes one leader after another is not resent forever.
 func TestDeadlyRequest(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -314,7 +313,7 @@ func TestDeadlyRequest(t *testing.T) {
 	}
 }
 
-// TestRejectedHere: what ZooKeeper would never answer, or hang up on, isn't sent.
+// A request that ZooKeeper would never answer, or that would make it close the connection, is rejected locally.
 func TestRejectedHere(t *testing.T) {
 	s := newScript(t, Options{MaxBuffer: 1000})
 	s.lead(1, opened(zx(1, 1)))
@@ -329,7 +328,7 @@ func TestRejectedHere(t *testing.T) {
 	}
 }
 
-// TestSyncAndLinearizableReads are answered behind what was committed before them, also by the next leader.
+// Syncs and linearizable reads complete after everything that was committed before them, even across a leader change.
 func TestSyncAndLinearizableReads(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -348,7 +347,7 @@ func TestSyncAndLinearizableReads(t *testing.T) {
 	s.answers("2 ok")
 }
 
-// TestSessions: the leader hears whose clients are alive, and decides about sessions that come back with the right password.
+// The leader is notified of active sessions, and decides whether a session that reconnects with the right password is still valid.
 func TestSessions(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
@@ -385,7 +384,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// TestOldCloseSession: ZooKeeper before 3.6 doesn't say which nodes end with a session.
+// ZooKeeper before 3.6 does not list the ephemeral nodes that closing a session deletes.
 func TestOldCloseSession(t *testing.T) {
 	s := newScript(t, Options{})
 	own := created(zx(1, 2), 1)
@@ -400,7 +399,7 @@ func TestOldCloseSession(t *testing.T) {
 	}
 }
 
-// TestWrongHistory: what can't be ZooKeeper's own history is never passed on.
+// Transactions that cannot be part of ZooKeeper's history are never forwarded.
 func TestWrongHistory(t *testing.T) {
 	t.Run("a gap", func(t *testing.T) {
 		s := newScript(t, Options{})
@@ -464,7 +463,7 @@ func TestWrongHistory(t *testing.T) {
 	})
 }
 
-// TestTakeOver: the following ends only where ZooKeeper's history does, and when no leader is left.
+// A takeover succeeds only at the end of ZooKeeper's history, and only when no leader is connected.
 func TestTakeOver(t *testing.T) {
 	s := newScript(t, Options{})
 	take := func(to messages.ServerID, zxid messages.Zxid, want string) {
@@ -485,12 +484,12 @@ func TestTakeOver(t *testing.T) {
 	if got := s.learner.notes; len(got) != 1 || !strings.Contains(got[0], "TransferLeadership") || s.last.Status.Phase != PhaseTakenOver {
 		t.Errorf("the learner heard %q; %+v", got, s.last)
 	}
-	s.answers() // the next leader gets the write that waits
+	s.answers() // the pending write goes to the next leader
 	take(2, zx(1, 1), "no longer follows")
 }
 
-// TestCopy: a leader's tree takes the place of the learner's own, together with what came before the learner was ready. Its node of members
-// names this server's ensemble.
+// A leader's tree replaces the learner's, together with the transactions that arrived before the learner was ready. Its
+// /zookeeper/config lists this server's ensemble.
 func TestCopy(t *testing.T) {
 	s := newScript(t, Options{Members: "server.3=troupe:2888:3888"})
 	copied := tree.New()
@@ -514,7 +513,7 @@ func TestCopy(t *testing.T) {
 	}
 }
 
-// TestUnreadTree: a learner that has the data already is sent what it lacks, however much that is.
+// A learner that already has data receives the transactions that it lacks, however many there are.
 func TestUnreadTree(t *testing.T) {
 	s := newScript(t, Options{})
 	const many = 40

@@ -11,46 +11,46 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Options say whom to follow, and how.
+// Options specify the ZooKeeper ensemble to follow and how to connect to it.
 type Options struct {
 	Runtime *engine.Runtime
-	// Self is the id by which ZooKeeper knows this server: 1 to 254, and none that one of ZooKeeper's servers or another server of this
-	// ensemble has. A leader that sees one of its followers' ids twice counts wrongly who is alive.
+	// Self is this server's id in the ZooKeeper ensemble, from 1 to 254. It must differ from the ids of ZooKeeper's servers and of the
+	// other servers in this ensemble. A leader that sees a follower's id twice miscounts the live followers.
 	Self messages.ServerID
-	// Servers are ZooKeeper's, each with the port at which it takes followers while it leads, host:port (2888 as a rule).
+	// Servers lists ZooKeeper's servers as host:port, with the quorum port on which a leader accepts followers (usually 2888).
 	Servers []string
-	// Network reaches them, encrypted or not. It has nothing of the SASL by which Troupe's own servers prove themselves to each other.
+	// Network connects to those servers, with or without TLS. It must not use the SASL exchange of links between Troupe servers.
 	Network link.Network
-	// Login proves this server to them, as quorum.auth.enableSasl demands; nil: they don't ask for it.
+	// Login authenticates this server to ZooKeeper, as quorum.auth.enableSasl requires. It is nil if ZooKeeper does not require that.
 	Login sasl.Mechanism
-	// InitLimit is how long the leader may take for each step until this server is up to date, and SyncLimit how long it may be silent
-	// from then on. They should be ZooKeeper's own.
+	// InitLimit is the timeout for each step until this server is up to date, and SyncLimit is how long the leader may be silent
+	// afterwards. They should match ZooKeeper's settings.
 	InitLimit, SyncLimit time.Duration
-	// MaxBuffer is ZooKeeper's jute.maxbuffer in bytes; 0: its default. A leader hangs up on whom it gets a longer request from.
+	// MaxBuffer is ZooKeeper's jute.maxbuffer in bytes, or 0 for its default. A leader closes a connection that sends a larger request.
 	MaxBuffer int
-	// Members is what /zookeeper/config of the copy says: this server's ensemble, not ZooKeeper's, whose servers are to end.
+	// Members is the content of /zookeeper/config in the copy. It lists this server's ensemble, not ZooKeeper's servers, which will be
+	// shut down.
 	Members string
-	// Status is kept current; nil: nobody asks.
+	// Status, if not nil, receives every status change.
 	Status *atomic.Pointer[Status]
-	// Sums gets the digest that ZooKeeper says its tree has after a transaction, before the learner gets that transaction; nil: nobody
-	// compares.
+	// Sums, if not nil, receives ZooKeeper's tree digest for a transaction before the learner receives that transaction.
 	Sums *Sums
 }
 
-// Start is what this server has when its learner's role begins.
+// Start is this server's state when its learner starts.
 type Start struct {
-	// Tree is read during the call of NewLeader, and not afterwards.
+	// Tree is read only during the call to NewLeader.
 	Tree *tree.Tree
-	// Epoch is the highest that this server has accepted. A leader of a lower one isn't followed.
+	// Epoch is the highest epoch that this server has accepted. A leader of a lower epoch is not followed.
 	Epoch uint32
 }
 
-// What the actor of NewLeader and its owner say to each other beside what a leader and its learner do. Both are sent as values.
+// The actor of NewLeader and its owner exchange these messages in addition to those of a leader and a learner. Both are sent as values.
 type (
-	// EpochBegun tells the learner that is up to date that ZooKeeper has a new leader. All transactions of earlier epochs have been sent
-	// before it, and nothing more is sent until EpochKept says that the epoch is durable behind them: a server with a new epoch and an old
-	// history would win an election that it must lose.
+	// EpochBegun notifies an up-to-date learner that ZooKeeper has a new leader. All transactions of earlier epochs were sent before it.
+	// Nothing more is sent until EpochKept confirms that those transactions, and then the epoch, are durable. A server with a new epoch
+	// and an old history would win an election that it must lose.
 	EpochBegun struct{ Epoch uint32 }
-	// EpochKept is the owner's answer.
+	// EpochKept is the owner's reply to EpochBegun.
 	EpochKept struct{ Epoch uint32 }
 )

@@ -11,10 +11,10 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// PacketType says what a packet between a leader of ZooKeeper and its observer means.
+// PacketType is the type of a packet between a ZooKeeper leader and its observer.
 type PacketType int32
 
-// The packets that an observer sends or gets.
+// The packet types that an observer sends or receives.
 const (
 	PacketRequest           PacketType = 1
 	PacketProposal          PacketType = 2 // a transaction that PacketCommit commits
@@ -24,7 +24,7 @@ const (
 	PacketRevalidate        PacketType = 6
 	PacketSync              PacketType = 7
 	PacketInform            PacketType = 8 // a committed transaction
-	PacketCommitAndActivate PacketType = 9 // commits a change of ZooKeeper's members
+	PacketCommitAndActivate PacketType = 9 // commits a reconfiguration of ZooKeeper
 	PacketNewLeader         PacketType = 10
 	PacketUpToDate          PacketType = 12
 	PacketDiff              PacketType = 13
@@ -33,33 +33,33 @@ const (
 	PacketObserverInfo      PacketType = 16
 	PacketLeaderInfo        PacketType = 17
 	PacketAckEpoch          PacketType = 18
-	PacketInformAndActivate PacketType = 19 // a committed change of ZooKeeper's members
+	PacketInformAndActivate PacketType = 19 // a committed reconfiguration of ZooKeeper
 )
 
-// Packet is what both sides send, one behind the other without a length in front.
+// Packet is ZooKeeper's QuorumPacket. Both sides send packets back to back, without a length prefix.
 type Packet struct {
 	Type PacketType
 	Zxid messages.Zxid
-	Data []byte // nil is kept apart from empty
-	// Identities go with requests alone: who the client has proved to be. Those of the packets that are read are passed over.
+	Data []byte // nil and empty are encoded differently
+	// Identities are the client's authenticated identities. They are sent only with requests, and are skipped when a packet is read.
 	Identities []messages.Identity
 }
 
-// noZxid stands where a packet is about none.
+// noZxid is the zxid of a packet that does not refer to a transaction.
 const noZxid = ^messages.Zxid(0)
 
-// Bounds of what is read.
+// Limits on incoming packets.
 const (
-	// maxPacket is the longest data of a packet in bytes: no transaction is longer that this server could pass on.
+	// maxPacket is the maximum size of a packet's data in bytes. This server could not forward a larger transaction.
 	maxPacket = messages.MaxTxnBytes
-	// maxIdentities and maxIdentity bound what is passed over.
+	// maxIdentities and maxIdentity limit the number and size of the skipped identities.
 	maxIdentities = 1000
 	maxIdentity   = 1 << 20
-	// readAhead is how much memory is taken for data before that much has come.
+	// readAhead is the maximum number of bytes allocated for data that has not arrived yet.
 	readAhead = 1 << 20
 )
 
-// ErrPacket says that bytes are no packet of a ZooKeeper leader.
+// ErrPacket indicates that the input is not a valid packet from a ZooKeeper leader.
 var ErrPacket = errors.New("not a packet of a ZooKeeper leader")
 
 // Append appends the packet's bytes to dst.
@@ -75,8 +75,8 @@ func (p *Packet) Append(dst []byte) []byte {
 	return dst
 }
 
-// ReadPacket reads the next packet. It takes no more memory than has come, and some more. Errors are those of r, io.EOF only before the
-// first byte, or wrap ErrPacket.
+// ReadPacket reads the next packet. It allocates little more memory than the data that has arrived. An error either comes from r or
+// wraps ErrPacket. It returns io.EOF only before the first byte.
 func ReadPacket(r io.Reader) (Packet, error) {
 	var head [12]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -105,7 +105,7 @@ func readInt(r io.Reader) (int32, error) {
 	return int32(binary.BigEndian.Uint32(b[:])), nil
 }
 
-// readBuffer reads a length and so many bytes; nil for the length −1.
+// readBuffer reads a length and that many bytes. It returns nil for the length -1.
 func readBuffer(r io.Reader, most int) ([]byte, error) {
 	n, err := readInt(r)
 	switch {
@@ -137,7 +137,7 @@ func skipIdentities(r io.Reader) error {
 	return err
 }
 
-// cutOff says that a stream has ended where more had to come.
+// unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for a stream that ends in the middle of a value.
 func cutOff(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestObserverInfo has the bytes that leaders of ZooKeeper 3.4 to 3.9 have accepted.
+// TestObserverInfo checks the bytes that leaders of ZooKeeper 3.4 to 3.9 are known to accept.
 func TestObserverInfo(t *testing.T) {
 	const want = "00000010" + "0000000000000000" + "00000014" + "0000000000000078" + "00010000" + "0000000000000000" + "ffffffff"
 	p := observerInfo(120)
@@ -35,16 +35,16 @@ func TestPacketBounds(t *testing.T) {
 	broken("", io.EOF)
 	broken("00000008", io.ErrUnexpectedEOF)
 	broken("00000000"+"0000000100000001"+"ffffffff"+"ffffffff", ErrPacket)
-	broken("16030100"+"0000000100000001"+"ffffffff"+"ffffffff", ErrPacket) // the other side speaks TLS
+	broken("16030100"+"0000000100000001"+"ffffffff"+"ffffffff", ErrPacket) // the other side uses TLS
 	broken(inform+"fffffffe", ErrPacket)
 	broken(inform+"7fffffff", ErrPacket)
-	broken(inform+"0effffff"+"00", io.ErrUnexpectedEOF) // 240 MB are announced and don't come
+	broken(inform+"0effffff"+"00", io.ErrUnexpectedEOF) // 240 MB are announced but never sent
 	broken(inform+"00000002"+"00", io.ErrUnexpectedEOF)
 	broken(inform+"00000000"+"7fffffff", ErrPacket)
 	broken(inform+"00000000"+"00000001"+"00000001"+"61", io.ErrUnexpectedEOF)
 }
 
-// FuzzReadPacket: no bytes make the readers of packets, transactions and snapshots panic, and a packet that was read is written as it was.
+// FuzzReadPacket checks that no input makes the packet, transaction and snapshot readers panic, and that packets round-trip.
 func FuzzReadPacket(f *testing.F) {
 	for _, p := range []Packet{
 		{Type: PacketLeaderInfo, Zxid: messages.MakeZxid(2, 0), Data: []byte{0, 1, 0, 0}},

@@ -6,9 +6,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 )
 
-// TestRecordedLeaders follows two leaders of a real ensemble one after the other: a snapshot that was written under load, all kinds of
-// transactions, and after a change of leaders a DIFF. The learner's tree must be ZooKeeper's in the end, and at each step as far as
-// ZooKeeper tells its digest.
+// TestRecordedLeaders replays two consecutive leaders of a real ensemble: a snapshot taken under load, all kinds of transactions, and a
+// DIFF after the leader change. The learner's tree must equal ZooKeeper's at the end, and at each step for which ZooKeeper sends a
+// digest.
 func TestRecordedLeaders(t *testing.T) {
 	for _, name := range []string{"peer-3.4.14", "peer-3.8.4", "peer-3.9.5"} {
 		t.Run(name, func(t *testing.T) {

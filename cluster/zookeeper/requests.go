@@ -9,18 +9,20 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// request is one of a client of this server that ZooKeeper's leader has to answer.
+// request is a client request that is waiting for ZooKeeper's leader.
 type request struct {
 	messages.Request
-	sync bool // it waits for PacketSync, and not for a transaction
-	sent int  // to how many leaders
+	sync bool // it waits for PacketSync instead of a transaction
+	sent int  // the number of leaders that it was sent to
 }
 
-// mostSent is to how many leaders a request is sent. One that each leader dies of would keep all others waiting for ever.
+// maxSends is the maximum number of leaders that a request is sent to. A request that crashes every leader would otherwise block all
+// other requests forever.
 const mostSent = 3
 
-// requests are those that wait for an outcome. A write's is a transaction with the same session and xid; those of a session come in the
-// order of its writes. That of a sync comes in the order of all syncs.
+// requests holds the requests that are waiting for an outcome. The outcome of a write is a transaction with the same session and xid,
+// and a session's transactions arrive in the order of its writes. The replies to syncs arrive in the order in which all syncs were
+// sent.
 type requests struct {
 	writes map[messages.SessionID][]*request
 	syncs  []*request
@@ -38,7 +40,7 @@ func (q *requests) add(r *request) {
 	q.writes[r.Session] = append(q.writes[r.Session], r)
 }
 
-// answered takes the write out that a transaction is the outcome of, and those of its session before it, which the leader has passed over.
+// answered removes and returns the write that produced a transaction, and the session's earlier writes, which the leader has skipped.
 func (q *requests) answered(h *messages.TxnHeader) (r *request, before []*request) {
 	list := q.writes[h.Session]
 	i := slices.IndexFunc(list, func(r *request) bool { return r.Xid == h.Xid && r.sent > 0 })
@@ -54,8 +56,9 @@ func (q *requests) answered(h *messages.TxnHeader) (r *request, before []*reques
 	return list[i], list[:i]
 }
 
-// movedOn takes a session's writes out, because a transaction that comes from none of them shows that its client has written elsewhere: the
-// old ones must not happen behind that. Which is older can't be told, as some clients count anew on each connection.
+// movedOn removes and returns a session's writes after a transaction that matches none of them, which shows that the client has written
+// through another server. The old writes must not be executed after that. Xids cannot show which write is older, because some clients
+// restart them on each connection.
 func (q *requests) movedOn(h *messages.TxnHeader) []*request {
 	list := q.writes[h.Session]
 	q.count -= len(list)
@@ -63,7 +66,7 @@ func (q *requests) movedOn(h *messages.TxnHeader) []*request {
 	return list
 }
 
-// synced takes the oldest sync out; nil: there is none.
+// synced removes and returns the oldest sync, or nil if there is none.
 func (q *requests) synced() *request {
 	if len(q.syncs) == 0 {
 		return nil
@@ -74,7 +77,7 @@ func (q *requests) synced() *request {
 	return r
 }
 
-// takeAll takes all requests out, in the order in which they came.
+// takeAll removes and returns all requests in arrival order.
 func (q *requests) takeAll() []*request {
 	all := q.syncs
 	for _, list := range q.writes {
@@ -85,7 +88,7 @@ func (q *requests) takeAll() []*request {
 	return all
 }
 
-// packet is how the leader gets the request. old says that it is of ZooKeeper 3.4.
+// packet encodes the request for the leader. zk34 indicates that the leader runs ZooKeeper 3.4.
 func (r *request) packet(old bool) Packet {
 	op, body := r.Op, r.Body
 	switch {
@@ -95,12 +98,12 @@ func (r *request) packet(old bool) Packet {
 			body = jute.AppendString(nil, messages.RootPath)
 		}
 	case op == messages.OpCreateSession:
-		const timeout = 4 // behind it comes a password, which ZooKeeper computes
+		const timeout = 4 // the size of the timeout; the password after it is dropped, because ZooKeeper computes its own
 		body = body[:min(timeout, len(body))]
 	case op == messages.OpCloseSession:
 		body = nil
 	case op == messages.OpCreate2 && old:
-		op = messages.OpCreate // what its client is told besides is in this server's tree
+		op = messages.OpCreate // the stat for the reply comes from this server's tree
 	}
 	data := make([]byte, 0, requestHead+len(body))
 	data = jute.AppendInt(jute.AppendInt(jute.AppendLong(data, int64(r.Session)), r.Xid), int32(op))
@@ -113,11 +116,11 @@ func (r *request) packet(old bool) Packet {
 
 const requestHead = 16
 
-// ownIdentity is that of requests of this server's own: a leader rejects those without any.
+// ownIdentity is the identity of this server's own requests. A leader rejects requests that have none.
 var ownIdentity = []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}}
 
-// check tells why a request can't be sent to ZooKeeper; ErrOK: it can. A leader that can't read a request answers it under another one's
-// zxid, or never.
+// check returns the error code for a request that cannot be sent to ZooKeeper, or ErrOK. A leader that cannot decode a request either
+// rejects it under the zxid of another transaction or never replies.
 func (r *request) check(old bool, longest int) messages.ErrCode {
 	d := jute.NewDecoder(r.Body)
 	switch r.Op {
@@ -125,7 +128,7 @@ func (r *request) check(old bool, longest int) messages.ErrCode {
 		code, _ := stage.RejectedAs(&r.Request)
 		return code
 	case messages.OpReconfig:
-		return messages.ErrReconfigDisabled // it would be about this server's ensemble
+		return messages.ErrReconfigDisabled // it would refer to this server's ensemble, not to ZooKeeper's
 	case messages.OpPut, messages.OpDeleteContainer:
 		return messages.ErrUnimplemented
 	case messages.OpCreateContainer, messages.OpCreateTTL:
@@ -161,7 +164,7 @@ func (r *request) check(old bool, longest int) messages.ErrCode {
 	return messages.ErrOK
 }
 
-// knownTo34 tells whether an operation of a multi is one that ZooKeeper 3.4 knows.
+// knownTo34 reports whether ZooKeeper 3.4 supports an operation in a multi.
 func knownTo34(op messages.OpCode) bool {
 	switch op {
 	case messages.OpCreate, messages.OpDelete, messages.OpSetData, messages.OpCheck:

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Each step of the exchange is a packet of its own form: saslMagic, how it stands, and a token.
+// Each step of the SASL exchange is a packet that consists of saslMagic, a status and a token.
 const (
 	saslMagic = 0x5f2435013501edcc
 
@@ -22,7 +22,7 @@ const (
 	saslTokenSize = 64 << 10
 )
 
-// authenticate proves this server to the one at the other end of conn, before the first packet. host is that server's.
+// authenticate authenticates this server to the ZooKeeper server on conn, before the first packet. host is that server's host name.
 func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 	exchange, err := login.Start(host)
 	if err != nil {

@@ -8,11 +8,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// sessions are those of ZooKeeper's tree, and what each of them owns: releases before 3.6 don't say what ends with a session.
+// sessions tracks ZooKeeper's sessions and their ephemeral nodes, because releases before 3.6 do not list the nodes that closing a
+// session deletes.
 type sessions struct {
 	timeouts map[messages.SessionID]int32 // milliseconds
 	owned    map[messages.SessionID]map[string]struct{}
-	owners   map[string]messages.SessionID // of each ephemeral, by its path
+	owners   map[string]messages.SessionID // the owner of each ephemeral node, by path
 }
 
 func newSessions(t *tree.Tree) *sessions {
@@ -49,8 +50,9 @@ func (s *sessions) disown(path string) {
 	}
 }
 
-// apply follows a transaction, and returns what this server is to apply: the end of a session with all that ends with it, and nothing
-// where a session begins a second time, because its request was sent to two leaders.
+// apply updates the sessions for a transaction and returns the body that this server must apply. It adds all of a session's ephemeral
+// nodes to the transaction that closes it. It returns an empty transaction if a session is created a second time, which happens when
+// the request was sent to two leaders.
 func (s *sessions) apply(h *messages.TxnHeader, body messages.TxnBody) messages.TxnBody {
 	switch b := body.(type) {
 	case *messages.CreateTxn:

@@ -2,45 +2,46 @@ package zookeeper
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Phase is how far the following has come.
+// Phase is the progress of following ZooKeeper.
 type Phase string
 
-// The phases, in their order. From PhaseFollowing a lost leader leads back to PhaseLooking.
+// The phases, in order. Losing the leader in PhaseFollowing returns to PhaseLooking.
 const (
-	PhaseLooking   Phase = "looking"    // for ZooKeeper's leader
-	PhaseCopying   Phase = "copying"    // its state, or what this server lacks of its history
-	PhaseFollowing Phase = "following"  // each transaction as it is committed
-	PhaseStopped   Phase = "stopped"    // for good: the two trees differ
-	PhaseTakenOver Phase = "taken-over" // this server's own ensemble goes on since ZooKeeper has ended; a restart leaves it so
+	PhaseLooking   Phase = "looking"    // looking for ZooKeeper's leader
+	PhaseCopying   Phase = "copying"    // copying its snapshot or the missing history
+	PhaseFollowing Phase = "following"  // applying each transaction as it is committed
+	PhaseStopped   Phase = "stopped"    // permanently stopped, because the trees differ
+	PhaseTakenOver Phase = "taken-over" // ZooKeeper has stopped and this ensemble has taken over; survives restarts
 )
 
-// Status is how the following of a ZooKeeper ensemble stands, for commands and metrics. It is never changed, only replaced.
+// Status describes the state of following a ZooKeeper ensemble, for commands and metrics. It is replaced, never modified.
 type Status struct {
 	Phase    Phase
-	Reason   string        // why there is no leader, or why the following has stopped; "" while all is well
-	Leader   string        // host:port at which ZooKeeper's leader takes observers; "" while there is none
-	Epoch    uint32        // of that leader, or of the last one
+	Reason   string        // why there is no leader or why following has stopped; empty otherwise
+	Leader   string        // the quorum address (host:port) of ZooKeeper's leader; empty if there is none
+	Epoch    uint32        // the epoch of the current or last leader
 	Zxid     messages.Zxid // the last transaction that this server has
-	Proposed messages.Zxid // the last one that the leader had proposed when it last pinged
-	// Quiet counts the leader's pings since the last transaction came. After two of them, with Proposed equal to Zxid, this server has
-	// everything that was ever committed before the first.
+	Proposed messages.Zxid // the leader's last proposal as of its last ping
+	// Quiet counts the leader's pings since the last transaction. If it is at least 2 and Proposed equals Zxid, this server has everything
+	// that was committed before the first of those pings.
 	Quiet int
-	// Waiting is how many writes of this server's clients ZooKeeper hasn't answered.
+	// Waiting is the number of writes from this server's clients that ZooKeeper has not answered yet.
 	Waiting int
-	// Members is ZooKeeper's own configuration as text, as its leader has told it (3.5 on); "": it hasn't.
+	// Members is ZooKeeper's own configuration as text, as sent by its leader (3.5 and later). It is empty if the leader has not sent one.
 	Members string
 }
 
-// TakeOver ends the following, because ZooKeeper has ended for good, and has this server's ensemble go on by itself. To is the member that
-// is to lead. Zxid is where ZooKeeper's history ends: a server that is elsewhere refuses. Done is called once, on any goroutine: with nil
-// when the following has ended, which is durable, else with the reason why it goes on.
+// TakeOver makes this server stop following ZooKeeper, which has been shut down permanently, so that its own ensemble continues alone.
+// To is the member that will lead. Zxid is the end of ZooKeeper's history; a server at a different zxid rejects the request. Done is
+// called once, on any goroutine: with nil when the takeover is durable, or with the reason why the server keeps following.
 //
-// To 0 is for a server that was away when the others took over: it joins them as after a start, unless its history goes beyond Zxid, where
-// that of the others began; 0: nobody knows.
+// To is 0 for a server that was down when the others took over. It joins them as it would after a restart, unless its history extends
+// beyond Zxid, the point at which they took over. Zxid is 0 if that point is unknown.
 type TakeOver struct {
 	To   messages.ServerID
 	Zxid messages.Zxid
 	Done func(error)
-	// Inherited is for a server that never followed: it became a member after its ensemble had taken over at Zxid, and only records that.
+	// Inherited is set for a server that never followed ZooKeeper. It became a member after its ensemble took over at Zxid, and only
+	// records that fact.
 	Inherited bool
 }

@@ -12,27 +12,28 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// Event is what a leader of ZooKeeper says, as Observer takes it: a packet, a committed transaction, or a copy of its whole tree.
+// Event is the input from ZooKeeper's leader to Observer: a packet, a committed transaction, or a copy of the leader's whole tree.
 type Event struct {
 	Packet
-	Txn *txn.Txn // nil: it is a packet, but no transaction
-	// Copy comes before PacketUpToDate, if the leader has sent a snapshot: the tree that snapshot and later transactions make.
+	Txn *txn.Txn // nil unless the packet is a transaction
+	// Copy is the tree built from the leader's snapshot and the transactions after it. It precedes PacketUpToDate if the leader sent a
+	// snapshot.
 	Copy *Copy
 }
 
 // Copy is a leader's tree.
 type Copy struct {
 	Tree   *tree.Tree
-	Digest digest // what the leader says that it is
+	Digest digest // the tree's digest according to the leader
 }
 
-// digest is ZooKeeper's sum over its tree, as far as it has told it.
+// digest is ZooKeeper's tree digest, if the leader has reported it.
 type digest struct {
 	sum   uint64
 	known bool
 }
 
-// after keeps it up to date. What is rejected has no digest, and changes none; nor do sessions that begin.
+// after updates the digest for a transaction. Rejected requests and session creations carry no digest and do not change it.
 func (d *digest) after(t *txn.Txn) {
 	if t.Checked {
 		*d = digest{t.Digest, true}
@@ -47,25 +48,25 @@ func (d *digest) after(t *txn.Txn) {
 	}
 }
 
-// Stream reads what a leader says. It takes a snapshot in by itself, together with all transactions up to PacketUpToDate, because it is
-// whole only with them.
+// Stream reads events from a leader. It consumes a snapshot itself, together with all transactions up to PacketUpToDate, because
+// ZooKeeper's snapshots are fuzzy and only consistent with those transactions.
 type Stream struct {
 	r        *bufio.Reader
-	proposed []txn.Txn // until they are committed
-	snapshot bool      // it comes next
+	proposed []txn.Txn // proposals that are not committed yet
+	snapshot bool      // the next bytes are a snapshot
 	copying  *zookeeper.Builder
-	last     messages.Zxid // of the copy
+	last     messages.Zxid // the last zxid of the copy
 	digest   digest
-	waiting  []Event // to be returned first
+	waiting  []Event // events to return before reading more
 }
 
-// streamBuffer is how much is read at once, in bytes.
+// streamBuffer is the size of the read buffer, in bytes.
 const streamBuffer = 64 << 10
 
-// NewStream reads from r, which is at the beginning of a packet.
+// NewStream returns a Stream that reads from r, which must be at the start of a packet.
 func NewStream(r *bufio.Reader) *Stream { return &Stream{r: r} }
 
-// Next returns the next event. Errors of what was read wrap ErrPacket, txn.ErrFormat or tree.ErrRecord.
+// Next returns the next event. Errors caused by invalid input wrap ErrPacket, txn.ErrFormat or tree.ErrRecord.
 func (s *Stream) Next() (Event, error) {
 	for {
 		if len(s.waiting) > 0 {
@@ -89,7 +90,7 @@ func (s *Stream) Next() (Event, error) {
 	}
 }
 
-// Buffered tells whether more has come already.
+// Buffered reports whether more input has already arrived.
 func (s *Stream) Buffered() bool { return len(s.waiting) > 0 || s.r.Buffered() > 0 }
 
 func (s *Stream) take(p Packet) error {
@@ -105,7 +106,7 @@ func (s *Stream) take(p Packet) error {
 	case PacketInform:
 		return s.inform(p, p.Data)
 	case PacketInformAndActivate:
-		const leader = 8 // the id of the one to be comes first
+		const leader = 8 // the data starts with the 8-byte id of the designated leader
 		if len(p.Data) < leader {
 			return fmt.Errorf("%w: a change of members of %d bytes", ErrPacket, len(p.Data))
 		}
@@ -122,7 +123,7 @@ func (s *Stream) take(p Packet) error {
 	return nil
 }
 
-// commit releases the oldest proposal. Some leaders tell an observer of commits whose transactions it is sent later.
+// commit releases the proposal with the given zxid. Some leaders send an observer a commit before they send its transaction.
 func (s *Stream) commit(zxid messages.Zxid) error {
 	for len(s.proposed) > 0 && s.proposed[0].Header.Zxid <= zxid {
 		t := s.proposed[0]
@@ -146,7 +147,7 @@ func (s *Stream) inform(p Packet, data []byte) error {
 
 func (s *Stream) committed(t *txn.Txn) error {
 	zxid := t.Header.Zxid
-	if t.Body == nil { // a check, which a client may send outside of a multi
+	if t.Body == nil { // a check operation, which a client may send outside a multi
 		t.Body = &messages.MultiTxn{}
 	}
 	if s.copying == nil {
@@ -163,10 +164,10 @@ func (s *Stream) committed(t *txn.Txn) error {
 	return s.copying.Apply(t)
 }
 
-// errGap says that transactions are missing. What ZooKeeper's leader has is looked for anew then.
+// errGap indicates that transactions are missing. The observer then reconnects and synchronizes again.
 var errGap = errors.New("the leader has left something out")
 
-// signature ends a snapshot that comes from a leader.
+// signature terminates a snapshot that a leader sends.
 const signature = "BenWasHere"
 
 func (s *Stream) readSnapshot() error {
@@ -195,12 +196,12 @@ func (s *Stream) copied() error {
 	return nil
 }
 
-// observerInfo is an observer's first packet. It says nothing of epochs that this server has seen: a leader that is just being elected
-// would begin one that is higher still.
+// observerInfo returns an observer's first packet. It does not report the epochs that this server has seen, because a leader that is
+// just being elected would then start an even higher epoch.
 func observerInfo(self messages.ServerID) Packet {
 	const protocol = 0x10000
 	data := jute.AppendLong(nil, int64(self))
 	data = jute.AppendInt(data, protocol)
-	const configuration = 0 // the version of ZooKeeper's that this server knows; one that the leader doesn't know isn't let in
+	const configuration = 0 // the known version of ZooKeeper's configuration; the leader rejects a version that it does not know
 	return Packet{Type: PacketObserverInfo, Data: jute.AppendLong(data, configuration)}
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// TestCommitted: a transaction comes in one of four forms, and counts when it is committed.
+// A transaction arrives in one of four forms, and is delivered once it is committed.
 func TestCommitted(t *testing.T) {
 	proposal := func(counter uint32) Packet {
 		p := rejection(zx(1, counter))
 		p.Type = PacketProposal
 		return p
 	}
-	members := jute.AppendLong(nil, 2) // the leader to be
+	members := jute.AppendLong(nil, 2) // the designated leader
 	members = jute.AppendInt(jute.AppendLong(members, int64(someSession)), 1)
 	members = jute.AppendInt(jute.AppendLong(jute.AppendLong(members, int64(zx(1, 4))), 0), int32(messages.OpReconfig))
 	members = jute.AppendString(jute.AppendString(members, messages.ConfigPath), "server.1=new:2888:3888")
@@ -27,7 +27,7 @@ func TestCommitted(t *testing.T) {
 	for _, p := range []Packet{
 		proposal(1), proposal(2),
 		{Type: PacketCommit, Zxid: zx(1, 1)},
-		rejection(zx(1, 2)), // that leader had sent an observer what was only proposed
+		rejection(zx(1, 2)), // this leader had already sent the observer the proposal
 		{Type: PacketCommit, Zxid: zx(1, 2)},
 		proposal(3),
 		{Type: PacketCommitAndActivate, Zxid: zx(1, 3)},

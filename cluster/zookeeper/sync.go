@@ -9,55 +9,55 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// syncStep is how far the conversation with the learner has come.
+// syncStep is the progress of the exchange with the learner.
 type syncStep uint8
 
 const (
-	syncWaits     syncStep = iota // for this server to be as far as ZooKeeper
-	syncDiscovers                 // the learner is to accept the epoch
-	syncSends                     // what the learner lacks
-	syncPromises                  // the learner is to make it durable
-	syncOver                      // the learner gets each transaction as it comes
-	syncEpoch                     // … but first it is to make a new epoch durable
+	syncWaits     syncStep = iota // waiting for the observer to catch up with ZooKeeper
+	syncDiscovers                 // waiting for the learner to accept the epoch
+	syncSends                     // sending the data that the learner lacks
+	syncPromises                  // waiting for the learner to make that data durable
+	syncOver                      // forwarding each transaction as it arrives
+	syncEpoch                     // paused until the learner has made a new epoch durable
 )
 
 const (
-	partBytes  = 256 << 10 // bytes of one part
-	partsAhead = 8         // parts on the way
+	partBytes  = 256 << 10 // size of one part, in bytes
+	partsAhead = 8         // maximum number of parts in flight
 )
 
-// learnerSync leads the learner through discovery and synchronisation, as a leader of Troupe does, and keeps back meanwhile what comes
-// behind them.
+// learnerSync takes the learner through discovery and synchronization, as a Troupe leader does, and holds back later messages until
+// both are complete.
 type learnerSync struct {
 	step     syncStep
-	epoch    uint32              // that the synchronisation is for
-	newest   uint32              // that the learner has been told of, or will be behind what is held
-	start    messages.Zxid       // where its history ends before
-	history  []messages.Proposal // that it lacks, …
-	copied   *tree.Tree          // … or a whole tree in place of its own
-	image    *tree.Snapshot      // of copied
-	last     messages.Zxid       // where its history ends afterwards
+	epoch    uint32              // the epoch of the synchronization
+	newest   uint32              // the newest epoch sent to the learner or queued in held
+	start    messages.Zxid       // the learner's last zxid before synchronization
+	history  []messages.Proposal // the transactions that the learner lacks
+	copied   *tree.Tree          // a complete tree that replaces the learner's, or nil
+	image    *tree.Snapshot      // the snapshot of copied
+	last     messages.Zxid       // the learner's last zxid after synchronization
 	credits  int
 	held     []any
-	messages []any // for the learner, to be sent now
+	messages []any // messages to send to the learner now
 }
 
-// begin starts when there is all that the learner lacks up to last.
+// begin starts the synchronization once everything that the learner lacks, up to last, is available.
 func (s *learnerSync) begin(epoch uint32, last messages.Zxid) {
 	s.step, s.epoch, s.newest, s.last, s.credits = syncDiscovers, epoch, epoch, last, partsAhead
 	s.messages = append(s.messages, &messages.LeaderInfo{Epoch: epoch})
 }
 
-// over tells whether the learner serves clients, as far as this server knows.
+// done reports whether the learner has been told to serve clients.
 func (s *learnerSync) over() bool { return s.step >= syncOver }
 
-// send passes a message on in its place.
+// send queues a message for the learner, after all held messages.
 func (s *learnerSync) send(m any) {
 	s.held = append(s.held, m)
 	s.release()
 }
 
-// newEpoch has the learner keep an epoch before it gets what is sent later.
+// newEpoch makes the learner persist an epoch before it receives any later message.
 func (s *learnerSync) newEpoch(epoch uint32) {
 	if s.step != syncWaits && epoch > s.newest {
 		s.newest = epoch
@@ -78,7 +78,7 @@ func (s *learnerSync) release() {
 	}
 }
 
-// epochKept goes on behind a new epoch.
+// epochKept resumes sending after the learner has persisted a new epoch.
 func (s *learnerSync) epochKept() {
 	if s.step == syncEpoch {
 		s.step = syncOver
@@ -86,7 +86,7 @@ func (s *learnerSync) epochKept() {
 	}
 }
 
-// epochAck begins to send what the learner lacks.
+// epochAck starts sending the data that the learner lacks.
 func (s *learnerSync) epochAck(m *messages.EpochAck) error {
 	if s.step != syncDiscovers {
 		return errors.New("the learner accepts an epoch out of turn")
@@ -107,7 +107,7 @@ func (s *learnerSync) credit() error {
 	return s.parts()
 }
 
-// parts sends as much as the learner takes.
+// parts sends as many parts as the learner has granted credits for.
 func (s *learnerSync) parts() error {
 	for s.step == syncSends && s.credits > 0 {
 		switch {
@@ -158,7 +158,7 @@ func (s *learnerSync) historyPart() {
 	s.history = s.history[n:]
 }
 
-// promised lets the learner serve clients.
+// promised handles NewLeaderAck and lets the learner serve clients.
 func (s *learnerSync) promised() {
 	if s.step != syncPromises {
 		return

@@ -7,13 +7,13 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ResetRemedy is how an operator turns a server into a new member.
+// ResetRemedy describes how an operator turns a server into a new member.
 const ResetRemedy = "move the directory troupe in its dataDir and dataLogDir away"
 
-// ErrRetry marks a refusal that ends by itself: the handshake has given a server the information that it lacked.
+// ErrRetry marks a refusal that resolves itself, because the handshake has given a server the information that it lacked.
 var ErrRetry = errors.New("retrying")
 
-// Check returns why two servers may not have a link, or nil. Both sides get the same result.
+// Check returns the reason why two servers must not have a link, or nil. Both sides get the same result.
 func Check(a, b *messages.Credentials) error {
 	if a.Server > b.Server {
 		a, b = b, a

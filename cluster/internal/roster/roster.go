@@ -31,7 +31,7 @@ func with(r messages.Roster, e messages.RosterEntry) messages.Roster {
 	return r
 }
 
-// Write returns the roster with an entry that is written in an epoch. The entry gets a version above all others.
+// Write returns the roster with an entry added or replaced in the given epoch. The entry gets a higher version than all others.
 func Write(r messages.Roster, e messages.RosterEntry, epoch uint32) messages.Roster {
 	e.Version = messages.MakeZxid(epoch, 0)
 	for _, other := range r.Entries {
@@ -51,8 +51,8 @@ func Conflict(a, b messages.Roster) bool {
 	return a.Confirmed && b.Confirmed && a.Ensemble != b.Ensemble
 }
 
-// Merge returns what a server with the roster own knows after it has seen another one. It ignores a roster that is not confirmed, and one
-// that conflicts with its own.
+// Merge returns the roster own updated with the newer entries of other. It ignores other if that roster is unconfirmed or conflicts
+// with own.
 func Merge(own, other messages.Roster) messages.Roster {
 	switch {
 	case !other.Confirmed || Conflict(own, other):
@@ -68,7 +68,7 @@ func Merge(own, other messages.Roster) messages.Roster {
 	return own
 }
 
-// Standing is whether a data directory may vote.
+// Standing indicates whether a data directory may vote.
 type Standing uint8
 
 const (
@@ -80,7 +80,7 @@ const (
 	Replaced
 )
 
-// StandingOf returns the standing of a server's directory according to a roster that includes all that the server itself knows.
+// StandingOf returns the standing of a server's directory. The roster r must already include everything in that server's own roster.
 func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
 	e, listed := Entry(r, c.Server)
 	switch {

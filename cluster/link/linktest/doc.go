@@ -1,2 +1,2 @@
-// Package linktest is several servers with links between them, in memory and on one goroutine, for tests of what stands on links.
+// Package linktest runs several linked servers in memory on one goroutine, for testing code that uses links.
 package linktest
