@@ -166,6 +166,6 @@ func (a *peerActor) closeLog(disk *persistence.Recovered) {
 		return
 	}
 	if err := disk.Log.Close(); err != nil {
-		a.log.Warn().Err(err).Msg("closing the transaction log failed; the next start reads what is there")
+		a.log.Warn().Err(err).Msg("failed to close the transaction log; the next start recovers whatever is on disk")
 	}
 }

@@ -51,7 +51,7 @@ type childFailed struct {
 	reason any
 }
 
-func (m childFailed) String() string { return fmt.Sprintf("%s has failed: %v", m.child, m.reason) }
+func (m childFailed) String() string { return fmt.Sprintf("%s failed: %v", m.child, m.reason) }
 
 // failed runs within supervision; the work is done as a message.
 func (a *peerActor) failed(child *actor.PID, reason any) {
@@ -61,7 +61,7 @@ func (a *peerActor) failed(child *actor.PID, reason any) {
 // childFailed ends the process if this server can't go on, or if too much has failed. Else the state decides what follows.
 func (a *peerActor) childFailed(ctx actor.Context, m childFailed) {
 	if a.permanent(actor.NewPID("", m.child)) {
-		a.m.rt.Fatal(fmt.Errorf("%s fails again and again, and without it this server finds no others: %v", m.child, m.reason))
+		a.m.rt.Fatal(fmt.Errorf("%s keeps failing, and this server cannot reach other members without it: %v", m.child, m.reason))
 		return
 	}
 	if _, ok := a.state.class(m.child); !ok {
@@ -70,7 +70,7 @@ func (a *peerActor) childFailed(ctx actor.Context, m childFailed) {
 	}
 	a.m.rt.Metrics.PipelineRebuilds.Inc()
 	if n := a.failures.add(a.m.now()); n > failuresPerMinute {
-		a.m.rt.Fatal(fmt.Errorf("this server's pipeline failed %d times within a minute, last in %s: %v", n, m.child, m.reason))
+		a.m.rt.Fatal(fmt.Errorf("the request pipeline failed %d times within a minute, most recently in %s: %v", n, m.child, m.reason))
 		return
 	}
 	a.state.receive(ctx, m)
@@ -142,7 +142,7 @@ func (a *peerActor) startListening(ctx actor.Context) (err error) {
 // admitClients connects clients to the pipeline.
 func (a *peerActor) admitClients(ctx actor.Context, role stage.Role, pipeline *actors.Pipeline) {
 	if role == stage.RoleLeader && a.m.LeaderRefuses {
-		a.rejectClients(ctx, "", "this server leads, and serves no clients then (leaderServes)")
+		a.rejectClients(ctx, "", "this server is the leader and does not serve clients (leaderServes)")
 		return
 	}
 	for _, l := range a.m.Listeners {
@@ -152,7 +152,7 @@ func (a *peerActor) admitClients(ctx actor.Context, role stage.Role, pipeline *a
 
 // holdClients closes all clients' connections. New ones may ask four-letter words, and get no session.
 func (a *peerActor) holdClients(ctx actor.Context, reason string) {
-	a.rejectClients(ctx, reason, "the server looks for a leader")
+	a.rejectClients(ctx, reason, "the server is looking for a leader")
 }
 
 func (a *peerActor) rejectClients(ctx actor.Context, reason, rejection string) {

@@ -27,7 +27,7 @@ func endedByFullDisk(reason string) bool { return strings.Contains(reason, disk.
 func (a *peerActor) awaitSpace(ctx actor.Context, state *persistence.Recovered) {
 	state.Full = a.m.Store.Shortage(state.Log, a.m.rt.Clock.MonoUs())
 	a.m.rt.Metrics.DiskFull.Store(true)
-	a.log.Error().Msg("the disk is full: until there is free space this server does not vote, and follows a leader in memory only")
+	a.log.Error().Msg("disk full: until space is freed, this server does not vote and follows the leader in memory only")
 	a.armSpaceCheck(ctx, state)
 }
 
@@ -52,7 +52,7 @@ func (a *peerActor) checkSpace(ctx actor.Context, m spaceCheck) {
 	case m.state.Full.Over(a.m.rt.Clock.MonoUs()):
 		m.state.Full = nil
 		a.m.rt.Metrics.DiskFull.Store(false)
-		a.log.Info().Msg("the disk has free space again: this server votes")
+		a.log.Info().Msg("disk space is available again; this server resumes voting")
 		a.search(ctx, m.state)
 	default:
 		a.armSpaceCheck(ctx, m.state)

@@ -31,8 +31,8 @@ func (a *peerActor) exclusion(c *messages.Credentials) *Exclusion {
 	switch {
 	case id.SupersededBy != 0:
 		return &Exclusion{ExcludedOlderEnsemble, fmt.Sprintf("server %d belongs to ensemble %v, but the older ensemble %v lists it as a "+
-			"member. To join the older one, stop this server and %s. To keep this data instead, stop the older ensemble's servers, stop this "+
-			"one and remove %s", c.Server, id.Roster.Ensemble, id.SupersededBy, roster.ResetRemedy, a.identityFile())}
+			"member. To join the older ensemble, stop this server and %s. To keep this server's data instead, stop the older ensemble's servers, "+
+			"stop this server and remove %s", c.Server, id.Roster.Ensemble, id.SupersededBy, roster.ResetRemedy, a.identityFile())}
 	case standing == roster.Replaced:
 		return &Exclusion{ExcludedReplaced, roster.ReplacedError(c, id.known).Error()}
 	case id.differs != "":
@@ -72,7 +72,7 @@ func (a *peerActor) standingChanged(ctx actor.Context) {
 	case *looking:
 		a.look(ctx, s.disk)
 	case *readOnly:
-		s.end(ctx, "this server may not vote", nil)
+		s.end(ctx, "this server is not allowed to vote", nil)
 		a.search(ctx, s.disk)
 	case *endingReads:
 		if s.next == nil {

@@ -59,7 +59,7 @@ type (
 )
 
 // errNotFollowing is the result of a TakeOver on a server that does not follow ZooKeeper.
-var errNotFollowing = errors.New("this server follows no ZooKeeper")
+var errNotFollowing = errors.New("this server is not following ZooKeeper")
 
 // follows reports whether this server follows ZooKeeper's leader.
 func (a *peerActor) follows() bool {
@@ -112,7 +112,7 @@ func (a *peerActor) followZooKeeper(ctx actor.Context, disk *persistence.Recover
 	a.show()
 	a.settled(ctx)
 	a.log.Info().Strs("servers", a.m.Follow.ZooKeeper.Servers).Uint8("id", uint8(a.m.Follow.ZooKeeper.Self)).
-		Stringer("zxid", disk.Tree.LastZxid()).Msg("this server observes ZooKeeper until the ensemble takes over")
+		Stringer("zxid", disk.Tree.LastZxid()).Msg("following ZooKeeper as an observer until the takeover")
 	a.joinRole(ctx, role{peerActor: a}, disk)
 }
 
@@ -125,8 +125,8 @@ func (a *peerActor) beginCopy(t *tree.Tree) (err error) {
 		return err
 	}
 	if t.LastZxid() != 0 {
-		return fmt.Errorf("this server has data of its own, up to transaction %v, and can't follow a ZooKeeper with them: remove "+
-			"followZookeeper, or move %s away to begin with ZooKeeper's data", t.LastZxid(), a.m.Store.Dir().EpochDir)
+		return fmt.Errorf("cannot follow ZooKeeper: this server has its own data, up to transaction %v; remove followZookeeper, or move %s "+
+			"aside to start from ZooKeeper's data", t.LastZxid(), a.m.Store.Dir().EpochDir)
 	}
 	a.follower.mark = persistence.Following{State: persistence.FollowingCopy}
 	return a.m.Store.SetFollowing(a.follower.mark)
@@ -165,7 +165,7 @@ func (a *peerActor) differ(err error) {
 	compared := errors.As(err, &d)
 	a.follower.mark = persistence.Following{State: persistence.FollowingDiffers, Zxid: d.zxid, Reason: err.Error()}
 	if err := a.m.Store.SetFollowing(a.follower.mark); err != nil {
-		a.log.Error().Err(err).Msg("after a restart this server doesn't know that its data are wrong")
+		a.log.Error().Err(err).Msg("failed to persist the digest mismatch; it will be forgotten on restart")
 	}
 	a.follower.renew = compared && a.follower.mayRenew(a.m.now())
 }
@@ -186,7 +186,7 @@ func (a *peerActor) copyAnew(disk *persistence.Recovered) (*persistence.Recovere
 		return disk, nil
 	}
 	a.follower.renew = false
-	a.log.Error().Msg(a.follower.mark.Reason + ": they are copied anew, and clients have to wait for that")
+	a.log.Error().Msg(a.follower.mark.Reason + "; copying the data again, clients must wait until that is done")
 	if disk == nil {
 		if disk = a.recover(nil); disk == nil {
 			return nil, nil
@@ -213,7 +213,7 @@ func (a *peerActor) giveUpFollowing(ctx actor.Context) bool {
 	switch {
 	case !a.follows():
 	case a.follower.mark.State == persistence.FollowingDiffers:
-		reason = fmt.Sprintf("%s: stop this server, move %s away and start it again, then it copies ZooKeeper's data anew",
+		reason = fmt.Sprintf("%s: stop this server, move %s aside and restart it to copy ZooKeeper's data again",
 			a.follower.mark.Reason, path.Clean(a.m.Store.Dir().EpochDir))
 	case st != nil && st.Phase == zookeeper.PhaseStopped:
 		reason = st.Reason
@@ -221,13 +221,13 @@ func (a *peerActor) giveUpFollowing(ctx actor.Context) bool {
 	if reason == "" {
 		return false
 	}
-	a.log.Error().Msg("this server doesn't follow ZooKeeper any more, and serves no clients: " + reason)
+	a.log.Error().Msg("stopped following ZooKeeper and serving clients: " + reason)
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseStopped, Reason: reason, Zxid: a.follower.mark.Zxid})
 	a.become(messages.Observing, 0)
 	a.updateListeners(ctx)
 	a.show()
 	a.settled(ctx)
-	a.rejectClients(ctx, "", "this server's data are not ZooKeeper's")
+	a.rejectClients(ctx, "", "this server's data differs from ZooKeeper's")
 	a.state = &differing{a, reason}
 	return true
 }
@@ -251,9 +251,9 @@ func (s *serving) takeOver(ctx actor.Context, m zookeeper.TakeOver) {
 	case !s.follows() || m.To == 0:
 		s.joinOthers(ctx, m, s.leave)
 	case s.follower.takeOver != nil:
-		m.Done(errors.New("this server is taking over already"))
+		m.Done(errors.New("a takeover is already in progress on this server"))
 	case to.ID == 0 || to.Role != messages.Participant:
-		m.Done(fmt.Errorf("server %d has no vote in this ensemble, and can't lead it", m.To))
+		m.Done(fmt.Errorf("server %d is not a voting member of this ensemble and cannot lead it", m.To))
 	default:
 		s.follower.takeOver = &m
 		self, root, generation := ctx.Self(), s.m.rt.System.Root, s.generation
@@ -272,13 +272,13 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 	case mark.State == persistence.FollowingOver && (m.To == 0 || m.Zxid == mark.Zxid):
 		m.Done(nil)
 	case mark.State == persistence.FollowingOver:
-		m.Done(fmt.Errorf("this server has taken over at %v already", mark.Zxid))
+		m.Done(fmt.Errorf("this server has already taken over at %v", mark.Zxid))
 	case !a.follows() && m.Inherited:
 		m.Done(a.inheritTakeOver(ctx, m.Zxid))
 	case !a.follows():
 		m.Done(errNotFollowing)
 	case m.To != 0 && !a.alone(m.Zxid):
-		m.Done(fmt.Errorf("this server doesn't serve with ZooKeeper's history up to %v", m.Zxid))
+		m.Done(fmt.Errorf("this server is not serving with ZooKeeper's history up to %v", m.Zxid))
 	case m.Zxid != 0 && a.lastFollowed() > m.Zxid:
 		a.differ(beyondError{last: a.lastFollowed(), end: m.Zxid})
 		m.Done(errors.New(a.follower.mark.Reason))
@@ -365,6 +365,6 @@ func (a *peerActor) noLog() bool { return !a.follows() && a.m.noLog(a.status.Sta
 // logOtherLeader logs that other members have their own leader while this server follows ZooKeeper. They may have taken over, or they
 // may have elected a leader because they are not configured to follow.
 func (a *peerActor) leaderBeside(leader messages.ServerID) {
-	a.log.Error().Uint8("leader", uint8(leader)).Msg("this server follows ZooKeeper, and other members of its ensemble have a leader of " +
-		"their own: if they have taken over, this one joins them; if not, set followZookeeper on all members")
+	a.log.Error().Uint8("leader", uint8(leader)).Msg("this server follows ZooKeeper, but other members of its ensemble have their own " +
+		"leader; if they have taken over, this server will join them, otherwise set followZookeeper on all members")
 }

@@ -48,8 +48,8 @@ func (a *peerActor) logSeeker(id messages.ServerID) {
 	}
 	if a.follows() && now-since >= seekTimeoutMs {
 		f.seekers[id] = now + followAgainMs - seekTimeoutMs
-		a.log.Error().Uint8("server", uint8(id)).Msg("a member looks for a leader while this one follows a ZooKeeper: that member needs " +
-			"this release, and followZookeeper in its configuration")
+		a.log.Error().Uint8("server", uint8(id)).Msg("another member is looking for a leader while this one follows ZooKeeper; upgrade that " +
+			"member to this release and set followZookeeper in its configuration")
 	}
 }
 
@@ -69,10 +69,11 @@ func (a *peerActor) loadAwaitedFollower() error {
 // awaitFollower stops serving until the given member no longer follows ZooKeeper. An id of 0 ends the wait.
 func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
 	if err := a.m.Store.SetFollowingPeer(id); err != nil {
-		a.log.Error().Err(err).Msg("after a restart this server may be wrong about whether another member follows a ZooKeeper")
+		a.log.Error().Err(err).Msg("failed to persist whether another member follows ZooKeeper; this server may use outdated information after " +
+			"a restart")
 	}
 	a.showAwaited(id)
-	reason := fmt.Sprintf("server %d follows a ZooKeeper", id)
+	reason := fmt.Sprintf("server %d is following ZooKeeper", id)
 	switch s := a.state.(type) {
 	case *looking:
 		a.search(ctx, s.disk)
@@ -98,14 +99,14 @@ func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
 // showAwaited publishes the wait for status and metrics.
 func (a *peerActor) showAwaited(id messages.ServerID) {
 	if a.follower.awaited = id; id == 0 {
-		a.log.Info().Msg("no member is known to follow a ZooKeeper any more: this server may serve again")
+		a.log.Info().Msg("no member is known to follow ZooKeeper anymore; this server can serve clients again")
 		a.m.Board.Following.Store(nil)
 		return
 	}
-	reason := fmt.Sprintf("server %d follows a ZooKeeper, and this server has no followZookeeper: set the key here and restart with an empty "+
-		"data directory, or restart server %d without the key and with an empty data directory; if server %d is permanently gone, delete %s "+
-		"and restart", id, id, id, a.m.Store.FollowingPeerPath())
-	a.log.Error().Uint8("server", uint8(id)).Msg("this server serves no clients: " + reason)
+	reason := fmt.Sprintf("followZookeeper is set on server %d but not on this server: set it here and restart with an empty data "+
+		"directory, or restart server %d without it and with an empty data directory; if server %d is permanently gone, delete %s and "+
+		"restart", id, id, id, a.m.Store.FollowingPeerPath())
+	a.log.Error().Uint8("server", uint8(id)).Msg("not serving clients: " + reason)
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseStopped, Reason: reason})
 }
 

@@ -167,7 +167,7 @@ func (a *peerActor) identityNotStored(err error) {
 func (r *role) saveRoster(ctx actor.Context, m *zab.SaveRoster, leave leaveFunc) {
 	id, update := &r.identity, m.Update.Roster
 	if id.known.Confirmed && id.known.Ensemble != update.Ensemble {
-		leave(ctx, fmt.Sprintf("the leader proposes the ensemble id %v, and %v is confirmed already", update.Ensemble, id.known.Ensemble), false)
+		leave(ctx, fmt.Sprintf("the leader proposed ensemble id %v, but %v is already confirmed", update.Ensemble, id.known.Ensemble), false)
 		return
 	}
 	next := id.Identity
@@ -244,8 +244,8 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	// Survivors learn the recovered membership from a vote, before they have the recovered history. If one of them led at that point, the
 	// data chosen for the recovery would be discarded.
 	if epoch := a.members.Current().Version.Epoch(); a.identity.Member && epoch >= a.epochs.current+messages.RecoveryGap {
-		return nil, fmt.Errorf("the ensemble was recovered in epoch %d with the data of another server, which must lead first: start it; "+
-			"if it is lost too, stop all other survivors but one and run troupe recover again", epoch)
+		return nil, fmt.Errorf("the ensemble was recovered in epoch %d from another server's data, and that server must lead first: start it; "+
+			"if it is lost too, stop all but one of the remaining survivors and run troupe recover again", epoch)
 	}
 	var b [8]byte
 	if _, err := io.ReadFull(a.m.rt.Random, b[:]); err != nil {

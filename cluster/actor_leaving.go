@@ -28,7 +28,7 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.restoreInterrupted(reason)
 	a.answerTakeOver(errors.New(reason))
 	a.view.Store(nil)
-	a.holdClients(ctx, "the server looks for a leader")
+	a.holdClients(ctx, "the server is looking for a leader")
 	a.admitLearners(ctx, nil)
 	if a.status.State == messages.Observing {
 		next.delay = a.m.observerDelay()

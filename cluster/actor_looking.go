@@ -85,9 +85,9 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	a.log.Info().Uint32("epoch", a.epochs.current).Stringer("zxid", last).Msg("looking for a leader")
 	a.armReadOnly(ctx)
 	if own, _ := a.members.Current().Member(a.m.Self.ID); !a.m.Store.MayVote() && own.Role != messages.Observer {
-		a.log.Warn().Uint8("server", uint8(a.m.Self.ID)).Msg("this server has no data, or has lost some: it doesn't vote until it has " +
-			"copied a leader's (db.autocreate). If no leader can be found without it, or the ensemble is new, make the file initialize " +
-			"in dataDir and restart")
+		a.log.Warn().Uint8("server", uint8(a.m.Self.ID)).Msg("this server's data is missing or incomplete, so it does not vote until it has " +
+			"synchronized with a leader (db.autocreate); if the ensemble is new or cannot elect a leader without this server, create a file " +
+			"named initialize in dataDir and restart")
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
 	start.AwaitFollower = a.follower.awaited

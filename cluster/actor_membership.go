@@ -56,9 +56,9 @@ func (a *peerActor) loadMembers() error {
 	switch current := a.members.Current(); {
 	case edited:
 		a.log.Warn().Str("configured", configured.String()).Str("kept", stored.Current.String()).
-			Msg("the members in this server's configuration were changed by hand; they count, not those that it kept")
+			Msg("the membership in the configuration file was edited manually; using it instead of the stored membership")
 	case !current.Equal(configured):
-		a.log.Info().Str("members", current.String()).Msg("the members have changed since this server was configured")
+		a.log.Info().Str("members", current.String()).Msg("the membership has changed since this server was configured")
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (a *peerActor) recoverMembers(t *tree.Tree) {
 		return
 	}
 	a.untold = true
-	a.log.Info().Msg("a change of members that was proposed is not in this server's history")
+	a.log.Info().Msg("discarding a proposed reconfiguration that is not in this server's history")
 	a.updateFiles(MembershipFiles.Withdraw)
 }
 
@@ -145,11 +145,11 @@ func (a *peerActor) leaderAt(leader messages.ServerID) (link.Destination, error)
 	at := a.address(leader, port)
 	if at.Address == "" && a.unlisted.ID == leader {
 		at.Address = link.JoinAddresses(hostPorts(a.unlisted.Addresses, port))
-		a.log.Warn().Uint8("leader", uint8(leader)).Str("address", at.Address).Msg("the leader is not in this server's configuration, and is " +
-			"in its own: compare the server lines of all members")
+		a.log.Warn().Uint8("leader", uint8(leader)).Str("address", at.Address).Msg("the leader is listed in its own configuration but not in " +
+			"this server's; compare the server lines on all members")
 	}
 	if at.Address == "" {
-		return at, fmt.Errorf("server %d was elected, which is no member of the ensemble that this server knows", leader)
+		return at, fmt.Errorf("the elected leader, server %d, is not in the membership that this server knows", leader)
 	}
 	return at, nil
 }
@@ -169,7 +169,7 @@ func (r *role) saveMembers(ctx actor.Context, m *zab.SaveMembers, leave leaveFun
 		leave(ctx, err.Error(), true)
 		return
 	}
-	r.log.Info().Str("members", m.Members.String()).Msg("a change of members is proposed")
+	r.log.Info().Str("members", m.Members.String()).Msg("reconfiguration proposed")
 	r.tellMembers(ctx)
 	ctx.Send(r.pid, &zab.MembersSaved{Version: m.Members.Version})
 	r.updateFiles(func(f MembershipFiles) error { return f.Propose(m.Members) })
@@ -198,13 +198,13 @@ func (r *role) adoptMembers(ctx actor.Context, m *zab.AdoptMembers, leave leaveF
 func (a *peerActor) newerMembers(ctx actor.Context, m election.NewerMembers) {
 	members, err := messages.ParseMembership(m.Members)
 	if err == nil && members.Version != m.Version {
-		err = fmt.Errorf("its version is %x, not %x", uint64(members.Version), uint64(m.Version))
+		err = fmt.Errorf("the membership has version %x, expected %x", uint64(members.Version), uint64(m.Version))
 	}
 	if err == nil {
 		_, err = quorum.RuleOf(members)
 	}
 	if err != nil {
-		a.log.Error().Err(err).Uint8("server", uint8(m.From)).Msg("another server's membership makes no sense")
+		a.log.Error().Err(err).Uint8("server", uint8(m.From)).Msg("received an invalid membership from another server")
 		return
 	}
 	if a.status.State == messages.Looking {
@@ -220,16 +220,16 @@ func (a *peerActor) heardOfMembers(ctx actor.Context, m election.ProposedElsewhe
 		_, err = quorum.RuleOf(members)
 	}
 	if err != nil {
-		a.log.Error().Err(err).Uint8("server", uint8(m.From)).Msg("members that another server has acknowledged make no sense")
+		a.log.Error().Err(err).Uint8("server", uint8(m.From)).Msg("received an invalid proposed membership from another server")
 		return
 	}
 	if a.status.State != messages.Looking || !a.members.Hear(members) {
 		return
 	}
-	a.log.Info().Uint8("server", uint8(m.From)).Str("members", m.Members).Msg("another server has acknowledged new members")
+	a.log.Info().Uint8("server", uint8(m.From)).Str("members", m.Members).Msg("another server has acknowledged a proposed membership")
 	if a.members.Proposed().Version == members.Version { // they count here, too
 		if err := a.keep(); err != nil {
-			a.log.Error().Err(err).Msg("the members can't be kept on disk at the moment")
+			a.log.Error().Err(err).Msg("failed to persist the membership")
 		}
 	}
 	a.tellMembers(ctx)
@@ -254,7 +254,7 @@ func (r *role) leaveIfLost(ctx actor.Context, leave leaveFunc) {
 	case r.status.State != r.learnerState():
 		leave(ctx, reasonOtherRole, false)
 	case r.removed && !r.members.IsMember():
-		leave(ctx, "this server is no member any more", false)
+		leave(ctx, "this server is no longer a member", false)
 	}
 }
 
@@ -264,9 +264,9 @@ func (a *peerActor) inEffect(ctx actor.Context, m messages.Membership) bool {
 	if m.Version == 0 || !a.members.Commit(m) {
 		return false
 	}
-	a.log.Info().Str("members", m.String()).Msg("the members of the ensemble have changed")
+	a.log.Info().Str("members", m.String()).Msg("ensemble membership changed")
 	if err := a.keep(); err != nil {
-		a.log.Error().Err(err).Msg("the members can't be kept on disk at the moment")
+		a.log.Error().Err(err).Msg("failed to persist the membership")
 	}
 	a.tellMembers(ctx)
 	a.follow()
@@ -283,7 +283,7 @@ func (a *peerActor) follow() {
 	if a.updateFiles(func(f MembershipFiles) error { return f.Activate(current) }) {
 		a.members.Configured(current)
 		if err := a.keep(); err != nil {
-			a.log.Error().Err(err).Msg("the members can't be kept on disk at the moment")
+			a.log.Error().Err(err).Msg("failed to persist the membership")
 		}
 	}
 }
@@ -302,7 +302,7 @@ func (a *peerActor) updateFiles(write func(MembershipFiles) error) bool {
 		return false
 	}
 	if err := write(a.m.Files); err != nil {
-		a.log.Warn().Err(err).Msg("the configuration files are not in step with the members; the data folder is")
+		a.log.Warn().Err(err).Msg("failed to update the configuration files with the new membership; the data directory is up to date")
 		return false
 	}
 	return true

@@ -168,7 +168,7 @@ func (m *member) observerDelay() (sum time.Duration) {
 		}
 		var b [8]byte
 		if _, err := io.ReadFull(m.rt.Random, b[:]); err != nil {
-			panic("no random bytes: " + err.Error())
+			panic("failed to read random bytes: " + err.Error())
 		}
 		sum += time.Duration(binary.BigEndian.Uint64(b[:]) % uint64(limit))
 	}

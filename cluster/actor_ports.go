@@ -124,13 +124,13 @@ func (a *peerActor) moveClients(ctx actor.Context) {
 	}
 	if err := a.m.MoveClients(own); err != nil {
 		if a.clientsLogged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
-			a.log.Error().Err(err).Str("address", at).Msg("the new address for clients can't be opened; the old one stays, trying again")
+			a.log.Error().Err(err).Str("address", at).Msg("failed to listen on the new client address; keeping the old one and retrying")
 		}
 		a.retryLater(ctx)
 		return
 	}
 	a.clientsAt = at
-	a.log.Info().Str("address", at).Msg("clients connect at the address of this server's line; who is connected stays")
+	a.log.Info().Str("address", at).Msg("listening for clients on the new address from the membership; existing connections stay open")
 }
 
 func (a *peerActor) closeListeners(ctx actor.Context, w *peerPort, wanted []openPort) {
@@ -160,11 +160,11 @@ func (a *peerActor) wantListener(ctx actor.Context, w *peerPort, d openPort, inE
 		return
 	}
 	if a.givesUp(w, err) {
-		a.m.Failed(fmt.Errorf("the election port was tried %d times (electionPortBindRetry): %w", a.m.ElectionTries, err))
+		a.m.Failed(fmt.Errorf("failed to bind the election port after %d attempts (electionPortBindRetry): %w", a.m.ElectionTries, err))
 		return
 	}
 	if w.logged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
-		a.log.Error().Err(err).Msg("this server's own address among the members can't be opened; trying again")
+		a.log.Error().Err(err).Msg("failed to listen on this server's member address; retrying")
 	}
 	a.retryLater(ctx)
 }

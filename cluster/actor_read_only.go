@@ -68,7 +68,7 @@ func (a *peerActor) serveReads(ctx actor.Context, disk *persistence.Recovered) {
 	a.status.ReadOnly = true
 	a.show()
 	a.log.Warn().Stringer("zxid", shared.LastZxid()).Int64("ms", a.m.now()-a.lookedAt).
-		Msg("no leader so far: serving reads to clients that accept it (readonlymode.enabled)")
+		Msg("no leader yet: serving reads to clients that allow read-only mode (readonlymode.enabled)")
 }
 
 func (s *readOnly) receive(ctx actor.Context, msg any) {
@@ -76,7 +76,7 @@ func (s *readOnly) receive(ctx actor.Context, msg any) {
 	case election.Restarted:
 		s.search(ctx, s.disk)
 	case *messages.Elected:
-		s.end(ctx, "the search for a leader is over", m)
+		s.end(ctx, "a leader was elected", m)
 	case Recover:
 		s.end(ctx, "the ensemble is being recovered", nil)
 		ctx.Send(ctx.Self(), m) // until the reads have ended it is answered as in every other state
@@ -93,11 +93,11 @@ func (s *readOnly) class(child string) (engine.FailureClass, bool) { return s.pi
 
 // end closes the connections and stops the pipeline. next is the role that begins then; nil: the search goes on.
 func (s *readOnly) end(ctx actor.Context, reason string, next *messages.Elected) {
-	s.log.Info().Msg("reads are no longer served: " + reason)
+	s.log.Info().Msg("leaving read-only mode: " + reason)
 	s.view.Store(nil)
 	s.status.ReadOnly = false
 	s.show()
-	s.holdClients(ctx, "the server no longer serves reads alone")
+	s.holdClients(ctx, "the server is leaving read-only mode")
 	ending := &endingReads{peerActor: s.peerActor, disk: s.disk, next: next, left: s.stopChildren(ctx)}
 	s.state = ending
 	ending.proceed(ctx)

@@ -26,17 +26,17 @@ type Recover struct {
 }
 
 // ErrNotLooking is returned by a server that is not currently looking for a leader. A retry may succeed.
-var ErrNotLooking = errors.New("this server has a leader, or ends what it did with the last one: ask once more")
+var ErrNotLooking = errors.New("this server has a leader or is still leaving its last role; try again")
 
 // ErrOrderOutdated is returned by a server whose history or accepted epoch has changed since the order was created.
-var ErrOrderOutdated = errors.New("the order is outdated")
+var ErrOrderOutdated = errors.New("the recovery order is outdated")
 
 // recoverEnsemble executes a recovery order.
 func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	last, mark := s.disk.Tree.LastZxid(), &m.Order.Mark
 	if last != mark.LastZxid || s.epochs.current != mark.LastEpoch || s.epochs.accepted >= mark.Epoch {
-		m.Answer(fmt.Errorf("%w: it is for %v of epoch %d, but this server now has %v of epoch %d and has promised epoch %d; run troupe "+
-			"recover again", ErrOrderOutdated, mark.LastZxid, mark.LastEpoch, last, s.epochs.current, s.epochs.accepted))
+		m.Answer(fmt.Errorf("%w: it expects zxid %v in epoch %d, but this server now has zxid %v in epoch %d and has accepted epoch %d; run "+
+			"troupe recover again", ErrOrderOutdated, mark.LastZxid, mark.LastEpoch, last, s.epochs.current, s.epochs.accepted))
 		return
 	}
 	if err := s.m.Store.OrderRecovery(m.Order); err != nil {
@@ -63,7 +63,7 @@ func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 	done, err := a.m.Store.FinishRecovery(disk, a.members.Kept().Configured)
 	if err == nil && done != nil {
 		a.log.Warn().Uint32("epoch", done.Mark.Epoch).Stringer("zxid", done.Mark.LastZxid).Str("members", done.Members.String()).
-			Msg("the ensemble is recovered without its majority: it goes on with this server's data")
+			Msg("ensemble recovered from quorum loss; continuing with this server's data")
 		a.members.Replace(done.Members)
 		a.untold = true
 		a.follow()
@@ -91,7 +91,7 @@ func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
 func (a *peerActor) noteRecovery(disk *persistence.Recovered) {
 	mark, err := persistence.RecoveryMarkOf(disk.Tree)
 	if err != nil {
-		a.log.Error().Err(err).Msg("the mark of the ensemble's recovery can't be read: lost members are not kept out")
+		a.log.Error().Err(err).Msg("failed to read the recovery mark; members that were lost before the recovery will not be rejected")
 	}
 	a.recovery, a.status.Recovery = mark, mark
 }

@@ -36,7 +36,7 @@ func (s *serving) replaceState(ctx actor.Context, m actors.ReplaceState) {
 		s.outdated(ctx, m)
 		return
 	case s.restore != nil:
-		m.Done(nil, errors.New("another restore is under way"))
+		m.Done(nil, errors.New("another restore is in progress"))
 		return
 	}
 	s.restore = &restore{ReplaceState: m}
@@ -89,7 +89,7 @@ type replacing struct {
 }
 
 func (s *serving) beginReplacing(ctx actor.Context, m *zab.Finished) {
-	s.log.Info().Stringer("zxid", m.Zxid).Stringer("restore", s.restore.With.Zxid()).Msg("restoring a backup; clients' sessions end")
+	s.log.Info().Stringer("zxid", m.Zxid).Stringer("restore", s.restore.With.Zxid()).Msg("restoring a backup; all client sessions will expire")
 	s.view.Store(nil)
 	s.rejectClients(ctx, "a backup is being restored", "a backup is being restored")
 	next := &replacing{peerActor: s.peerActor, service: s.service, leader: s.pid, left: children{}}
@@ -123,12 +123,12 @@ func (s *replacing) proceed(ctx actor.Context) {
 	}
 	disk := s.recover(s.tree(s.failed))
 	if disk == nil {
-		s.answerRestore(errors.New("nothing was restored: the state on disk can't be read"))
+		s.answerRestore(errors.New("nothing was restored: cannot read the state on disk"))
 		return
 	}
 	disk, err := s.replace(disk)
 	if err != nil {
-		err = fmt.Errorf("restore a backup: %w; the next start finds out whether the old state or the restored one is on disk", err)
+		err = fmt.Errorf("restore a backup: %w; the next start will determine whether the old or the restored state is on disk", err)
 		s.answerRestore(err)
 		s.m.Failed(err)
 		s.state = &halted{s.peerActor}

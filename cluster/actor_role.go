@@ -167,7 +167,7 @@ func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links sta
 	return stage.Links{Leader: m.Link, Writes: m.Link, Member: r.pid}, r.status.State == r.learnerState()
 }
 
-const reasonOtherRole = "this server has another role among the members now"
+const reasonOtherRole = "this server's role in the membership has changed"
 
 // stageRole returns the pipeline role for a server state.
 func stageRole(s messages.ServerState) stage.Role {

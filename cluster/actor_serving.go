@@ -117,7 +117,9 @@ type leaderReplaced struct {
 	by         messages.ServerID
 }
 
-func (m leaderReplaced) reason() string { return fmt.Sprintf("a quorum has leader %d", m.by) }
+func (m leaderReplaced) reason() string {
+	return fmt.Sprintf("a quorum follows server %d as its leader", m.by)
+}
 
 // leaderElsewhere gives a learner time to read its leader's last message. After a leadership transfer, other servers may announce the
 // successor before that message arrives, and leaving the role would disconnect the clients.

@@ -94,9 +94,9 @@ func generationOf(msg any) (generation int, ok bool) {
 func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case zab.TransferLeadership:
-		m.Answer(fmt.Errorf("server %d does not lead", a.m.Self.ID))
+		m.Answer(fmt.Errorf("server %d is not the leader", a.m.Self.ID))
 	case actors.ReplaceState:
-		m.Done(nil, fmt.Errorf("server %d does not lead", a.m.Self.ID))
+		m.Done(nil, fmt.Errorf("server %d is not the leader", a.m.Self.ID))
 	case Recover:
 		m.Answer(ErrNotLooking)
 	case zookeeper.TakeOver:

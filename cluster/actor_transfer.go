@@ -29,7 +29,7 @@ type transfer struct {
 // transferTimeout is the timer message that aborts an unfinished leadership transfer.
 type transferLate struct{ transfer *transfer }
 
-const reasonTransferLate = "leadership was transferred, and no new leader was established in time"
+const reasonTransferLate = "leadership transfer timed out: no new leader was established in time"
 
 // transferDraining is the state in which the old role and its role-specific stages finish and stop. The sync and commit stages finish
 // their pending work.
@@ -43,7 +43,7 @@ type transferDraining struct {
 // beginTransfer handles the leader's last message, which names the successor. On the old leader the message comes from its own leader
 // actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
-	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership is being transferred; clients stay connected")
+	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
 	next := &transferDraining{
 		peerActor: s.peerActor, transfer: &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes}, left: children{},
 	}
@@ -89,7 +89,7 @@ func (s *transferDraining) proceed(ctx actor.Context) {
 		return
 	}
 	if last := s.base.Tree.LastZxid(); last != s.zxid {
-		s.leave(ctx, s.peerActor, fmt.Sprintf("the tree is at %v, leadership was transferred at %v", last, s.zxid), true)
+		s.leave(ctx, s.peerActor, fmt.Sprintf("the tree is at zxid %v, but leadership was transferred at %v", last, s.zxid), true)
 		return
 	}
 	next := &transferLooking{s.peerActor, s.transfer}
@@ -148,7 +148,7 @@ func (s *transferLooking) class(child string) (engine.FailureClass, bool) {
 func (s *transferLooking) elected(ctx actor.Context, m *messages.Elected) {
 	s.become(s.stateOf(m), m.Leader)
 	if s.base.NoLog != s.m.noLog(s.status.State) { // the log on disk would have a gap before this role's transactions
-		s.leave(ctx, s.peerActor, "with a change of members this server begins or ends to keep a log", false)
+		s.leave(ctx, s.peerActor, "a reconfiguration changed whether this server keeps a transaction log", false)
 		return
 	}
 	next := &transferJoining{s.newRole(ctx, m), s.transfer}
@@ -222,7 +222,7 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
 	if s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
 		for _, l := range s.m.Listeners {
-			ctx.Send(l, connection.Hold{Reason: "leadership has moved"})
+			ctx.Send(l, connection.Hold{Reason: "leadership was transferred"})
 		}
 		s.admitClients(ctx, s.base.Role, s.pipeline)
 		return

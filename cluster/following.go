@@ -50,7 +50,7 @@ func (e differsError) Error() string {
 	if e.path != "" {
 		at = ", which changed " + e.path
 	}
-	return fmt.Sprintf("this server's data are not what ZooKeeper's were after transaction %v%s", e.zxid, at)
+	return fmt.Sprintf("digest mismatch: this server's data differs from ZooKeeper's after transaction %v%s", e.zxid, at)
 }
 
 // pastTakeOverError reports that this server followed a restarted ZooKeeper after the other members had taken over. The two ensembles
@@ -59,8 +59,8 @@ func (e differsError) Error() string {
 type beyondError struct{ last, end messages.Zxid }
 
 func (e beyondError) Error() string {
-	return fmt.Sprintf("the other members have taken over from ZooKeeper at %v, and this server has followed one that went on, up to %v (end "+
-		"that ZooKeeper, or remove followZookeeper)", e.end, e.last)
+	return fmt.Sprintf("the other members took over from ZooKeeper at %v, but this server kept following ZooKeeper up to %v (stop that "+
+		"ZooKeeper, or remove followZookeeper)", e.end, e.last)
 }
 
 // pathOf returns the first path that a transaction changes.
@@ -97,7 +97,7 @@ func (w *followWatch) look(s *zookeeper.Status, now int64) (text string) {
 			w.alone = now
 			return ""
 		}
-		text = fmt.Sprintf("no leader of ZooKeeper was found for %d s, and clients' writes wait: %s", (now-w.alone)/1000, s.Reason)
+		text = fmt.Sprintf("no ZooKeeper leader found for %d s; client writes are waiting: %s", (now-w.alone)/1000, s.Reason)
 	case s.Phase == zookeeper.PhaseFollowing:
 		w.alone = 0
 		if w.behind = s.Behind(); w.behind < followBehind || was < followBehind {

@@ -83,11 +83,11 @@ func (a *callsActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case link.Accepted:
 		if !a.spawn(ctx, &callActor{accepted: &m, accept: a.o.Accept}) {
-			ctx.Send(m.Link, link.Close{Reason: "the call's actor can't be started"})
+			ctx.Send(m.Link, link.Close{Reason: "failed to start the call actor"})
 		}
 	case Dial:
 		if !a.spawn(ctx, &callActor{dial: &m, o: a.o, party: m.Party}) {
-			m.Party.Ended("the call's actor can't be started")
+			m.Party.Ended("failed to start the call actor")
 		}
 	default:
 		a.rt.Unexpected(ctx, &a.log)
@@ -99,7 +99,7 @@ func (a *callsActor) spawn(ctx actor.Context, c *callActor) bool {
 	c.PrivateChildren, c.rt, c.log, c.n = a.PrivateChildren, a.rt, a.log, *a.serial
 	_, err := ctx.SpawnNamed(a.rt.SharedProps("call", func() actor.Actor { return c }), fmt.Sprintf("call-%d", c.n))
 	if err != nil {
-		a.log.Error().Err(err).Msg("can't start a call's actor")
+		a.log.Error().Err(err).Msg("failed to start the call actor")
 	}
 	return err == nil
 }
@@ -147,9 +147,9 @@ func (a *callActor) Receive(ctx actor.Context) {
 		a.end(m.Reason)
 		ctx.Stop(ctx.Self())
 	case *actor.Terminated: // the actor library delivers this before the link's last message
-		ctx.Send(ctx.Self(), link.Down{Link: m.Who, Reason: "the link was gone before it could be adopted"})
+		ctx.Send(ctx.Self(), link.Down{Link: m.Who, Reason: "the link closed before it could be adopted"})
 	case *actor.Stopping:
-		a.end("the server is stopping, or the call's actor has failed")
+		a.end("the server is stopping, or the call actor failed")
 	default:
 		a.rt.Unexpected(ctx, &a.log)
 	}
@@ -178,7 +178,7 @@ func (a *callActor) start(ctx actor.Context) {
 
 func (a *callActor) called(ctx actor.Context, m *messages.Call) {
 	if a.accepted == nil || a.party != nil {
-		ctx.Send(a.link, link.Close{Reason: "a call within a call"})
+		ctx.Send(a.link, link.Close{Reason: "unexpected Call message during a call"})
 		return
 	}
 	a.party = a.accept(a.accepted.Peer.From, m)

@@ -135,7 +135,7 @@ func (h *Host) Listen(address string) (engine.Acceptor, error) {
 	case err != nil:
 		return nil, fmt.Errorf("listen on %s: %w", address, err)
 	case name != h.name:
-		return nil, fmt.Errorf("listen on %s: this is the host %s", address, h.name)
+		return nil, fmt.Errorf("listen on %s: this host is %s", address, h.name)
 	case h.listeners[address] != nil:
 		return nil, fmt.Errorf("listen on %s: address already in use", address)
 	}

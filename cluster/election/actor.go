@@ -223,7 +223,7 @@ func (a *electionActor) spawnFor(ctx actor.Context, member link.Destination) {
 	a.kept.serial++
 	pid, err := ctx.SpawnNamed(a.o.Spawn(member, ctx.Self()), fmt.Sprintf("electionpeer-%d-%d", member.ID, a.kept.serial))
 	if err != nil {
-		a.log.Error().Err(err).Uint8("server", uint8(member.ID)).Msg("can't start the actor of the election link; trying again soon")
+		a.log.Error().Err(err).Uint8("server", uint8(member.ID)).Msg("failed to start the election link actor; retrying")
 		a.spawnLater(ctx, member.ID)
 		return
 	}
@@ -256,7 +256,7 @@ func (a *electionActor) ended(ctx actor.Context, pid *actor.PID) {
 		if _, wanted := a.members[id]; wanted && l.ending {
 			a.spawn(ctx, id)
 		} else if wanted {
-			a.log.Warn().Uint8("server", uint8(id)).Msg("the actor of the election link has failed; another one follows")
+			a.log.Warn().Uint8("server", uint8(id)).Msg("the election link actor failed; starting a new one")
 			a.spawnLater(ctx, id)
 		}
 		return
@@ -268,7 +268,8 @@ func (a *electionActor) ended(ctx actor.Context, pid *actor.PID) {
 func (a *electionActor) accepted(ctx actor.Context, m link.Accepted) {
 	id := m.Peer.From
 	if id == a.o.Self.ID || id == 0 {
-		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("this is server %d, and you say that you are server %d: each needs an id of its own",
+		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("this is server %d, and the connecting server claims id %d: each server needs a "+
+			"unique, nonzero id",
 			a.o.Self.ID, id)})
 		return
 	}
@@ -279,7 +280,8 @@ func (a *electionActor) accepted(ctx actor.Context, m link.Accepted) {
 	}
 	l, found := a.links[id]
 	if !found || l.ending {
-		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d is renewing its election link to server %d; try again", a.o.Self.ID, id)})
+		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d is re-establishing its election link to server %d; try "+
+			"again", a.o.Self.ID, id)})
 		return
 	}
 	ctx.Send(l.pid, m)

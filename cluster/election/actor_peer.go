@@ -114,7 +114,7 @@ func (a *electionPeerActor) Receive(ctx actor.Context) {
 	case *actor.Terminated:
 		ctx.Send(ctx.Self(), linkGone{m.Who}) // it has overtaken the link's last messages
 	case linkGone:
-		a.linkDown(ctx, link.Down{Link: m.link, Reason: "it was gone before it could be adopted"})
+		a.linkDown(ctx, link.Down{Link: m.link, Reason: "the link closed before it could be adopted"})
 	case requestKept:
 		if a.link != nil && a.link.Equal(m.link) {
 			a.isUp(ctx)
@@ -126,7 +126,7 @@ func (a *electionPeerActor) Receive(ctx actor.Context) {
 	case *actor.Stopping, *actor.Restarting:
 		a.stopTimer()
 		if a.link != nil {
-			ctx.Send(a.link, link.Close{Reason: "this server gives the election link up"})
+			ctx.Send(a.link, link.Close{Reason: "this server is closing the election link"})
 		}
 	default:
 		a.rt.Unexpected(ctx, &a.log)
@@ -147,7 +147,7 @@ func (a *electionPeerActor) dial(ctx actor.Context) {
 	})
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("link-%d", *a.serial))
 	if err != nil {
-		a.log.Error().Err(err).Msg("can't start a link's actor")
+		a.log.Error().Err(err).Msg("failed to start the link actor")
 		a.retryLater(ctx)
 		return
 	}
@@ -179,7 +179,7 @@ func (a *electionPeerActor) notification(ctx actor.Context, n *messages.Notifica
 		a.isUp(ctx)
 		ctx.Send(a.election, n)
 	default:
-		ctx.Send(a.link, link.Close{Reason: fmt.Sprintf("server %d speaks in the name of server %d", a.member.ID, n.From)})
+		ctx.Send(a.link, link.Close{Reason: fmt.Sprintf("server %d sent a notification that claims to be from server %d", a.member.ID, n.From)})
 	}
 }
 
@@ -199,7 +199,7 @@ func (a *electionPeerActor) accepted(ctx actor.Context, m link.Accepted) {
 		return
 	}
 	if a.next != nil {
-		ctx.Send(a.next, link.Close{Reason: "server " + fmt.Sprint(a.member.ID) + " has dialled again"})
+		ctx.Send(a.next, link.Close{Reason: "server " + fmt.Sprint(a.member.ID) + " has reconnected"})
 	}
 	a.next, a.nextRemote = m.Link, m.Remote
 	a.replace(ctx)
@@ -214,7 +214,7 @@ func (a *electionPeerActor) dialBack(ctx actor.Context) {
 // replace goes on to the next link, when the present one is down.
 func (a *electionPeerActor) replace(ctx actor.Context) {
 	if a.link != nil {
-		ctx.Send(a.link, link.Close{Reason: "a new link to server " + fmt.Sprint(a.member.ID) + " replaces it"})
+		ctx.Send(a.link, link.Close{Reason: "a new link to server " + fmt.Sprint(a.member.ID) + " replaces this one"})
 		return
 	}
 	a.goOn(ctx)

@@ -57,13 +57,13 @@ func (a *electionPeerActor) rejection(w decision, m link.Accepted) string {
 	}
 	now := a.rt.Clock.MonoUs()
 	if !a.duplicate.certain(m.Peer.Incarnation, now, a.opts.Link.SilenceLimit.Microseconds()) {
-		return fmt.Sprintf("server %d is still connected to server %d from %s; if that process has ended, this is noticed soon",
+		return fmt.Sprintf("server %d is still connected to server %d from %s; if that process has exited, its link will time out shortly",
 			a.member.ID, a.self.ID, a.remote)
 	}
-	reason := fmt.Sprintf("server id %d is taken: a server with that id is connected to server %d from %s; each server needs an id of "+
-		"its own, compare the files myid", a.member.ID, a.self.ID, a.remote)
+	reason := fmt.Sprintf("server id %d is already in use: a server with that id is connected to server %d from %s; each server needs a "+
+		"unique id, check the myid files", a.member.ID, a.self.ID, a.remote)
 	if a.duplicate.logLimit.Allow(reason, now) {
-		a.log.Warn().Str("remote", m.Remote).Msg("another server is turned away: " + reason)
+		a.log.Warn().Str("remote", m.Remote).Msg("rejected a connection from another server: " + reason)
 	}
 	return reason
 }

@@ -311,10 +311,10 @@ func TestElectionPeerTellsARivalThatItsIDIsTaken(t *testing.T) {
 			t.Fatalf("seed %d: %q", seed, got)
 		}
 		w.Run(4 * time.Second)
-		if got := attempt(); !strings.Contains(got, "server id 2 is taken: a server with that id is connected to server 1 from s2:") {
+		if got := attempt(); !strings.Contains(got, "server id 2 is already in use: a server with that id is connected to server 1 from s2:") {
 			t.Fatalf("seed %d: %q", seed, got)
 		}
-		if !strings.Contains(w.Logs.String(), "another server is turned away: server id 2 is taken") {
+		if !strings.Contains(w.Logs.String(), "rejected a connection from another server: server id 2 is already in use") {
 			t.Fatal(w.Logs.String())
 		}
 		if list[0].ups != 1 || !list[0].up[2] || !list[0].disputed[2] {

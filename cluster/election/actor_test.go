@@ -379,7 +379,7 @@ func TestElectionRefusesItsOwnID(t *testing.T) {
 	probe, pid := linktest.NewProbe(e.rt, "link", nil)
 	e.tell(link.Accepted{Link: pid, Peer: messages.Hello{From: 2, Purpose: messages.ForElection}})
 	w.Run(0)
-	want := link.Close{Reason: "this is server 2, and you say that you are server 2: each needs an id of its own"}
+	want := link.Close{Reason: "this is server 2, and the connecting server claims id 2: each server needs a unique, nonzero id"}
 	if got := probe.Take(); len(got) != 1 || got[0] != want {
 		t.Fatalf("%+v", got)
 	}

@@ -35,13 +35,13 @@ func (o *Options) Validate() error {
 	const hour = 3_600_000
 	switch {
 	case o.Self == 0:
-		return fmt.Errorf("election: the server has no id; allowed are 1 to 255")
+		return fmt.Errorf("election: the server id is not set; it must be between 1 and 255")
 	case o.FinalizeWaitMs < 0 || o.FinalizeWaitMs > hour:
-		return fmt.Errorf("election: a final wait of %d ms; allowed are 0 to %d", o.FinalizeWaitMs, hour)
+		return fmt.Errorf("election: the finalize wait is %d ms; it must be between 0 and %d", o.FinalizeWaitMs, hour)
 	case o.MinNotificationMs < 1 || o.MinNotificationMs > hour:
-		return fmt.Errorf("fastleader.minNotificationInterval is %d ms; allowed are 1 to %d", o.MinNotificationMs, hour)
+		return fmt.Errorf("fastleader.minNotificationInterval is %d ms; it must be between 1 and %d", o.MinNotificationMs, hour)
 	case o.MaxNotificationMs < o.MinNotificationMs || o.MaxNotificationMs > hour:
-		return fmt.Errorf("fastleader.maxNotificationInterval is %d ms; allowed are %d (the first interval) to %d",
+		return fmt.Errorf("fastleader.maxNotificationInterval is %d ms; it must be between %d (the minimum interval) and %d",
 			o.MaxNotificationMs, o.MinNotificationMs, hour)
 	}
 	return nil
@@ -172,7 +172,7 @@ func (e *Election) stale(n *messages.Notification) bool {
 // Settled ends the search, if one was going on, and tells what this server is from now on. Servers that look are told.
 func (e *Election) Settled(state messages.ServerState, leader messages.ServerID, epoch uint32, zxid messages.Zxid) Output {
 	if state == messages.Looking {
-		panic("election: a server that looks for a leader isn't settled")
+		panic("election: Settled called with the state Looking")
 	}
 	round := e.round
 	if e.notification != nil && !e.looking && e.notification.Vote.Leader == leader {

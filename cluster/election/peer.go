@@ -71,7 +71,7 @@ func (w decision) String() string {
 	case rejectKept:
 		return "there is a link, or one is being made"
 	}
-	return "the link has no place: it is not this server's turn to dial"
+	return "link rejected: it is not the connecting server's turn to dial"
 }
 
 // duplicate is another process that says that it is the peer.

@@ -106,7 +106,7 @@ func (a *linkActor) Receive(ctx actor.Context) {
 	case engine.Drained:
 		a.flush(ctx)
 	case *actor.Terminated:
-		a.fail(ctx, zerolog.DebugLevel, "its owner has ended")
+		a.fail(ctx, zerolog.DebugLevel, "the link's owner has stopped")
 	default:
 		a.other(ctx, m)
 	}
@@ -276,7 +276,7 @@ func (a *linkActor) verdict(ctx actor.Context, v linkVerdict) {
 
 func (a *linkActor) adopt(ctx actor.Context, owner *actor.PID) {
 	if a.owner != nil {
-		a.fail(ctx, zerolog.WarnLevel, "it has an owner already, "+a.owner.Id+", and was given another one, "+owner.Id)
+		a.fail(ctx, zerolog.WarnLevel, "the link already has the owner "+a.owner.Id+" and cannot be adopted by "+owner.Id)
 		return
 	}
 	a.owner = owner

@@ -22,9 +22,9 @@ func (a *linkActor) late(ctx actor.Context, phase linkPhase) {
 	case a.broken != "":
 		a.end(ctx) // nobody has adopted it, so nobody is to be told
 	case phase == linkGreets && a.core.phase == linkGreets:
-		a.fail(ctx, zerolog.InfoLevel, "no Hello has come within "+a.core.opts.HelloTimeout.String())
+		a.fail(ctx, zerolog.InfoLevel, "no Hello received within "+a.core.opts.HelloTimeout.String())
 	case phase == linkAsks && (a.core.phase == linkAsks || a.core.phase == linkWaits):
-		reason := "nobody has adopted the link within " + a.core.opts.AdoptTimeout.String()
+		reason := "the link was not adopted within " + a.core.opts.AdoptTimeout.String()
 		a.core.Reject(reason)
 		a.flush(ctx)
 		a.fail(ctx, zerolog.WarnLevel, reason)
@@ -117,9 +117,9 @@ func (a *linkActor) leave(ctx actor.Context) bool {
 			return true
 		}
 		if a.broken == "" {
-			reason := "its parent has stopped it"
+			reason := "stopped by its parent actor"
 			if a.busy {
-				reason = "its actor has failed; the log of this server tells why"
+				reason = "the link actor failed; see this server's log for the cause"
 			}
 			a.shut(reason)
 			a.log.Info().Uint8("server", uint8(a.core.peer.From)).Msg("link down: " + reason)

@@ -93,7 +93,7 @@ func (a *listenerActor) Receive(ctx actor.Context) {
 			a.connected(ctx, m.transport)
 		}
 	case acceptFailed:
-		engine.Limited(a.rt).On(&a.log, zerolog.ErrorLevel, "accept").Err(m.err).Msg("can't accept connections of other servers at the moment")
+		engine.Limited(a.rt).On(&a.log, zerolog.ErrorLevel, "accept").Err(m.err).Msg("failed to accept a connection from another server")
 	case linkGreeted:
 		a.greeted(ctx, m)
 	case *actor.Terminated:
@@ -132,14 +132,14 @@ func (a *listenerActor) watch(ctx actor.Context, t SetTarget) {
 
 func (a *listenerActor) connected(ctx actor.Context, t engine.Transport) {
 	if len(a.greeting) >= a.opts.HalfOpen {
-		ctx.Send(a.greeting[0], Close{Reason: fmt.Sprintf("more than %d connections at a time have said no Hello", a.opts.HalfOpen)})
+		ctx.Send(a.greeting[0], Close{Reason: fmt.Sprintf("too many connections are waiting to send a Hello (limit %d)", a.opts.HalfOpen)})
 		a.greeting = a.greeting[1:]
 	}
 	a.kept.serial++
 	props := newAccepted(a.rt, a.kept.serial, t, a.self, ctx.Self(), a.opts.Links[messages.ForElection])
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("link-%d", a.kept.serial))
 	if err != nil {
-		a.log.Error().Err(err).Msg("can't start a link's actor")
+		a.log.Error().Err(err).Msg("failed to start the link actor")
 		t.Close()
 		return
 	}
@@ -164,11 +164,11 @@ func (a *listenerActor) rejection(p messages.Purpose) string {
 	case text != "":
 		return text
 	case p == messages.ForLearning:
-		return fmt.Sprintf("server %d does not lead", a.self.ID)
+		return fmt.Sprintf("server %d is not the leader", a.self.ID)
 	case p == messages.ForCalls:
-		return fmt.Sprintf("server %d takes no calls at this port", a.self.ID)
+		return fmt.Sprintf("server %d does not accept calls on this port", a.self.ID)
 	}
-	return fmt.Sprintf("server %d takes no part in elections at the moment", a.self.ID)
+	return fmt.Sprintf("server %d is not currently taking part in elections", a.self.ID)
 }
 
 // gone forgets a link, or a target.
@@ -199,6 +199,6 @@ func CloseFailed(root *actor.RootContext, message any) {
 	case linkConnected:
 		m.transport.Close()
 	case linkGreeted:
-		root.Send(m.link, Close{Reason: "the peer listener has failed on it"})
+		root.Send(m.link, Close{Reason: "the peer listener failed while handling this link"})
 	}
 }

@@ -36,7 +36,7 @@ func TestListenerClosesWhoSaysNothing(t *testing.T) {
 		t.Fatal("closed too early")
 	}
 	w.Run(200 * time.Millisecond)
-	if !*ended || !strings.Contains(w.Logs.String(), "no Hello has come within 2s") {
+	if !*ended || !strings.Contains(w.Logs.String(), "no Hello received within 2s") {
 		t.Fatalf("ended %t\n%s", *ended, &w.Logs)
 	}
 }
@@ -88,7 +88,7 @@ func TestListenerTellsWhenItsTargetHasEnded(t *testing.T) {
 	b.Down(t, "server 1 closed the connection")
 	b.Dial(b.Host, learning, a.Address, link.LearningOptions())
 	w.Steps.Settle()
-	b.Down(t, "server 1 does not lead")
+	b.Down(t, "server 1 is not the leader")
 }
 
 func TestListenerIsRebuilt(t *testing.T) {

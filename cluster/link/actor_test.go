@@ -91,7 +91,7 @@ func TestLinkThatBreaksWithinAMessage(t *testing.T) {
 			b.Tell(toA, m)
 		}
 		w.Steps.Settle()
-		got := a.Down(t, "broke: connection reset by peer, ")
+		got := a.Down(t, "failed: connection reset by peer, ")
 		if !reflect.DeepEqual(got, acks(0, 20)) {
 			t.Fatalf("seed %d: %v", seed, got)
 		}
@@ -132,7 +132,7 @@ func TestLinkWhoseOtherSideDoesNotRead(t *testing.T) {
 			b.Tell(toA, messages.SnapChunk{Records: make([]byte, 10_000)})
 		}
 		w.Steps.Settle()
-		b.Down(t, "server 1 reads too slowly")
+		b.Down(t, "server 1 is reading too slowly")
 	}
 }
 
@@ -183,10 +183,10 @@ func TestLinkIsRefusedWithAReason(t *testing.T) {
 		address string
 		reason  string
 	}{
-		{messages.Hello{Purpose: messages.ForLearning, To: 1}, a.Address, "the other side refused the link: server 1 does not lead"},
+		{messages.Hello{Purpose: messages.ForLearning, To: 1}, a.Address, "the other side refused the link: server 1 is not the leader"},
 		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address, "the other side refused the link: no elections on Sundays"},
-		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address, "server 2 looks for server 3, but this address is server 1's"},
-		{messages.Hello{Purpose: messages.ForLearning, To: 2}, b.Address, "both sides are server 2"},
+		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address, "server 2 tried to reach server 3, but this address belongs to server 1"},
+		{messages.Hello{Purpose: messages.ForLearning, To: 2}, b.Address, "both sides have server id 2"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, "s1:77", "connect to s1:77: connection refused"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, "s9:77", "connect to s9:77: no such host"},
 	} {
@@ -197,7 +197,7 @@ func TestLinkIsRefusedWithAReason(t *testing.T) {
 	if got := a.Take(); len(got) > 0 {
 		t.Fatal(got)
 	}
-	if !strings.Contains(w.Logs.String(), `link down: server 2 looks for server 3`) {
+	if !strings.Contains(w.Logs.String(), `link down: server 2 tried to reach server 3`) {
 		t.Fatalf("the log doesn't tell why:\n%s", &w.Logs)
 	}
 }
@@ -211,9 +211,9 @@ func TestLinkAnswersUnknownPeers(t *testing.T) {
 		says   []byte
 		reason string
 	}{
-		"older":   {clustertest.Frames(t, older), "server 2 speaks version 0 of the protocol between servers, server 1 speaks version 1"},
-		"newer":   {clustertest.Frames(t, newer), "server 2 speaks version 2 of the protocol between servers, server 1 speaks version 1"},
-		"garbage": {[]byte("GET / HTTP/1.1\r\n\r\n"), "no hello of a Troupe server"},
+		"older":   {clustertest.Frames(t, older), "server 2 uses version 0 of the server-to-server protocol and server 1 uses version 1"},
+		"newer":   {clustertest.Frames(t, newer), "server 2 uses version 2 of the server-to-server protocol and server 1 uses version 1"},
+		"garbage": {[]byte("GET / HTTP/1.1\r\n\r\n"), "not a Hello from a compatible Troupe server"},
 	} {
 		w := linktest.NewWorld(t, 1)
 		a := w.Start(1, 11, link.DefaultListenerOptions(), linktest.Adopt)
@@ -248,8 +248,8 @@ func TestLinkThatNobodyAdopts(t *testing.T) {
 	a, b := w.Start(1, 11, link.DefaultListenerOptions(), nil), w.Start(2, 22, link.DefaultListenerOptions(), nil)
 	b.Dial(b.Host, learning, a.Address, link.LearningOptions())
 	w.Run(11 * time.Second)
-	b.Down(t, "the other side refused the link: nobody has adopted the link within 1.5s")
-	if !strings.Contains(w.Logs.String(), "nobody has adopted the link within 1.5s") {
+	b.Down(t, "the other side refused the link: the link was not adopted within 1.5s")
+	if !strings.Contains(w.Logs.String(), "the link was not adopted within 1.5s") {
 		t.Fatal(&w.Logs)
 	}
 	// One that is turned away is gone at once, and so is one whose owner ends.
@@ -320,7 +320,7 @@ func TestLinkPanicCostsTheConnection(t *testing.T) {
 			b.Tell(toA, messages.Ack{})
 			b.Tell(toA, messages.Ack{})
 			w.Steps.Settle()
-			b.Down(t, "its actor has failed")
+			b.Down(t, "the link actor failed")
 			a.Down(t, "server 2 closed the connection")
 			if n := len(w.Net.Conns()); n > 0 || b.Rt.Panics() != 1 {
 				t.Fatalf("seed %d: %d connections are left after %d panics", seed, n, b.Rt.Panics())

@@ -76,7 +76,7 @@ func (s *SASL) prove(host string, conn net.Conn) error {
 		case err != nil:
 			return err
 		case done != (state == saslDone):
-			return errors.New("the other side ends the exchange at another place")
+			return errors.New("the two sides disagree on when the exchange is complete")
 		case done:
 			return nil
 		}
@@ -88,7 +88,7 @@ func (s *SASL) prove(host string, conn net.Conn) error {
 			return err
 		}
 	}
-	return errors.New("the exchange has no end")
+	return errors.New("too many steps in the SASL exchange")
 }
 
 func appendToken(out, token []byte) []byte {
@@ -105,7 +105,7 @@ func readToken(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if length < 0 || length > saslTokenSize {
-		return nil, fmt.Errorf("a token of %d bytes", uint32(length))
+		return nil, fmt.Errorf("invalid SASL token length: %d bytes", uint32(length))
 	}
 	token := make([]byte, length)
 	_, err := io.ReadFull(r, token)
@@ -120,8 +120,8 @@ func readAnswer(r io.Reader) (state byte, token []byte, err error) {
 	switch state = first[0]; state {
 	case saslGoesOn, saslDone, saslRefused:
 	default:
-		return 0, nil, errors.New("the other side takes no SASL: set quorum.auth.enableSasl=true on all servers before one has " +
-			"quorum.auth.learnerRequireSasl=true")
+		return 0, nil, errors.New("the other side does not accept SASL: set quorum.auth.enableSasl=true on all servers before setting " +
+			"quorum.auth.learnerRequireSasl=true on any")
 	}
 	token, err = readToken(r)
 	if state == saslRefused && err == nil {
@@ -191,10 +191,10 @@ func (c *saslConn) Handshake() error {
 	case string(first) == saslGreeting:
 		return c.check()
 	case c.by.Required:
-		const reason = "it doesn't authenticate by SASL, which quorum.auth.serverRequireSasl=true demands: set " +
-			"quorum.auth.learnerRequireSasl=true there"
+		const reason = "SASL authentication is required (quorum.auth.serverRequireSasl=true): set quorum.auth.learnerRequireSasl=true on the " +
+			"connecting server"
 		refusal, _ := pack.Encode(nil, &messages.HelloRefused{Reason: reason}) // cannot fail
-		return c.refuse(refusal, errors.New("the other side is not let in: "+reason))
+		return c.refuse(refusal, errors.New("rejected the connecting server: "+reason))
 	}
 	c.first = first[:n]
 	return nil
@@ -225,11 +225,11 @@ func (c *saslConn) check() error {
 			return err
 		}
 	}
-	return c.turnAway(errors.New("the exchange has no end"))
+	return c.turnAway(errors.New("too many steps in the SASL exchange"))
 }
 
 func (c *saslConn) turnAway(reason error) error {
-	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("the other side is not let in: %w", reason))
+	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("rejected the connecting server: %w", reason))
 }
 
 // refuse sends the reason and then drains the connection, because closing a connection with unread bytes can discard what was written.
@@ -247,5 +247,5 @@ func (l *Stream) beginsAsSASL(chunk []byte) bool {
 	return len(l.in) < mark && len(l.in)+len(chunk) >= mark && string(slices.Concat(l.in, chunk[:mark-len(l.in)])) == saslGreeting[:mark]
 }
 
-var errSASLHere = errors.New("the other side authenticates by SASL, and this server takes none: quorum.auth.enableSasl must be the same " +
-	"on all servers")
+var errSASLHere = errors.New("the other side uses SASL, but this server does not accept it: quorum.auth.enableSasl must be the same on " +
+	"all servers")

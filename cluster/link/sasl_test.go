@@ -46,7 +46,7 @@ func TestSASLCarries(t *testing.T) {
 func TestSASLBetweenSteps(t *testing.T) {
 	tls := newAuthority(t).issue("both", soon(), "127.0.0.1")
 	steps := []*link.SASL{nil, saslFor("", false), saslFor("secret", false), saslFor("secret", true)}
-	const takesNone, demands = "the other side takes no SASL", "refused the link: it doesn't authenticate by SASL"
+	const takesNone, demands = "the other side does not accept SASL", "refused the link: SASL authentication is required"
 	for i, listen := range steps {
 		for j, dial := range steps {
 			reason := ""
@@ -83,7 +83,7 @@ func TestSASLRefusesStrangers(t *testing.T) {
 			if got := dials(t, a, b, dialling[name]); !strings.Contains(got, reason) {
 				t.Errorf("%s: %q, want %q", name, got, reason)
 			}
-			says(t, log, "the other side is not let in")
+			says(t, log, "rejected the connecting server")
 		}
 	}
 }

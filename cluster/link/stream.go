@@ -221,7 +221,7 @@ func (l *Stream) frameLimit() int {
 // notOurs says of the first bytes that they aren't from where a link comes from.
 func (l *Stream) notOurs(err error) error {
 	if l.phase == linkGreets && (errors.Is(err, pack.ErrVersion) || errors.Is(err, pack.ErrTooLong) || errors.Is(err, pack.ErrChecksum)) {
-		return fmt.Errorf("what came is no hello of a Troupe server of this version: %w", err)
+		return fmt.Errorf("the received data is not a Hello from a compatible Troupe server: %w", err)
 	}
 	return err
 }
@@ -246,7 +246,7 @@ func (l *Stream) take(msg any) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("a message of type %T has no place here: only one Hello, and that first", msg)
+	return fmt.Errorf("unexpected message of type %T: a link must start with exactly one Hello", msg)
 }
 
 // hello validates the other side's Hello. The reasons go to both sides, so they say "server 3" and not "this server".
@@ -255,24 +255,26 @@ func (l *Stream) hello(h messages.Hello) error {
 	unnamed := h.From == 0 && h.Purpose == messages.ForCalls // it has no id yet, and asks for one
 	switch {
 	case l.phase != linkGreets || l.introduced:
-		return errors.New("the other side said Hello twice")
+		return errors.New("the other side sent Hello twice")
 	case h.Protocol != messages.LinkProtocol:
-		return fmt.Errorf("server %d speaks version %d of the protocol between servers, server %d speaks version %d: "+
-			"all servers of an ensemble must speak the same", h.From, h.Protocol, self, messages.LinkProtocol)
+		return fmt.Errorf("protocol version mismatch: server %d uses version %d of the server-to-server protocol and server %d uses version "+
+			"%d; all servers of an ensemble must use the same version", h.From, h.Protocol, self, messages.LinkProtocol)
 	case h.From == self && !unnamed:
-		return fmt.Errorf("both sides are server %d: each server needs an id of its own", self)
+		return fmt.Errorf("both sides have server id %d: each server needs a unique id", self)
 	case h.From == 0 && !unnamed:
-		return errors.New("a server without an id said Hello: ids are 1 to 255")
+		return errors.New("received a Hello from a server without an id: ids must be between 1 and 255")
 	case h.To != self && !(h.To == 0 && h.Purpose == messages.ForCalls):
-		return fmt.Errorf("server %d looks for server %d, but this address is server %d's: compare the addresses in their configurations",
+		return fmt.Errorf("server %d tried to reach server %d, but this address belongs to server %d: compare the addresses in their "+
+			"configurations",
 			h.From, h.To, self)
 	case l.dialled && h.From != l.peer.From && l.peer.From != 0:
-		return fmt.Errorf("server %d looks for server %d, but this address is server %d's: compare the addresses in their configurations",
+		return fmt.Errorf("server %d tried to reach server %d, but this address belongs to server %d: compare the addresses in their "+
+			"configurations",
 			self, l.peer.From, h.From)
 	case h.Purpose < messages.ForElection || h.Purpose > messages.ForCalls:
-		return fmt.Errorf("server %d wants a link for the unknown purpose %d", h.From, h.Purpose)
+		return fmt.Errorf("server %d requested a link with unknown purpose %d", h.From, h.Purpose)
 	case l.dialled && h.Purpose != l.own.Purpose:
-		return fmt.Errorf("server %d answered for purpose %d, purpose %d was asked for", h.From, h.Purpose, l.own.Purpose)
+		return fmt.Errorf("server %d responded with link purpose %d, expected %d", h.From, h.Purpose, l.own.Purpose)
 	}
 	return l.greet(h)
 }
@@ -319,7 +321,7 @@ func (l *Stream) Tick(now int64) error {
 	}
 	l.ticked = now
 	if limit := l.opts.SilenceLimit; limit > 0 && now-l.heard > limit.Microseconds() {
-		return fmt.Errorf("server %d has been silent for %d ms, the limit is %d ms", l.peer.From, (now-l.heard)/1000, limit.Milliseconds())
+		return fmt.Errorf("server %d has been silent for %d ms (limit %d ms)", l.peer.From, (now-l.heard)/1000, limit.Milliseconds())
 	}
 	if every := l.opts.KeepAliveEvery; every > 0 && l.Waiting() == 0 && now-l.said >= every.Microseconds() && l.phase == linkRuns {
 		return l.Put(&messages.KeepAlive{})
@@ -335,7 +337,7 @@ func (l *Stream) Ended(err error) string {
 	}
 	text := who + " closed the connection"
 	if err != nil {
-		text = fmt.Sprintf("the connection to %s broke: %v", who, err)
+		text = fmt.Sprintf("the connection to %s failed: %v", who, err)
 	}
 	if l.dialled && l.phase == linkGreets && len(l.in) == 0 {
 		text += zooKeeperHint

@@ -45,7 +45,7 @@ func (l *Stream) Refill() error {
 func (l *Stream) put(msg any) (err error) {
 	before := len(l.out)
 	if l.out, err = pack.Encode(l.out, msg); err != nil {
-		return fmt.Errorf("can't send to server %d: %w", l.peer.From, err)
+		return fmt.Errorf("cannot send to server %d: %w", l.peer.From, err)
 	}
 	return l.room(len(l.out) - before)
 }
@@ -67,7 +67,7 @@ func (l *Stream) room(size int) error {
 		}
 	}
 	if n-l.long > limit {
-		return fmt.Errorf("server %d reads too slowly: %d bytes wait for it, the limit is %d bytes", l.peer.From, n, limit)
+		return fmt.Errorf("server %d is reading too slowly: %d bytes are queued for it (limit %d bytes)", l.peer.From, n, limit)
 	}
 	if len(l.out) >= linkPiece {
 		l.full = append(l.full, l.out)

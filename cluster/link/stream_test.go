@@ -109,10 +109,10 @@ func TestLinkRefusesHello(t *testing.T) {
 		hello messages.Hello
 		words []string
 	}{
-		{changed(func(h *messages.Hello) { h.Protocol = 0 }), []string{"server 3 speaks version 0", "server 1 speaks version 1"}},
-		{changed(func(h *messages.Hello) { h.Protocol = 9 }), []string{"server 3 speaks version 9", "server 1 speaks version 1"}},
-		{changed(func(h *messages.Hello) { h.To = 2 }), []string{"server 3 looks for server 2", "server 1's"}},
-		{changed(func(h *messages.Hello) { h.From = 1 }), []string{"both sides are server 1"}},
+		{changed(func(h *messages.Hello) { h.Protocol = 0 }), []string{"server 3 uses version 0", "server 1 uses version 1"}},
+		{changed(func(h *messages.Hello) { h.Protocol = 9 }), []string{"server 3 uses version 9", "server 1 uses version 1"}},
+		{changed(func(h *messages.Hello) { h.To = 2 }), []string{"server 3 tried to reach server 2", "belongs to server 1"}},
+		{changed(func(h *messages.Hello) { h.From = 1 }), []string{"both sides have server id 1"}},
 		{changed(func(h *messages.Hello) { h.From = 0 }), []string{"without an id"}},
 		{changed(func(h *messages.Hello) { h.Purpose = 77 }), []string{"purpose 77"}},
 	} {
@@ -134,13 +134,13 @@ func TestLinkChecksTheAnswer(t *testing.T) {
 		answer any
 		word   string
 	}{
-		{hello(2, 3), "server 3 looks for server 1, but this address is server 2's"},
-		{hello(1, 4), "server 1 looks for server 4"},
-		{hello(3, 3), "both sides are server 3"},
+		{hello(2, 3), "server 3 tried to reach server 1, but this address belongs to server 2"},
+		{hello(1, 4), "server 1 tried to reach server 4"},
+		{hello(3, 3), "both sides have server id 3"},
 		{learning, "purpose"},
-		{older, "server 1 speaks version 0"},
+		{older, "server 1 uses version 0"},
 		{messages.HelloRefused{Reason: "not today"}, "the other side refused the link: not today"},
-		{messages.Ack{}, "*messages.Ack has no place here"},
+		{messages.Ack{}, "unexpected message of type *messages.Ack"},
 	} {
 		_, err := NewDialledStream(hello(3, 1), ElectionOptions()).Bytes(clustertest.Frames(t, c.answer))
 		if err == nil || !strings.Contains(err.Error(), c.word) {
@@ -199,7 +199,7 @@ func TestZooKeeperServerIsRecognised(t *testing.T) {
 			if err == nil {
 				_, err = l.Bytes([]byte(begins[cut:]))
 			}
-			if err == nil || !strings.Contains(err.Error(), "ZooKeeper and Troupe can't be members of one ensemble") {
+			if err == nil || !strings.Contains(err.Error(), "ZooKeeper and Troupe cannot be members of the same ensemble") {
 				t.Errorf("%s, cut at %d: %v", name, cut, err)
 			}
 		}
@@ -238,7 +238,7 @@ func TestLinkOutputIsBounded(t *testing.T) {
 			t.Fatal("nothing to take")
 		}
 		if err := l.Put(chunk); err != nil {
-			if !strings.Contains(err.Error(), "server 1 reads too slowly") || i != 9 {
+			if !strings.Contains(err.Error(), "server 1 is reading too slowly") || i != 9 {
 				t.Fatalf("message %d: %v", i, err)
 			}
 			break
@@ -311,7 +311,7 @@ func TestLinkSendsALongMessage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := l.Put(long); err == nil || !strings.Contains(err.Error(), "reads too slowly") {
+	if err := l.Put(long); err == nil || !strings.Contains(err.Error(), "is reading too slowly") {
 		t.Errorf("a second long message behind the first: %v", err)
 	}
 }
@@ -344,7 +344,7 @@ func TestLinkTicks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := tick(ms * time.Microsecond); err == nil || err.Error() != "server 1 has been silent for 2001 ms, the limit is 2000 ms" {
+	if _, err := tick(ms * time.Microsecond); err == nil || err.Error() != "server 1 has been silent for 2001 ms (limit 2000 ms)" {
 		t.Fatal(err)
 	}
 	if _, err := tick(time.Minute); err != nil {

@@ -75,9 +75,9 @@ type tlsNetwork struct{ opts TLSOptions }
 func (o TLSOptions) source() (*tlsconfig.Source, error) {
 	switch {
 	case o.CertFile == "":
-		return nil, fmt.Errorf("%w: no file is set", ErrCertificate)
+		return nil, fmt.Errorf("%w: no file is configured", ErrCertificate)
 	case o.CAFile == "": // the system's let in too many
-		return nil, fmt.Errorf("%w: no file is set", ErrAuthorities)
+		return nil, fmt.Errorf("%w: no file is configured", ErrAuthorities)
 	}
 	return tlsconfig.New(tlsconfig.Options{
 		Key: tlsconfig.Store{Path: o.CertFile, KeyPath: o.KeyFile}, Trust: tlsconfig.Store{Path: o.CAFile},

@@ -193,7 +193,7 @@ func TestTLSChecksBothSides(t *testing.T) {
 // Who speaks TLS and who doesn't tell each other, and both logs say what to do.
 func TestTLSAndPlainDontMatch(t *testing.T) {
 	plain, secret := link.NewTCP(link.DefaultTCPOptions()), mustTLS(t, newAuthority(t).issue("good", soon(), "127.0.0.1"))
-	const noTLSThere, noTLSHere = "the other side does not speak TLS", "the other side speaks TLS, and this server does not"
+	const noTLSThere, noTLSHere = "the other side does not use TLS", "the other side uses TLS, but this server does not"
 	for _, c := range []struct {
 		listen, dial        link.Network
 		accepting, dialling string
@@ -364,8 +364,8 @@ func TestTLSWithoutAHandshake(t *testing.T) {
 		says, reason string
 		patience     time.Duration
 	}{
-		{"", "no Hello has come", 50 * time.Millisecond},
-		{"ruok", "no Hello has come", 50 * time.Millisecond}, // shorter than the head of a record
+		{"", "no Hello received", 50 * time.Millisecond},
+		{"ruok", "no Hello received", 50 * time.Millisecond}, // shorter than the head of a record
 		{"GET / HTTP/1.1\r\n\r\n", "does not look like a TLS handshake", time.Hour},
 	} {
 		o := link.DefaultListenerOptions()

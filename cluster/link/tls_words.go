@@ -9,8 +9,8 @@ import (
 
 // The words for the commonest mistakes of all.
 const (
-	noTLSThere = "the other side does not speak TLS, and this server demands it: sslQuorum must be the same on all servers"
-	noTLSHere  = "the other side speaks TLS, and this server does not: sslQuorum must be the same on all servers"
+	noTLSThere = "the other side does not use TLS, but this server requires it: sslQuorum must be the same on all servers"
+	noTLSHere  = "the other side uses TLS, but this server does not: sslQuorum must be the same on all servers"
 )
 
 // tlsWords says what the library's words mean here.
@@ -21,7 +21,7 @@ func tlsWords(err error) error {
 	case errors.As(err, &record):
 		return fmt.Errorf("%s (%w)", noTLSThere, err)
 	case strings.Contains(err.Error(), "remote error: tls:"):
-		return fmt.Errorf("the other side does not accept this server: %w; its log says why", err)
+		return fmt.Errorf("the other side does not accept this server: %w; see its log for the reason", err)
 	}
 	return err
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // errZooKeeper is logged when a ZooKeeper server connects, which happens when it is listed as a member.
-var errZooKeeper = errors.New("a ZooKeeper server has connected: ZooKeeper and Troupe can't be members of one ensemble; " +
-	"correct the server lines, or run Troupe on all members")
+var errZooKeeper = errors.New("a ZooKeeper server has connected: ZooKeeper and Troupe cannot be members of the same ensemble; correct " +
+	"the server lines, or run Troupe on all members")
 
 // zooKeeperPrefixLen is the number of initial bytes needed to recognize a ZooKeeper server.
 const zooKeeperMark = 4
@@ -26,4 +26,5 @@ func (l *Stream) beginsAsZooKeeper(chunk []byte) bool {
 }
 
 // zooKeeperHint is appended to the reason when the other side closes a connection without sending anything.
-const zooKeeperHint = " without a word; if it is a ZooKeeper server: these and Troupe can't be members of one ensemble"
+const zooKeeperHint = " without sending anything; if it is a ZooKeeper server, note that ZooKeeper and Troupe cannot be members of the " +
+	"same ensemble"

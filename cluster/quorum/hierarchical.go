@@ -33,14 +33,14 @@ func NewHierarchical(groups [][]messages.ServerID, weights map[messages.ServerID
 		slices.Sort(g.voters)
 		for _, id := range g.voters {
 			if _, found := h.weights[id]; found {
-				return nil, fmt.Errorf("quorum groups: server %d is named twice; every voter belongs to one group", id)
+				return nil, fmt.Errorf("quorum groups: server %d is listed twice; each voter must belong to exactly one group", id)
 			}
 			weight, found := weights[id]
 			if !found {
 				weight = 1
 			}
 			if weight < 0 || weight > MaxWeight {
-				return nil, fmt.Errorf("quorum weights: server %d has weight %d; allowed are 0 to %d", id, weight, MaxWeight)
+				return nil, fmt.Errorf("quorum weights: server %d has weight %d; it must be between 0 and %d", id, weight, MaxWeight)
 			}
 			h.weights[id] = weight
 			h.voters = append(h.voters, id)
@@ -52,11 +52,11 @@ func NewHierarchical(groups [][]messages.ServerID, weights map[messages.ServerID
 	}
 	for _, id := range slices.Sorted(maps.Keys(weights)) {
 		if _, found := h.weights[id]; !found {
-			return nil, fmt.Errorf("quorum weights: server %d has a weight but is in no group; add it to one or drop the weight", id)
+			return nil, fmt.Errorf("quorum weights: server %d has a weight but is not in any group; add it to a group or remove the weight", id)
 		}
 	}
 	if len(h.groups) == 0 {
-		return nil, fmt.Errorf("quorum weights: no server has any weight, so nothing could be decided; give some voters 1 or more")
+		return nil, fmt.Errorf("quorum weights: all weights are 0, so no quorum is possible; give at least one voter a weight of 1 or more")
 	}
 	slices.Sort(h.voters)
 	return h, nil

@@ -159,12 +159,12 @@ func TestHierarchicalErrors(t *testing.T) {
 		weights map[messages.ServerID]int
 		want    string
 	}{
-		{[][]messages.ServerID{ids(1, 2), ids(2)}, nil, "server 2 is named twice"},
-		{[][]messages.ServerID{ids(1, 2)}, map[messages.ServerID]int{2: -1}, "server 2 has weight -1; allowed are 0 to 2147483647"},
+		{[][]messages.ServerID{ids(1, 2), ids(2)}, nil, "server 2 is listed twice"},
+		{[][]messages.ServerID{ids(1, 2)}, map[messages.ServerID]int{2: -1}, "server 2 has weight -1; it must be between 0 and 2147483647"},
 		{[][]messages.ServerID{ids(1)}, map[messages.ServerID]int{1: math.MaxInt32 + 1}, "server 1 has weight"},
-		{[][]messages.ServerID{ids(1)}, map[messages.ServerID]int{7: 1}, "server 7 has a weight but is in no group"},
-		{[][]messages.ServerID{ids(1), ids(2)}, map[messages.ServerID]int{1: 0, 2: 0}, "no server has any weight"},
-		{nil, nil, "no server has any weight"},
+		{[][]messages.ServerID{ids(1)}, map[messages.ServerID]int{7: 1}, "server 7 has a weight but is not in any group"},
+		{[][]messages.ServerID{ids(1), ids(2)}, map[messages.ServerID]int{1: 0, 2: 0}, "all weights are 0"},
+		{nil, nil, "all weights are 0"},
 	} {
 		_, err := NewHierarchical(test.groups, test.weights)
 		if err == nil || !strings.Contains(err.Error(), test.want) {

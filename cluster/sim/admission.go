@@ -18,7 +18,7 @@ func (s *server) admission(l *life) *actor.PID {
 		}
 		v := l.view.Load()
 		if led := v != nil && v.Role == stage.RoleLeader && s.w.plan.leaderRefuses; v != nil && !led {
-			s.w.fail("admission", "%s showed that it serves before its listeners were told", s.name)
+			s.w.fail("admission", "%s published its role before it notified its listeners", s.name)
 		}
 	}).At(l.rt.System, "admission")
 }

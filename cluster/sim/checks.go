@@ -37,7 +37,7 @@ func (w *World) applied(s *server, given []messages.Delivery) {
 		}
 	}
 	if s.applied != last {
-		w.fail("apply", "%s was given transactions up to %v, and its tree is at %v", s.name, s.applied, last)
+		w.fail("apply", "%s received transactions up to %v, but its tree is at %v", s.name, s.applied, last)
 		return
 	}
 	w.history.digestAt(s.name, last, digestOf(t))
@@ -67,18 +67,18 @@ func (w *World) looked(s *server) {
 		return
 	}
 	if l.seen = view; view == nil {
-		w.trace.say(s.name, "serves no more")
+		w.trace.say(s.name, "stops serving")
 		return
 	}
 	if view.Role == stage.RoleReadOnly {
-		w.trace.say(s.name, "serves reads alone, from %v on", view.Tree.LastZxid())
+		w.trace.say(s.name, "serves in read-only mode from %v", view.Tree.LastZxid())
 		return
 	}
 	kept := l.tree == view.Tree // the pipeline goes on in another role, and may have got its next transactions already
 	l.tree = view.Tree
 	epoch := l.board.Status().Epoch
 	l.epoch = epoch
-	w.trace.say(s.name, "serves as %v in epoch %d from %v on", view.Role, epoch, view.Tree.LastZxid())
+	w.trace.say(s.name, "serves as %v in epoch %d from %v", view.Role, epoch, view.Tree.LastZxid())
 	w.stats.add("served as " + view.Role.String())
 	if w.operator != nil {
 		w.operator.startsServing(s, view)
@@ -95,18 +95,18 @@ func (w *World) established(s *server, view *actors.View, epoch uint32, kept boo
 	s.mounted = nil
 	last, committed := view.Tree.LastZxid(), w.history.last()
 	if last < s.applied {
-		w.fail("monotony", "%s begins at %v, and had applied %v before", s.name, last, s.applied)
+		w.fail("monotony", "%s starts at %v, but had already applied %v", s.name, last, s.applied)
 		return
 	}
 	if view.Role == stage.RoleLeader {
 		if other, ok := w.leaders[epoch]; ok {
-			w.fail("leadership", "%s leads in epoch %d, in which %s has led", s.name, epoch, other)
+			w.fail("leadership", "%s leads epoch %d, which %s has already led", s.name, epoch, other)
 			return
 		}
 		w.leaders[epoch] = s.name
 		w.happened(established, s)
 		if want := w.history.lastBefore(epoch); last < want {
-			w.fail("durability", "%s leads epoch %d with a history up to %v; up to %v was applied somewhere", s.name, epoch, last, want)
+			w.fail("durability", "%s leads epoch %d with a history up to %v, but another server has applied up to %v", s.name, epoch, last, want)
 			return
 		}
 	}
@@ -116,11 +116,11 @@ func (w *World) established(s *server, view *actors.View, epoch uint32, kept boo
 		err = w.logOf(s, last, kept)
 	}
 	if err != nil {
-		w.fail("log", "%s begins at %v: %v", s.name, last, err)
+		w.fail("log", "%s starts at %v: %v", s.name, last, err)
 		return
 	}
 	if _, known := w.history.index[last]; !known && last != 0 && !w.failed() {
-		w.fail("prefix", "%s begins at %v, which is not in the history; that goes on to %v", s.name, last, w.history.last())
+		w.fail("prefix", "%s starts at %v, which is not in the history (last zxid %v)", s.name, last, w.history.last())
 	}
 	s.applied = last
 	w.history.digestAt(s.name, last, digestOf(view.Tree))
@@ -162,10 +162,10 @@ func (w *World) logOf(s *server, last messages.Zxid, kept bool) error {
 			break
 		}
 		if err == nil && z > last {
-			err = fmt.Errorf("it goes on to %v", z)
+			err = fmt.Errorf("the log continues to %v", z)
 		}
 		if err != nil {
-			return fmt.Errorf("read its log behind %v: %w", prev, err)
+			return fmt.Errorf("read its log after %v: %w", prev, err)
 		}
 		_, known := w.history.index[z]
 		switch {
@@ -199,7 +199,7 @@ func (w *World) agree() {
 	last := w.history.last()
 	for _, s := range w.servers {
 		if s.applied != last {
-			w.fail("agreement", "at the end %s has applied %v, and the history goes on to %v", s.name, s.applied, last)
+			w.fail("agreement", "at the end, %s has applied %v, but the history ends at %v", s.name, s.applied, last)
 			return
 		}
 		s.life.tree.Read(func(t *tree.Tree) { w.compare(s, t) })
@@ -213,7 +213,7 @@ func (w *World) compare(s *server, t *tree.Tree) {
 		want := w.history.at(path, last)
 		n, ok := t.LookupString(path)
 		if ok != want.exists {
-			w.fail("state", "at the end %s: %s exists %v, want %v", s.name, path, ok, want.exists)
+			w.fail("state", "final state of %s: %s exists = %v, want %v", s.name, path, ok, want.exists)
 			return
 		}
 		if !ok || messages.ParentPath(path) == messages.SystemPath || path == messages.RootPath || path == messages.SystemPath {
@@ -222,7 +222,7 @@ func (w *World) compare(s *server, t *tree.Tree) {
 		stat := n.Stat()
 		if string(n.Data()) != want.data || stat.Version != want.version || stat.Czxid != want.czxid ||
 			messages.SessionID(stat.EphemeralOwner) != want.owner {
-			w.fail("state", "at the end %s: %s is %q, %+v, want %+v", s.name, path, n.Data(), stat, want)
+			w.fail("state", "final state of %s: %s is %q, %+v, want %+v", s.name, path, n.Data(), stat, want)
 			return
 		}
 	}
@@ -240,16 +240,16 @@ func (w *World) settled() {
 			var n, e int
 			sessions.Read(func(t *tree.Tree) { n, e = t.SessionCount(), t.EphemeralCount() })
 			if n != 0 || e != 0 {
-				w.fail("sessions", "everybody has left, and %s has %d sessions and %d ephemerals", s.name, n, e)
+				w.fail("sessions", "all clients have left, but %s has %d sessions and %d ephemerals", s.name, n, e)
 				return
 			}
 		}
 		if n := s.life.rt.Conns.Len(); n != 0 {
-			w.fail("connections", "everybody has left, and %s has %d connections", s.name, n)
+			w.fail("connections", "all clients have left, but %s has %d connections", s.name, n)
 			return
 		}
 		if n := s.life.rt.Outstanding(); n != 0 {
-			w.fail("requests", "everybody has left, and %s has %d requests that wait for their answers", s.name, n)
+			w.fail("requests", "all clients have left, but %s has %d outstanding requests", s.name, n)
 			return
 		}
 	}
@@ -259,7 +259,7 @@ func (w *World) settled() {
 func (w *World) lostSessions() {
 	for _, id := range w.lost {
 		if s := w.history.sessions[id]; (s == nil && !w.plan.localSessions) || (s != nil && s.closed == 0) {
-			w.fail("sessions", "a client was told that its session %v is no more, and it lives", id)
+			w.fail("sessions", "a client was told that its session %v has expired, but it is still open", id)
 			return
 		}
 	}

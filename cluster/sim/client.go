@@ -138,7 +138,7 @@ func (c *client) connect(s *server) {
 		if c.password == nil {
 			r.Password = make([]byte, messages.PasswordLength)
 		}
-		c.w.trace.say(c.name, "asks %s for session %v, has seen %v", s.name, c.session, c.last)
+		c.w.trace.say(c.name, "connects to %s with session %v and last zxid %v", s.name, c.session, c.last)
 		v.write(frameOf(r.Append(nil)))
 	})
 }
@@ -220,7 +220,7 @@ func (v *visit) received(chunk []byte, err error) {
 		return
 	}
 	if err := v.split.Feed(chunk); err != nil {
-		v.c.w.fail("wire", "%s gets from %s: %v", v.c.name, v.s.name, err)
+		v.c.w.fail("wire", "%s received invalid data from %s: %v", v.c.name, v.s.name, err)
 		return
 	}
 	for !v.c.w.failed() && !v.closed {
@@ -241,25 +241,25 @@ func (v *visit) handshake(frame []byte) {
 	c := v.c
 	r, err := jute.DecodeConnectResponse(frame)
 	if err != nil {
-		c.w.fail("wire", "%s gets a broken handshake from %s: %v", c.name, v.s.name, err)
+		c.w.fail("wire", "%s received an invalid handshake from %s: %v", c.name, v.s.name, err)
 		return
 	}
 	if r.Timeout == 0 {
-		c.w.trace.say(c.name, "is told by %s that session %v is no more", v.s.name, c.session)
+		c.w.trace.say(c.name, "is told by %s that session %v has expired", v.s.name, c.session)
 		c.w.stats.add("session rejected")
 		if c.session == 0 {
-			c.w.fail("sessions", "%s rejects a new session of %s", v.s.name, c.name)
+			c.w.fail("sessions", "%s rejected a new session for %s", v.s.name, c.name)
 		}
 		c.w.lost = append(c.w.lost, c.session)
 		c.drop()
 		return
 	}
 	if c.session != 0 && r.Session != c.session {
-		c.w.fail("sessions", "%s asked %s for session %v and gets %v", c.name, v.s.name, c.session, r.Session)
+		c.w.fail("sessions", "%s asked %s for session %v but received %v", c.name, v.s.name, c.session, r.Session)
 		return
 	}
 	if state := c.w.history.sessions[r.Session]; state == nil && !c.w.plan.localSessions {
-		c.w.fail("sessions", "%s gets session %v from %s, which was never opened", c.name, r.Session, v.s.name)
+		c.w.fail("sessions", "%s received session %v from %s, but it was never opened", c.name, r.Session, v.s.name)
 		return
 	}
 	if c.session == 0 {
@@ -283,7 +283,7 @@ func (v *visit) ask(q question, body []byte) {
 		c.xid++
 		q.xid = c.xid
 		v.asked = append(v.asked, q)
-		c.w.trace.say(c.name, "asks %s: %v#%d %s", v.s.name, q.op, q.xid, q.path)
+		c.w.trace.say(c.name, "sends to %s: %v#%d %s", v.s.name, q.op, q.xid, q.path)
 	}
 	v.write(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: q.xid, Op: q.op}), body...)))
 }

@@ -46,7 +46,7 @@ func (w *World) expired(header *messages.TxnHeader) {
 	for _, s := range c.lively {
 		// While leadership is transferred a server serves reads without a leader for two seconds at most.
 		if s.epoch == header.Zxid.Epoch() && s.at <= at && at-s.at < silence {
-			w.fail("sessions", "session %v of %s, which may be silent for %d ms, expired %d ms after it had asked something that was answered",
+			w.fail("sessions", "session %v of %s has a timeout of %d ms, but expired %d ms after the client sent a request that was answered",
 				header.Session, c.name, c.timeout, (at-s.at)/1000)
 		}
 	}

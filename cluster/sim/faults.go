@@ -18,28 +18,28 @@ type fault struct {
 
 var allFaults = []fault{
 	{"a process is killed", func(w *World) bool { return w.lose(func(s *server) { s.kill("is killed") }) }},
-	{"a server loses its power", func(w *World) bool { return w.lose(func(s *server) { s.cutPower(w.rand.IntN(3) == 0) }) }},
-	{"a server loses its power amid its writes", (*World).cutAmidWrites},
-	{"a server loses its power amid its synchronisation", (*World).cutAmidSync},
-	{"all servers lose their power", (*World).blackout},
+	{"a server loses power", func(w *World) bool { return w.lose(func(s *server) { s.cutPower(w.rand.IntN(3) == 0) }) }},
+	{"a server loses power during its writes", (*World).cutAmidWrites},
+	{"a server loses power during synchronization", (*World).cutAmidSync},
+	{"all servers lose power", (*World).blackout},
 	{"a majority is killed", (*World).killMajority},
-	{"a server is stopped in good order", (*World).stopOne},
-	{"leadership is moved", (*World).moveLeader},
+	{"a server is stopped gracefully", (*World).stopOne},
+	{"leadership is transferred", (*World).moveLeader},
 	{"members change", (*World).changeMembers},
 	{"a disk is full", (*World).fillDisk},
 	{"a machine vanishes", (*World).vanish},
-	{"a server stands still", (*World).standStill},
-	{"a server is cut off", (*World).isolate},
-	{"the ensemble is parted", (*World).part},
-	{"one direction is lost", (*World).oneWay},
-	{"a client is cut off", (*World).isolateClient},
+	{"a server is suspended", (*World).standStill},
+	{"a server is isolated", (*World).isolate},
+	{"the ensemble is partitioned", (*World).part},
+	{"a one-way partition occurs", (*World).oneWay},
+	{"a client is isolated", (*World).isolateClient},
 	{"a connection breaks", (*World).breakConn},
 	{"a connection breaks within a message", (*World).breakConnWithin},
 	{"many connections break", (*World).breakMany},
 	{"the network is slow", (*World).slow},
 	{"an actor panics", (*World).armPanic},
 	{"a write to the disk fails", (*World).failDisk},
-	{"members change amid a blackout", (*World).changeAmidBlackout},
+	{"members change during a power outage", (*World).changeAmidBlackout},
 }
 
 // victim is a server that is up, often the leader.
@@ -120,7 +120,7 @@ func (w *World) loseLeaderOf(learner *server) {
 func (s *server) cutWithin(writes int) {
 	w, l := s.w, s.life
 	l.excused, l.cutting = true, true
-	w.trace.say(s.name, "is going to lose its power within %d writes", writes)
+	w.trace.say(s.name, "will lose power within %d writes", writes)
 	l.fs.CutPower(writes)
 	// What the power cut leaves is decided by what was written before it. Nobody may hear of what the process did after.
 	var look func()
@@ -153,7 +153,7 @@ func (w *World) killMajority() bool {
 	n := len(w.servers)/2 + 1
 	for _, i := range w.rand.Perm(len(w.servers))[:n] {
 		if s := w.servers[i]; s.life != nil {
-			s.kill("is killed with others")
+			s.kill("is killed along with others")
 			s.startIn(w.downFor())
 		}
 	}
@@ -190,9 +190,9 @@ func (w *World) fillDisk() bool {
 	free, _ := s.disk.Free(".")
 	room := w.rand.Int64N(4 * w.plan.segmentBytes)
 	s.disk.Capacity = size - free + room
-	w.trace.say(s.name, "has a disk with room for %d bytes", room)
+	w.trace.say(s.name, "has only %d bytes of free disk space", room)
 	w.later(w.between(0, 5*time.Second), func() {
-		w.trace.say(s.name, "has room on its disk")
+		w.trace.say(s.name, "has free disk space again")
 		s.disk.Capacity = 0
 	})
 	return true
@@ -218,11 +218,11 @@ func (w *World) standStill() bool {
 	l.process.paused = true
 	w.stoodStill = w.clock.us
 	d := w.between(0, 3*time.Duration(w.plan.syncLimit)*w.plan.tick)
-	w.trace.say(s.name, "stands still for %v", d)
+	w.trace.say(s.name, "is suspended for %v", d)
 	w.later(d, func() {
 		w.stoodStill = w.clock.us
 		if l.process.paused && !l.process.dead {
-			w.trace.say(s.name, "goes on")
+			w.trace.say(s.name, "resumes")
 			l.process.resume()
 		}
 	})
@@ -254,7 +254,7 @@ func (w *World) failDisk() bool {
 	ops := []disk.Op{disk.OpSync, disk.OpWrite, disk.OpRename, disk.OpCreate, disk.OpSyncDir,
 		disk.OpTruncate, disk.OpPreallocate}
 	op := ops[w.rand.IntN(len(ops))]
-	w.trace.say(s.name, "one %s of the next ones is going to fail", op)
+	w.trace.say(s.name, "an upcoming %s will fail", op)
 	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(20), Err: errDisk})
 	s.life.excused = true
 	return true

@@ -13,9 +13,9 @@ import (
 
 // diskFaults are used only by fault profiles. Adding them to allFaults would change the faults that every seed draws.
 var diskFaults = []fault{
-	{"an fsync fails and loses what it was to write", (*World).loseSync},
-	{"a data folder is emptied", (*World).emptyOne},
-	{"a log isn't mounted", (*World).unmountLog},
+	{"an fsync fails and loses its data", (*World).loseSync},
+	{"a data directory is emptied", (*World).emptyOne},
+	{"a log is not mounted", (*World).unmountLog},
 }
 
 const (
@@ -48,7 +48,7 @@ func (w *World) loseSync() bool {
 		return false
 	}
 	op := pick(w.rand, disk.OpSync, disk.OpSync, disk.OpSyncDir)
-	w.trace.say(s.name, "one %s of the next ones is going to fail and to lose what it was to write", op)
+	w.trace.say(s.name, "an upcoming %s will fail and lose its data", op)
 	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(10), Err: errDisk, Lose: true})
 	s.life.excused = true
 	return true
@@ -67,7 +67,7 @@ func (w *World) emptyOne() bool {
 	if !w.plan.distrustEmpty || s.mounted != nil || !w.quorumWithout(s) {
 		return false
 	}
-	s.kill("is killed, and its data folder emptied")
+	s.kill("is killed, and its data directory is emptied")
 	s.disk = disk.NewMemFS()
 	s.startIn(w.downFor())
 	return true
@@ -97,7 +97,7 @@ func (w *World) unmountLog() bool {
 	if err != nil {
 		return false // there was no log yet
 	}
-	s.kill("is killed, and its log isn't mounted")
+	s.kill("is killed, and its log is unmounted")
 	for _, name := range names {
 		if strings.HasPrefix(name, "log.") {
 			err = errors.Join(err, stripped.Remove(path.Join(folder, name)))

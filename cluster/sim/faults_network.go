@@ -11,10 +11,10 @@ func (w *World) partition(side, other []string) bool {
 }
 
 func (w *World) partitionFor(d time.Duration, side, other []string) {
-	w.trace.say("world", "%v and %v can't reach each other for %v", side, other, d)
+	w.trace.say("world", "%v and %v are partitioned for %v", side, other, d)
 	w.net.Partition(side, other)
 	w.later(d, func() {
-		w.trace.say("world", "%v and %v can reach each other", side, other)
+		w.trace.say("world", "the partition between %v and %v heals", side, other)
 		for _, a := range side {
 			for _, b := range other {
 				w.net.Heal(a, b)
@@ -50,7 +50,7 @@ func (w *World) oneWay() bool {
 		return false
 	}
 	d := w.between(0, 3*time.Duration(w.plan.syncLimit)*w.plan.tick)
-	w.trace.say("world", "nothing gets from %s to %s for %v", a.name, b.name, d)
+	w.trace.say("world", "traffic from %s to %s is blocked for %v", a.name, b.name, d)
 	w.net.Stall(a.name, b.name)
 	w.later(d, func() { w.net.Heal(a.name, b.name) })
 	return true
@@ -83,7 +83,7 @@ func (w *World) breakConnWithin() bool {
 		from = c.To
 	}
 	n := w.rand.IntN(2000)
-	w.trace.say("world", "the connection from %s to %s breaks behind %d more bytes of %s", c.From, c.Address, n, from)
+	w.trace.say("world", "the connection from %s to %s breaks after %d more bytes from %s", c.From, c.Address, n, from)
 	c.CutAfter(from, n)
 	return true
 }

@@ -108,23 +108,23 @@ func (h *history) before(z messages.Zxid) messages.Zxid {
 func (h *history) append(by string, prev messages.Zxid, encoded []byte) {
 	header, body, err := messages.DecodeTxn(encoded)
 	if err != nil {
-		h.w.fail("history", "%s has a transaction behind %v that can't be decoded: %v", by, prev, err)
+		h.w.fail("history", "%s has a transaction after %v that cannot be decoded: %v", by, prev, err)
 		return
 	}
 	z := header.Zxid
 	i, known := h.index[z]
 	switch {
 	case known && !bytes.Equal(encoded, h.entries[i].encoded):
-		h.w.fail("agreement", "%s has %v as %+v %+v, and %s had %+v before", by, z, header, body, h.entries[i].by, h.entries[i].header)
+		h.w.fail("agreement", "%s has %v as %+v %+v, but %s had %+v", by, z, header, body, h.entries[i].by, h.entries[i].header)
 	case known && h.before(z) != prev:
-		h.w.fail("prefix", "%s has %v behind %v; in the history it stands behind %v", by, z, prev, h.before(z))
+		h.w.fail("prefix", "%s has %v after %v, but in the history it follows %v", by, z, prev, h.before(z))
 	case known:
 	case z < h.last():
-		h.w.fail("total order", "%s has %v, which is not in the history; that goes on to %v already", by, z, h.last())
+		h.w.fail("total order", "%s has %v, which is not in the history (last zxid %v)", by, z, h.last())
 	case prev != h.last():
-		h.w.fail("prefix", "%s has %v behind %v, and the history goes on to %v", by, z, prev, h.last())
+		h.w.fail("prefix", "%s has %v after %v, but the history ends at %v", by, z, prev, h.last())
 	case !z.Follows(prev):
-		h.w.fail("continuity", "%s has %v behind %v", by, z, prev)
+		h.w.fail("continuity", "%s has %v directly after %v", by, z, prev)
 	default:
 		h.index[z] = len(h.entries)
 		h.entries = append(h.entries, entry{header: header, encoded: append([]byte(nil), encoded...), by: by})
@@ -144,7 +144,7 @@ func (h *history) digestAt(by string, z messages.Zxid, sum uint64) {
 		return
 	}
 	if d.sum != sum {
-		h.w.fail("state", "at %v the digest of %s is %#x, and that of %s was %#x", z, by, sum, d.by, d.sum)
+		h.w.fail("state", "at %v, %s has digest %#x, but %s had %#x", z, by, sum, d.by, d.sum)
 	}
 }
 
@@ -155,10 +155,10 @@ func (h *history) add(header *messages.TxnHeader, body messages.TxnBody) {
 			h.xids[s] = map[int32]messages.Zxid{}
 		}
 		if header.Xid <= h.lastXid[s] {
-			h.w.fail("client order", "request %d of session %v happened as %v, behind request %d", header.Xid, s, z, h.lastXid[s])
+			h.w.fail("client order", "request %d of session %v was committed as %v, after request %d", header.Xid, s, z, h.lastXid[s])
 		}
 		if code, ok := h.rejected[s][header.Xid]; ok {
-			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), and happened as %v", header.Xid, s, code, z)
+			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), but committed as %v", header.Xid, s, code, z)
 		}
 		h.xids[s][header.Xid] = z
 		h.lastXid[s] = header.Xid
@@ -183,20 +183,20 @@ func (h *history) closeSession(header *messages.TxnHeader, b *messages.CloseSess
 	state := h.sessions[s]
 	parts := h.w.plan.mostEnded > 0
 	if state == nil || state.closed != 0 && (!parts || len(state.owns) == 0 && len(b.Paths) > 0) {
-		h.w.fail("sessions", "%v closes session %v, which isn't open", z, s)
+		h.w.fail("sessions", "%v closes session %v, which is not open", z, s)
 		return
 	}
 	if len(b.Paths) != len(state.owns) && !parts {
-		h.w.fail("ephemerals", "%v closes session %v and deletes %v; it owns %v", z, s, b.Paths, state.owns)
+		h.w.fail("ephemerals", "%v closes session %v and deletes %v, but the session owns %v", z, s, b.Paths, state.owns)
 	}
 	for _, path := range b.Paths {
 		if !state.owns[path] {
-			h.w.fail("ephemerals", "%v closes session %v and deletes %s, which it doesn't own", z, s, path)
+			h.w.fail("ephemerals", "%v closes session %v and deletes %s, which the session does not own", z, s, path)
 		}
 		h.delete(path, z)
 	}
 	if state.closed != 0 {
-		h.w.stats.add("end of a session continued")
+		h.w.stats.add("session close continued in another transaction")
 		return
 	}
 	state.closed = z
@@ -214,7 +214,7 @@ func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
 	case *messages.SetDataTxn:
 		old := h.at(b.Path, z)
 		if b.Path != messages.ConfigPath && (!old.exists || b.Version != old.version+1) {
-			h.w.fail("model", "%v gives %s version %d, it was %+v", z, b.Path, b.Version, old)
+			h.w.fail("model", "%v sets %s to version %d, but its previous state was %+v", z, b.Path, b.Version, old)
 		}
 		old.zxid, old.mzxid, old.data, old.version, old.was = z, z, string(b.Data), b.Version, messages.EventNodeDataChanged
 		h.set(b.Path, old)
@@ -228,13 +228,13 @@ func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
 func (h *history) create(z messages.Zxid, b *messages.CreateTxn) {
 	parent := messages.ParentPath(b.Path)
 	if h.at(b.Path, z).exists || !h.at(parent, z).exists {
-		h.w.fail("model", "%v creates %s, which exists or whose parent doesn't", z, b.Path)
+		h.w.fail("model", "%v creates %s, which already exists or has no parent", z, b.Path)
 	}
 	s := nodeState{zxid: z, czxid: z, mzxid: z, exists: true, data: string(b.Data), owner: b.Owner.Session(), was: messages.EventNodeCreated}
 	if s.owner != 0 {
 		state := h.sessions[s.owner]
 		if state == nil || state.closed != 0 {
-			h.w.fail("ephemerals", "%v creates %s for session %v, which isn't open", z, b.Path, s.owner)
+			h.w.fail("ephemerals", "%v creates %s for session %v, which is not open", z, b.Path, s.owner)
 			return
 		}
 		state.owns[b.Path] = true
@@ -245,7 +245,7 @@ func (h *history) create(z messages.Zxid, b *messages.CreateTxn) {
 func (h *history) delete(path string, z messages.Zxid) {
 	old := h.at(path, z)
 	if !old.exists || len(h.children(path, z)) > 0 {
-		h.w.fail("model", "%v deletes %s, which doesn't exist or has children", z, path)
+		h.w.fail("model", "%v deletes %s, which does not exist or has children", z, path)
 	}
 	if old.owner != 0 {
 		delete(h.sessions[old.owner].owns, path)

@@ -64,7 +64,7 @@ func (o *operator) checkIdentity(s *server) {
 	}
 	id := s.life.store.EnsembleID()
 	if o.ensemble = cmp.Or(o.ensemble, id); id == 0 || id != o.ensemble {
-		o.fail(oneIdentity, "%s serves in ensemble %v, and the first leader served in %v", s.name, id, o.ensemble)
+		o.fail(oneIdentity, "%s serves in ensemble %v, but the first leader served in %v", s.name, id, o.ensemble)
 	}
 	if s.volume.foreign {
 		o.fail(oneIdentity, "%s serves with the disk of another ensemble", s.name)
@@ -98,7 +98,7 @@ func (o *operator) checkBootstrap(s *server, last messages.Zxid) {
 // checkFounder checks a server with --join that has decided to bootstrap an ensemble.
 func (o *operator) checkFounder(s *server) {
 	if o.bootstrapped && o.counted[s.id] != nil {
-		o.fail(bootstrapOnce, "%s founds an ensemble as server %d, although that member has served before", s.name, s.id)
+		o.fail(bootstrapOnce, "%s bootstraps an ensemble as server %d, although that member has served before", s.name, s.id)
 	}
 }
 

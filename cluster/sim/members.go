@@ -78,7 +78,7 @@ func (w *World) changeMembers() bool {
 		whole := w.wholeMembership(now)
 		q.NewMembers = &whole
 	}
-	w.trace.say(c.name, "wants members +%q -%q", q.Joining, q.Leaving)
+	w.trace.say(c.name, "requests a reconfiguration: +%q -%q", q.Joining, q.Leaving)
 	v.ask(question{op: messages.OpReconfig, path: messages.ConfigPath}, q.Append(nil))
 	return true
 }
@@ -138,11 +138,11 @@ func (v *visit) reconfigured(h jute.ReplyHeader, body []byte) {
 	text, stat := string(d.Buffer()), jute.DecodeStat(&d)
 	m, err := messages.ParseMembership(text)
 	if err != nil || m.Version != h.Zxid || messages.Zxid(stat.Mzxid) != h.Zxid || stat.Version != messages.ReconfigVersion {
-		v.errorf("members", "a change at %v is answered with %q, %+v", h.Zxid, text, stat)
+		v.errorf("members", "the reconfiguration at %v returned %q, %+v", h.Zxid, text, stat)
 		return
 	}
 	if want := v.c.w.history.at(messages.ConfigPath, h.Zxid).data; want != text {
-		v.errorf("members", "a change at %v is answered with %q, the history has %q", h.Zxid, text, want)
+		v.errorf("members", "the reconfiguration at %v returned %q, but the history has %q", h.Zxid, text, want)
 	}
 	v.c.w.stats.add("members changed")
 }
@@ -155,7 +155,7 @@ func (w *World) membersOf(s *server) {
 		return
 	}
 	if m.Version < l.members {
-		w.fail("members", "%s goes by the members of %v, and knew those of %v before", s.name, m.Version, l.members)
+		w.fail("members", "%s uses membership version %v, but previously knew version %v", s.name, m.Version, l.members)
 		return
 	}
 	l.members = m.Version
@@ -166,7 +166,7 @@ func (w *World) membersOf(s *server) {
 func (w *World) goesByItsTree(s *server, committed messages.Zxid) {
 	m, err := messages.ParseMembership(w.history.at(messages.ConfigPath, min(s.applied, committed)).data)
 	if is := s.life.board.Status().Members; err == nil && w.plan.reconfig && m.Version > is.Version && !w.failed() {
-		w.fail("members", "%s leads and goes by the members of %v; those of %v were committed", s.name, is.Version, m.Version)
+		w.fail("members", "%s leads with membership version %v, but version %v was committed", s.name, is.Version, m.Version)
 	}
 }
 
@@ -199,7 +199,7 @@ func (w *World) sameMembers() {
 	want, led := w.members(), false
 	for _, s := range w.servers {
 		if got := s.life.board.Status().Members; !got.Equal(want) {
-			w.fail("members", "at the end %s goes by %q, and the tree has %q", s.name, got, want)
+			w.fail("members", "at the end, %s uses the membership %q, but the tree has %q", s.name, got, want)
 			return
 		}
 		led = led || s.leads() && slices.Contains(want.Voters(), s.id)

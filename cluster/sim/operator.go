@@ -63,7 +63,7 @@ func procedures() []procedure {
 		{"replace a machine", joined, (*operator).replace},
 		{"switch machines off", joined, (*operator).outage},
 		{"recover", nil, (*operator).recoverMajority},
-		{"recover beside a leader", nil, (*operator).recoverBesideLeader},
+		{"recover despite a leader", nil, (*operator).recoverBesideLeader},
 		{"back up a deposed leader", nil, (*operator).backupDeposed},
 		{"restore", nil, (*operator).restoreWithoutFollower},
 	}
@@ -93,13 +93,13 @@ func (p *plan) drawOperations(r *rand.Rand) {
 		// Without bootstrapExpect the first host bootstraps alone, and the others join it.
 		p.removeAfter, p.bootstrapExpect = pick(r, 0, time.Second), pick(r, p.voters, p.voters, 0)
 	}
-	names := []string{"a backup is restored", "the ensemble is parted", "a process is killed"}
+	names := []string{"a backup is restored", "the ensemble is partitioned", "a process is killed"}
 	for _, f := range operatorFaults {
 		names = append(names, f.name)
 	}
 	for _, f := range allFaults {
 		// Only the operator changes members.
-		if r.IntN(3) == 0 && f.name != "members change" && f.name != "members change amid a blackout" {
+		if r.IntN(3) == 0 && f.name != "members change" && f.name != "members change during a power outage" {
 			names = append(names, f.name)
 		}
 	}

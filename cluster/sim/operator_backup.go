@@ -70,7 +70,7 @@ func (o *operator) restoreWithoutFollower() {
 	if !o.restoreBackup() {
 		return
 	}
-	o.did(leader, "restore requested while a follower is cut off")
+	o.did(leader, "restore requested while a follower is partitioned")
 	read := jute.PathWatch{Path: []byte("/p0")}
 	for end := o.clock.us + d.Microseconds(); o.clock.us < end && !o.failed(); o.pass(200 * time.Millisecond) {
 		for _, c := range o.clients {

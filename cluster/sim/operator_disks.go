@@ -79,7 +79,7 @@ func (o *operator) mountOlderCopy() {
 	}
 	older, members := medium{s.volume, s.disk.CrashClone(nil)}, s.life.members
 	o.settle()
-	o.await("all servers have applied the same in one epoch", o.plan.patience(), func() bool {
+	o.await("all servers have applied the same transactions in one epoch", o.plan.patience(), func() bool {
 		return o.same() && !slices.ContainsFunc(o.servers, func(other *server) bool {
 			return !other.serving() || other.life.epoch != s.life.epoch
 		})
@@ -160,7 +160,7 @@ func (w *World) oneLife(servers []*server) {
 	for _, s := range servers {
 		s.start()
 	}
-	w.await("they serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == len(servers) })
+	w.await("the started servers serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == len(servers) })
 	w.probe()
 	w.dismiss()
 	for _, s := range servers {

@@ -38,7 +38,7 @@ func (o *operator) tryRecover(at *server) bool {
 	if order, _ := o.commands.recover(at, o.reachable()); order != nil {
 		o.fail(silenceIsNotDeath, "recover at %s orders epoch %d although the leader %s responds", at.name, order.Mark.Epoch, leader.name)
 	}
-	o.did(at, "recover refused beside a leader")
+	o.did(at, "recover refused while a leader responds")
 	return true
 }
 
@@ -73,7 +73,7 @@ func (o *operator) recoverMajority() {
 	o.orderRecovery(false) // a crash may have interrupted the first attempt
 	// A server without any node discards its directory and joins as a new member, which is not the case under test here.
 	if back := lost[0]; o.recovered != before && o.rand.IntN(2) == 0 && !holdsNoNode(back.disk) {
-		o.retired[seat{back.id, back.volume}] = "was given up by a recovery"
+		o.retired[seat{back.id, back.volume}] = "was abandoned by a recovery"
 		o.did(back, "lost machine returns after a recovery")
 		o.switchOn(back)
 		o.proceedFor(o.between(500*time.Millisecond, 2*time.Second))

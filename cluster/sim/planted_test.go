@@ -51,7 +51,7 @@ var plantedBugs = []plantedBug{
 		plant: func(_ *commands, j *joining) { j.adjust = func(r *join.Reconciler) { r.BootstrapExpect = 0 } },
 	},
 	{
-		name: "recover asks only the server that it is given", invariant: silenceIsNotDeath, procedure: "recover beside a leader",
+		name: "recover asks only the server that it is given", invariant: silenceIsNotDeath, procedure: "recover despite a leader",
 		plant: func(c *commands, _ *joining) {
 			c.recover = func(at *server, _ []*server) (*persistence.RecoveryOrder, bool) {
 				return decideRecovery(at, []*server{at})

@@ -38,14 +38,14 @@ func (v *visit) rearm() {
 		return
 	}
 	v.rearms, c.prev = r, old
-	c.w.trace.say(c.name, "sets its watches at %s: %+v", v.s.name, r.asked)
+	c.w.trace.say(c.name, "restores its watches at %s: %+v", v.s.name, r.asked)
 	h := jute.RequestHeader{Xid: messages.XidSetWatches, Op: messages.OpSetWatches}
 	v.write(frameOf(r.asked.Append(jute.AppendRequestHeader(nil, h), messages.OpSetWatches)))
 }
 
 func (r *rearm) event(v *visit, z messages.Zxid, e jute.WatcherEvent) {
 	if int64(z) != -1 {
-		v.errorf("watch", "event %v of %s at %v came before the answer to setWatches", e.Type, e.Path, z)
+		v.errorf("watch", "event %v for %s at %v arrived before the reply to setWatches", e.Type, e.Path, z)
 		return
 	}
 	r.heard = append(r.heard, fmt.Sprintf("%v of %s", e.Type, e.Path))
@@ -55,7 +55,7 @@ func (r *rearm) event(v *visit, z messages.Zxid, e jute.WatcherEvent) {
 func (v *visit) rearmed(h jute.ReplyHeader) {
 	r, hist := v.rearms, v.c.w.history
 	if r == nil || h.Err != messages.ErrOK || h.Zxid < v.last {
-		v.errorf("watch", "setWatches is answered with %v at %v, behind %v", h.Err, h.Zxid, v.last)
+		v.errorf("watch", "setWatches returned %v at %v, after a reply at %v", h.Err, h.Zxid, v.last)
 		return
 	}
 	v.rearms, v.c.prev, v.last = nil, v, h.Zxid
@@ -92,7 +92,7 @@ func (v *visit) rearmed(h jute.ReplyHeader) {
 	slices.Sort(want)
 	slices.Sort(r.heard)
 	if !slices.Equal(want, r.heard) {
-		v.errorf("watch", "setWatches behind %v at %v tells %q, want %q", r.asked.RelativeZxid, h.Zxid, r.heard, want)
+		v.errorf("watch", "setWatches since %v at %v triggered %q, want %q", r.asked.RelativeZxid, h.Zxid, r.heard, want)
 	}
-	v.c.w.stats.add("watches set anew")
+	v.c.w.stats.add("watches restored")
 }

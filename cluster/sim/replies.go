@@ -34,20 +34,20 @@ func (v *visit) reply(frame []byte) {
 		return
 	}
 	if len(v.asked) == 0 || v.asked[0].xid != h.Xid {
-		v.errorf("client order", "a reply to request %d came, waiting are %v", h.Xid, v.asked)
+		v.errorf("client order", "received a reply to request %d, but the pending requests are %v", h.Xid, v.asked)
 		return
 	}
 	q := v.asked[0]
 	v.asked = v.asked[1:]
-	v.c.w.trace.say(v.c.name, "hears from %s: %v#%d %v at %v", v.s.name, q.op, q.xid, int32(h.Err), h.Zxid)
+	v.c.w.trace.say(v.c.name, "receives from %s: %v#%d %v at %v", v.s.name, q.op, q.xid, int32(h.Err), h.Zxid)
 	v.c.w.stats.replies++
 	v.c.alive(q.at, v.s)
 	if h.Zxid < v.last {
-		v.errorf("zxid order", "the reply to %v#%d has zxid %v, one before it %v", q.op, h.Xid, h.Zxid, v.last)
+		v.errorf("zxid order", "the reply to %v#%d has zxid %v, but an earlier reply had %v", q.op, h.Xid, h.Zxid, v.last)
 		return
 	}
 	if h.Zxid < v.c.floor && !v.abandoned() {
-		v.errorf("sync", "the reply to %v#%d has zxid %v; %v was told before its last sync was asked", q.op, h.Xid, h.Zxid, v.c.floor)
+		v.errorf("sync", "the reply to %v#%d has zxid %v, but a client had seen %v before the last sync was sent", q.op, h.Xid, h.Zxid, v.c.floor)
 		return
 	}
 	if _, known := v.c.w.history.index[h.Zxid]; !known && h.Zxid != 0 {
@@ -78,12 +78,12 @@ func (v *visit) abandoned() bool { return v.c.visit != v }
 func (v *visit) synced(q question, h jute.ReplyHeader) {
 	if h.Err != messages.ErrOK {
 		if h.Err != messages.ErrSessionExpired && h.Err != messages.ErrSessionMoved {
-			v.errorf("sync", "sync#%d gives %v", q.xid, h.Err)
+			v.errorf("sync", "sync#%d returned %v", q.xid, h.Err)
 		}
 		return
 	}
 	if h.Zxid < q.floor {
-		v.errorf("sync", "sync#%d is answered at %v, and somebody was told of %v before it was asked", q.xid, h.Zxid, q.floor)
+		v.errorf("sync", "sync#%d completed at %v, but a client had seen %v before it was sent", q.xid, h.Zxid, q.floor)
 		return
 	}
 	v.c.floor = max(v.c.floor, q.floor)
@@ -98,7 +98,7 @@ func (v *visit) write1(q question, h jute.ReplyHeader, body []byte) {
 	z, happened := w.history.xids[v.c.session][q.xid]
 	switch {
 	case failed && happened:
-		v.errorf("rejected requests", "%v#%d was rejected (%v), and happened as %v", q.op, q.xid, h.Err, z)
+		v.errorf("rejected requests", "%v#%d was rejected (%v), but committed as %v", q.op, q.xid, h.Err, z)
 	case failed:
 		if w.history.rejected[v.c.session] == nil {
 			w.history.rejected[v.c.session] = map[int32]messages.ErrCode{}
@@ -131,7 +131,8 @@ func (v *visit) write1(q question, h jute.ReplyHeader, body []byte) {
 func (v *visit) read(q question, h jute.ReplyHeader, d *jute.Decoder) {
 	hist := v.c.w.history
 	if h.Zxid < q.floor && h.Err != messages.ErrSessionExpired && h.Err != messages.ErrSessionMoved {
-		v.errorf("linearizable reads", "%v#%d shows %v, and somebody was told of %v before it was asked", q.op, q.xid, h.Zxid, q.floor)
+		v.errorf("linearizable reads", "%v#%d returned the state at %v, but a client had seen %v before it was "+
+			"sent", q.op, q.xid, h.Zxid, q.floor)
 		return
 	}
 	s := hist.at(q.path, h.Zxid)
@@ -140,7 +141,7 @@ func (v *visit) read(q question, h jute.ReplyHeader, d *jute.Decoder) {
 		want = messages.ErrNoNode
 	}
 	if h.Err != want {
-		v.errorf("read", "%v of %s at %v gives %v, want %v", q.op, q.path, h.Zxid, h.Err, want)
+		v.errorf("read", "%v of %s at %v returned %v, want %v", q.op, q.path, h.Zxid, h.Err, want)
 		return
 	}
 	switch q.op {
@@ -201,7 +202,7 @@ func (v *visit) event(z messages.Zxid, e jute.WatcherEvent) {
 		delete(v.child, e.Path)
 	}
 	if !fits {
-		v.errorf("watch", "event %v of %s at %v came unasked, or isn't the first", e.Type, e.Path, z)
+		v.errorf("watch", "event %v for %s at %v has no matching watch, or is not the first change", e.Type, e.Path, z)
 		return
 	}
 	v.c.w.stats.add("watch event")
@@ -212,13 +213,13 @@ func (v *visit) nothingMissed(z messages.Zxid) {
 	hist := v.c.w.history
 	for path, after := range v.data {
 		if next := hist.nextData(path, after); next <= z {
-			v.errorf("watch", "a reply with %v came, but not the event of %s at %v, watched since %v", z, path, next, after)
+			v.errorf("watch", "received a reply at %v without the event for %s at %v, watched since %v", z, path, next, after)
 			return
 		}
 	}
 	for path, after := range v.child {
 		if next := hist.nextChild(path, after); next <= z {
-			v.errorf("watch", "a reply with %v came, but not the event of the children of %s at %v", z, path, next)
+			v.errorf("watch", "received a reply at %v without the child event for %s at %v", z, path, next)
 			return
 		}
 	}

@@ -57,7 +57,7 @@ func (s *server) restoreBackup(done func(error)) bool {
 		return false
 	}
 	w.restores[z] = backup
-	w.trace.say(s.name, "is to restore the backup of %v as %v", backup, z)
+	w.trace.say(s.name, "is asked to restore the backup at %v as %v", backup, z)
 	l.rt.System.Root.Send(s.life.peer, actors.ReplaceState{With: p, Done: func(was *tree.Tree, err error) {
 		p.Abort()
 		w.restoreAnswered(s, z, was, err)
@@ -84,7 +84,7 @@ func (w *World) restoreAnswered(s *server, z messages.Zxid, was *tree.Tree, err 
 	case err == nil && !known:
 		w.kept = append(w.kept, z) // the role has only just been established
 	case err != nil && known && (was == nil || errors.Is(err, actors.ErrRestoreLost)):
-		w.fail("restore", "%s says of the restore of %v, which is history: %v", s.name, z, err)
+		w.fail("restore", "%s reports that the restore %v failed, but it is in the history: %v", s.name, z, err)
 	}
 }
 
@@ -102,7 +102,7 @@ func (w *World) restoresFound(s *server, last messages.Zxid) error {
 				return fmt.Errorf("read the restored state: %w", err)
 			}
 			w.history.restore(s.name, z, backup, t)
-			w.stats.add("restore became history")
+			w.stats.add("restore committed")
 		}
 	}
 	return nil
@@ -112,7 +112,7 @@ func (w *World) restoresFound(s *server, last messages.Zxid) error {
 func (w *World) keptRestores() {
 	for _, z := range w.kept {
 		if _, known := w.history.index[z]; !known {
-			w.fail("restore", "the restore of %v was reported, and isn't history", z)
+			w.fail("restore", "the restore %v was reported as successful, but is not in the history", z)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 			s.version, s.czxid, s.mzxid = n.Version(), n.Czxid(), z
 			for _, old := range h.paths[path] {
 				if old.exists && (s.version <= old.version || s.czxid < old.czxid && h.at(path, z).exists) {
-					h.w.fail("restore", "the restore of %v takes %s back from %+v to %+v", z, path, old, s)
+					h.w.fail("restore", "the restore %v moves %s backward from %+v to %+v", z, path, old, s)
 				}
 			}
 		}

@@ -107,7 +107,7 @@ func TestRestoreThatOnlyAMinorityHas(t *testing.T) {
 	}
 	until("the leader sends a snapshot")
 	w.net.Partition([]string{leader.name, first.name}, w.names(func(s *server) bool { return s != leader && s != first }))
-	until("snapshot is in place")
+	until("installed the leader's snapshot")
 	if w.endWithout(t, &log, leader, first) {
 		t.Error("a restore became history though no majority had it")
 	}

@@ -115,7 +115,7 @@ func (s *server) start() {
 		s.vanished = false
 		s.host.Boot()
 	}
-	s.w.trace.say(s.name, "starts, life %d", s.lives)
+	s.w.trace.say(s.name, "starts, incarnation %d", s.lives)
 	p := &process{w: s.w, skew: s.skew, rate: s.rate}
 	if s.w.plan.joins {
 		if s.volume.id == 0 {
@@ -128,10 +128,10 @@ func (s *server) start() {
 	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}}
 	s.life = l
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
-		s.kill("can't start, its disk is full")
+		s.kill("cannot start, its disk is full")
 		s.startIn(time.Second)
 	} else if err != nil {
-		s.w.fail("start", "%s can't start: %v\n%s", s.name, err, s.disk.Tree())
+		s.w.fail("start", "%s cannot start: %v\n%s", s.name, err, s.disk.Tree())
 	}
 }
 
@@ -252,7 +252,7 @@ func (s *server) mustEnd(l *life, err error) {
 	if l.fatal == nil {
 		l.fatal = err
 		s.w.ending = true
-		s.w.trace.say(s.name, "must end: %v", err)
+		s.w.trace.say(s.name, "must exit: %v", err)
 	}
 }
 
@@ -283,7 +283,7 @@ func (s *server) kill(why string) {
 
 // cutPower ends the process and loses what was not synced, all of it or by chance some.
 func (s *server) cutPower(strict bool) {
-	s.kill("loses its power")
+	s.kill("loses power")
 	if strict {
 		s.disk = s.disk.CrashClone(nil)
 		return
@@ -298,7 +298,7 @@ func (s *server) stop(then func()) {
 		return
 	}
 	l.stopping = true
-	s.w.trace.say(s.name, "is told to stop")
+	s.w.trace.say(s.name, "is asked to stop")
 	done := func() {
 		if s.life == l {
 			s.kill("has stopped")
@@ -318,16 +318,16 @@ func (s *server) stop(then func()) {
 	}
 	s.w.later(s.w.plan.patience(), func() {
 		if s.life == l && !l.process.paused {
-			s.w.fail("stop", "%s was told to stop %v ago and hasn't", s.name, s.w.plan.patience())
+			s.w.fail("stop", "%s was asked to stop %v ago and is still running", s.name, s.w.plan.patience())
 		}
 	})
 }
 
 // transferLeadership lets a server that leads transfer its leadership to another one; 0: to whoever is best.
 func (s *server) transferLeadership(to messages.ServerID) {
-	s.w.trace.say(s.name, "is to transfer its leadership to %d", to)
+	s.w.trace.say(s.name, "is asked to transfer leadership to %d", to)
 	s.life.rt.System.Root.Send(s.life.peer, zab.TransferLeadership{To: to, Done: func(err error) {
-		s.w.trace.say(s.name, "transferring its leadership: %v", err)
+		s.w.trace.say(s.name, "result of the leadership transfer: %v", err)
 		if err == nil {
 			s.w.stats.add("leadership transferred")
 		}
@@ -377,17 +377,17 @@ func (w *World) reap() {
 		}
 		if s.mounted != nil && errors.Is(l.fatal, persistence.ErrLogMissing) {
 			w.stats.add("start refused without the log")
-			s.kill("refuses to start without its log, and gets it back")
+			s.kill("refuses to start without its log, which is then remounted")
 			s.disk, s.mounted = s.mounted, nil
 			s.startIn(w.between(0, time.Second))
 			continue
 		}
 		if !l.excused && !errors.Is(l.fatal, disk.ErrPowerCut) {
-			w.fail("process", "%s would have ended: %v", s.name, l.fatal)
+			w.fail("process", "%s would have exited: %v", s.name, l.fatal)
 			return
 		}
-		w.stats.add("process ended by an error that was injected")
-		s.kill("its process has ended")
+		w.stats.add("process exited after an injected error")
+		s.kill("its process has exited")
 		s.startIn(w.between(0, 2*time.Second))
 	}
 }

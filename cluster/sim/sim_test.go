@@ -17,13 +17,13 @@ import (
 )
 
 var (
-	seed  = flag.Uint64("seed", 0, "run this seed alone")
-	moves = flag.Int("steps", 0, "moves of a run; 0: the default")
-	seeds = flag.Uint64("seeds", 0, "run so many seeds")
-	from  = flag.Uint64("from", 1, "the first of them")
+	seed  = flag.Uint64("seed", 0, "run only this seed")
+	moves = flag.Int("steps", 0, "number of moves per run (0 for the default)")
+	seeds = flag.Uint64("seeds", 0, "number of seeds to run")
+	from  = flag.Uint64("from", 1, "first seed to run with -seeds")
 	twice = flag.Bool("twice", false, "run each seed twice: both runs must be the same")
 	all   = flag.String("log", "", "write every event to this file")
-	tail  = flag.Int("tail", 0, "events that a failure tells; 0: the default")
+	tail  = flag.Int("tail", 0, "number of events to print for a failure (0 for the default)")
 )
 
 // figures are what many runs came to.

@@ -45,28 +45,28 @@ func (s *Stats) String() string {
 		fmt.Fprintf(&b, "%9d %s\n", s.Counts[k], k)
 	}
 	for _, k := range slices.Sorted(maps.Keys(s.Longest)) {
-		fmt.Fprintf(&b, "%9d %s, at most\n", s.Longest[k], k)
+		fmt.Fprintf(&b, "%9d %s (max)\n", s.Longest[k], k)
 	}
 	return b.String()
 }
 
 // said are the lines of servers' logs that are counted, by a part of them.
 var said = []struct{ part, name string }{
-	{`learner synchronised: DIFF from memory`, "sync: DIFF from memory"},
-	{`serving reads to clients`, "served reads alone"},
-	{`clients stay connected`, "leadership transfer begun on a server"},
-	{`no new leader was established in time`, "leadership transfer given up"},
-	{`learner synchronised: DIFF from the log`, "sync: DIFF from the log"},
-	{`learner synchronised: SNAP`, "sync: SNAP"},
-	{`never became history: TRUNC`, "sync: TRUNC"},
+	{`learner synchronized: DIFF from memory`, "sync: DIFF from memory"},
+	{`serving reads to clients`, "served in read-only mode"},
+	{`clients stay connected`, "leadership transfer started on a server"},
+	{`no new leader was established in time`, "leadership transfer timed out"},
+	{`learner synchronized: DIFF from the log`, "sync: DIFF from the log"},
+	{`learner synchronized: SNAP`, "sync: SNAP"},
+	{`never committed: TRUNC`, "sync: TRUNC"},
 	{`"message":"elected"`, "elections"},
 	{`"message":"snapshot written"`, "snapshots"},
-	{`newer history`, "leader abdicated before a newer history"},
-	{`has promised epoch`, "epoch rejected or given up"},
-	{`stood still for`, "leader noticed that it stood still"},
+	{`newer history`, "leader stepped down for a newer history"},
+	{`has accepted epoch`, "epoch rejected or abandoned"},
+	{`was stalled for`, "leader detected its own stall"},
 	{`the tree in memory is not used`, "tree in memory not used"},
-	{`the links to a quorum have broken`, "leader lost its quorum's links"},
-	{`a quorum has been silent`, "leader heard no quorum"},
+	{`lost the connections to a quorum`, "leader lost its connections to a quorum"},
+	{`no response from a quorum`, "leader timed out waiting for a quorum"},
 	{`old snapshots and logs removed`, "purges"},
 }
 

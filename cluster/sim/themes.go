@@ -13,64 +13,64 @@ type theme struct {
 }
 
 var themes = []theme{
-	{"observers without a log, and leadership moves", func(p *plan) {
+	{"observers without a log, and leadership transfers", func(p *plan) {
 		p.observers, p.observerLog = 1, false
 		p.clients, p.delay, p.jitter, p.lastCounter = 6, 0, 5*time.Millisecond, 0
-		p.only("leadership is moved")
+		p.only("leadership is transferred")
 	}},
-	{"all members change, and the ensemble is parted", func(p *plan) {
+	{"all members change during partitions", func(p *plan) {
 		p.reconfig, p.voters, p.observers, p.spares, p.changeEvery, p.stepCost = true, 3, 0, 3, 8, 0
 		p.delay, p.jitter = 5*time.Millisecond, 20*time.Millisecond
-		p.only("the ensemble is parted", "the ensemble is parted", "a majority is killed", "all servers lose their power",
-			"a server loses its power amid its writes", "many connections break")
+		p.only("the ensemble is partitioned", "the ensemble is partitioned", "a majority is killed", "all servers lose power",
+			"a server loses power during its writes", "many connections break")
 	}},
-	{"members change, and servers come and go", func(p *plan) {
+	{"members change while servers restart", func(p *plan) {
 		p.reconfig = true
 		const change = "members change"
-		p.only(change, change, change, change, "leadership is moved", "a process is killed", "all servers lose their power",
-			"a server is cut off", "the ensemble is parted", "a server loses its power amid its writes")
+		p.only(change, change, change, change, "leadership is transferred", "a process is killed", "all servers lose power",
+			"a server is isolated", "the ensemble is partitioned", "a server loses power during its writes")
 	}},
 	// Who is away while it is moved, and the others too, must be found again.
-	{"members move while some are away", func(p *plan) {
+	{"members move while some are unreachable", func(p *plan) {
 		p.reconfig, p.changeEvery, p.moveOneIn, p.places, p.spares, p.stepCost = true, 5, 1, 6, 1, 0
-		p.only("a server is cut off", "the ensemble is parted")
+		p.only("a server is isolated", "the ensemble is partitioned")
 	}},
 	// A leader applies what others have on disk, and may have in a snapshot what its own log lacks.
 	{"disks are slow and full", func(p *plan) {
 		p.voters, p.observers, p.diskDelay, p.snapCount, p.segmentBytes, p.stepCost = 3, 0, 30*time.Millisecond, 10, 4<<10, 0
-		p.only("a disk is full", "a disk is full", "a process is killed", "a server is cut off")
+		p.only("a disk is full", "a disk is full", "a process is killed", "a server is isolated")
 	}},
 	// Servers that don't hear their leader for a while answer ordinary reads with what they have.
-	{"all reads are linearizable, and servers are deaf", func(p *plan) {
+	{"linearizable reads with one-way partitions", func(p *plan) {
 		p.linearizable, p.clients, p.tick, p.syncLimit = true, 10, 500*time.Millisecond, 5
 		p.delay, p.jitter, p.drift, p.stepCost = time.Millisecond, 20*time.Millisecond, 500, 0
-		p.only("one direction is lost", "a server is cut off", "leadership is moved")
+		p.only("a one-way partition occurs", "a server is isolated", "leadership is transferred")
 	}},
 	{"sessions are local", func(p *plan) { p.localSessions = true }},
-	{"local sessions become the ensemble's", func(p *plan) { p.localSessions, p.localUpgrading = true, true }},
-	{"one learner is synchronised at a time", func(p *plan) { p.syncsAtOnce, p.observers = 1, 2 }},
+	{"local sessions are upgraded", func(p *plan) { p.localSessions, p.localUpgrading = true, true }},
+	{"one learner is synchronized at a time", func(p *plan) { p.syncsAtOnce, p.observers = 1, 2 }},
 }
 
 // laterThemes have the seeds from laterSeeds on, so that all others stay what they were. Most are about disks that lose what they had.
 var laterThemes = []theme{
 	{"fsyncs fail and lose their pages", func(p *plan) {
 		p.stepCost = 0
-		const lose = "an fsync fails and loses what it was to write"
-		p.only(lose, lose, lose, "all servers lose their power", "a server loses its power", "a process is killed")
+		const lose = "an fsync fails and loses its data"
+		p.only(lose, lose, lose, "all servers lose power", "a server loses power", "a process is killed")
 	}},
-	{"data folders are emptied", func(p *plan) {
+	{"data directories are emptied", func(p *plan) {
 		p.distrustEmpty, p.reconfig, p.spares, p.readOnly, p.stepCost = true, false, 0, false, 0
-		const empty = "a data folder is emptied"
-		p.only(empty, empty, empty, "a log isn't mounted", "all servers lose their power", "a process is killed", "a server is cut off",
-			"leadership is moved")
+		const empty = "a data directory is emptied"
+		p.only(empty, empty, empty, "a log is not mounted", "all servers lose power", "a process is killed", "a server is isolated",
+			"leadership is transferred")
 	}},
-	{"logs aren't mounted", func(p *plan) {
+	{"logs are not mounted", func(p *plan) {
 		p.stepCost = 0
-		p.only("a log isn't mounted", "a log isn't mounted", "a process is killed", "a server is stopped in good order")
+		p.only("a log is not mounted", "a log is not mounted", "a process is killed", "a server is stopped gracefully")
 	}},
 	{"sessions end in several transactions", func(p *plan) {
 		p.mostEnded, p.clients, p.reconfig, p.stepCost = 1, 8, false, 0
-		p.only("a process is killed", "leadership is moved", "many connections break", "a server is cut off", "all servers lose their power")
+		p.only("a process is killed", "leadership is transferred", "many connections break", "a server is isolated", "all servers lose power")
 	}},
 }
 
@@ -78,9 +78,9 @@ var laterThemes = []theme{
 var restoreTheme = theme{"backups are restored", func(p *plan) {
 	const restore = "a backup is restored"
 	p.stepCost, p.snapCount = 0, min(p.snapCount, 30)
-	p.only(restore, restore, restore, restore, "a process is killed", "a server loses its power", "a server loses its power amid its writes",
-		"a server loses its power amid its synchronisation", "all servers lose their power", "a majority is killed", "leadership is moved",
-		"a server is cut off", "the ensemble is parted", "a disk is full")
+	p.only(restore, restore, restore, restore, "a process is killed", "a server loses power", "a server loses power during its writes",
+		"a server loses power during synchronization", "all servers lose power", "a majority is killed", "leadership is transferred",
+		"a server is isolated", "the ensemble is partitioned", "a disk is full")
 }}
 
 const laterSeeds = 1 << 20

@@ -211,7 +211,7 @@ func cut(s string) string {
 
 func proposals(items []messages.Proposal) string {
 	if len(items) == 0 {
-		return " of nothing"
+		return " (empty)"
 	}
 	first, last := items[0].Header, items[len(items)-1].Header
 	text := fmt.Sprintf(" %v", first.Zxid)

@@ -19,23 +19,23 @@ import (
 type moment string
 
 const (
-	writeTold      moment = "a client is told of a write"
+	writeTold      moment = "a write is acknowledged to a client"
 	syncTold       moment = "a sync is answered"
 	ackSent        moment = "a server acknowledges a proposal"
-	ackTaken       moment = "the leader takes an acknowledgement"
+	ackTaken       moment = "the leader receives an acknowledgment"
 	promiseSent    moment = "a learner acknowledges NewLeader"
-	promiseTaken   moment = "the leader's side takes the acknowledgement of NewLeader"
-	appliedFirst   moment = "a transaction is applied first"
+	promiseTaken   moment = "the learner handler receives the acknowledgment of NewLeader"
+	appliedFirst   moment = "a transaction is applied for the first time"
 	established    moment = "a leader is established"
 	broughtUp      moment = "a learner is told that it is up to date"
 	acceptedKept   moment = "acceptedEpoch is renamed into place"
 	currentKept    moment = "currentEpoch is renamed into place"
-	cutBack        moment = "a learner has cut its log back"
+	cutBack        moment = "a learner has truncated its log"
 	transferred    moment = "leadership is transferred"
-	membersLogged  moment = "a change of members is on its way to a log"
-	membersKept    moment = "the file of the members is renamed into place"
-	membersAcked   moment = "a change of members is acknowledged"
-	membersApplied moment = "a change of members is applied first"
+	membersLogged  moment = "a reconfiguration is sent to a log"
+	membersKept    moment = "the membership file is renamed into place"
+	membersAcked   moment = "a reconfiguration is acknowledged"
+	membersApplied moment = "a reconfiguration is applied for the first time"
 )
 
 // moments are those of all runs, membersMoments those of runs in which members change.
@@ -94,7 +94,7 @@ func (w *World) setTrap() {
 	if w.rand.IntN(6) == 0 {
 		t.wait = w.between(0, 2*time.Millisecond+w.plan.delay)
 	}
-	w.trace.say("world", "a trap is set: when %s, %s", t.on, t.strike)
+	w.trace.say("world", "a trigger is set: when %s, %s", t.on, t.strike)
 	w.traps = append(w.traps, &t)
 }
 
@@ -156,8 +156,8 @@ func (w *World) strike(t *sprung) {
 		return
 	}
 	w.trace.say(t.s.name, "%s: %s", t.on, t.strike)
-	w.stats.add(fmt.Sprintf("trap: when %s", t.on))
-	w.stats.add(fmt.Sprintf("trap: then %s", t.strike))
+	w.stats.add(fmt.Sprintf("trigger: when %s", t.on))
+	w.stats.add(fmt.Sprintf("trigger: then %s", t.strike))
 	strikeOf(t.strike).do(w, t.s, t.leader)
 	if w.rand.IntN(2) == 0 {
 		w.setTrap() // on the way back something may go wrong again

@@ -17,15 +17,15 @@ var strikes []strike
 // init, because what a strike does may set the next trap.
 func init() {
 	strikes = []strike{
-		{"all lose their power", true, func(w *World, _, leader *server) { w.powerless(w.servers, leader) }},
-		{"leader and server lose their power", true, func(w *World, s, leader *server) { w.powerless([]*server{leader, s}, leader) }},
-		{"the server loses its power", true, func(w *World, s, _ *server) { w.powerless([]*server{s}, nil) }},
-		{"the leader loses its power", false, func(w *World, _, leader *server) { w.powerless([]*server{leader}, leader) }},
-		{"the others lose their power", false, (*World).othersPowerless},
-		{"the leader becomes deaf", false, func(w *World, _, leader *server) { w.oneSided(leader, true) }},
-		{"the leader becomes mute", false, func(w *World, _, leader *server) { w.oneSided(leader, false) }},
+		{"all servers lose power", true, func(w *World, _, leader *server) { w.powerless(w.servers, leader) }},
+		{"the leader and the server lose power", true, func(w *World, s, leader *server) { w.powerless([]*server{leader, s}, leader) }},
+		{"the server loses power", true, func(w *World, s, _ *server) { w.powerless([]*server{s}, nil) }},
+		{"the leader loses power", false, func(w *World, _, leader *server) { w.powerless([]*server{leader}, leader) }},
+		{"the other servers lose power", false, (*World).othersPowerless},
+		{"the leader's incoming traffic is blocked", false, func(w *World, _, leader *server) { w.oneSided(leader, true) }},
+		{"the leader's outgoing traffic is blocked", false, func(w *World, _, leader *server) { w.oneSided(leader, false) }},
 		{"the leader's links break", false, func(w *World, _, leader *server) { w.linkless(leader) }},
-		{"leader and server are parted from the others", false, (*World).pairApart},
+		{"the leader and the server are partitioned from the others", false, (*World).pairApart},
 	}
 }
 

@@ -34,12 +34,12 @@ func TestTraps(t *testing.T) {
 // unreached are the moments and the strikes that did not come.
 func unreached(s *Stats) (names []string) {
 	for _, on := range slices.Concat(moments, membersMoments) {
-		if name := fmt.Sprintf("trap: when %s", on); s.Counts[name] == 0 {
+		if name := fmt.Sprintf("trigger: when %s", on); s.Counts[name] == 0 {
 			names = append(names, name)
 		}
 	}
 	for i := range strikes {
-		if name := "trap: then " + strikes[i].name; s.Counts[name] == 0 {
+		if name := "trigger: then " + strikes[i].name; s.Counts[name] == 0 {
 			names = append(names, name)
 		}
 	}

@@ -30,7 +30,7 @@ type armedPanic struct {
 // injected is what an actor panics with when it was made to.
 type injected struct{ kind string }
 
-func (i injected) String() string { return "made to panic in " + i.kind }
+func (i injected) String() string { return "injected panic in " + i.kind }
 
 // Receive implements actor.Actor.
 func (a *witness) Receive(ctx actor.Context) {
@@ -119,7 +119,7 @@ func (a *witness) maybePanic(msg any) {
 	}
 	a.l.armed = nil
 	a.l.excused = true
-	a.s.w.trace.say(a.s.name, "%s is made to panic on %s", a.kind, fmt.Sprintf("%T", msg))
+	a.s.w.trace.say(a.s.name, "injected panic in %s on %s", a.kind, fmt.Sprintf("%T", msg))
 	a.s.w.stats.add("panic in " + a.kind)
 	panic(injected{a.kind})
 }

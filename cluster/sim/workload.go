@@ -14,10 +14,10 @@ func (w *World) act() {
 	v := c.visit
 	switch n := w.rand.IntN(400); {
 	case n == 0:
-		w.trace.say(c.name, "hangs up")
+		w.trace.say(c.name, "disconnects")
 		c.hangUp()
 	case n == 1 && c.session != 0:
-		w.trace.say(c.name, "goes elsewhere and leaves its connection")
+		w.trace.say(c.name, "moves to another server without closing its connection")
 		c.leave()
 		c.connect(w.anyServer())
 	case n == 2 && w.rand.IntN(4) == 0:

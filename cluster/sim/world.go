@@ -100,7 +100,7 @@ func Run(o Options) (res Result) {
 	w := newWorld(o)
 	defer func() {
 		if r := recover(); r != nil {
-			w.fail("panic", "outside of all actors: %v\n%s", r, debug.Stack())
+			w.fail("panic", "outside any actor: %v\n%s", r, debug.Stack())
 		}
 		res = w.result(o)
 	}()
@@ -195,7 +195,7 @@ func (w *World) step(end int64) bool {
 	if w.steps.Step() {
 		w.count++
 		if w.still++; w.still > 3_000_000 {
-			w.fail("rest", "the servers go on and on without a moment passing")
+			w.fail("rest", "livelock: the servers keep exchanging messages while no time passes")
 		}
 		if w.plan.stepCost > 0 {
 			w.moveTo(w.clock.us + w.rand.Int64N(w.plan.stepCost+1))
@@ -255,7 +255,7 @@ func (w *World) await(what string, patience time.Duration, done func() bool) {
 	for !w.failed() && !done() {
 		if w.clock.us-began > patience.Microseconds() {
 			serve := w.names((*server).serving)
-			w.fail("liveness", "nothing is done to the ensemble any more, and after %v not: %s; %v serve", patience, what, serve)
+			w.fail("liveness", "timed out after %v without new faults, waiting until %s; serving: %v", patience, what, serve)
 			return
 		}
 		w.pass(50 * time.Millisecond)
@@ -304,7 +304,7 @@ func (w *World) probe() {
 		probes = append(probes, c)
 	}
 	asked := map[*client]bool{}
-	w.await("each server answers a write", w.plan.patience(), func() bool {
+	w.await("each server acknowledges a write", w.plan.patience(), func() bool {
 		all := true
 		for _, c := range probes {
 			v := c.visit
@@ -329,7 +329,7 @@ func (w *World) farewell() {
 	if w.failed() {
 		return
 	}
-	w.await("all servers have applied the same", w.plan.patience(), w.same)
+	w.await("all servers have applied the same transactions", w.plan.patience(), w.same)
 	if !w.failed() {
 		w.agree()
 		w.sameMembers()
@@ -344,7 +344,7 @@ func (w *World) farewell() {
 	}
 	w.await("all sessions have expired", w.plan.patience(), func() bool { sessions, _ := w.history.open(); return sessions == 0 })
 	// Of a client that has vanished before it had a session nothing is ever heard: that takes its own time.
-	w.await("all connections have ended", w.plan.patience(), func() bool {
+	w.await("all connections are closed", w.plan.patience(), func() bool {
 		for _, s := range w.servers {
 			if s.life == nil || s.life.rt.Conns.Len() > 0 {
 				return false
@@ -354,7 +354,7 @@ func (w *World) farewell() {
 	})
 	w.pass(time.Second)
 	// Meanwhile the sweeper may have removed a container, which some have applied and others not.
-	w.await("all servers have applied the same in the end", w.plan.patience(), w.same)
+	w.await("all servers have applied the same final transactions", w.plan.patience(), w.same)
 	if !w.failed() {
 		w.settled()
 		w.lostSessions()

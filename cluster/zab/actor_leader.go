@@ -214,12 +214,12 @@ func (a *leaderActor) saved(ctx actor.Context, msg any, now int64) {
 func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	server := m.Peer.From
 	if _, ended := a.core.Ended(); ended { // the learner dials again, and may find this server's next term
-		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d does not lead", a.env.Self.ID)})
+		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d is not the leader", a.env.Self.ID)})
 		return
 	}
 	if a.runs[server] != m.Peer.Incarnation && a.core.HeardWithin(server, now, a.env.Limits.Tick) {
-		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("a server with id %d follows server %d already: each server needs an id of its own, "+
-			"compare the files myid", server, a.env.Self.ID)})
+		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("a server with id %d is already following server %d: each server needs a unique id, "+
+			"check the myid files", server, a.env.Self.ID)})
 		return
 	}
 	if old := a.handlers[server]; old != nil {
@@ -230,15 +230,16 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	name := "learner" + strconv.Itoa(int(server)) + "-" + strconv.Itoa(a.spawned)
 	pid, err := ctx.SpawnNamed(newLearnerHandler(a.env, ctx.Self(), m, a.links), name)
 	if err != nil {
-		a.log.Error().Err(err).Msg("can't start a learner's handler")
-		ctx.Send(m.Link, link.Close{Reason: "the leader has failed to start a handler"})
+		a.log.Error().Err(err).Msg("failed to start a learner handler")
+		ctx.Send(m.Link, link.Close{Reason: "the leader failed to start a learner handler"})
 		return
 	}
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
 	a.core.introduce(server, m.Credentials)
 	if _, listed := a.core.members.Member(server); !listed {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "unlisted").Uint8("server", uint8(server)).Str("remote", m.Remote).
-			Msg("a server that is not among the members follows, and gets a copy of all data; what keeps strangers out: troupe help securing")
+			Msg("a server that is not a member is following this leader and receives a copy of all data; to keep out unknown peers, see troupe " +
+				"help security")
 	}
 }
 
@@ -260,7 +261,7 @@ func (a *leaderActor) gone(ctx actor.Context, m learnerGone) {
 func (a *leaderActor) handlerEnded(ctx actor.Context, who *actor.PID) {
 	for server, h := range a.handlers { // one of them at most: the order makes no difference
 		if h.Equal(who) {
-			a.gone(ctx, learnerGone{server: server, handler: who, reason: "its handler has failed"})
+			a.gone(ctx, learnerGone{server: server, handler: who, reason: "its learner handler failed"})
 			return
 		}
 	}

@@ -209,7 +209,7 @@ func (a *learnerActor) dial(ctx actor.Context) {
 
 func (a *learnerActor) spawnLink(ctx actor.Context, props *actor.Props) {
 	if _, err := ctx.SpawnNamed(props, fmt.Sprintf("link-%d", a.dialled)); err != nil {
-		a.end(ctx, "can't start a link: "+err.Error())
+		a.end(ctx, "failed to start the link actor: "+err.Error())
 	}
 }
 
@@ -250,9 +250,9 @@ func (a *learnerActor) look(ctx actor.Context) {
 		a.end(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
 	case a.links == nil && a.syncedInMemory && a.start.State.Full.Over(now*1000):
 		// A new directory is not admitted from memory, so it gets no sync stage that would notice the free space.
-		a.end(ctx, "the disk may have free space again, and this server synchronises it with the leader")
+		a.end(ctx, "disk space may be available again; resynchronizing with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
-		a.end(ctx, fmt.Sprintf("the leader has not heard this server for %d ms", now-a.pongMoved))
+		a.end(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
 	}
 }
 
@@ -266,7 +266,7 @@ func (a *learnerActor) stop() {
 	}
 	if a.state != nil { // the pipeline never got it
 		if err := a.state.Log.Close(); err != nil {
-			a.log.Warn().Err(err).Msg("closing the transaction log failed; the next start reads what is there")
+			a.log.Warn().Err(err).Msg("failed to close the transaction log; the next start recovers whatever is on disk")
 		}
 		a.state = nil
 	}

@@ -60,7 +60,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 // leadershipTransferred is the leader's last message. If this server has all that it names, the pipeline waits for the next leader.
 func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.TransferLeadership) error {
 	if a.start.inMemory() {
-		return errors.New("leadership is being transferred, and this server follows in memory only")
+		return errors.New("cannot take part in the leadership transfer: this server follows in memory only")
 	}
 	if err := a.core.CheckTransfer(m); err != nil {
 		return err

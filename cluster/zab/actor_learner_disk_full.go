@@ -27,7 +27,7 @@ func (s *LearnerStart) inMemory() bool { return s.State != nil && s.State.Full !
 func (a *learnerActor) diskSpace(ctx actor.Context, m *messages.DiskSpace) {
 	switch {
 	case !m.Full && a.start.inMemory():
-		a.end(ctx, "the disk has free space again, and this server synchronises it with the leader")
+		a.end(ctx, "disk space is available again; resynchronizing with the leader")
 	case m.Full == a.diskFull:
 	case m.Full:
 		a.log.Error().Int64("free_bytes", m.Free).
@@ -93,7 +93,7 @@ func (a *learnerActor) acceptHistory(ctx actor.Context, m *messages.NewLeader) e
 
 func (a *learnerActor) loadChunk(m *messages.SnapChunk) error {
 	if a.loading == nil {
-		return errors.New("received a part of a snapshot before its beginning")
+		return errors.New("received a snapshot chunk before the start of the snapshot")
 	}
 	for chunk := m.Records; len(chunk) > 0; {
 		kind, record, n := snapshot.SplitRecord(chunk)

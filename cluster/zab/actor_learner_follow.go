@@ -34,6 +34,6 @@ func (a *learnerActor) epochSaved(ctx actor.Context, m *EpochSaved) {
 // childEnded ends the role if the actor that represents ZooKeeper's leader has failed. An ordinary link reports its own failure.
 func (a *learnerActor) childEnded(ctx actor.Context) {
 	if a.start.ZooKeeper != nil {
-		a.end(ctx, "the connection with ZooKeeper has failed")
+		a.end(ctx, "the connection to ZooKeeper failed")
 	}
 }

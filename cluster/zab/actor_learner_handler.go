@@ -140,7 +140,7 @@ func (a *learnerHandlerActor) fromLearner(ctx actor.Context, msg any) {
 // toPipeline passes on what a learner's clients want. A learner that asks before it was told UpToDate is out of step.
 func (a *learnerHandlerActor) toPipeline(ctx actor.Context, msg any, to func(*stage.Links) *actor.PID) {
 	if !a.up || a.links == nil {
-		a.drop(ctx, "it asks for its clients before it is up to date")
+		a.drop(ctx, "it forwarded client requests before it was up to date")
 		return
 	}
 	ctx.Send(to(a.links), msg)
@@ -155,7 +155,7 @@ func (a *learnerHandlerActor) broadcast(ctx actor.Context, msg any) {
 		return
 	}
 	if a.bytes > heldLimit {
-		a.drop(ctx, "too much was proposed while it was being synchronised")
+		a.drop(ctx, "too many proposals accumulated during its synchronization")
 		return
 	}
 	a.held = append(a.held, msg)
@@ -175,7 +175,7 @@ func (a *learnerHandlerActor) beginSync(ctx actor.Context, m *BeginSync) {
 	name := "sender-" + strconv.Itoa(a.senders)
 	pid, err := ctx.SpawnNamed(newSyncSender(a.env, ctx.Self(), a.link, a.server, a.checks, m), name)
 	if err != nil {
-		a.drop(ctx, "its sync sender can't be started: "+err.Error())
+		a.drop(ctx, "failed to start its sync sender: "+err.Error())
 		return
 	}
 	a.sender = pid
@@ -187,7 +187,8 @@ func (a *learnerHandlerActor) slot(ctx actor.Context, m *SyncSlot) {
 		a.toSender(ctx, m)
 		return
 	}
-	a.log.Info().Msg("enough learners are being synchronised (leader.maxConcurrentSnapSyncs, …DiffSyncs); this one waits")
+	a.log.Info().Msg("learner is waiting to synchronize: concurrency limit reached (leader.maxConcurrentSnapSyncs, " +
+		"leader.maxConcurrentDiffSyncs)")
 	a.queued, a.held, a.bytes = true, nil, 0
 	if a.sender != nil {
 		ctx.Stop(a.sender)
@@ -216,11 +217,11 @@ func (a *learnerHandlerActor) sent(ctx actor.Context, m syncEnded) {
 // childGone is about the sync sender or the link. The library tells of their end before their last messages have come.
 func (a *learnerHandlerActor) childGone(ctx actor.Context, who *actor.PID) {
 	if who.Equal(a.link) {
-		ctx.Send(ctx.Self(), link.Down{Link: who, Reason: "the link was gone before it could be adopted"})
+		ctx.Send(ctx.Self(), link.Down{Link: who, Reason: "the link closed before it could be adopted"})
 	}
 	if a.sender != nil && who.Id == a.sender.Id {
 		a.sender = nil
-		a.drop(ctx, "its sync sender has failed")
+		a.drop(ctx, "its sync sender failed")
 	}
 }
 

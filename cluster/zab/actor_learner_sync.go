@@ -14,7 +14,7 @@ import (
 // synchronise is discovery and synchronisation, one message after the other. Each step is durable before the next begins.
 func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 	if a.state == nil && a.start.InPlace == nil {
-		return fmt.Errorf("%T comes out of turn: this server is up to date", msg)
+		return fmt.Errorf("unexpected %T: this server is already up to date", msg)
 	}
 	if handled, err := a.synchroniseInMemory(ctx, msg); handled {
 		return err
@@ -66,7 +66,8 @@ const inPlaceMost = 16 << 20
 func (a *learnerActor) inPlace(ctx actor.Context, msg any) error {
 	m, ok := msg.(*messages.History)
 	if !ok {
-		return fmt.Errorf("%T: the new leader's history is not this server's, which ends at %v; it must be synchronised anew",
+		return fmt.Errorf("unexpected %T: the new leader's history differs from this server's, which ends at %v; a full resynchronization is "+
+			"required",
 			msg, a.start.Last)
 	}
 	for i := range m.Items {
@@ -79,7 +80,7 @@ func (a *learnerActor) inPlace(ctx actor.Context, msg any) error {
 		a.unappliedBytes += len(m.Items[i].Encoded)
 	}
 	if a.unappliedBytes > inPlaceMost {
-		return fmt.Errorf("the new leader has %d bytes that this server lacks, more than can wait; it must be synchronised anew",
+		return fmt.Errorf("this server is %d bytes behind the new leader, which is too much to buffer; a full resynchronization is required",
 			a.unappliedBytes)
 	}
 	a.unapplied = append(a.unapplied, m.Items...)
@@ -155,12 +156,12 @@ func otherHistory(learner, leader messages.ServerID, zxid messages.Zxid) error {
 
 // truncate removes what never became history. The tree is built anew from what is left (ZOOKEEPER-2355).
 func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {
-	a.log.Info().Stringer("after", m.After).Stringer("from", a.state.Tree.LastZxid()).Msg("cutting off transactions that never became history")
+	a.log.Info().Stringer("after", m.After).Stringer("from", a.state.Tree.LastZxid()).Msg("truncating transactions that were never committed")
 	old := a.state
 	a.state = nil
 	state, err := a.env.Store.Truncate(old, m.After, a.env.Runtime.Clock.MonoUs)
 	if err != nil {
-		return fmt.Errorf("cut the log after %v: %w", m.After, err)
+		return fmt.Errorf("truncate the log after %v: %w", m.After, err)
 	}
 	a.state = state
 	ctx.Send(a.link, &messages.Truncated{Last: state.Tree.LastZxid()})
@@ -169,16 +170,16 @@ func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {
 
 func (a *learnerActor) snapBegin(m *messages.SnapBegin) (err error) {
 	if a.incoming != nil {
-		return errors.New("a snapshot begins within a snapshot")
+		return errors.New("the leader started a snapshot while another was in progress")
 	}
-	a.log.Info().Stringer("zxid", m.Zxid).Int64("bytes", m.Bytes).Msg("the leader sends a snapshot")
+	a.log.Info().Stringer("zxid", m.Zxid).Int64("bytes", m.Bytes).Msg("receiving a snapshot from the leader")
 	a.incoming, err = a.env.Store.Install(a.state, m.Zxid)
 	return err
 }
 
 func (a *learnerActor) snapChunk(ctx actor.Context, m *messages.SnapChunk) error {
 	if a.incoming == nil {
-		return errors.New("a part of a snapshot that has not begun")
+		return errors.New("received a snapshot chunk before the start of the snapshot")
 	}
 	if err := a.incoming.Add(m.Records); err != nil {
 		return err
@@ -191,7 +192,7 @@ func (a *learnerActor) snapChunk(ctx actor.Context, m *messages.SnapChunk) error
 			return errors.Join(err, old.Log.Close())
 		}
 		a.state = state
-		a.log.Info().Stringer("zxid", state.SnapshotZxid).Msg("the leader's snapshot is in place")
+		a.log.Info().Stringer("zxid", state.SnapshotZxid).Msg("installed the leader's snapshot")
 	}
 	ctx.Send(a.link, &messages.SnapCredit{})
 	return nil
@@ -199,7 +200,7 @@ func (a *learnerActor) snapChunk(ctx actor.Context, m *messages.SnapChunk) error
 
 func (a *learnerActor) history(ctx actor.Context, m *messages.History) error {
 	if a.incoming != nil {
-		return errors.New("history within a snapshot")
+		return errors.New("received transactions in the middle of a snapshot")
 	}
 	if err := a.state.ApplyHistory(m.Items); err != nil {
 		return err

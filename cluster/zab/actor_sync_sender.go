@@ -109,7 +109,7 @@ func (a *syncSenderActor) plan(ctx actor.Context) {
 	}
 	if p.Step == SendTruncate {
 		a.waiting = true
-		a.log.Info().Stringer("from", a.last).Stringer("after", p.After).Msg("the learner has transactions that never became history: TRUNC")
+		a.log.Info().Stringer("from", a.last).Stringer("after", p.After).Msg("the learner has transactions that were never committed: TRUNC")
 		ctx.Send(a.link, &messages.Truncate{After: p.After})
 		return
 	}
@@ -165,7 +165,7 @@ func (a *syncSenderActor) begins(ctx actor.Context) {
 
 func (a *syncSenderActor) truncated(ctx actor.Context, m *messages.Truncated) {
 	if !a.waiting || m.Last >= a.last {
-		a.fail(ctx, fmt.Errorf("it was to cut its log, and says that it ends at %v", m.Last))
+		a.fail(ctx, fmt.Errorf("unexpected truncation result: the learner reports that its log ends at %v", m.Last))
 		return
 	}
 	a.waiting, a.last = false, m.Last
@@ -252,7 +252,7 @@ func (a *syncSenderActor) behind(zxid messages.Zxid) error {
 	}
 	p := planWindow(zxid, a.begin)
 	if p.Step != SendWindow {
-		return fmt.Errorf("the snapshot of %v is not part of the history that begins at %v", zxid, a.begin.Base)
+		return fmt.Errorf("the snapshot at %v is not part of the history that starts at %v", zxid, a.begin.Base)
 	}
 	a.from = p.From
 	return nil
@@ -272,7 +272,7 @@ func (a *syncSenderActor) logPart(ctx actor.Context) error {
 		a.last = messages.Zxid(rec.Zxid)
 	}
 	if a.last > a.begin.Base {
-		return fmt.Errorf("the log goes from before %v to %v", a.begin.Base, a.last)
+		return fmt.Errorf("the log does not contain %v: it skips to %v", a.begin.Base, a.last)
 	}
 	if a.last == a.begin.Base {
 		_ = a.reader.Close()
@@ -309,14 +309,14 @@ func (a *syncSenderActor) finish(ctx actor.Context) {
 	ctx.Send(a.link, &messages.NewLeader{Epoch: b.Epoch, Last: b.Committed, Config: b.Config, Members: b.Members})
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.InfoLevel, "synchronised").Str("mode", a.mode).
 		Stringer("from", b.Last).Stringer("to", b.Committed).Int64("bytes", a.sent).
-		Int64("ms", (a.env.Runtime.Clock.MonoUs()-a.started)/1000).Msg("learner synchronised: " + a.mode)
+		Int64("ms", (a.env.Runtime.Clock.MonoUs()-a.started)/1000).Msg("learner synchronized: " + a.mode)
 	a.end(ctx, "")
 }
 
 func (a *syncSenderActor) progress() {
 	if now := a.env.Runtime.Clock.MonoUs(); now-a.told >= reportEvery {
 		a.told = now
-		a.log.Info().Str("mode", a.mode).Int64("bytes", a.sent).Msg("synchronising the learner")
+		a.log.Info().Str("mode", a.mode).Int64("bytes", a.sent).Msg("synchronizing the learner")
 	}
 }
 

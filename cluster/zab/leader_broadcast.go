@@ -42,7 +42,7 @@ func (l *Leader) Propose(items []messages.Proposal, now int64) {
 			_ = l.TransferLeadership(l.self, now) // it may be under way already
 		}
 	default:
-		l.end("the counter of epoch %d has come to %#x: a new epoch begins", l.epoch, l.proposed.Counter())
+		l.end("the zxid counter of epoch %d has reached %#x: starting a new epoch", l.epoch, l.proposed.Counter())
 	}
 }
 
@@ -52,7 +52,7 @@ func (l *Leader) Ack(m *messages.Ack, now int64) {
 		return // it may be about a proposal that came when this leader had ended
 	}
 	if m.Zxid > l.proposed {
-		panic(fmt.Sprintf("leader: server %d acknowledges %v, which is beyond %v", m.Server, m.Zxid, l.proposed))
+		panic(fmt.Sprintf("leader: server %d acknowledged %v, which is after the last proposal %v", m.Server, m.Zxid, l.proposed))
 	}
 	if m.Server == l.self {
 		l.durable = max(l.durable, m.Zxid)

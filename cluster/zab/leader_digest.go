@@ -33,8 +33,8 @@ type (
 	}
 )
 
-const digestRemedy = "compare the output of the command hash on all members; on the one with the wrong data, stop the server, " +
-	"move the directory troupe in its dataDir and dataLogDir away, and start it"
+const digestRemedy = "compare the output of the hash command on all members; on the one with the wrong data, stop the server, move the " +
+	"troupe directory out of its dataDir and dataLogDir, and restart it"
 
 // sendDigest arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
 func (l *Leader) sendDigest(s *learnerState) {
@@ -86,9 +86,9 @@ func (l *Leader) learnerDiffers(server messages.ServerID, d messages.TreeDigest)
 	if l.counts(s) {
 		l.digests.differing[server] = d
 	}
-	l.drop(s, fmt.Sprintf("tree digest mismatch: server %d has %016x at %v, which is not the leader's", server, d.Sum, d.Zxid))
+	l.drop(s, fmt.Sprintf("tree digest mismatch: server %d has %016x at %v, which differs from the leader's", server, d.Sum, d.Zxid))
 	if l.rules[0].Quorum(func(id messages.ServerID) bool { return l.digests.differing[id] == d }) {
-		reason := fmt.Sprintf("tree digest mismatch: a quorum has %016x at %v, and server %d has another tree; %s",
+		reason := fmt.Sprintf("tree digest mismatch: a quorum has %016x at %v, but server %d has a different tree; %s",
 			d.Sum, d.Zxid, l.self, digestRemedy)
 		l.send(ToPeer, 0, &TreeDiffers{Reason: reason, Outvoted: true})
 		l.end("%s", reason)

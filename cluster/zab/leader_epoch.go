@@ -13,7 +13,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 		return
 	}
 	if newest := l.newestMembers(); m.Config > newest {
-		reason := "its membership " + m.Config.String() + " is newer than the leader's " + newest.String()
+		reason := "its membership version " + m.Config.String() + " is newer than the leader's " + newest.String()
 		l.send(ToLearner, m.Server, &DropLearner{Reason: reason})
 		return
 	}
@@ -33,7 +33,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 	case l.phase == leaderPromises:
 	case l.counts(s) && s.accepted > l.epoch:
 		// It has promised a later epoch to somebody who did not get there. It can follow only a leader of a later epoch than that.
-		l.end("server %d has promised epoch %d, this leader begins epoch %d: a new election gives one that it can follow",
+		l.end("server %d has accepted epoch %d, but this leader is starting epoch %d: a new election will choose an epoch that it can follow",
 			s.id, s.accepted, l.epoch)
 	default:
 		l.ask(s)
@@ -96,7 +96,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 			l.send(ToLearner, s.id, &DropLearner{Reason: "its history is newer than the leader's"})
 			return
 		}
-		l.end("server %d has a newer history (epoch %d, %v) than this one (epoch %d, %v)", s.id, m.CurrentEpoch, m.Last, l.current, l.last)
+		l.end("server %d has a newer history (epoch %d, %v) than this leader (epoch %d, %v)", s.id, m.CurrentEpoch, m.Last, l.current, l.last)
 		return
 	}
 	if m.Last.Epoch() == l.epoch && m.Last > l.proposed && !persistence.IsRestore(m.Last) {
@@ -214,7 +214,7 @@ func (l *Leader) LearnerGone(server messages.ServerID) {
 	delete(l.learners, server)
 	delete(l.digests.awaited, server)
 	if l.transfer.to == server && l.phase == leaderBroadcasts {
-		l.cancelTransfer(fmt.Sprintf("server %d, which was to lead, is gone", server))
+		l.cancelTransfer(fmt.Sprintf("the successor, server %d, has disconnected", server))
 	}
 	if s != nil && s.phase == learnerUp {
 		l.tellFollowers()

@@ -127,7 +127,7 @@ func (l *Leader) Tick(now int64) {
 		return
 	case leaderBroadcasts:
 		if now-l.ticked > l.limits.SyncLimit {
-			l.end("this server stood still for %d ms, longer than syncLimit: others lead by now", now-l.ticked)
+			l.end("this server was stalled for %d ms, longer than syncLimit: another server is probably the leader by now", now-l.ticked)
 			return
 		}
 		l.checkQuorum(now)
@@ -135,11 +135,11 @@ func (l *Leader) Tick(now int64) {
 		l.checkTransfer(now)
 	case leaderDiscovers, leaderPromises:
 		if now-l.began > l.limits.EpochWait {
-			l.end("no quorum came within %d ms", now-l.began)
+			l.end("no quorum of followers connected within %d ms", now-l.began)
 		}
 	default:
 		if now-l.began > l.limits.EpochWait+l.limits.InitLimit {
-			l.end("no quorum was synchronised within %d ms (initLimit)", now-l.began)
+			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
 		}
 	}
 	l.ticked = now
@@ -161,11 +161,11 @@ func (l *Leader) checkQuorum(now int64) {
 		l.lost = now
 	}
 	if l.quorum(func(s *learnerState) bool { return s.phase == learnerUp }) {
-		l.end("a quorum has been silent for %d ms (syncLimit)", l.limits.SyncLimit)
+		l.end("no response from a quorum for %d ms (syncLimit)", l.limits.SyncLimit)
 		return
 	}
 	if now-l.lost >= quorumGrace {
-		l.end("the links to a quorum have broken")
+		l.end("lost the connections to a quorum")
 	}
 }
 

@@ -55,7 +55,7 @@ func (l *Leader) propose(item *messages.Proposal) {
 		panic("leader: " + err.Error())
 	}
 	if l.change != nil {
-		panic(fmt.Sprintf("leader: change of members %v, and that of %v is not committed", m.Version, l.change.zxid))
+		panic(fmt.Sprintf("leader: reconfiguration %v proposed while reconfiguration %v is not committed", m.Version, l.change.zxid))
 	}
 	l.change = &memberChange{zxid: m.Version, members: m}
 	l.rules = []quorum.Rule{l.rules[0], rule}
@@ -122,9 +122,9 @@ func (l *Leader) considerLeaving(was messages.Membership, now int64) {
 	after, _ := l.members.Member(l.self)
 	switch {
 	case !l.rules[0].MayLead(l.self):
-		l.leaving.reason = fmt.Sprintf("the change of members %v leaves this server no vote", l.members.Version)
+		l.leaving.reason = fmt.Sprintf("reconfiguration %v removes this server's vote", l.members.Version)
 	case !slices.Equal(before.Addresses, after.Addresses) && l.members.Version != was.Version:
-		l.leaving.reason = fmt.Sprintf("the change of members %v gives this server another address", l.members.Version)
+		l.leaving.reason = fmt.Sprintf("reconfiguration %v changes this server's address", l.members.Version)
 	default:
 		return
 	}

@@ -239,7 +239,7 @@ func TestALeaderLeaves(t *testing.T) {
 		}
 		r.l.Pong(&messages.Pong{Server: id, Beat: r.l.syncs.beat, DiskFull: true}, r.now)
 	}
-	if reason, ended := r.l.Ended(); !ended || !strings.Contains(reason, "no vote") {
+	if reason, ended := r.l.Ended(); !ended || !strings.Contains(reason, "removes this server's vote") {
 		t.Errorf("%q", reason)
 	}
 }

@@ -14,7 +14,7 @@ import (
 const LeftBehind = "the ensemble has lost its majority and was recovered (troupe recover) without this server"
 
 // leftBehindRemedy describes how an operator lets such a server rejoin.
-const leftBehind = "stop it, set the folder troupe in its dataDir and dataLogDir aside, and start it again: it copies the data then"
+const leftBehind = "stop it, move the troupe directory out of its dataDir and dataLogDir, and restart it to copy the ensemble's data"
 
 // leftBehindReason returns why a learner that has accepted an epoch must not follow, or "" if it may.
 func (l *Leader) keptOut(m *messages.LearnerInfo) string {
@@ -22,7 +22,7 @@ func (l *Leader) keptOut(m *messages.LearnerInfo) string {
 	if r == nil || m.AcceptedEpoch == 0 || m.AcceptedEpoch >= r.Epoch || r.Survived(m.Server) {
 		return ""
 	}
-	return fmt.Sprintf("server %d has data of before this ensemble was recovered without it (troupe recover, epoch %d): %s",
+	return fmt.Sprintf("server %d has data from before this ensemble was recovered without it (troupe recover, epoch %d): %s",
 		m.Server, r.Epoch, leftBehind)
 }
 
@@ -33,6 +33,7 @@ func (l *Leader) foreignHistory(server messages.ServerID, m *messages.EpochAck) 
 	if !forked {
 		return ""
 	}
-	return fmt.Sprintf("server %d has data up to %v of epoch %d, and this ensemble was recovered with those up to %v of epoch %d (troupe "+
-		"recover): what is in it alone would be lost. If that may be, %s", server, m.Last, m.CurrentEpoch, r.LastZxid, r.LastEpoch, leftBehind)
+	return fmt.Sprintf("server %d has data up to %v in epoch %d, but this ensemble was recovered from data up to %v in epoch %d (troupe "+
+		"recover), so the transactions that only this server has would be lost. If that is acceptable, "+
+		"%s", server, m.Last, m.CurrentEpoch, r.LastZxid, r.LastEpoch, leftBehind)
 }

@@ -25,6 +25,6 @@ func (l *Leader) Finish(now int64) error {
 
 func (l *Leader) finish() {
 	l.phase = leaderEnded
-	l.reason = "its state is to be replaced"
+	l.reason = "this server's state is being replaced by a backup"
 	l.send(ToPeer, 0, &Finished{Zxid: l.committed})
 }

@@ -67,7 +67,7 @@ func (l *Leader) identify(s *learnerState) bool {
 	}
 	r.current = roster.Merge(r.current, s.credentials.Roster)
 	if roster.StandingOf(&r.Credentials, r.current) != roster.Voting {
-		l.end("the data directory of this server is not admitted in ensemble %v", r.current.Ensemble)
+		l.end("this server's data directory has not been admitted to ensemble %v", r.current.Ensemble)
 		return false
 	}
 	l.updateStandings()

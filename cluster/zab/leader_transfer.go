@@ -37,7 +37,7 @@ func (l *Leader) Serves(now int64) { l.took = l.beat(now) }
 // before this one times out (syncLimit), and expire sessions that this server still reports to clients as alive.
 func (l *Leader) TransferOver() {
 	if l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
-		l.end("leadership was transferred to this server, and no quorum has shown within %v that it follows", TransferLimit)
+		l.end("leadership was transferred to this server, but no quorum confirmed it within %v", TransferLimit)
 	}
 }
 
@@ -48,8 +48,8 @@ func CheckSuccession(was, is uint32) error {
 	if is == was+1 {
 		return nil
 	}
-	return fmt.Errorf("leadership was transferred in epoch %d, and this is epoch %d: there may have been another leader in between, "+
-		"so clients have to connect anew", was, is)
+	return fmt.Errorf("leadership was transferred in epoch %d, but this is epoch %d: there may have been another leader in between, so "+
+		"clients must reconnect", was, is)
 }
 
 // transfer is a leadership transfer in progress. It does not disconnect any client. The leader holds the prep stage, waits until every
@@ -88,15 +88,15 @@ const drainLimit = 2000
 func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	switch {
 	case l.phase != leaderBroadcasts:
-		return fmt.Errorf("server %d does not lead", l.self)
+		return fmt.Errorf("server %d is not the leader", l.self)
 	case l.transfer.to != 0:
-		return fmt.Errorf("leadership is being transferred to server %d already", l.transfer.to)
+		return fmt.Errorf("a leadership transfer to server %d is already in progress", l.transfer.to)
 	case to == 0:
 		if to = l.bestSuccessor(); to == 0 {
-			return fmt.Errorf("there is no other voter that is up to date")
+			return fmt.Errorf("no other voting member is in sync")
 		}
 	case to != l.self && !l.maySucceed(to):
-		return fmt.Errorf("server %d is no voter that is up to date and may lead; it must follow this leader first", to)
+		return fmt.Errorf("server %d cannot take over leadership: it must be a voting member that follows this leader and is in sync", to)
 	}
 	l.transfer = transfer{to: to, began: now}
 	l.send(ToPrep, 0, prepOrder{hold: true})
@@ -166,7 +166,7 @@ func (l *Leader) finishTransfer() {
 		}
 	})
 	l.phase = leaderEnded
-	l.reason = fmt.Sprintf("leadership is transferred to server %d", l.transfer.to)
+	l.reason = fmt.Sprintf("leadership transferred to server %d", l.transfer.to)
 	l.send(ToPeer, 0, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.homes})
 }
 
@@ -177,9 +177,10 @@ func (l *Leader) checkTransfer(now int64) {
 	switch {
 	case l.transfer.to == 0 || now-l.transfer.began <= drainLimit:
 	case l.transfer.full && l.durable != l.proposed:
-		l.end("the disk is full, and the log has %v of %v: another voter has room", l.durable, l.proposed)
+		l.end("the disk is full, and the log ends at %v while the last proposal is %v: stepping down for a voter with free "+
+			"space", l.durable, l.proposed)
 	default:
-		l.cancelTransfer(fmt.Sprintf("server %d has not caught up within %d ms", l.transfer.to, drainLimit))
+		l.cancelTransfer(fmt.Sprintf("server %d did not catch up within %d ms", l.transfer.to, drainLimit))
 	}
 }
 

@@ -29,9 +29,9 @@ func NewLearner(self messages.ServerID, accepted, current uint32, last messages.
 func (l *Learner) LeaderInfo(epoch uint32) (fresh bool, err error) {
 	switch {
 	case l.epoch != 0:
-		return false, fmt.Errorf("the leader begins epoch %d and has begun epoch %d on this link", epoch, l.epoch)
+		return false, fmt.Errorf("the leader announced epoch %d after it had already announced epoch %d on this link", epoch, l.epoch)
 	case epoch < l.accepted:
-		return false, fmt.Errorf("the leader begins epoch %d, this server has promised %d", epoch, l.accepted)
+		return false, fmt.Errorf("the leader is starting epoch %d, but this server has accepted epoch %d", epoch, l.accepted)
 	}
 	fresh = epoch > l.accepted
 	l.epoch, l.accepted = epoch, epoch
@@ -41,10 +41,10 @@ func (l *Learner) LeaderInfo(epoch uint32) (fresh bool, err error) {
 // Synchronised validates that the history that has come ends where the leader says, before anything is promised.
 func (l *Learner) Synchronised(m *messages.NewLeader, last messages.Zxid) error {
 	if m.Epoch != l.epoch || l.upToDate {
-		return fmt.Errorf("NewLeader of epoch %d, this link is of epoch %d", m.Epoch, l.epoch)
+		return fmt.Errorf("unexpected NewLeader for epoch %d on a link in epoch %d", m.Epoch, l.epoch)
 	}
 	if last != m.Last {
-		return fmt.Errorf("the history that the leader has sent ends at %v, and should at %v", last, m.Last)
+		return fmt.Errorf("the history received from the leader ends at %v, expected %v", last, m.Last)
 	}
 	l.current, l.logged, l.applied = l.epoch, last, last
 	return nil
@@ -53,7 +53,7 @@ func (l *Learner) Synchronised(m *messages.NewLeader, last messages.Zxid) error 
 // UpToDate begins the broadcast.
 func (l *Learner) UpToDate(m *messages.UpToDate) error {
 	if m.Epoch != l.epoch || l.current != l.epoch || l.upToDate {
-		return fmt.Errorf("UpToDate of epoch %d comes out of turn", m.Epoch)
+		return fmt.Errorf("unexpected UpToDate for epoch %d", m.Epoch)
 	}
 	l.upToDate = true
 	return nil
@@ -87,7 +87,8 @@ func (l *Learner) Commit(upTo messages.Zxid) ([]messages.Proposal, error) {
 		n++
 	}
 	if n == 0 || l.pending[n-1].Header.Zxid != upTo {
-		return nil, fmt.Errorf("commit of %v, which was not proposed; %d proposals wait, after %v", upTo, len(l.pending), l.applied)
+		return nil, fmt.Errorf("received a commit for %v, which was not proposed; %d proposals are pending after "+
+			"%v", upTo, len(l.pending), l.applied)
 	}
 	items := l.pending[:n:n]
 	if l.pending = l.pending[n:]; len(l.pending) == 0 {
@@ -113,7 +114,7 @@ func (l *Learner) Inform(items []messages.Proposal) error {
 // CheckTransfer tells why this server can't keep its clients through a leadership transfer: it lacks something that the leader has.
 func (l *Learner) CheckTransfer(m *messages.TransferLeadership) error {
 	if len(l.pending) > 0 || l.applied != m.Zxid {
-		return fmt.Errorf("the leader transfers its leadership at %v; this server has %v committed and %d proposals beyond",
+		return fmt.Errorf("the leader is transferring leadership at %v, but this server has committed %v and has %d pending proposals",
 			m.Zxid, l.applied, len(l.pending))
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 // is discarded, so that the next attempt starts with an empty directory.
 func (a *learnerActor) keptOut() error {
 	if a.start.InPlace != nil || a.state.Tree.NodeCount() > tree.New().NodeCount() {
-		return errors.New(LeftBehind + ", whose data are of before: " + leftBehind)
+		return errors.New(LeftBehind + ", whose data predates the recovery: " + leftBehind)
 	}
 	old := a.state
 	a.state = nil
@@ -26,5 +26,5 @@ func (a *learnerActor) keptOut() error {
 			return err
 		}
 	}
-	return errors.New("this server has founded an ensemble beside the one that there is, and nothing was written: it begins anew")
+	return errors.New("this server bootstrapped a second ensemble that holds no data: discarding it to join the existing ensemble")
 }

@@ -147,8 +147,8 @@ func (a *leaderActor) flush(ctx actor.Context) {
 
 // phaseTexts holds the log message for the start of each phase.
 var phaseTexts = map[Phase]string{
-	PhaseLooking: "looking for ZooKeeper's leader", PhaseCopying: "copying what ZooKeeper has", PhaseFollowing: "following ZooKeeper",
-	PhaseTakenOver: "following ZooKeeper no more: this ensemble takes over",
+	PhaseLooking: "looking for ZooKeeper's leader", PhaseCopying: "copying ZooKeeper's data", PhaseFollowing: "following ZooKeeper",
+	PhaseTakenOver: "stopped following ZooKeeper: this ensemble is taking over",
 }
 
 // publishStatus publishes the status and logs its changes.

@@ -39,7 +39,7 @@ const (
 )
 
 // errAbandoned is the error of a connection that its owner has abandoned.
-var errGivenUp = errors.New("given up")
+var errGivenUp = errors.New("connection abandoned")
 
 // connection is a connection, or connection attempt, to one ZooKeeper server. It is an actor with its own goroutine that reads until
 // the connection closes. A snapshot has no length prefix, so its reader must be able to block for the next byte.
@@ -172,7 +172,7 @@ func (c *connection) greet(r io.Reader) (epoch uint32, err error) {
 	case err != nil:
 		return 0, fmt.Errorf("%s: %w", c.address, err)
 	case p.Type != PacketLeaderInfo:
-		return 0, fmt.Errorf("%s: %w: it begins with type %d", c.address, ErrPacket, p.Type)
+		return 0, fmt.Errorf("%s: %w: the first packet has type %d", c.address, ErrPacket, p.Type)
 	}
 	return p.Zxid.Epoch(), nil
 }

@@ -85,7 +85,7 @@ func (a *leaderActor) look(ctx actor.Context) {
 	for _, s := range a.servers {
 		switch {
 		case s.conn != nil && s.conn.silent(now) > a.opts.InitLimit.Microseconds():
-			a.giveUp(s, s.address+" says nothing")
+			a.giveUp(s, s.address+" did not respond")
 		case s.conn == nil && (s.ended == 0 || now-s.ended >= s.pause().Microseconds()):
 			a.dial(ctx, s)
 		}
@@ -149,26 +149,26 @@ func (a *leaderActor) ended(c *connection, err error) {
 	case c != a.conn:
 		reason := err.Error()
 		if errors.Is(err, syscall.ECONNREFUSED) { // servers that are not the leader refuse connections
-			reason = s.address + " refuses"
+			reason = s.address + " refused the connection"
 		}
 		a.giveUp(s, reason)
 		a.noLeader()
 	case errors.Is(err, txn.ErrFormat) || errors.Is(err, tree.ErrRecord):
-		a.core.stop("this server can't read what ZooKeeper's leader at %s sends: %v", c.address, err)
+		a.core.stop("cannot decode the data from ZooKeeper's leader at %s: %v", c.address, err)
 	default:
 		if errors.Is(err, io.EOF) {
-			err = errors.New("it has hung up")
+			err = errors.New("it closed the connection")
 		}
-		a.lost(fmt.Sprintf("ZooKeeper's leader at %s is gone: %v", c.address, err))
+		a.lost(fmt.Sprintf("lost ZooKeeper's leader at %s: %v", c.address, err))
 	}
 }
 
 // closedSilently is the suffix of the reason for a server that closes the connection without responding. closedSilentlyHint lists the
 // likely causes once for all such servers.
 const (
-	hangsUp    = " hangs up without a word"
-	whyHangsUp = ". It must be the first port of a server.N line there; if it is, the server demands TLS (sslQuorum) or SASL " +
-		"(quorum.auth.serverRequireSasl)"
+	hangsUp    = " closed the connection without responding"
+	whyHangsUp = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires TLS " +
+		"(sslQuorum) or SASL (quorum.auth.serverRequireSasl)"
 )
 
 // noLeader reports why no leader was found, once all servers have been tried.
@@ -182,14 +182,14 @@ func (a *leaderActor) noLeader() {
 			hint = whyHangsUp
 		}
 	}
-	a.core.Lost("no server of ZooKeeper leads: " + strings.Join(reasons, "; ") + hint)
+	a.core.Lost("no ZooKeeper server is the leader: " + strings.Join(reasons, "; ") + hint)
 }
 
 // childGone handles a connection actor that failed without sending its final message.
 func (a *leaderActor) childGone(who *actor.PID) {
 	for _, s := range a.servers {
 		if s.conn != nil && s.conn.pid.Equal(who) {
-			a.ended(s.conn, errors.New("this server's side of the connection has failed"))
+			a.ended(s.conn, errors.New("the local connection actor failed"))
 		}
 	}
 }

@@ -18,14 +18,14 @@ func (a *leaderActor) hears(now int64) {
 // server receives no heartbeats for those sessions and gives their locks to other clients, so the clients must stop relying on them.
 func (a *leaderActor) detach(now int64) {
 	alone := (now - a.heard) / 1000 // milliseconds
-	a.closeConns("no leader of ZooKeeper has been heard of for as long as its session lasts", func(s *engine.ConnStats) bool {
+	a.closeConns("no contact with a ZooKeeper leader for longer than the session timeout", func(s *engine.ConnStats) bool {
 		return alone > int64(s.Timeout.Load())
 	})
 }
 
 // reattach closes all client connections, so that the clients reconnect with their sessions.
 func (a *leaderActor) reattach() {
-	a.closeConns("this server has connected anew to ZooKeeper's leader, and its session must be reattached there",
+	a.closeConns("this server has reconnected to ZooKeeper's leader, so the client must reattach its session",
 		func(*engine.ConnStats) bool { return true })
 }
 

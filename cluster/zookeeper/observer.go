@@ -100,10 +100,10 @@ func NewObserver(o *Options, start Start, alive func(messages.ConnID) bool) *Obs
 // leader must not be followed.
 func (o *Observer) Connected(address string, epoch uint32) error {
 	if o.step != joinAway {
-		return errors.New("this server looks for no leader")
+		return errors.New("this server is not looking for a ZooKeeper leader")
 	}
 	if epoch < o.epoch {
-		return fmt.Errorf("%s leads in epoch %d, and there has been a leader of epoch %d since", address, epoch, o.epoch)
+		return fmt.Errorf("%s is the leader of epoch %d, but the later epoch %d has already been seen", address, epoch, o.epoch)
 	}
 	o.step, o.epoch, o.status.Epoch, o.status.Leader = joinChooses, epoch, epoch, address
 	last := o.last
@@ -179,13 +179,13 @@ func (o *Observer) packet(p *Packet) {
 	case PacketRevalidate:
 		o.revalidated(p)
 	default:
-		o.hangUp("ZooKeeper's leader at %s sends a packet of type %d to an observer", o.status.Leader, p.Type)
+		o.hangUp("ZooKeeper's leader at %s sent a packet of type %d, which is unexpected for an observer", o.status.Leader, p.Type)
 	}
 }
 
 func (o *Observer) begins(phase Phase) {
 	if o.step != joinChooses {
-		o.hangUp("ZooKeeper's leader at %s begins to synchronise this server out of turn", o.status.Leader)
+		o.hangUp("ZooKeeper's leader at %s started a synchronization unexpectedly", o.status.Leader)
 		return
 	}
 	o.step, o.status.Phase, o.status.Reason = joinCopies, phase, ""
@@ -195,8 +195,8 @@ func (o *Observer) begins(phase Phase) {
 // so it never needs to discard any.
 func (o *Observer) truncate(after messages.Zxid) {
 	if after < o.last {
-		o.stop("this server has transactions up to %v, and ZooKeeper's leader at %s none after %v: they are not of one history. Check whom "+
-			"this server follows; to follow that ensemble, begin with an empty data folder", o.last, o.status.Leader, after)
+		o.stop("history mismatch: this server has transactions up to %v, but ZooKeeper's leader at %s has none after %v. Check that this "+
+			"server follows the right ensemble; to follow that one, start with an empty data directory", o.last, o.status.Leader, after)
 		return
 	}
 	o.begins(PhaseCopying)
@@ -206,7 +206,7 @@ func (o *Observer) truncate(after messages.Zxid) {
 // serving clients, the outcome of their pending writes can then no longer be determined.
 func (o *Observer) snapshot() {
 	if o.sync.step != syncWaits {
-		o.end(PhaseLooking, "this server was away from ZooKeeper's leader for so long that it needs the whole tree anew")
+		o.end(PhaseLooking, "this server was disconnected from ZooKeeper's leader for too long and needs a full snapshot")
 		return
 	}
 	o.begins(PhaseCopying)
@@ -228,7 +228,7 @@ func (o *Observer) copied(c *Copy) {
 
 func (o *Observer) newLeader(p *Packet) {
 	if o.step != joinCopies {
-		o.hangUp("ZooKeeper's leader at %s ends the synchronisation out of turn", o.status.Leader)
+		o.hangUp("ZooKeeper's leader at %s sent NEWLEADER unexpectedly", o.status.Leader)
 		return
 	}
 	if o.old = len(p.Data) == 0; !o.old {
@@ -243,7 +243,7 @@ func (o *Observer) configured(text string) {
 	o.status.Members = text
 	members, _ := messages.ParseMembership(text) // an unparsable membership is treated as empty
 	if m, ok := members.Member(o.self); ok && m.Role == messages.Participant {
-		o.stop("server.%d is one of ZooKeeper's own, at %v: followZookeeperId must be an id that none of these has", o.self, m.Addresses[0])
+		o.stop("server.%d is a ZooKeeper server at %v: followZookeeperId must not be the id of any ZooKeeper server", o.self, m.Addresses[0])
 	}
 }
 
@@ -252,7 +252,7 @@ func (o *Observer) ack() { o.send(Packet{Type: PacketAck, Zxid: messages.MakeZxi
 // upToDate handles UPTODATE. This server now has the leader's history, which includes everything that earlier leaders committed.
 func (o *Observer) upToDate() {
 	if o.step != joinCopies {
-		o.hangUp("ZooKeeper's leader at %s says out of turn that this server is up to date", o.status.Leader)
+		o.hangUp("ZooKeeper's leader at %s sent UPTODATE unexpectedly", o.status.Leader)
 		return
 	}
 	if !o.takeHistory() {
@@ -313,18 +313,18 @@ func (o *Observer) TakeOver(m *TakeOver) error {
 	case o.step == joinEnded:
 		return fmt.Errorf("this server no longer follows ZooKeeper: %s", o.status.Reason)
 	case m.To == 0:
-		o.end(PhaseTakenOver, "this server's ensemble goes on without ZooKeeper")
+		o.end(PhaseTakenOver, "this server's ensemble continues without ZooKeeper")
 		return nil
 	case !o.sync.over():
-		return errors.New("this server doesn't have all of ZooKeeper's data yet")
+		return errors.New("this server does not have all of ZooKeeper's data yet")
 	case o.step != joinAway:
-		return fmt.Errorf("ZooKeeper's leader at %s is still connected: end all of ZooKeeper's servers first", o.status.Leader)
+		return fmt.Errorf("ZooKeeper's leader at %s is still connected: stop all ZooKeeper servers first", o.status.Leader)
 	case o.last != m.Zxid:
-		return fmt.Errorf("this server has ZooKeeper's history up to %v, and not up to %v", o.last, m.Zxid)
+		return fmt.Errorf("this server has ZooKeeper's history up to %v, not up to %v", o.last, m.Zxid)
 	}
 	o.pass()
 	o.sync.send(&messages.TransferLeadership{To: m.To, Zxid: m.Zxid})
-	o.end(PhaseTakenOver, "this server's ensemble goes on without ZooKeeper")
+	o.end(PhaseTakenOver, "this server's ensemble continues without ZooKeeper")
 	o.out.End = "" // the learner ends the link itself when it is done
 	return nil
 }

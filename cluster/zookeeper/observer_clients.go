@@ -166,7 +166,7 @@ func (o *Observer) revalidated(p *Packet) {
 	d := jute.NewDecoder(p.Data)
 	id, valid := messages.SessionID(d.Long()), d.Bool()
 	if d.Err() != nil {
-		o.hangUp("ZooKeeper's leader at %s says of a session: %v", o.status.Leader, d.Err())
+		o.hangUp("ZooKeeper's leader at %s sent an invalid REVALIDATE packet: %v", o.status.Leader, d.Err())
 		return
 	}
 	i := slices.IndexFunc(o.asked, func(m *messages.Revalidate) bool { return m.Session == id })

@@ -24,7 +24,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 	zxid := t.Header.Zxid
 	known := zxid <= o.last
 	if !known && !zxid.Follows(o.last) {
-		o.hangUp("ZooKeeper's leader at %s has sent transaction %v behind %v", o.status.Leader, zxid, o.last)
+		o.hangUp("gap in the history: ZooKeeper's leader at %s sent transaction %v after %v", o.status.Leader, zxid, o.last)
 		return
 	}
 	if o.status.Quiet = 0; known {
@@ -40,7 +40,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 	p := messages.Proposal{Header: t.Header, Body: o.sessions.apply(&t.Header, o.ownMembers(t))}
 	var err error
 	if p.Encoded, err = messages.EncodeTxn(&p.Header, p.Body); err != nil {
-		o.stop("this server can't keep a transaction of ZooKeeper: %v", err)
+		o.stop("cannot encode a transaction from ZooKeeper: %v", err)
 		return
 	}
 	o.last, o.status.Zxid = zxid, zxid

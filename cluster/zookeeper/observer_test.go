@@ -474,7 +474,7 @@ func TestTakeOver(t *testing.T) {
 			t.Fatalf("taking over at %v: %s, want %s", zxid, got, want)
 		}
 	}
-	take(2, 0, "doesn't have all")
+	take(2, 0, "does not have all")
 	s.lead(1, opened(zx(1, 1)))
 	take(2, zx(1, 1), "zk:2888 is still connected")
 	s.core.Lost("it was killed")

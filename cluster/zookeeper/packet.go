@@ -60,7 +60,7 @@ const (
 )
 
 // ErrPacket indicates that the input is not a valid packet from a ZooKeeper leader.
-var ErrPacket = errors.New("not a packet of a ZooKeeper leader")
+var ErrPacket = errors.New("invalid packet from a ZooKeeper leader")
 
 // Append appends the packet's bytes to dst.
 func (p *Packet) Append(dst []byte) []byte {
@@ -112,7 +112,7 @@ func readBuffer(r io.Reader, most int) ([]byte, error) {
 	case err != nil || n == -1:
 		return nil, err
 	case n < 0 || int(n) > most:
-		return nil, fmt.Errorf("%w: a length of %d, the range is 0 to %d", ErrPacket, n, most)
+		return nil, fmt.Errorf("%w: length %d is not between 0 and %d", ErrPacket, n, most)
 	case n <= readAhead:
 		b := make([]byte, n)
 		_, err = io.ReadFull(r, b)

@@ -36,7 +36,7 @@ func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 		case err != nil:
 			return err
 		case done != (state == saslDone):
-			return errors.New("the other side ends the exchange at another place")
+			return errors.New("the two sides disagree on when the exchange is complete")
 		case done:
 			return nil
 		}
@@ -48,16 +48,16 @@ func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 			return err
 		}
 	}
-	return errors.New("the exchange has no end")
+	return errors.New("too many steps in the SASL exchange")
 }
 
 func readSASL(r io.Reader) (state int32, token []byte, err error) {
 	var head [12]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return 0, nil, fmt.Errorf("the other side says nothing to it: it may not have quorum.auth.enableSasl=true: %w", cutOff(err))
+		return 0, nil, fmt.Errorf("no SASL response from the other side, which may not have quorum.auth.enableSasl=true: %w", cutOff(err))
 	}
 	if binary.BigEndian.Uint64(head[:]) != saslMagic {
-		return 0, nil, errors.New("the other side doesn't authenticate: it has no quorum.auth.enableSasl=true")
+		return 0, nil, errors.New("the other side does not use SASL: it does not have quorum.auth.enableSasl=true")
 	}
 	if state = int32(binary.BigEndian.Uint32(head[8:])); state == saslRefused {
 		return state, nil, fmt.Errorf("%w by the other side: check the user and the password", sasl.ErrRefused)

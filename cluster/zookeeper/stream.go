@@ -77,7 +77,7 @@ func (s *Stream) Next() (Event, error) {
 		if s.snapshot {
 			s.snapshot = false
 			if err := s.readSnapshot(); err != nil {
-				return Event{}, fmt.Errorf("the leader's snapshot: %w", err)
+				return Event{}, fmt.Errorf("read the leader's snapshot: %w", err)
 			}
 		}
 		p, err := ReadPacket(s.r)
@@ -108,7 +108,7 @@ func (s *Stream) take(p Packet) error {
 	case PacketInformAndActivate:
 		const leader = 8 // the data starts with the 8-byte id of the designated leader
 		if len(p.Data) < leader {
-			return fmt.Errorf("%w: a change of members of %d bytes", ErrPacket, len(p.Data))
+			return fmt.Errorf("%w: a reconfiguration of only %d bytes", ErrPacket, len(p.Data))
 		}
 		return s.inform(p, p.Data[leader:])
 	case PacketSnap:
@@ -165,7 +165,7 @@ func (s *Stream) committed(t *txn.Txn) error {
 }
 
 // errGap indicates that transactions are missing. The observer then reconnects and synchronizes again.
-var errGap = errors.New("the leader has left something out")
+var errGap = errors.New("gap in the leader's history")
 
 // signature terminates a snapshot that a leader sends.
 const signature = "BenWasHere"
@@ -177,7 +177,7 @@ func (s *Stream) readSnapshot() error {
 	}
 	end, err := readBuffer(s.r, len(signature))
 	if err == nil && string(end) != signature {
-		err = fmt.Errorf("%w: it ends in %q", ErrPacket, end)
+		err = fmt.Errorf("%w: the snapshot ends with the unexpected signature %q", ErrPacket, end)
 	}
 	return err
 }
@@ -190,7 +190,7 @@ func (s *Stream) copied() error {
 	t, err := s.copying.Finish(s.last)
 	s.copying = nil
 	if err != nil {
-		return fmt.Errorf("the leader's snapshot: %w", err)
+		return fmt.Errorf("load the leader's snapshot: %w", err)
 	}
 	s.waiting = append(s.waiting, Event{Copy: &Copy{Tree: t, Digest: s.digest}})
 	return nil

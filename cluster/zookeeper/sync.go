@@ -89,10 +89,10 @@ func (s *learnerSync) epochKept() {
 // epochAck starts sending the data that the learner lacks.
 func (s *learnerSync) epochAck(m *messages.EpochAck) error {
 	if s.step != syncDiscovers {
-		return errors.New("the learner accepts an epoch out of turn")
+		return errors.New("unexpected EpochAck from the learner")
 	}
 	if m.Last != s.start {
-		return fmt.Errorf("the learner's history ends at %v, and ended at %v when this began", m.Last, s.start)
+		return fmt.Errorf("the learner's history ends at %v, but ended at %v when the synchronization started", m.Last, s.start)
 	}
 	s.step = syncSends
 	if s.copied != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // ResetRemedy describes how an operator turns a server into a new member.
-const ResetRemedy = "move the directory troupe in its dataDir and dataLogDir away"
+const ResetRemedy = "move the troupe directory out of its dataDir and dataLogDir"
 
 // ErrRetry marks a refusal that resolves itself, because the handshake has given a server the information that it lacked.
 var ErrRetry = errors.New("retrying")
@@ -40,8 +40,8 @@ func Check(a, b *messages.Credentials) error {
 // ReplacedError describes a directory whose standing is Replaced.
 func ReplacedError(c *messages.Credentials, r messages.Roster) error {
 	e, _ := Entry(r, c.Server)
-	return fmt.Errorf("the data directory %v of server %d was replaced by %v and may not vote again; stop that server. To add it again "+
-		"as a new member, %s", c.Directory, c.Server, e.Directory, ResetRemedy)
+	return fmt.Errorf("data directory %v of server %d was replaced by %v and cannot vote again; stop that server. To add it back as a new "+
+		"member, %s", c.Directory, c.Server, e.Directory, ResetRemedy)
 }
 
 // Supersedes reports whether a server must stop serving because the other server's ensemble is older and lists its address.

@@ -82,7 +82,7 @@ func (p *Probe) Await(t testing.TB, what string, enough func(got []any) bool) []
 		select {
 		case <-p.news:
 		case <-deadline:
-			t.Fatalf("waited in vain for %s; %d messages have come, the last ones are %v", what, len(got), got[max(0, len(got)-5):])
+			t.Fatalf("timed out waiting for %s; received %d messages, most recently %v", what, len(got), got[max(0, len(got)-5):])
 		}
 	}
 }
@@ -192,13 +192,13 @@ func (h *Server) Down(t testing.TB, reason string) (before []any) {
 		d, ok := m.(link.Down)
 		switch {
 		case ok && i < len(got)-1:
-			t.Fatalf("server %d heard %+v and then %v", h.Self.ID, d, got[i+1:])
+			t.Fatalf("server %d received %+v and then %v", h.Self.ID, d, got[i+1:])
 		case ok && strings.Contains(d.Reason, reason):
 			return got[:i]
 		case ok:
-			t.Fatalf("server %d heard that the link is down because %q, want %q", h.Self.ID, d.Reason, reason)
+			t.Fatalf("server %d: link down with reason %q, want %q", h.Self.ID, d.Reason, reason)
 		}
 	}
-	t.Fatalf("server %d hasn't heard LinkDown, but %v", h.Self.ID, got)
+	t.Fatalf("server %d did not receive link.Down; got %v", h.Self.ID, got)
 	return nil
 }
