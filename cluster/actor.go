@@ -27,14 +27,14 @@ type peerActor struct {
 	log   zerolog.Logger
 	state state
 
-	identity  identity
-	members   MembershipView
-	recovery  *messages.RecoveryMark // the last recovery from quorum loss; nil if there was none
-	untold    bool                   // the membership has changed and the election has not been notified yet
-	unlisted  messages.Member        // the server line of a leader outside the known membership, from that leader's configuration
-	election  *actor.PID
-	listeners []*peerPort
-	retrying  bool // a retry to open a listener is scheduled
+	identity      identity
+	members       MembershipView
+	recovery      *messages.RecoveryMark // the last recovery from quorum loss; nil if there was none
+	membersUnsent bool                   // the membership has changed and the election has not been notified yet
+	unlisted      messages.Member        // the server line of a leader outside the known membership, from that leader's configuration
+	election      *actor.PID
+	listeners     []*peerPort
+	retrying      bool // a retry to open a listener is scheduled
 
 	clientsAt     string // the client address in this server's server line
 	clientsLogged link.LogLimit
@@ -45,7 +45,7 @@ type peerActor struct {
 	lostAt     int64 // when the first search since this server last served started, in the same unit
 	epochs     epochs
 	generation int           // identifies the current role or pipeline; never reused
-	pause      time.Duration // delay before the next search; grows with each role that ends before it serves
+	backoff    time.Duration // delay before the next search; grows with each role that ends before it serves
 	failures   failures
 	restore    *restore // the restore in progress, or nil
 	follower   follower
@@ -68,7 +68,7 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.unlisted = m.Line
 	case serverMet:
 		a.serverMet(ctx, m)
-	case retryRoster, retryListening, spaceCheck, followLook:
+	case retryRoster, retryListening, spaceCheck, followCheck:
 		a.timer(ctx, m)
 	case election.FollowingMixed:
 		a.followingMixed(ctx, m)
@@ -98,8 +98,8 @@ func (a *peerActor) timer(ctx actor.Context, msg any) {
 		a.updateListeners(ctx)
 	case spaceCheck:
 		a.checkSpace(ctx, m)
-	case followLook:
-		a.lookAfterFollowing(ctx)
+	case followCheck:
+		a.checkFollowing(ctx)
 	}
 }
 

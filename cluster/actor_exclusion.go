@@ -94,7 +94,7 @@ func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leave
 	r.publishIdentity()
 	leave(ctx, m.Reason, true)
 	if !m.Outvoted { // no backoff if outvoted: the others must learn immediately that this leader is not a candidate
-		r.pause = digestBackoff
+		r.backoff = digestBackoff
 	}
 }
 

@@ -36,8 +36,8 @@ type follower struct {
 	takeOver *zookeeper.TakeOver
 	watch    followWatch
 	watching bool
-	renew    bool                        // the data differs from ZooKeeper's and must be copied again
-	renewals []int64                     // the times of recent decisions to copy again, in monotonic milliseconds
+	recopy   bool                        // the data differs from ZooKeeper's and must be copied again
+	recopies []int64                     // the times of recent decisions to copy again, in monotonic milliseconds
 	seekers  map[messages.ServerID]int64 // when each member started to look for its own leader, in monotonic milliseconds
 	// awaited is a member that follows ZooKeeper although this server is not configured to, or 0 if none is known.
 	awaited messages.ServerID
@@ -45,7 +45,7 @@ type follower struct {
 
 type (
 	// followCheck is the timer message for the periodic check of the connection to ZooKeeper.
-	followLook struct{}
+	followCheck struct{}
 	// treeDiffers reports that this server's tree differs from ZooKeeper's.
 	treeDiffers struct {
 		generation int
@@ -72,17 +72,17 @@ func (a *peerActor) loadFollowing() (err error) {
 		return err
 	}
 	if a.follower.mark.State == persistence.FollowingOver {
-		a.tookOver()
+		a.publishTakeOver()
 	}
 	return a.loadAwaitedFollower()
 }
 
 // publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data. The membership's version counts from that
 // zxid, so that clients that watch /zookeeper/config never see it go backward.
-func (a *peerActor) tookOver() {
+func (a *peerActor) publishTakeOver() {
 	mark := &a.follower.mark
 	a.members.CountSince(mark.Zxid + 1)
-	a.untold = true
+	a.membersUnsent = true
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseTakenOver, Epoch: mark.Epoch, Zxid: mark.Zxid})
 }
 
@@ -100,8 +100,8 @@ func (a *peerActor) followZooKeeper(ctx actor.Context, disk *persistence.Recover
 	}
 	a.become(messages.Observing, 0)
 	a.updateListeners(ctx)
-	if a.untold {
-		a.untold = false
+	if a.membersUnsent {
+		a.membersUnsent = false
 		a.tellMembers(ctx)
 	}
 	if a.lookedAt = a.m.now(); a.lostAt == 0 {
@@ -160,32 +160,32 @@ func (a *peerActor) stagesFollowing(ctx actor.Context, t *tree.Tree) (*stage.Zoo
 
 // recordMismatch records that this server's data differs from ZooKeeper's. The data is no longer used. It is copied again, unless that
 // has happened too often, in which case an operator must investigate; see giveUpFollowing.
-func (a *peerActor) differ(err error) {
+func (a *peerActor) recordMismatch(err error) {
 	var d differsError
 	compared := errors.As(err, &d)
 	a.follower.mark = persistence.Following{State: persistence.FollowingDiffers, Zxid: d.zxid, Reason: err.Error()}
 	if err := a.m.Store.SetFollowing(a.follower.mark); err != nil {
 		a.log.Error().Err(err).Msg("failed to persist the digest mismatch; it will be forgotten on restart")
 	}
-	a.follower.renew = compared && a.follower.mayRenew(a.m.now())
+	a.follower.recopy = compared && a.follower.mayRecopy(a.m.now())
 }
 
 // maxRecopiesPerHour limits how often mismatched data is copied again. ZooKeeper's own members may differ from each other, which causes
 // a mismatch whenever its leader changes. More frequent mismatches mean that the copies themselves are bad.
-const renewalsAnHour = 3
+const maxRecopiesPerHour = 3
 
-func (f *follower) mayRenew(now int64) bool {
-	f.renewals = append(slices.DeleteFunc(f.renewals, func(at int64) bool { return now-at >= time.Hour.Milliseconds() }), now)
-	return len(f.renewals) <= renewalsAnHour
+func (f *follower) mayRecopy(now int64) bool {
+	f.recopies = append(slices.DeleteFunc(f.recopies, func(at int64) bool { return now-at >= time.Hour.Milliseconds() }), now)
+	return len(f.recopies) <= maxRecopiesPerHour
 }
 
 // discardForRecopy discards data that differs from ZooKeeper's if it is to be copied again. It returns the on-disk state that the next
 // role starts with. disk is the current state, or nil if it has not been loaded.
-func (a *peerActor) copyAnew(disk *persistence.Recovered) (*persistence.Recovered, error) {
-	if !a.follower.renew {
+func (a *peerActor) discardForRecopy(disk *persistence.Recovered) (*persistence.Recovered, error) {
+	if !a.follower.recopy {
 		return disk, nil
 	}
-	a.follower.renew = false
+	a.follower.recopy = false
 	a.log.Error().Msg(a.follower.mark.Reason + "; copying the data again, clients must wait until that is done")
 	if disk == nil {
 		if disk = a.recover(nil); disk == nil {
@@ -277,10 +277,10 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 		m.Done(a.inheritTakeOver(ctx, m.Zxid))
 	case !a.follows():
 		m.Done(errNotFollowing)
-	case m.To != 0 && !a.alone(m.Zxid):
+	case m.To != 0 && !a.leaderlessAt(m.Zxid):
 		m.Done(fmt.Errorf("this server is not serving with ZooKeeper's history up to %v", m.Zxid))
 	case m.Zxid != 0 && a.lastFollowed() > m.Zxid:
-		a.differ(beyondError{last: a.lastFollowed(), end: m.Zxid})
+		a.recordMismatch(pastTakeOverError{last: a.lastFollowed(), end: m.Zxid})
 		m.Done(errors.New(a.follower.mark.Reason))
 		leave(ctx, a.follower.mark.Reason, false)
 	default:
@@ -292,7 +292,7 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 }
 
 // leaderlessAt reports whether this server has ZooKeeper's history up to zxid and cannot find a ZooKeeper leader that could extend it.
-func (a *peerActor) alone(zxid messages.Zxid) bool {
+func (a *peerActor) leaderlessAt(zxid messages.Zxid) bool {
 	s := a.m.Board.Following.Load()
 	return s != nil && s.Phase == zookeeper.PhaseLooking && s.Zxid == zxid
 }
@@ -312,7 +312,7 @@ func (a *peerActor) endFollowing(zxid messages.Zxid) error {
 		return err
 	}
 	a.follower.mark = mark
-	a.tookOver()
+	a.publishTakeOver()
 	return nil
 }
 
@@ -340,16 +340,16 @@ func (a *peerActor) watchFollowing(ctx actor.Context) {
 	if !a.follower.watching {
 		a.follower.watching = true
 		self, root := ctx.Self(), a.m.rt.System.Root
-		a.m.rt.Clock.After(followLookMs*time.Millisecond, func() { root.Send(self, followLook{}) })
+		a.m.rt.Clock.After(followCheckIntervalMs*time.Millisecond, func() { root.Send(self, followCheck{}) })
 	}
 }
 
-func (a *peerActor) lookAfterFollowing(ctx actor.Context) {
+func (a *peerActor) checkFollowing(ctx actor.Context) {
 	a.follower.watching = false
 	if !a.follows() {
 		return
 	}
-	if text := a.follower.watch.look(a.m.Board.Following.Load(), a.m.now()); text != "" {
+	if text := a.follower.watch.check(a.m.Board.Following.Load(), a.m.now()); text != "" {
 		a.log.Warn().Msg(text)
 	}
 	a.watchFollowing(ctx)
@@ -364,7 +364,7 @@ func (a *peerActor) noLog() bool { return !a.follows() && a.m.noLog(a.status.Sta
 
 // logOtherLeader logs that other members have their own leader while this server follows ZooKeeper. They may have taken over, or they
 // may have elected a leader because they are not configured to follow.
-func (a *peerActor) leaderBeside(leader messages.ServerID) {
+func (a *peerActor) logOtherLeader(leader messages.ServerID) {
 	a.log.Error().Uint8("leader", uint8(leader)).Msg("this server follows ZooKeeper, but other members of its ensemble have their own " +
 		"leader; if they have taken over, this server will join them, otherwise set followZookeeper on all members")
 }

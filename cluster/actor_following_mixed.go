@@ -47,7 +47,7 @@ func (a *peerActor) logSeeker(id messages.ServerID) {
 		return
 	}
 	if a.follows() && now-since >= seekTimeoutMs {
-		f.seekers[id] = now + followAgainMs - seekTimeoutMs
+		f.seekers[id] = now + followLogIntervalMs - seekTimeoutMs
 		a.log.Error().Uint8("server", uint8(id)).Msg("another member is looking for a leader while this one follows ZooKeeper; upgrade that " +
 			"member to this release and set followZookeeper in its configuration")
 	}
@@ -117,7 +117,7 @@ func (a *peerActor) inheritTakeOver(ctx actor.Context, zxid messages.Zxid) error
 	}
 	if a.follower.awaited != 0 {
 		a.awaitFollower(ctx, 0)
-		a.tookOver() // awaitFollower has cleared the status
+		a.publishTakeOver() // awaitFollower has cleared the status
 	}
 	return nil
 }

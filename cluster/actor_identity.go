@@ -196,7 +196,7 @@ func (a *peerActor) retryRoster(ctx actor.Context) {
 
 // synchronized records that this server has an established leader's history. A leader that runs a release without identities never
 // admits directories but counts every follower. The directory is therefore trusted from then on, unless the history is in memory only.
-func (a *peerActor) synchronised(onDisk bool) {
+func (a *peerActor) synchronized(onDisk bool) {
 	id := &a.identity
 	id.differs, id.outvoted = "", false
 	next := id.Identity

@@ -69,7 +69,7 @@ func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	following, err := s.stagesFollowing(ctx, disk.Tree)
 	if err != nil {
 		s.disk = disk
-		s.differ(err)
+		s.recordMismatch(err)
 		s.leave(ctx, err.Error(), true)
 		return
 	}
@@ -84,23 +84,23 @@ func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 		s.leave(ctx, err.Error(), true)
 		return
 	}
-	s.pause = 0
+	s.backoff = 0
 	next := &serving{role: s.role, service: service{pipeline, base}}
 	next.established(ctx, func() { s.admitClients(ctx, base.Role, pipeline) })
 }
 
 // leave implements leaveFunc. The role never served clients, so the backoff grows.
 func (s *joining) leave(ctx actor.Context, reason string, _ bool) {
-	s.pause = pauseAfter(reason, s.pause)
+	s.backoff = backoffAfter(reason, s.backoff)
 	s.endRole(ctx, reason, &leaving{disk: s.disk})
 }
 
 // A role that ends before it serves is retried with exponential backoff, because the cause may persist.
 const (
-	failedPause    = 10 * time.Millisecond
-	failedPauseMax = time.Second
+	minRoleBackoff = 10 * time.Millisecond
+	maxRoleBackoff = time.Second
 )
 
-func longerPause(last time.Duration) time.Duration {
-	return min(max(2*last, failedPause), failedPauseMax)
+func nextBackoff(last time.Duration) time.Duration {
+	return min(max(2*last, minRoleBackoff), maxRoleBackoff)
 }

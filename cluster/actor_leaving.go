@@ -61,7 +61,7 @@ func (s *leaving) proceed(ctx actor.Context) {
 	if len(s.left) > 0 {
 		return
 	}
-	disk, err := s.copyAnew(s.disk)
+	disk, err := s.discardForRecopy(s.disk)
 	if err != nil {
 		s.m.Failed(err)
 		s.state = &halted{s.peerActor}
@@ -79,7 +79,7 @@ func (s *leaving) proceed(ctx actor.Context) {
 	if s.full && !s.follows() {
 		s.awaitSpace(ctx, s.disk)
 	}
-	if pause := s.pause + s.delay; pause > 0 {
+	if pause := s.backoff + s.delay; pause > 0 {
 		s.pauseFor(ctx, pause, s.disk)
 		return
 	}

@@ -67,8 +67,8 @@ func (a *peerActor) search(ctx actor.Context, disk *persistence.Recovered) {
 func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.Start {
 	a.become(messages.Looking, 0)
 	a.updateListeners(ctx)
-	if a.untold {
-		a.untold = false
+	if a.membersUnsent {
+		a.membersUnsent = false
 		a.tellMembers(ctx)
 	}
 	a.lookedAt = a.m.now()
@@ -95,14 +95,14 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	// the last one.
 	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0
 	if founder || a.m.Store.JustImported(last) {
-		start.PatienceMs = importPatience.Milliseconds()
+		start.PatienceMs = importTimeout.Milliseconds()
 	}
 	return start
 }
 
 // importTimeout is how long members that have just imported ZooKeeper's data wait for each other. Any majority has every acknowledged
 // transaction, but the longest history may have more, and members with larger data directories take longer to load them.
-const importPatience = 5 * time.Second
+const importTimeout = 5 * time.Second
 
 // lookAgain is the timer message that ends the delay before the next search.
 type lookAgain struct{}

@@ -72,7 +72,7 @@ func (a *peerActor) recoverMembers(t *tree.Tree) {
 	if !a.members.Recovered(text) {
 		return
 	}
-	a.untold = true
+	a.membersUnsent = true
 	a.log.Info().Msg("discarding a proposed reconfiguration that is not in this server's history")
 	a.updateFiles(MembershipFiles.Withdraw)
 }

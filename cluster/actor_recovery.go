@@ -65,7 +65,7 @@ func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 		a.log.Warn().Uint32("epoch", done.Mark.Epoch).Stringer("zxid", done.Mark.LastZxid).Str("members", done.Members.String()).
 			Msg("ensemble recovered from quorum loss; continuing with this server's data")
 		a.members.Replace(done.Members)
-		a.untold = true
+		a.membersUnsent = true
 		a.follow()
 	}
 	return err
@@ -98,14 +98,14 @@ func (a *peerActor) noteRecovery(disk *persistence.Recovered) {
 
 // leftBehindBackoff is how long a server waits after its leader has rejected it for predating a recovery. Only an operator can fix
 // that.
-const leftBehindPause = 30 * time.Second
+const leftBehindBackoff = 30 * time.Second
 
 // backoffAfter returns the delay before the next search after a role that ended before it served.
-func pauseAfter(reason string, last time.Duration) time.Duration {
+func backoffAfter(reason string, last time.Duration) time.Duration {
 	if strings.HasPrefix(reason, zab.LeftBehind) {
-		return leftBehindPause
+		return leftBehindBackoff
 	}
-	return longerPause(last)
+	return nextBackoff(last)
 }
 
 // keepsMembers reports whether the stored membership survives a restart. If reconfiguration is disabled, the configuration file defines

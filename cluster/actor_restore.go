@@ -20,7 +20,7 @@ import (
 // restore is a restore that this server is performing.
 type restore struct {
 	actors.ReplaceState
-	was *tree.Tree // the replaced state; nil until it has been replaced
+	previous *tree.Tree // the replaced state; nil until it has been replaced
 }
 
 // finishFailed reports that the leader could not finish its term and is still leading.
@@ -48,13 +48,13 @@ func (s *serving) replaceState(ctx actor.Context, m actors.ReplaceState) {
 func (a *peerActor) answerRestore(err error) {
 	if r := a.restore; r != nil {
 		a.restore = nil
-		r.Done(r.was, err)
+		r.Done(r.previous, err)
 	}
 }
 
 // restoreInterrupted fails a restore that has not changed anything yet, because this server's role is ending.
 func (a *peerActor) restoreInterrupted(reason string) {
-	if a.restore != nil && a.restore.was == nil {
+	if a.restore != nil && a.restore.previous == nil {
 		a.answerRestore(fmt.Errorf("nothing was restored: %s", reason))
 	}
 }
@@ -62,7 +62,7 @@ func (a *peerActor) restoreInterrupted(reason string) {
 // restored reports the outcome of a restore once this server has a role again. Under another leader, this server may have reverted to
 // the state before the restore.
 func (a *peerActor) restored() {
-	if a.restore == nil || a.restore.was == nil {
+	if a.restore == nil || a.restore.previous == nil {
 		return
 	}
 	kept, err := a.m.Store.Replaced(a.restore.With.Zxid())
@@ -150,6 +150,6 @@ func (s *replacing) replace(disk *persistence.Recovered) (*persistence.Recovered
 	if err != nil {
 		return nil, err
 	}
-	s.restore.was = disk.Tree
+	s.restore.previous = disk.Tree
 	return replaced, s.epochs.read(s.m.Store, replaced.Tree.LastZxid())
 }

@@ -108,7 +108,7 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 		r.settled(ctx)
 	case election.LeaderElsewhere:
 		if r.follows() {
-			r.leaderBeside(m.Leader)
+			r.logOtherLeader(m.Leader)
 		} else if m.Leader != r.status.Leader { // this role can never be established
 			leave(ctx, leaderReplaced{by: m.Leader}.reason(), false)
 		}
@@ -131,7 +131,7 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 	case leaveRole:
 		r.leaveIfLost(ctx, leave)
 	case treeDiffers:
-		r.differ(m.err)
+		r.recordMismatch(m.err)
 		leave(ctx, m.err.Error(), true)
 	case *zab.RoleEnded:
 		leave(ctx, m.Reason, false)
@@ -148,9 +148,9 @@ func (r *role) class(child string) (engine.FailureClass, bool) {
 
 // leaderActive records what becomes committed when this server is established as the leader.
 func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links {
-	r.untold = r.members.LeaderFound() || r.untold
+	r.membersUnsent = r.members.LeaderFound() || r.membersUnsent
 	r.inEffect(ctx, m.Members)
-	r.synchronised(true)
+	r.synchronized(true)
 	return stage.Links{Leader: r.pid, Member: r.pid}
 }
 
@@ -158,9 +158,9 @@ func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links 
 // this server a different role than the one it started.
 func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links stage.Links, keeps bool) {
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
-	r.untold = r.members.LeaderFound() || r.untold
+	r.membersUnsent = r.members.LeaderFound() || r.membersUnsent
 	r.inEffect(ctx, m.Committed)
-	r.synchronised(m.State == nil || m.State.Full == nil)
+	r.synchronized(m.State == nil || m.State.Full == nil)
 	if m.State != nil {
 		r.noteRecovery(m.State)
 	}

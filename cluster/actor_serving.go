@@ -34,7 +34,7 @@ func (s *service) tree(failed bool) *tree.Shared {
 type serving struct {
 	role
 	service
-	by *transfer // the leadership transfer that started this role, until it times out; otherwise nil
+	startedBy *transfer // the leadership transfer that started this role, until it times out; otherwise nil
 }
 
 // established publishes the role and its pipeline. admit notifies the client listeners. It runs before the view is published, so that a
@@ -89,17 +89,17 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 		s.answerRestore(m.err)
 	case *zab.Finished:
 		s.beginReplacing(ctx, m)
-	case transferLate:
-		if m.transfer != s.by {
+	case transferTimeout:
+		if m.transfer != s.startedBy {
 			return // the timer of an earlier transfer
 		}
 		if s.status.State == messages.Leading {
 			ctx.Send(s.pid, zab.TransferOver{})
 		}
-		s.by = nil
+		s.startedBy = nil
 	case election.LeaderElsewhere:
 		if s.follows() {
-			s.leaderBeside(m.Leader)
+			s.logOtherLeader(m.Leader)
 			return
 		}
 		s.leaderElsewhere(ctx, m)

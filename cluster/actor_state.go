@@ -114,7 +114,7 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
 		treeDiffers, takeOverRejected, *zab.TreeDiffers:
 		// The role has already ended.
-	case stage.Quiet, transferLate, readOnlyDue, lookAgain:
+	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
 		// No child of this state has stopped or failed, and it has no log to close.

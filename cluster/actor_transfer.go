@@ -27,9 +27,9 @@ type transfer struct {
 }
 
 // transferTimeout is the timer message that aborts an unfinished leadership transfer.
-type transferLate struct{ transfer *transfer }
+type transferTimeout struct{ transfer *transfer }
 
-const reasonTransferLate = "leadership transfer timed out: no new leader was established in time"
+const reasonTransferTimeout = "leadership transfer timed out: no new leader was established in time"
 
 // transferDraining is the state in which the old role and its role-specific stages finish and stop. The sync and commit stages finish
 // their pending work.
@@ -59,7 +59,7 @@ func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred)
 	} else {
 		ctx.Stop(s.pid)
 	}
-	self, root, late := ctx.Self(), s.m.rt.System.Root, transferLate{next.transfer}
+	self, root, late := ctx.Self(), s.m.rt.System.Root, transferTimeout{next.transfer}
 	s.m.rt.Clock.After(zab.TransferLimit, func() { root.Send(self, late) })
 	s.state = next
 }
@@ -100,9 +100,9 @@ func (s *transferDraining) proceed(ctx actor.Context) {
 // receive handles the messages that are common to all transfer states.
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	switch m := msg.(type) {
-	case transferLate:
+	case transferTimeout:
 		if m.transfer == t {
-			t.leave(ctx, a, reasonTransferLate, false)
+			t.leave(ctx, a, reasonTransferTimeout, false)
 		}
 	case childFailed:
 		t.leave(ctx, a, m.String(), true)
@@ -176,9 +176,9 @@ func (s *transferJoining) receive(ctx actor.Context, msg any) {
 			return
 		}
 		s.serve(ctx, m.Epoch, links)
-	case transferLate:
+	case transferTimeout:
 		if m.transfer == s.transfer {
-			s.leave(ctx, reasonTransferLate, false)
+			s.leave(ctx, reasonTransferTimeout, false)
 		}
 	default:
 		s.role.receive(ctx, msg, s.leave)
@@ -213,7 +213,7 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 		return
 	}
 	s.base.Role, s.base.Epoch = base.Role, epoch
-	next := &serving{role: s.role, service: s.service, by: s.transfer}
+	next := &serving{role: s.role, service: s.service, startedBy: s.transfer}
 	next.established(ctx, func() { next.keepClients(ctx, was) })
 }
 

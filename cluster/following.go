@@ -56,9 +56,9 @@ func (e differsError) Error() string {
 // pastTakeOverError reports that this server followed a restarted ZooKeeper after the other members had taken over. The two ensembles
 // have since assigned the same zxids to different transactions, and with those zxids this server could win an election that it must
 // lose.
-type beyondError struct{ last, end messages.Zxid }
+type pastTakeOverError struct{ last, end messages.Zxid }
 
-func (e beyondError) Error() string {
+func (e pastTakeOverError) Error() string {
 	return fmt.Sprintf("the other members took over from ZooKeeper at %v, but this server kept following ZooKeeper up to %v (stop that "+
 		"ZooKeeper, or remove followZookeeper)", e.end, e.last)
 }
@@ -73,44 +73,44 @@ func pathOf(body messages.TxnBody) string {
 
 // Intervals and thresholds for the warnings about following ZooKeeper.
 const (
-	followLookMs  = 10_000 // time between checks
-	followAgainMs = 60_000 // minimum time between repeated warnings
-	followBehind  = 10_000 // in transactions
+	followCheckIntervalMs = 10_000 // time between checks
+	followLogIntervalMs   = 60_000 // minimum time between repeated warnings
+	followLagThreshold    = 10_000 // in transactions
 )
 
 // followWatch decides when to warn that ZooKeeper's leader is unreachable or that this server is lagging.
 type followWatch struct {
-	alone  int64 // when the leader was first missing, in monotonic milliseconds; 0 if there is one
-	behind int   // the lag at the last check, in transactions
-	saidAt int64
+	leaderlessSince int64 // when the leader was first missing, in monotonic milliseconds; 0 if there is one
+	behind          int   // the lag at the last check, in transactions
+	loggedAt        int64
 }
 
 // check returns the warning to log, or "" if there is none.
-func (w *followWatch) look(s *zookeeper.Status, now int64) (text string) {
+func (w *followWatch) check(s *zookeeper.Status, now int64) (text string) {
 	was := w.behind
 	w.behind = 0
 	switch {
 	case s == nil:
 		return ""
 	case s.Phase == zookeeper.PhaseLooking:
-		if w.alone == 0 {
-			w.alone = now
+		if w.leaderlessSince == 0 {
+			w.leaderlessSince = now
 			return ""
 		}
-		text = fmt.Sprintf("no ZooKeeper leader found for %d s; client writes are waiting: %s", (now-w.alone)/1000, s.Reason)
+		text = fmt.Sprintf("no ZooKeeper leader found for %d s; client writes are waiting: %s", (now-w.leaderlessSince)/1000, s.Reason)
 	case s.Phase == zookeeper.PhaseFollowing:
-		w.alone = 0
-		if w.behind = s.Behind(); w.behind < followBehind || was < followBehind {
+		w.leaderlessSince = 0
+		if w.behind = s.Behind(); w.behind < followLagThreshold || was < followLagThreshold {
 			return ""
 		}
 		text = fmt.Sprintf("this server is %d transactions behind ZooKeeper's leader", w.behind)
 	default:
-		w.alone = 0
+		w.leaderlessSince = 0
 		return ""
 	}
-	if w.saidAt != 0 && now-w.saidAt < followAgainMs {
+	if w.loggedAt != 0 && now-w.loggedAt < followLogIntervalMs {
 		return ""
 	}
-	w.saidAt = now
+	w.loggedAt = now
 	return text
 }

@@ -34,9 +34,9 @@ func TestEachStateAnswersATransferOfLeadership(t *testing.T) {
 // The successor must check its quorum when its own transfer times out, even if the timer of an earlier transfer fires first.
 func TestTimerOfAnEarlierTransferIsIgnored(t *testing.T) {
 	latest := &transfer{}
-	s := &serving{role: role{peerActor: &peerActor{}}, by: latest}
-	s.receive(nil, transferLate{&transfer{}})
-	if s.by != latest {
+	s := &serving{role: role{peerActor: &peerActor{}}, startedBy: latest}
+	s.receive(nil, transferTimeout{&transfer{}})
+	if s.startedBy != latest {
 		t.Error("the latest transfer is forgotten before its timeout")
 	}
 }
@@ -53,16 +53,16 @@ func TestTreeOfAnEndedService(t *testing.T) {
 	}
 }
 
-func TestPauseGrowsToALimit(t *testing.T) {
+func TestBackoffGrowsToALimit(t *testing.T) {
 	pause, total := time.Duration(0), time.Duration(0)
 	for range 8 {
-		next := longerPause(pause)
-		if next <= pause && next != failedPauseMax {
+		next := nextBackoff(pause)
+		if next <= pause && next != maxRoleBackoff {
 			t.Errorf("%v follows %v", next, pause)
 		}
 		pause, total = next, total+next
 	}
-	if pause != failedPauseMax {
+	if pause != maxRoleBackoff {
 		t.Errorf("after eight failures and %v it is %v", total, pause)
 	}
 }

@@ -30,10 +30,10 @@ type Voice struct {
 }
 
 // Part sends a part. Its bytes must not be modified afterwards.
-func (v Voice) Part(p *messages.CallPart) { v.root.Send(v.pid, said{p}) }
+func (v Voice) Part(p *messages.CallPart) { v.root.Send(v.pid, outgoing{p}) }
 
 // Credit allows the other side to send that many more parts.
-func (v Voice) Credit(parts uint32) { v.root.Send(v.pid, said{&messages.CallCredit{Parts: parts}}) }
+func (v Voice) Credit(parts uint32) { v.root.Send(v.pid, outgoing{&messages.CallCredit{Parts: parts}}) }
 
 // End ends the call. Parts sent earlier may be lost unless the other side has responded to them.
 func (v Voice) End(reason string) { v.root.Send(v.pid, link.Close{Reason: reason}) }
@@ -56,7 +56,7 @@ type Options struct {
 }
 
 // outgoing is a message to send to the other side.
-type said struct{ msg any }
+type outgoing struct{ msg any }
 
 // callsActor is the parent of all calls of a server, in both directions.
 type callsActor struct {
@@ -139,7 +139,7 @@ func (a *callActor) Receive(ctx actor.Context) {
 		if a.party != nil {
 			a.party.Credit(m.Parts)
 		}
-	case said:
+	case outgoing:
 		ctx.Send(a.link, m.msg)
 	case link.Close:
 		ctx.Send(a.link, m)

@@ -11,12 +11,12 @@ import (
 )
 
 // stopNotifier wraps an actor and signals when it has stopped.
-type stopTeller struct {
+type stopNotifier struct {
 	actor.Actor
 	stopped chan struct{}
 }
 
-func (s stopTeller) Receive(ctx actor.Context) {
+func (s stopNotifier) Receive(ctx actor.Context) {
 	s.Actor.Receive(ctx)
 	if _, ok := ctx.Message().(*actor.Stopped); ok {
 		close(s.stopped)
@@ -29,7 +29,7 @@ func TestCallEndsWithLinkThatIsGone(t *testing.T) {
 	stopped := make(chan struct{})
 	wrap := func(name string, inner actor.Actor) actor.Actor {
 		if name == "call" {
-			return stopTeller{inner, stopped}
+			return stopNotifier{inner, stopped}
 		}
 		return inner
 	}

@@ -207,7 +207,7 @@ func (e *Election) Notified(n *messages.Notification, now int64) Output {
 	if e.heard[n.From] = n; e.stale(n) {
 		delete(e.heard, n.From) // it hasn't left the leader that has ended yet, and says so when it has
 	}
-	e.seeks(n)
+	e.reportMixed(n)
 	behind := e.looking && n.State == messages.Looking && n.Round < e.round
 	asks := !e.looking && n.State == messages.Looking && e.notification != nil
 	e.update(now, false)

@@ -12,7 +12,7 @@ import (
 
 // leaderToJoin returns the notification of a leader that this server may follow, or nil. Following is never unsafe, so a disputed
 // server (one whose id two processes claim) is assumed to follow any leader, and is itself followed if there is no other leader.
-func (e *Election) toJoin() *messages.Notification {
+func (e *Election) leaderToJoin() *messages.Notification {
 	if l := e.establishedLeader(func(id messages.ServerID) bool { return e.disputed[id] }); l != nil {
 		return l
 	}
@@ -108,16 +108,16 @@ func (e *Election) sameEnsemble(leader messages.ServerID, theirs messages.Member
 			followed = followed || id != e.o.Self && follows(id)
 		}
 	}
-	most := 2*shared > len(known)
+	majority := 2*shared > len(known)
 	if e.mayLead(leader) {
 		_, self := theirs.Member(e.o.Self)
-		return self || most
+		return self || majority
 	}
-	return most && followed
+	return majority && followed
 }
 
 // unlistedLeader returns a leader's server line from its own membership, if this server's membership has no line for it.
-func (e *Election) placeOf(l *messages.Notification) *LeaderPlace {
+func (e *Election) unlistedLeader(l *messages.Notification) *LeaderPlace {
 	if l.Members == e.members || e.mayLead(l.From) {
 		return nil
 	}

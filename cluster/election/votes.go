@@ -37,8 +37,8 @@ func (e *Election) update(now int64, changed bool) {
 		e.finalizeAt = 0
 		return
 	}
-	if l := e.toJoin(); l != nil {
-		e.out.Place = e.placeOf(l)
+	if l := e.leaderToJoin(); l != nil {
+		e.out.Place = e.unlistedLeader(l)
 		e.decide(l.Vote, l.Round)
 		return
 	}

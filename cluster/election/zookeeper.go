@@ -57,7 +57,7 @@ func (e *Election) awaitsFollower() bool {
 }
 
 // reportMixed emits FollowingMixed if a notification shows that only one of its sender and this server follows ZooKeeper.
-func (e *Election) seeks(n *messages.Notification) {
+func (e *Election) reportMixed(n *messages.Notification) {
 	switch own := followsZooKeeper(e.notification); {
 	case own && n.State == messages.Looking && e.isVoter(n.From):
 		e.out.Mixed = &FollowingMixed{Follows: e.o.Self, Looks: n.From}

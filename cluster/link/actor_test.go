@@ -185,7 +185,8 @@ func TestLinkIsRefusedWithAReason(t *testing.T) {
 	}{
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, a.Address, "the other side refused the link: server 1 is not the leader"},
 		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address, "the other side refused the link: no elections on Sundays"},
-		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address, "server 2 tried to reach server 3, but this address belongs to server 1"},
+		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address,
+			"server 2 tried to reach server 3, but this address belongs to server 1"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 2}, b.Address, "both sides have server id 2"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, "s1:77", "connect to s1:77: connection refused"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 1}, "s9:77", "connect to s9:77: no such host"},

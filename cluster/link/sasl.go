@@ -36,14 +36,14 @@ const saslGreeting = "SASL Troupe1"
 
 // States of an exchange.
 const (
-	saslGoesOn  byte = '+'
-	saslDone    byte = '='
-	saslRefused byte = '!' // the token is the reason
+	saslContinue byte = '+'
+	saslDone     byte = '='
+	saslRefused  byte = '!' // the token is the reason
 )
 
 const (
-	saslSteps     = 10
-	saslTokenSize = 64 << 10
+	maxSASLSteps     = 10
+	maxSASLTokenSize = 64 << 10
 )
 
 // dial authenticates this server to the server that it has dialed.
@@ -57,20 +57,20 @@ func (s *SASL) dial(ctx context.Context, address string, conn net.Conn) error {
 	}
 	deadline, _ := ctx.Deadline()
 	_ = conn.SetDeadline(deadline)
-	if err := s.prove(host, conn); err != nil {
+	if err := s.authenticate(host, conn); err != nil {
 		return fmt.Errorf("SASL: %w", err)
 	}
 	return conn.SetDeadline(time.Time{})
 }
 
-func (s *SASL) prove(host string, conn net.Conn) error {
+func (s *SASL) authenticate(host string, conn net.Conn) error {
 	e, err := s.Client.Start(host)
 	if err != nil {
 		return err
 	}
-	out, state := []byte(saslGreeting), saslGoesOn
+	out, state := []byte(saslGreeting), saslContinue
 	var token []byte
-	for range saslSteps {
+	for range maxSASLSteps {
 		reply, done, err := e.Step(token)
 		switch {
 		case err != nil:
@@ -84,7 +84,7 @@ func (s *SASL) prove(host string, conn net.Conn) error {
 			return err
 		}
 		out = nil
-		if state, token, err = readAnswer(conn); err != nil {
+		if state, token, err = readSASLReply(conn); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func readToken(r io.Reader) ([]byte, error) {
 	if err := binary.Read(r, binary.BigEndian, &length); err != nil || length == -1 {
 		return nil, err
 	}
-	if length < 0 || length > saslTokenSize {
+	if length < 0 || length > maxSASLTokenSize {
 		return nil, fmt.Errorf("invalid SASL token length: %d bytes", uint32(length))
 	}
 	token := make([]byte, length)
@@ -112,13 +112,13 @@ func readToken(r io.Reader) ([]byte, error) {
 	return token, err
 }
 
-func readAnswer(r io.Reader) (state byte, token []byte, err error) {
+func readSASLReply(r io.Reader) (state byte, token []byte, err error) {
 	var first [1]byte
 	if _, err := io.ReadFull(r, first[:]); err != nil {
 		return 0, nil, err
 	}
 	switch state = first[0]; state {
-	case saslGoesOn, saslDone, saslRefused:
+	case saslContinue, saslDone, saslRefused:
 	default:
 		return 0, nil, errors.New("the other side does not accept SASL: set quorum.auth.enableSasl=true on all servers before setting " +
 			"quorum.auth.learnerRequireSasl=true on any")
@@ -135,7 +135,7 @@ func (s *SASL) accept(conn tlsConn) tlsConn {
 	if s == nil {
 		return conn
 	}
-	return &saslConn{tlsConn: conn, by: s}
+	return &saslConn{tlsConn: conn, config: s}
 }
 
 // acceptPlain is accept for a connection without TLS.
@@ -164,8 +164,8 @@ func (t saslTransport) TryWrite(b []byte) (int, error) {
 // saslConn is an accepted connection that authenticates the dialer during its handshake.
 type saslConn struct {
 	tlsConn
-	by    *SASL
-	first []byte // bytes already read from a dialer that does not use SASL
+	config *SASL
+	first  []byte // bytes already read from a dialer that does not use SASL
 }
 
 // Read implements net.Conn.
@@ -190,7 +190,7 @@ func (c *saslConn) Handshake() error {
 		return err
 	case string(first) == saslGreeting:
 		return c.check()
-	case c.by.Required:
+	case c.config.Required:
 		const reason = "SASL authentication is required (quorum.auth.serverRequireSasl=true): set quorum.auth.learnerRequireSasl=true on the " +
 			"connecting server"
 		refusal, _ := pack.Encode(nil, &messages.HelloRefused{Reason: reason}) // cannot fail
@@ -201,23 +201,23 @@ func (c *saslConn) Handshake() error {
 }
 
 func (c *saslConn) check() error {
-	e, err := c.by.Server.Start("")
+	e, err := c.config.Server.Start("")
 	if err != nil {
-		return c.turnAway(err)
+		return c.reject(err)
 	}
-	for range saslSteps - 1 {
+	for range maxSASLSteps - 1 {
 		token, err := readToken(c.tlsConn)
 		if err != nil {
 			return err
 		}
 		reply, done, err := e.Step(token)
-		if err == nil && done && c.by.Admit != nil {
-			err = c.by.Admit(e.User())
+		if err == nil && done && c.config.Admit != nil {
+			err = c.config.Admit(e.User())
 		}
 		if err != nil {
-			return c.turnAway(err)
+			return c.reject(err)
 		}
-		state := saslGoesOn
+		state := saslContinue
 		if done {
 			state = saslDone
 		}
@@ -225,10 +225,10 @@ func (c *saslConn) check() error {
 			return err
 		}
 	}
-	return c.turnAway(errors.New("too many steps in the SASL exchange"))
+	return c.reject(errors.New("too many steps in the SASL exchange"))
 }
 
-func (c *saslConn) turnAway(reason error) error {
+func (c *saslConn) reject(reason error) error {
 	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("rejected the connecting server: %w", reason))
 }
 
@@ -247,5 +247,5 @@ func (l *Stream) beginsAsSASL(chunk []byte) bool {
 	return len(l.in) < mark && len(l.in)+len(chunk) >= mark && string(slices.Concat(l.in, chunk[:mark-len(l.in)])) == saslGreeting[:mark]
 }
 
-var errSASLHere = errors.New("the other side uses SASL, but this server does not accept it: quorum.auth.enableSasl must be the same on " +
-	"all servers")
+var errSASLDisabled = errors.New("the other side uses SASL, but this server does not accept it: quorum.auth.enableSasl must be the same " +
+	"on all servers")

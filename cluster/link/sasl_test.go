@@ -67,7 +67,7 @@ func TestSASLBetweenSteps(t *testing.T) {
 	}
 }
 
-func TestSASLRefusesStrangers(t *testing.T) {
+func TestSASLRefusesUnknownPeers(t *testing.T) {
 	tls := newAuthority(t).issue("both", soon(), "127.0.0.1")
 	picky := saslFor("secret", true)
 	picky.Admit = func(user string) error { return errors.New(user + " is no member") }

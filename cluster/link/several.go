@@ -18,10 +18,10 @@ type SeveralOptions struct {
 }
 
 // addressSeparator separates the addresses of one server. It cannot occur in a host name.
-const severalMark = "|"
+const addressSeparator = "|"
 
 // JoinAddresses combines a server's host:port addresses into one address for a network returned by Several.
-func JoinAddresses(addresses []string) string { return strings.Join(addresses, severalMark) }
+func JoinAddresses(addresses []string) string { return strings.Join(addresses, addressSeparator) }
 
 // Several wraps a network so that it can dial the result of JoinAddresses. A single address is dialed as usual.
 func Several(n Network, o SeveralOptions) Network {
@@ -37,12 +37,12 @@ type severalNetwork struct {
 
 // Dial implements Network.
 func (n *severalNetwork) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
-	all := strings.Split(address, severalMark)
+	all := strings.Split(address, addressSeparator)
 	switch {
 	case len(all) == 1:
 		n.Network.Dial(address, timeout, done)
 	case !n.o.AtOnce:
-		n.Network.Dial(n.turn(address, all), timeout, done)
+		n.Network.Dial(n.nextAddress(address, all), timeout, done)
 	default:
 		race := &dialRace{left: len(all), done: done}
 		for _, one := range all {
@@ -51,7 +51,7 @@ func (n *severalNetwork) Dial(address string, timeout time.Duration, done func(e
 	}
 }
 
-func (n *severalNetwork) turn(address string, all []string) string {
+func (n *severalNetwork) nextAddress(address string, all []string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	i := n.next[address]

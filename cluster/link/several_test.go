@@ -12,13 +12,13 @@ import (
 )
 
 // dialRecorder is a network that only records the dialed addresses. The test supplies the results.
-type dialBook struct {
+type dialRecorder struct {
 	link.Network
 	dialled []string
 	done    map[string]func(engine.Transport, error)
 }
 
-func (b *dialBook) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
+func (b *dialRecorder) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
 	b.dialled = append(b.dialled, address+" "+timeout.String())
 	b.done[address] = done
 }
@@ -32,7 +32,7 @@ func (c *closable) Close() { c.closed = true }
 
 // The first address that connects is used, and an error lists the failures of all addresses.
 func TestSeveralAddressesAtOnce(t *testing.T) {
-	book := &dialBook{done: map[string]func(engine.Transport, error){}}
+	book := &dialRecorder{done: map[string]func(engine.Transport, error){}}
 	n := link.Several(book, link.SeveralOptions{AtOnce: true, Timeout: time.Second})
 	var got []engine.Transport
 	var failed error
@@ -63,7 +63,7 @@ func TestSeveralAddressesAtOnce(t *testing.T) {
 }
 
 func TestSeveralAddressesInTurns(t *testing.T) {
-	book := &dialBook{done: map[string]func(engine.Transport, error){}}
+	book := &dialRecorder{done: map[string]func(engine.Transport, error){}}
 	n := link.Several(book, link.SeveralOptions{})
 	for range 3 {
 		n.Dial(link.JoinAddresses([]string{"a:1", "b:2"}), time.Minute, nil)

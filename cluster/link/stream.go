@@ -138,7 +138,7 @@ func (l *Stream) Bytes(chunk []byte) (msgs []any, err error) {
 	}
 	if l.phase == linkGreets && l.beginsAsSASL(chunk) {
 		l.phase = linkOver
-		return nil, errSASLHere
+		return nil, errSASLDisabled
 	}
 	if l.phase == linkGreets && l.beginsAsZooKeeper(chunk) {
 		l.phase = linkOver

@@ -8,7 +8,7 @@ import (
 )
 
 // requestBacklogLimit is the amount of pending output, in bytes, above which the encoding of client requests is deferred.
-const requestsAhead = 4 << 20
+const requestBacklogLimit = 4 << 20
 
 // Put encodes a message for the other side. After an error the link must be closed, because a dropped message would leave a gap.
 //
@@ -18,7 +18,7 @@ const requestsAhead = 4 << 20
 func (l *Stream) Put(msg any) error {
 	switch msg.(type) {
 	case *messages.Requests, *messages.Revalidate:
-		if len(l.later) > 0 || l.crowded() {
+		if len(l.later) > 0 || l.congested() {
 			l.later = append(l.later, msg)
 			return nil
 		}
@@ -26,11 +26,13 @@ func (l *Stream) Put(msg any) error {
 	return l.put(msg)
 }
 
-func (l *Stream) crowded() bool { return l.Waiting() >= min(requestsAhead, l.opts.OutputLimit/2) }
+func (l *Stream) congested() bool {
+	return l.Waiting() >= min(requestBacklogLimit, l.opts.OutputLimit/2)
+}
 
 // Refill encodes the deferred messages while the output buffer has space.
 func (l *Stream) Refill() error {
-	for len(l.later) > 0 && !l.crowded() {
+	for len(l.later) > 0 && !l.congested() {
 		if err := l.put(l.later[0]); err != nil {
 			return err
 		}
@@ -47,19 +49,19 @@ func (l *Stream) put(msg any) (err error) {
 	if l.out, err = pack.Encode(l.out, msg); err != nil {
 		return fmt.Errorf("cannot send to server %d: %w", l.peer.From, err)
 	}
-	return l.room(len(l.out) - before)
+	return l.checkOutput(len(l.out) - before)
 }
 
 // PutFrames queues messages that are already encoded.
 func (l *Stream) PutFrames(frames []byte) error {
 	l.out = append(l.out, frames...)
-	return l.room(len(frames))
+	return l.checkOutput(len(frames))
 }
 
 // checkOutput starts a new output buffer when the current one is full, and returns an error if the other side reads too slowly. size is
 // the size of the latest message. A single message larger than half the limit is not counted if the other half is free, because no
 // receiver could otherwise be fast enough for it.
-func (l *Stream) room(size int) error {
+func (l *Stream) checkOutput(size int) error {
 	n, limit := l.Waiting(), l.opts.OutputLimit
 	if n-size <= limit/2 {
 		if l.long = 0; size > limit/2 {

@@ -131,7 +131,8 @@ func refuses(t *testing.T, n link.Network) {
 		address string
 		reason  string
 	}{
-		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address, "the other side refused the link: server 1 is not currently taking part in elections"},
+		{messages.Hello{Purpose: messages.ForElection, To: 1}, a.Address,
+			"the other side refused the link: server 1 is not currently taking part in elections"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 3}, a.Address, "the other side refused the link: server 2 tried to reach server 3"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 3}, closedPort(t), "connect to 127.0.0.1:"},
 		{messages.Hello{Purpose: messages.ForLearning, To: 3}, "no.such.host.invalid:1", "connect to no.such.host.invalid:1: "},

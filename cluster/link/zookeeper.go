@@ -11,16 +11,16 @@ var errZooKeeper = errors.New("a ZooKeeper server has connected: ZooKeeper and T
 	"the server lines, or run Troupe on all members")
 
 // zooKeeperPrefixLen is the number of initial bytes needed to recognize a ZooKeeper server.
-const zooKeeperMark = 4
+const zooKeeperPrefixLen = 4
 
 // beginsAsZooKeeper reports whether a connection's first bytes, which may arrive one by one, come from a ZooKeeper server. On the
 // election port, ZooKeeper starts with a negative 64-bit version. On the quorum port, it starts with the packet type FOLLOWERINFO or
 // OBSERVERINFO.
 func (l *Stream) beginsAsZooKeeper(chunk []byte) bool {
-	if len(l.in) >= zooKeeperMark || len(l.in)+len(chunk) < zooKeeperMark {
+	if len(l.in) >= zooKeeperPrefixLen || len(l.in)+len(chunk) < zooKeeperPrefixLen {
 		return false
 	}
-	first := int32(binary.BigEndian.Uint32(slices.Concat(l.in, chunk[:zooKeeperMark-len(l.in)])))
+	first := int32(binary.BigEndian.Uint32(slices.Concat(l.in, chunk[:zooKeeperPrefixLen-len(l.in)])))
 	const followerInfo, observerInfo = 11, 16
 	return first == -1 || first == followerInfo || first == observerInfo
 }

@@ -46,7 +46,7 @@ func (w *World) applied(s *server, given []messages.Delivery) {
 	}
 }
 
-// newlyApplied tells the traps of a transaction that nobody had applied before.
+// newlyApplied tells the triggers of a transaction that nobody had applied before.
 func (w *World) newlyApplied(s *server, p *messages.Proposal) {
 	w.happened(appliedFirst, s)
 	if p.Header.Op == messages.OpReconfig {

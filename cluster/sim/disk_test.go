@@ -41,7 +41,7 @@ func newTrio(t *testing.T, localSessions bool) *trio {
 
 func (e *trio) must(what string, done func() bool) {
 	e.t.Helper()
-	if e.await(what, e.plan.patience(), done); e.failed() {
+	if e.await(what, e.plan.waitTimeout(), done); e.failed() {
 		e.t.Fatalf("%s: %s\n%s", e.property, e.reason, lastLines(e.log.String(), 30))
 	}
 }

@@ -12,8 +12,8 @@
 //	server   one member: how it is built, killed, cut from power, stopped, started again
 //	faults   what is done to the servers, and (faults_network) to what connects them
 //	         faults_disk: what disks lose although it was to be durable
-//	themes   runs to which one kind of thing happens again and again
-//	traps    faults that wait for a moment, such as an acknowledgement, and (traps_strikes) what they do then
+//	themes   fault profiles: runs that repeat a few kinds of faults
+//	traps    triggers, which wait for a moment such as an acknowledgment, and (traps_strikes) the faults that they inject
 //	client   clients as programs that use the wire format, and remember what they have been told
 //	workload what they ask for
 //	expiry   whether sessions end too early

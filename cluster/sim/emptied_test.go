@@ -33,7 +33,7 @@ func TestEmptiedMajority(t *testing.T) {
 			}})
 			all := w.servers
 			for range c.lives {
-				w.oneLife(all)
+				w.serveAndKill(all)
 			}
 			kept := all[0].disk
 			if c.released {
@@ -45,7 +45,7 @@ func TestEmptiedMajority(t *testing.T) {
 			for _, s := range all {
 				s.applied, s.disk = 0, disk.NewMemFS()
 			}
-			w.oneLife(all[1:])
+			w.serveAndKill(all[1:])
 			all[0].disk = kept
 			for _, s := range all {
 				s.start()

@@ -19,9 +19,9 @@ var diskFaults = []fault{
 }
 
 const (
-	dataFolder = "data"
-	ownFolder  = dataFolder + "/troupe"
-	permitFile = dataFolder + "/initialize"
+	dataDir    = "data"
+	troupeDir  = dataDir + "/troupe"
+	permitFile = dataDir + "/initialize"
 )
 
 // newDisk returns the disk of a server that has never run. If empty directories may not vote, it contains the initialize file.
@@ -35,7 +35,7 @@ func (w *World) newDisk() *disk.MemFS {
 
 // permit creates the initialize file, which lets an empty directory vote.
 func (w *World) permit(m *disk.MemFS) {
-	if err := errors.Join(disk.MkdirDurable(m, dataFolder), disk.WriteFileAtomic(m, permitFile, nil)); err != nil {
+	if err := errors.Join(disk.MkdirDurable(m, dataDir), disk.WriteFileAtomic(m, permitFile, nil)); err != nil {
 		w.fail("harness", "%v", err)
 	}
 }
@@ -55,9 +55,9 @@ func (w *World) loseSync() bool {
 }
 
 // hasAllData reports whether a server still has everything that it has acknowledged.
-func (s *server) remembers() bool {
-	_, err := s.disk.Stat(path.Join(ownFolder, "format"))
-	_, unsynced := s.disk.Stat(path.Join(ownFolder, "unsynced"))
+func (s *server) hasAllData() bool {
+	_, err := s.disk.Stat(path.Join(troupeDir, "format"))
+	_, unsynced := s.disk.Stat(path.Join(troupeDir, "unsynced"))
 	return err == nil && unsynced != nil && s.mounted == nil
 }
 
@@ -80,7 +80,7 @@ func (w *World) quorumWithout(s *server) bool {
 	}
 	return quorum.NewMajority(voters).Quorum(func(id messages.ServerID) bool {
 		other := w.servers[id-1]
-		return other != s && other.remembers()
+		return other != s && other.hasAllData()
 	})
 }
 
@@ -92,18 +92,18 @@ func (w *World) unmountLog() bool {
 		return false
 	}
 	stripped := s.disk.CrashClone(nil)
-	folder := path.Join(ownFolder, "log")
-	names, err := stripped.ReadDir(folder)
+	dir := path.Join(troupeDir, "log")
+	names, err := stripped.ReadDir(dir)
 	if err != nil {
 		return false // there was no log yet
 	}
 	s.kill("is killed, and its log is unmounted")
 	for _, name := range names {
 		if strings.HasPrefix(name, "log.") {
-			err = errors.Join(err, stripped.Remove(path.Join(folder, name)))
+			err = errors.Join(err, stripped.Remove(path.Join(dir, name)))
 		}
 	}
-	if err = errors.Join(err, stripped.SyncDir(folder)); err != nil {
+	if err = errors.Join(err, stripped.SyncDir(dir)); err != nil {
 		w.fail("harness", "%v", err)
 	}
 	s.mounted, s.disk = s.disk, stripped

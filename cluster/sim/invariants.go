@@ -16,11 +16,11 @@ const (
 	bootstrapOnce     = "bootstrap once"
 	silenceIsNotDeath = "silence is not death"
 	countersAdvance   = "counters advance"
-	successIsTrue     = "success is verified"
+	successIsVerified = "success is verified"
 )
 
 // mountedVolume is a volume used under a server id.
-type seat struct {
+type mountedVolume struct {
 	id     messages.ServerID
 	volume *volume
 }
@@ -30,7 +30,7 @@ type invariants struct {
 	ensemble     messages.EnsembleID
 	bootstrapped bool                          // a leader has served
 	counted      map[messages.ServerID]*volume // the volume with which each member last served
-	retired      map[seat]string               // volumes that must never serve again, with the reason
+	retired      map[mountedVolume]string      // volumes that must never serve again, with the reason
 	named        map[messages.ServerID]bool    // members that the current procedure removes or replaces
 	reported     []removal                     // reported removals that have not been checked yet
 	recoveries   map[uint32]recoveryOrder      // ordered recoveries, by epoch
@@ -40,7 +40,7 @@ type invariants struct {
 
 func newInvariants() invariants {
 	return invariants{
-		counted: map[messages.ServerID]*volume{}, retired: map[seat]string{}, named: map[messages.ServerID]bool{},
+		counted: map[messages.ServerID]*volume{}, retired: map[mountedVolume]string{}, named: map[messages.ServerID]bool{},
 		recoveries: map[uint32]recoveryOrder{}, counters: counters{seen: map[string][]counterState{}},
 	}
 }
@@ -69,12 +69,12 @@ func (o *operator) checkIdentity(s *server) {
 	if s.volume.foreign {
 		o.fail(oneIdentity, "%s serves with the disk of another ensemble", s.name)
 	}
-	if why, retired := o.retired[seat{s.id, s.volume}]; retired {
+	if why, retired := o.retired[mountedVolume{s.id, s.volume}]; retired {
 		o.fail(oneIdentity, "%s serves as server %d with a directory that %s", s.name, s.id, why)
 	}
 	if previous := o.counted[s.id]; previous != s.volume {
 		if o.counted[s.id] = s.volume; previous != nil {
-			o.retired[seat{s.id, previous}] = "was replaced"
+			o.retired[mountedVolume{s.id, previous}] = "was replaced"
 			o.did(s, "new directory admitted")
 		}
 	}
@@ -139,7 +139,7 @@ func (o *operator) checkReportedRemovals() {
 		}
 		m, err := messages.ParseMembership(o.history.at(messages.ConfigPath, r.version).data)
 		if _, member := m.Member(r.id); err != nil || member || m.Version != r.version {
-			o.fail(successIsTrue, "leave reported that server %d is removed as of %v, but the members then were %q", r.id, r.version, m)
+			o.fail(successIsVerified, "leave reported that server %d is removed as of %v, but the members then were %q", r.id, r.version, m)
 		}
 		return true
 	})

@@ -10,8 +10,8 @@ func (w *World) move() {
 		w.act()
 		w.turns()
 		return
-	case w.plan.trapEvery > 0 && w.rand.IntN(w.plan.trapEvery) == 0:
-		w.setTrap()
+	case w.plan.triggerEvery > 0 && w.rand.IntN(w.plan.triggerEvery) == 0:
+		w.setTrigger()
 	case len(w.plan.faults) > 0 && w.rand.IntN(w.plan.faultEvery) == 0:
 		f := w.plan.faults[w.rand.IntN(len(w.plan.faults))]
 		if f.do(w) {

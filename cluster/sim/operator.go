@@ -63,7 +63,7 @@ func procedures() []procedure {
 		{"replace a machine", joined, (*operator).replace},
 		{"switch machines off", joined, (*operator).outage},
 		{"recover", nil, (*operator).recoverMajority},
-		{"recover despite a leader", nil, (*operator).recoverBesideLeader},
+		{"recover despite a leader", nil, (*operator).recoverDespiteLeader},
 		{"back up a deposed leader", nil, (*operator).backupDeposed},
 		{"restore", nil, (*operator).restoreWithoutFollower},
 	}
@@ -118,16 +118,16 @@ func (o *operator) work() {
 	for range o.plan.clients {
 		o.clients = append(o.clients, o.newClient(nil))
 	}
-	o.carryOut(procedure{name: "bootstrap", run: (*operator).bootstrap})
+	o.perform(procedure{name: "bootstrap", run: (*operator).bootstrap})
 	for _, name := range o.plan.procedures {
 		all := procedures()
-		o.carryOut(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
+		o.perform(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
 	}
 	o.calm()
 	o.farewell()
 }
 
-func (o *operator) carryOut(p procedure) {
+func (o *operator) perform(p procedure) {
 	if o.failed() {
 		return
 	}
@@ -165,7 +165,7 @@ func (o *operator) proceedFor(d time.Duration) {
 // waitFor lets clients work, without new faults, until done returns true. The run fails if that takes too long.
 func (o *operator) waitFor(what string, done func() bool) {
 	o.chaos = false
-	o.await(what, 2*o.plan.patience(), func() bool {
+	o.await(what, 2*o.plan.waitTimeout(), func() bool {
 		if o.rand.IntN(4) == 0 {
 			o.act()
 		}

@@ -21,7 +21,7 @@ func (o *operator) backup(s *server) bool {
 		case err != nil:
 			o.did(s, "backup refused")
 		case last < floor:
-			o.fail(successIsTrue, "the backup from %s ends at %v, but clients had seen %v before it was requested", s.name, last, floor)
+			o.fail(successIsVerified, "the backup from %s ends at %v, but clients had seen %v before it was requested", s.name, last, floor)
 		default:
 			o.did(s, "backup taken")
 		}

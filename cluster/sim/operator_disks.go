@@ -38,7 +38,7 @@ func (o *operator) mount(s *server, m medium, action string) (previous medium) {
 }
 
 // offerQuorum gives a server that must not count the chance to form a quorum: for a while it can reach only a minority of the others.
-func (o *operator) tempt(s *server) {
+func (o *operator) offerQuorum(s *server) {
 	d := o.between(time.Second, 3*time.Second)
 	if o.rand.IntN(3) > 0 {
 		side := []*server{s}
@@ -55,7 +55,7 @@ func (o *operator) tempt(s *server) {
 func (o *operator) emptyDisk() {
 	s := o.anyServer()
 	o.mount(s, emptyMedium(), "disk emptied")
-	o.tempt(s)
+	o.offerQuorum(s)
 }
 
 // mountReplaced gives a member a new disk, and later mounts its previous disk by mistake.
@@ -64,7 +64,7 @@ func (o *operator) mountReplaced() {
 	replaced := o.mount(s, emptyMedium(), "disk emptied")
 	o.settle()
 	current := o.mount(s, replaced, "replaced directory mounted")
-	o.tempt(s)
+	o.offerQuorum(s)
 	o.mount(s, current, "own disk mounted again")
 }
 
@@ -79,7 +79,7 @@ func (o *operator) mountOlderCopy() {
 	}
 	older, members := medium{s.volume, s.disk.CrashClone(nil)}, s.life.members
 	o.settle()
-	o.await("all servers have applied the same transactions in one epoch", o.plan.patience(), func() bool {
+	o.await("all servers have applied the same transactions in one epoch", o.plan.waitTimeout(), func() bool {
 		return o.same() && !slices.ContainsFunc(o.servers, func(other *server) bool {
 			return !other.serving() || other.life.epoch != s.life.epoch
 		})
@@ -96,7 +96,7 @@ func (o *operator) mountOlderCopy() {
 func (o *operator) mountOtherMember() {
 	s := o.anyServer()
 	o.mount(s, medium{&volume{}, o.otherThan(s).disk.CrashClone(nil)}, "copy of another member's disk mounted")
-	o.tempt(s)
+	o.offerQuorum(s)
 	o.mount(s, emptyMedium(), "disk emptied")
 }
 
@@ -109,7 +109,7 @@ func (o *operator) swapDisks() {
 		o.mount(b, o.mount(a, medium{b.volume, b.disk}, action), action)
 	}
 	swap("another member's disk mounted")
-	o.tempt(a)
+	o.offerQuorum(a)
 	swap("own disk mounted again")
 }
 
@@ -122,7 +122,7 @@ func (o *operator) mountForeign() {
 		return
 	}
 	own := o.mount(s, medium{&volume{foreign: true}, disks[s.id-1].CrashClone(nil)}, "another ensemble's disk mounted")
-	o.tempt(s)
+	o.offerQuorum(s)
 	o.mount(s, own, "own disk mounted again")
 }
 
@@ -141,7 +141,7 @@ func foreignDisks(epochs int) (disks []*disk.MemFS, err error) {
 		}
 	}})
 	for range epochs {
-		w.oneLife(w.servers)
+		w.serveAndKill(w.servers)
 	}
 	if w.failed() {
 		return nil, fmt.Errorf("the other ensemble violates %s: %s", w.property, w.reason)
@@ -154,13 +154,13 @@ func foreignDisks(epochs int) (disks []*disk.MemFS, err error) {
 }
 
 // serveAndKill starts some servers, writes to each, and kills them.
-func (w *World) oneLife(servers []*server) {
+func (w *World) serveAndKill(servers []*server) {
 	defer func(all []*server) { w.servers = all }(w.servers)
 	w.servers = servers
 	for _, s := range servers {
 		s.start()
 	}
-	w.await("the started servers serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == len(servers) })
+	w.await("the started servers serve", w.plan.waitTimeout(), func() bool { return len(w.names((*server).serving)) == len(servers) })
 	w.probe()
 	w.dismiss()
 	for _, s := range servers {

@@ -134,7 +134,7 @@ func (o *operator) replace() {
 		o.did(old, "replaced machine returns")
 	}
 	o.switchOn(old)
-	o.tempt(old)
+	o.offerQuorum(old)
 	o.switchOff(old)
 	if early && !replacement.serving() { // the old directory may have won
 		o.mount(replacement, emptyMedium(), "disk emptied")

@@ -43,7 +43,7 @@ func (o *operator) tryRecover(at *server) bool {
 }
 
 // recoverDespiteLeader requests a recovery at a member that has lost contact with the others.
-func (o *operator) recoverBesideLeader() {
+func (o *operator) recoverDespiteLeader() {
 	s := o.anyServer()
 	timeout := time.Duration(o.plan.syncLimit+2) * o.plan.tick
 	o.cutOff(timeout+time.Second, s)
@@ -73,7 +73,7 @@ func (o *operator) recoverMajority() {
 	o.orderRecovery(false) // a crash may have interrupted the first attempt
 	// A server without any node discards its directory and joins as a new member, which is not the case under test here.
 	if back := lost[0]; o.recovered != before && o.rand.IntN(2) == 0 && !holdsNoNode(back.disk) {
-		o.retired[seat{back.id, back.volume}] = "was abandoned by a recovery"
+		o.retired[mountedVolume{back.id, back.volume}] = "was abandoned by a recovery"
 		o.did(back, "lost machine returns after a recovery")
 		o.switchOn(back)
 		o.proceedFor(o.between(500*time.Millisecond, 2*time.Second))
@@ -88,7 +88,7 @@ func (o *operator) recoverMajority() {
 }
 
 func holdsNoNode(d *disk.MemFS) bool {
-	t, stopped, err := persistence.LoadStopped(d, dataFolder, "", func(string) {}, func(persistence.Progress) {})
+	t, stopped, err := persistence.LoadStopped(d, dataDir, "", func(string) {}, func(persistence.Progress) {})
 	return err == nil && stopped.Close() == nil && t.NodeCount() == tree.New().NodeCount()
 }
 
@@ -155,7 +155,7 @@ func (o *operator) startTimeline(s *server, last messages.Zxid) {
 		return
 	}
 	if !r.mayLose && o.told > r.fork {
-		o.fail(successIsTrue, "recover reported that no write is missing, but it keeps %v and clients have seen %v", r.fork, o.told)
+		o.fail(successIsVerified, "recover reported that no write is missing, but it keeps %v and clients have seen %v", r.fork, o.told)
 	}
 	o.did(s, "recovery lost writes, as announced")
 	o.rewind(r.fork)

@@ -45,9 +45,9 @@ type plan struct {
 	changeEvery       int   // moves between two requests for that, on average
 	spares            int   // servers that are no members at first
 	moveOneIn, places int   // of how many changes one moves a member, and between how many places
-	trapEvery         int   // moves between two traps, on average; 0: there are none
-	trapMoments       []moment
-	trapStrikes       []string
+	triggerEvery      int   // moves between two triggers, on average; 0: there are none
+	triggerMoments    []moment
+	triggerFaults     []string
 	procedures        []string      // that the operator carries out after the bootstrap, in this order
 	joins             bool          // servers find their ensemble with --join, not in a list of members
 	bootstrapExpect   int           // 0: not set
@@ -100,8 +100,8 @@ func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 // sessionTimeout is what clients ask for, in milliseconds.
 func (p *plan) sessionTimeout() int32 { return int32(max(8*p.tick, 2*time.Second).Milliseconds()) }
 
-// patience is how long an ensemble that nothing is done to any more may take for something.
-func (p *plan) patience() time.Duration { return 20*time.Second + 40*p.tick }
+// waitTimeout is how long an ensemble that nothing is done to any more may take for something.
+func (p *plan) waitTimeout() time.Duration { return 20*time.Second + 40*p.tick }
 
 func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o := stage.DefaultOptions()

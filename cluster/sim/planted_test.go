@@ -34,7 +34,7 @@ var plantedBugs = []plantedBug{
 	{
 		name: "a replaced directory presents itself as new and trusted", invariant: oneIdentity, procedure: "mount a replaced directory",
 		plant: beforeStart(func(s *server, o *cluster.Options) {
-			if _, retired := s.w.operator.retired[seat{s.id, s.volume}]; !retired {
+			if _, retired := s.w.operator.retired[mountedVolume{s.id, s.volume}]; !retired {
 				return
 			}
 			if err := o.Store.SetIdentity(persistence.Identity{Trusted: true}); err != nil {
@@ -67,7 +67,7 @@ var plantedBugs = []plantedBug{
 		}),
 	},
 	{
-		name: "a backup skips the quorum round", invariant: successIsTrue, procedure: "back up a deposed leader",
+		name: "a backup skips the quorum round", invariant: successIsVerified, procedure: "back up a deposed leader",
 		plant: func(c *commands, _ *joining) {
 			c.backup = func(s *server, done func(messages.Zxid, error)) { s.life.takeSnapshot(s.life.view.Load(), done) }
 		},

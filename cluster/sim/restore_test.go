@@ -18,7 +18,7 @@ var restoreSeeds = flag.Uint64("restores", 6, "seeds of runs in which backups ar
 func TestRestoresAmidFaults(t *testing.T) {
 	stats := newStats()
 	for seed := range *restoreSeeds {
-		r := Run(Options{Seed: seed + 1, Moves: 300, tune: restoreTheme.tune})
+		r := Run(Options{Seed: seed + 1, Moves: 300, tune: restoreProfile.tune})
 		if stats.Add(r.Stats); r.Property != "" {
 			t.Errorf("seed %d violates %s: %s\n%s\n%s", r.Seed, r.Property, r.Reason, r.Plan, strings.Join(r.Events, "\n"))
 		}
@@ -38,7 +38,7 @@ func restoring(t *testing.T, seed uint64, voters int, log *bytes.Buffer) (w *Wor
 	for _, s := range w.servers {
 		s.start()
 	}
-	w.await("all members serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == voters })
+	w.await("all members serve", w.plan.waitTimeout(), func() bool { return len(w.names((*server).serving)) == voters })
 	w.probe()
 	leader = w.servers[slices.IndexFunc(w.servers, (*server).leads)]
 	if !leader.restoreBackup(func(error) {}) {

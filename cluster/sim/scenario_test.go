@@ -12,11 +12,11 @@ func TestScenarios(t *testing.T) {
 	if *longFlag {
 		runs = 6
 	}
-	for _, theme := range slices.Concat(themes, laterThemes) {
-		t.Run(theme.name, func(t *testing.T) {
+	for _, profile := range slices.Concat(faultProfiles, laterFaultProfiles) {
+		t.Run(profile.name, func(t *testing.T) {
 			var all Stats
 			for seed := range runs {
-				r := Run(Options{Seed: 1000 + seed, Moves: 300, tune: theme.tune})
+				r := Run(Options{Seed: 1000 + seed, Moves: 300, tune: profile.tune})
 				all.Add(r.Stats)
 				if r.Property != "" {
 					t.Fatalf("seed %d violates %s: %s\n%s", r.Seed, r.Property, r.Reason, strings.Join(r.Events, "\n"))

@@ -144,7 +144,7 @@ func (s *server) assemble(l *life) (err error) {
 		Clock: l.process, Random: random, Dispatchers: s.dispatchers(l), Log: s.logger(),
 		Fatal: func(err error) { s.mustEnd(l, err) },
 		Wrap: func(name string, inner actor.Actor) actor.Actor {
-			return &witness{Actor: inner, s: s, l: l, kind: name}
+			return &recorder{Actor: inner, s: s, l: l, kind: name}
 		},
 	})
 	client, err := s.host.Listen(s.address(clientPort))
@@ -316,9 +316,9 @@ func (s *server) stop(then func()) {
 	} else {
 		end()
 	}
-	s.w.later(s.w.plan.patience(), func() {
+	s.w.later(s.w.plan.waitTimeout(), func() {
 		if s.life == l && !l.process.paused {
-			s.w.fail("stop", "%s was asked to stop %v ago and is still running", s.name, s.w.plan.patience())
+			s.w.fail("stop", "%s was asked to stop %v ago and is still running", s.name, s.w.plan.waitTimeout())
 		}
 	})
 }

@@ -87,7 +87,7 @@ func (w *World) take(all []*server, step staticStep) {
 	if s.life != nil {
 		stopped := false
 		s.stop(func() { stopped = true })
-		w.await(s.name+" stops", w.plan.patience(), func() bool { return stopped })
+		w.await(s.name+" stops", w.plan.waitTimeout(), func() bool { return stopped })
 	}
 	if step.stop != 0 || w.failed() {
 		return

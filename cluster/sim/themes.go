@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// theme is a run to which one kind of thing happens again and again: some faults show only when it does so within one run.
-type theme struct {
+// faultProfile configures a run that repeats a few kinds of faults, because some bugs show only when a fault recurs within one run.
+type faultProfile struct {
 	name string
 	tune func(*plan)
 }
 
-var themes = []theme{
+var faultProfiles = []faultProfile{
 	{"observers without a log, and leadership transfers", func(p *plan) {
 		p.observers, p.observerLog = 1, false
 		p.clients, p.delay, p.jitter, p.lastCounter = 6, 0, 5*time.Millisecond, 0
@@ -51,8 +51,8 @@ var themes = []theme{
 	{"one learner is synchronized at a time", func(p *plan) { p.syncsAtOnce, p.observers = 1, 2 }},
 }
 
-// laterThemes have the seeds from laterSeeds on, so that all others stay what they were. Most are about disks that lose what they had.
-var laterThemes = []theme{
+// laterFaultProfiles have the seeds from laterSeeds on, so that earlier seeds keep their runs. Most simulate disks that lose data.
+var laterFaultProfiles = []faultProfile{
 	{"fsyncs fail and lose their pages", func(p *plan) {
 		p.stepCost = 0
 		const lose = "an fsync fails and loses its data"
@@ -74,8 +74,8 @@ var laterThemes = []theme{
 	}},
 }
 
-// restoreTheme has seeds of its own.
-var restoreTheme = theme{"backups are restored", func(p *plan) {
+// restoreProfile has seeds of its own.
+var restoreProfile = faultProfile{"backups are restored", func(p *plan) {
 	const restore = "a backup is restored"
 	p.stepCost, p.snapCount = 0, min(p.snapCount, 30)
 	p.only(restore, restore, restore, restore, "a process is killed", "a server loses power", "a server loses power during its writes",
@@ -85,17 +85,17 @@ var restoreTheme = theme{"backups are restored", func(p *plan) {
 
 const laterSeeds = 1 << 20
 
-// drawLaterTheme gives every eighth run one of them.
-func (p *plan) drawLaterTheme(r *rand.Rand) {
+// drawLaterFaultProfile gives every eighth run one of them.
+func (p *plan) drawLaterFaultProfile(r *rand.Rand) {
 	if r.IntN(8) == 0 {
-		laterThemes[r.IntN(len(laterThemes))].tune(p)
+		laterFaultProfiles[r.IntN(len(laterFaultProfiles))].tune(p)
 	}
 }
 
-// drawTheme gives every fourth run a theme, unless the processor that all its servers share is slow.
-func (p *plan) drawTheme(r *rand.Rand) {
+// drawFaultProfile gives every fourth run a fault profile, unless the processor that all its servers share is slow.
+func (p *plan) drawFaultProfile(r *rand.Rand) {
 	if p.stepCost <= 50 && r.IntN(4) == 0 {
-		themes[r.IntN(len(themes))].tune(p)
+		faultProfiles[r.IntN(len(faultProfiles))].tune(p)
 	}
 }
 

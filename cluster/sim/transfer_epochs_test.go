@@ -31,10 +31,10 @@ func runShortEpochs(t *testing.T, seed uint64) {
 	for _, s := range w.servers {
 		s.start()
 	}
-	w.await("all members serve", w.plan.patience(), serving)
+	w.await("all members serve", w.plan.waitTimeout(), serving)
 	writer := w.newClient(w.anyServer())
 	writer.idle = true
-	w.await("the client has its session", w.plan.patience(), func() bool { return writer.visit != nil && writer.visit.ready })
+	w.await("the client has its session", w.plan.waitTimeout(), func() bool { return writer.visit != nil && writer.visit.ready })
 	log.Reset()
 	v, last := writer.visit, w.history.last().Epoch()+12
 	for end := w.clock.us + time.Minute.Microseconds(); !w.failed() && !v.closed && w.history.last().Epoch() < last && w.clock.us < end; {

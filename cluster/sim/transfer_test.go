@@ -25,7 +25,7 @@ func TestTransferWithASlowLinkToTheObserver(t *testing.T) {
 	for _, s := range w.servers {
 		s.start()
 	}
-	w.await("all members serve", w.plan.patience(), serving)
+	w.await("all members serve", w.plan.waitTimeout(), serving)
 	var leader *server
 	for _, s := range w.servers {
 		if s.serving() && s.leads() {
@@ -74,7 +74,7 @@ func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 		for _, s := range w.servers {
 			s.start()
 		}
-		w.await("all members serve", w.plan.patience(), func() bool { return len(w.names((*server).serving)) == len(w.servers) })
+		w.await("all members serve", w.plan.waitTimeout(), func() bool { return len(w.names((*server).serving)) == len(w.servers) })
 		leader := w.servers[slices.IndexFunc(w.servers, (*server).leads)]
 		successor := w.servers[leader.id%3]
 		idler := func() *client {
@@ -83,7 +83,7 @@ func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 			return c
 		}
 		moves, writes := idler(), idler()
-		w.await("clients have their sessions", w.plan.patience(), func() bool {
+		w.await("clients have their sessions", w.plan.waitTimeout(), func() bool {
 			return moves.visit != nil && moves.visit.ready && writes.visit != nil && writes.visit.ready
 		})
 		leader.transferLeadership(successor.id)

@@ -12,10 +12,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// Traps: some faults do harm only within a step or two of an event, which random times hardly ever hit. A trap waits for
-// a moment and then strikes, at once or a few steps later. In every fourth run some kinds of traps are set again and again.
+// Some faults do harm only within a step or two of an event, which random timing hardly ever hits. A trigger waits for such a moment and
+// then injects a fault, immediately or a few steps later. In every fourth run, some kinds of triggers are set repeatedly.
 
-// moment is what a trap waits for. All of them are seen from outside: on the disk, in what actors are sent, by clients.
+// moment is what a trigger waits for. All of them are seen from outside: on the disk, in what actors are sent, by clients.
 type moment string
 
 const (
@@ -45,72 +45,72 @@ var (
 	membersMoments = []moment{membersLogged, membersKept, membersAcked, membersApplied}
 )
 
-// trap waits for a moment, to do the strike of that name.
-type trap struct {
-	on     moment
-	strike string
-	skip   int           // moments that pass before
-	steps  int           // from the moment to the strike
-	wait   time.Duration // behind those
+// trigger waits for a moment and then injects the named fault.
+type trigger struct {
+	on    moment
+	fault string
+	skip  int           // moments that pass before
+	steps int           // from the moment to the fault
+	wait  time.Duration // behind those
 }
 
-// sprung is a trap whose moment has come.
-type sprung struct {
-	trap
+// firedTrigger is a trigger whose moment has come.
+type firedTrigger struct {
+	trigger
 	s, leader *server // whose moment it was, and whom it followed then
 }
 
-// trapsAtOnce is how many may wait: what never happens in a run must not keep others from being set.
-const trapsAtOnce = 4
+// maxTriggers is how many may wait: what never happens in a run must not keep others from being set.
+const maxTriggers = 4
 
-// drawTraps decides whether a run has traps, and of which kinds. It has a source of its own, as drawSpares.
-func (p *plan) drawTraps(r *rand.Rand) {
+// drawTriggers decides whether a run has triggers, and of which kinds. It has a source of its own, as drawSpares.
+func (p *plan) drawTriggers(r *rand.Rand) {
 	if p.stepCost > 50 || r.IntN(4) > 0 {
 		return
 	}
-	p.trapEvery = pick(r, 15, 30, 60)
+	p.triggerEvery = pick(r, 15, 30, 60)
 	from := moments
 	if p.reconfig {
 		p.changeEvery = min(p.changeEvery, 15)
 		from = slices.Concat(moments, membersMoments, membersMoments, membersMoments)
 	}
 	for range 2 + r.IntN(3) {
-		p.trapMoments = append(p.trapMoments, from[r.IntN(len(from))])
+		p.triggerMoments = append(p.triggerMoments, from[r.IntN(len(from))])
 	}
 	for range 1 + r.IntN(3) {
-		p.trapStrikes = append(p.trapStrikes, strikes[r.IntN(len(strikes))].name)
+		p.triggerFaults = append(p.triggerFaults, triggeredFaults[r.IntN(len(triggeredFaults))].name)
 	}
 }
 
-// setTrap sets one of the kinds that the run has.
-func (w *World) setTrap() {
-	if len(w.traps) >= trapsAtOnce {
-		w.traps = slices.Delete(w.traps, 0, 1)
+// setTrigger sets one of the kinds that the run has.
+func (w *World) setTrigger() {
+	if len(w.triggers) >= maxTriggers {
+		w.triggers = slices.Delete(w.triggers, 0, 1)
 	}
-	t := trap{
-		on: pick(w.rand, w.plan.trapMoments...), strike: pick(w.rand, w.plan.trapStrikes...),
+	t := trigger{
+		on: pick(w.rand, w.plan.triggerMoments...), fault: pick(w.rand, w.plan.triggerFaults...),
 		skip: pick(w.rand, 0, 0, 0, 1, 2), steps: pick(w.rand, 0, 0, 0, 1, 1, 2, 2, 8),
 	}
 	if w.rand.IntN(6) == 0 {
 		t.wait = w.between(0, 2*time.Millisecond+w.plan.delay)
 	}
-	w.trace.say("world", "a trigger is set: when %s, %s", t.on, t.strike)
-	w.traps = append(w.traps, &t)
+	w.trace.say("world", "a trigger is set: when %s, %s", t.on, t.fault)
+	w.triggers = append(w.triggers, &t)
 }
 
-// happened tells the traps of a moment of a server. What they do comes when the present step is over: an actor, or a client,
+// happened tells the triggers of a moment of a server. What they do comes when the present step is over: an actor, or a client,
 // is in the middle of something. Only the disk stops at once: the moment may lie between two writes.
 func (w *World) happened(m moment, s *server) {
-	for i, t := range w.traps {
+	for i, t := range w.triggers {
 		if t.on != m {
 			continue
 		}
 		if t.skip--; t.skip >= 0 {
 			continue
 		}
-		w.traps = slices.Delete(w.traps, i, i+1)
-		w.sprung = append(w.sprung, &sprung{trap: *t, s: s, leader: w.leaderOf(s)})
-		if onDisk(m) && t.steps == 0 && t.wait == 0 && strikeOf(t.strike).own && s.life != nil {
+		w.triggers = slices.Delete(w.triggers, i, i+1)
+		w.fired = append(w.fired, &firedTrigger{trigger: *t, s: s, leader: w.leaderOf(s)})
+		if onDisk(m) && t.steps == 0 && t.wait == 0 && triggeredFaultNamed(t.fault).own && s.life != nil {
 			s.life.excused = true
 			s.life.fs.CutPower(w.rand.IntN(3))
 		}
@@ -134,38 +134,38 @@ func (w *World) leaderOf(s *server) *server {
 	return nil
 }
 
-// spring lets those traps strike whose steps have passed; idle: nothing goes on before time does.
-func (w *World) spring(idle bool) {
-	waiting := w.sprung
-	w.sprung = nil
+// runFired injects the faults of the fired triggers whose steps have passed. idle means that nothing more happens until time advances.
+func (w *World) runFired(idle bool) {
+	waiting := w.fired
+	w.fired = nil
 	for _, t := range waiting {
 		if t.steps--; t.steps >= 0 && !idle {
-			w.sprung = append(w.sprung, t)
+			w.fired = append(w.fired, t)
 			continue
 		}
 		if t.wait > 0 {
-			w.later(t.wait, func() { w.strike(t) })
+			w.later(t.wait, func() { w.injectTriggered(t) })
 			continue
 		}
-		w.strike(t)
+		w.injectTriggered(t)
 	}
 }
 
-func (w *World) strike(t *sprung) {
+func (w *World) injectTriggered(t *firedTrigger) {
 	if !w.chaos {
 		return
 	}
-	w.trace.say(t.s.name, "%s: %s", t.on, t.strike)
+	w.trace.say(t.s.name, "%s: %s", t.on, t.fault)
 	w.stats.add(fmt.Sprintf("trigger: when %s", t.on))
-	w.stats.add(fmt.Sprintf("trigger: then %s", t.strike))
-	strikeOf(t.strike).do(w, t.s, t.leader)
+	w.stats.add(fmt.Sprintf("trigger: then %s", t.fault))
+	triggeredFaultNamed(t.fault).do(w, t.s, t.leader)
 	if w.rand.IntN(2) == 0 {
-		w.setTrap() // on the way back something may go wrong again
+		w.setTrigger() // on the way back something may go wrong again
 	}
 }
 
-// noticed tells the traps what it means that an actor has handled a message.
-func (a *witness) noticed(msg any) {
+// noticed tells the triggers what it means that an actor has handled a message.
+func (a *recorder) noticed(msg any) {
 	w := a.s.w
 	switch m := msg.(type) {
 	case *messages.Ack:
@@ -196,7 +196,7 @@ func (a *witness) noticed(msg any) {
 }
 
 // acknowledged tells of an acknowledgement that is sent by this server's link, or taken by its leader.
-func (a *witness) acknowledged(m *messages.Ack) {
+func (a *recorder) acknowledged(m *messages.Ack) {
 	w := a.s.w
 	switch {
 	case a.kind == "link":
@@ -224,7 +224,7 @@ func (c *loggedChange) note(items []messages.Proposal) (found bool) {
 	return found
 }
 
-// watchedFS tells the traps which files a server renames into place.
+// watchedFS tells the triggers which files a server renames into place.
 type watchedFS struct {
 	disk.FS
 	s *server

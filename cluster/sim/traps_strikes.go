@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// strike is what a trap does. It is told whose moment it was, and who led then (nil: nobody).
-type strike struct {
+// triggeredFault is the fault that a trigger injects. It receives the server that fired the trigger, and that server's leader or nil.
+type triggeredFault struct {
 	name string
 	own  bool // the server whose moment it was loses its power
 	do   func(w *World, s, leader *server)
 }
 
-var strikes []strike
+var triggeredFaults []triggeredFault
 
-// init, because what a strike does may set the next trap.
+// init, because a fault may set the next trigger.
 func init() {
-	strikes = []strike{
+	triggeredFaults = []triggeredFault{
 		{"all servers lose power", true, func(w *World, _, leader *server) { w.powerless(w.servers, leader) }},
 		{"the leader and the server lose power", true, func(w *World, s, leader *server) { w.powerless([]*server{leader, s}, leader) }},
 		{"the server loses power", true, func(w *World, s, _ *server) { w.powerless([]*server{s}, nil) }},
@@ -29,8 +29,8 @@ func init() {
 	}
 }
 
-func strikeOf(name string) *strike {
-	return &strikes[slices.IndexFunc(strikes, func(s strike) bool { return s.name == name })]
+func triggeredFaultNamed(name string) *triggeredFault {
+	return &triggeredFaults[slices.IndexFunc(triggeredFaults, func(s triggeredFault) bool { return s.name == name })]
 }
 
 // powerless cuts the power of some servers at the same moment. Mostly nothing is left that was not synced. One of them may
@@ -59,7 +59,7 @@ func (w *World) othersPowerless(s, leader *server) {
 	w.powerless(others, leader)
 }
 
-// apartFor is how long a strike on the network lasts.
+// apartFor is how long a triggered network fault lasts.
 func (w *World) apartFor() time.Duration {
 	return w.between(200*time.Millisecond, 3*time.Duration(w.plan.syncLimit)*w.plan.tick)
 }

@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// TestTraps: each moment comes and each strike is done, and all that must hold holds.
-func TestTraps(t *testing.T) {
+// TestTriggers: each moment occurs, each fault is injected, and all invariants hold.
+func TestTriggers(t *testing.T) {
 	everything := func(p *plan) {
-		p.reconfig, p.changeEvery, p.trapEvery, p.stepCost = true, 10, 15, 0
-		p.trapMoments = slices.Concat(moments, membersMoments)
-		for _, s := range strikes {
-			p.trapStrikes = append(p.trapStrikes, s.name)
+		p.reconfig, p.changeEvery, p.triggerEvery, p.stepCost = true, 10, 15, 0
+		p.triggerMoments = slices.Concat(moments, membersMoments)
+		for _, s := range triggeredFaults {
+			p.triggerFaults = append(p.triggerFaults, s.name)
 		}
 	}
 	var all Stats
@@ -31,15 +31,15 @@ func TestTraps(t *testing.T) {
 	t.Errorf("never: %q", unreached(&all))
 }
 
-// unreached are the moments and the strikes that did not come.
+// unreached are the moments and the faults that never occurred.
 func unreached(s *Stats) (names []string) {
 	for _, on := range slices.Concat(moments, membersMoments) {
 		if name := fmt.Sprintf("trigger: when %s", on); s.Counts[name] == 0 {
 			names = append(names, name)
 		}
 	}
-	for i := range strikes {
-		if name := "trigger: then " + strikes[i].name; s.Counts[name] == 0 {
+	for i := range triggeredFaults {
+		if name := "trigger: then " + triggeredFaults[i].name; s.Counts[name] == 0 {
 			names = append(names, name)
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// witness stands before an actor: it notes each message, lets the actor panic when that is due, and looks at what the
+// recorder stands before an actor: it notes each message, lets the actor panic when that is due, and looks at what the
 // actor has brought about.
-type witness struct {
+type recorder struct {
 	actor.Actor
 	s    *server
 	l    *life
@@ -33,7 +33,7 @@ type injected struct{ kind string }
 func (i injected) String() string { return "injected panic in " + i.kind }
 
 // Receive implements actor.Actor.
-func (a *witness) Receive(ctx actor.Context) {
+func (a *recorder) Receive(ctx actor.Context) {
 	w, msg := a.s.w, ctx.Message()
 	if a.who == 0 {
 		a.who = hashOf(a.s.name, a.kind, ctx.Self().Id)
@@ -58,14 +58,14 @@ func (a *witness) Receive(ctx actor.Context) {
 	if a.l.rt.Metrics.Unexpected.Load() != unexpected {
 		w.fail("unexpected", "%s: actor %s has no case for a message of type %T", a.s.name, a.kind, msg)
 	}
-	if w.plan.trapEvery > 0 {
+	if w.plan.triggerEvery > 0 {
 		a.noticed(msg)
 	}
 	a.check(msg, given)
 }
 
 // check looks at what the actor has done with a message. given are the deliveries that a final processor has received.
-func (a *witness) check(msg any, given []messages.Delivery) {
+func (a *recorder) check(msg any, given []messages.Delivery) {
 	w := a.s.w
 	switch a.kind {
 	case "final":
@@ -85,7 +85,7 @@ func (a *witness) check(msg any, given []messages.Delivery) {
 }
 
 // maybeCut cuts the power within what the learner writes because of a message.
-func (a *witness) maybeCut(msg any) {
+func (a *recorder) maybeCut(msg any) {
 	if a.l.cutSync == 0 || a.kind != "learner" {
 		return
 	}
@@ -105,7 +105,7 @@ func (a *witness) maybeCut(msg any) {
 	}
 }
 
-func (a *witness) maybePanic(msg any) {
+func (a *recorder) maybePanic(msg any) {
 	p := a.l.armed
 	if p == nil || p.kind != a.kind {
 		return

@@ -71,9 +71,9 @@ type World struct {
 	visits       int
 	stoodStill   int64 // when a server last did
 
-	traps  []*trap
-	sprung []*sprung
-	rush   int // moves that are short and the clients'
+	triggers []*trigger
+	fired    []*firedTrigger
+	rush     int // moves that are short and the clients'
 
 	count    int64
 	still    int64 // steps since time last passed
@@ -136,11 +136,11 @@ func newWorld(o Options) *World {
 	if o.tune != nil {
 		o.tune(&w.plan)
 	} else if o.commands == nil {
-		w.plan.drawTheme(rand.New(rand.NewPCG(o.Seed, 6)))
+		w.plan.drawFaultProfile(rand.New(rand.NewPCG(o.Seed, 6)))
 		if o.Seed >= laterSeeds {
-			w.plan.drawLaterTheme(rand.New(rand.NewPCG(o.Seed, 8)))
+			w.plan.drawLaterFaultProfile(rand.New(rand.NewPCG(o.Seed, 8)))
 		}
-		w.plan.drawTraps(rand.New(rand.NewPCG(o.Seed, 7)))
+		w.plan.drawTriggers(rand.New(rand.NewPCG(o.Seed, 7)))
 	}
 	w.history = newHistory(w)
 	w.net = clustertest.NewNetwork(w.steps, w.clock, o.Seed)
@@ -200,16 +200,16 @@ func (w *World) step(end int64) bool {
 		if w.plan.stepCost > 0 {
 			w.moveTo(w.clock.us + w.rand.Int64N(w.plan.stepCost+1))
 		}
-		if len(w.sprung) > 0 {
-			w.spring(false)
+		if len(w.fired) > 0 {
+			w.runFired(false)
 		}
 		if w.ending {
 			w.reap()
 		}
 		return true
 	}
-	if len(w.sprung) > 0 {
-		w.spring(true)
+	if len(w.fired) > 0 {
+		w.runFired(true)
 		return true
 	}
 	at, ok := w.clock.Next()
@@ -250,12 +250,12 @@ func (w *World) later(d time.Duration, f func()) engine.Timer {
 }
 
 // await lets time pass until something has come about. It fails the run when that takes too long.
-func (w *World) await(what string, patience time.Duration, done func() bool) {
+func (w *World) await(what string, timeout time.Duration, done func() bool) {
 	began := w.clock.us
 	for !w.failed() && !done() {
-		if w.clock.us-began > patience.Microseconds() {
+		if w.clock.us-began > timeout.Microseconds() {
 			serve := w.names((*server).serving)
-			w.fail("liveness", "timed out after %v without new faults, waiting until %s; serving: %v", patience, what, serve)
+			w.fail("liveness", "timed out after %v without new faults, waiting until %s; serving: %v", timeout, what, serve)
 			return
 		}
 		w.pass(50 * time.Millisecond)
@@ -271,7 +271,7 @@ func (w *World) calm() {
 	w.trace.say("world", "all faults end")
 	w.chaos = false
 	w.heal()
-	w.await("all members serve", w.plan.patience(), func() bool {
+	w.await("all members serve", w.plan.waitTimeout(), func() bool {
 		return !slices.ContainsFunc(w.servers, func(s *server) bool { return !s.serving() && w.belongs(s) })
 	})
 	if w.plan.reconfig && !w.failed() {
@@ -282,7 +282,7 @@ func (w *World) calm() {
 		c.idle = true
 	}
 	w.probe()
-	w.await("all requests are answered", w.plan.patience(), func() bool {
+	w.await("all requests are answered", w.plan.waitTimeout(), func() bool {
 		for _, c := range w.clients {
 			if v := c.visit; v == nil || !v.ready || len(v.asked) > 0 {
 				return false
@@ -304,7 +304,7 @@ func (w *World) probe() {
 		probes = append(probes, c)
 	}
 	asked := map[*client]bool{}
-	w.await("each server acknowledges a write", w.plan.patience(), func() bool {
+	w.await("each server acknowledges a write", w.plan.waitTimeout(), func() bool {
 		all := true
 		for _, c := range probes {
 			v := c.visit
@@ -329,7 +329,7 @@ func (w *World) farewell() {
 	if w.failed() {
 		return
 	}
-	w.await("all servers have applied the same transactions", w.plan.patience(), w.same)
+	w.await("all servers have applied the same transactions", w.plan.waitTimeout(), w.same)
 	if !w.failed() {
 		w.agree()
 		w.sameMembers()
@@ -342,9 +342,9 @@ func (w *World) farewell() {
 			}
 		}
 	}
-	w.await("all sessions have expired", w.plan.patience(), func() bool { sessions, _ := w.history.open(); return sessions == 0 })
+	w.await("all sessions have expired", w.plan.waitTimeout(), func() bool { sessions, _ := w.history.open(); return sessions == 0 })
 	// Of a client that has vanished before it had a session nothing is ever heard: that takes its own time.
-	w.await("all connections are closed", w.plan.patience(), func() bool {
+	w.await("all connections are closed", w.plan.waitTimeout(), func() bool {
 		for _, s := range w.servers {
 			if s.life == nil || s.life.rt.Conns.Len() > 0 {
 				return false
@@ -354,7 +354,7 @@ func (w *World) farewell() {
 	})
 	w.pass(time.Second)
 	// Meanwhile the sweeper may have removed a container, which some have applied and others not.
-	w.await("all servers have applied the same final transactions", w.plan.patience(), w.same)
+	w.await("all servers have applied the same final transactions", w.plan.waitTimeout(), w.same)
 	if !w.failed() {
 		w.settled()
 		w.lostSessions()
@@ -373,7 +373,7 @@ func (w *World) halt() {
 		}
 		s.stop(func() { stopped++ })
 	}
-	w.await("all servers have stopped", w.plan.patience(), func() bool { return stopped == len(w.servers) })
+	w.await("all servers have stopped", w.plan.waitTimeout(), func() bool { return stopped == len(w.servers) })
 }
 
 // fail ends the run with the first violation.

@@ -161,9 +161,9 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.core.Tick(now)
 	a.core.compareDigests(now)
-	a.show()
+	a.publishStatus()
 	self, root := ctx.Self(), a.env.Runtime.System.Root
-	a.timer = a.env.Runtime.Clock.After(lookEvery, func() { root.Send(self, leaderLook{}) })
+	a.timer = a.env.Runtime.Clock.After(checkInterval, func() { root.Send(self, leaderLook{}) })
 }
 
 // tellHandlers sends to all of them, always in the same order, so that a run can be played again.
@@ -328,7 +328,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			m.Generation = a.generation
 		case *LeaderActive:
 			m.Generation = a.generation
-			a.show()
+			a.publishStatus()
 		}
 		ctx.Send(a.peer, s.Msg)
 	case ToCommit, ToPrep:
@@ -336,7 +336,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 		case a.links == nil:
 			a.waiting = append(a.waiting, s)
 		case s.To == ToPrep:
-			a.tellPrep(ctx, s.Msg)
+			a.sendToPrep(ctx, s.Msg)
 		case s.Msg == digestQuery{}:
 			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
 		default:
@@ -351,7 +351,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 				a.waiting = append(a.waiting, s) // the learner's clients would find nobody here yet
 				return
 			}
-			a.show()
+			a.publishStatus()
 		}
 		if h := a.handlers[s.Server]; h != nil {
 			ctx.Send(h, a.encoded(s.Msg))

@@ -40,7 +40,7 @@ func (a *leaderActor) finish(m Finish, now int64) {
 	a.transfer = TransferLeadership{Done: m.Failed}
 }
 
-func (a *leaderActor) tellPrep(ctx actor.Context, msg any) {
+func (a *leaderActor) sendToPrep(ctx actor.Context, msg any) {
 	order, ok := msg.(prepOrder)
 	switch {
 	case !ok:

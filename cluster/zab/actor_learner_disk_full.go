@@ -48,7 +48,7 @@ func (a *learnerActor) acknowledgeCommitted(ctx actor.Context) {
 }
 
 // synchronizeInMemory replaces the synchronization steps that write to the disk, if the disk is full.
-func (a *learnerActor) synchroniseInMemory(ctx actor.Context, msg any) (handled bool, err error) {
+func (a *learnerActor) synchronizeInMemory(ctx actor.Context, msg any) (handled bool, err error) {
 	if !a.start.inMemory() {
 		return false, nil
 	}

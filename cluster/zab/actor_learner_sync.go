@@ -16,7 +16,7 @@ func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 	if a.state == nil && a.start.InPlace == nil {
 		return fmt.Errorf("unexpected %T: this server is already up to date", msg)
 	}
-	if handled, err := a.synchroniseInMemory(ctx, msg); handled {
+	if handled, err := a.synchronizeInMemory(ctx, msg); handled {
 		return err
 	}
 	switch m := msg.(type) {
@@ -112,7 +112,7 @@ func (a *learnerActor) quiet(ctx actor.Context) {
 // leaderInfo promises to follow nobody of an earlier epoch.
 func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) error {
 	if m.Epoch == 0 {
-		return a.keptOut()
+		return a.handleLeftBehind()
 	}
 	if a.start.InPlace != nil {
 		if err := CheckSuccession(a.core.current, m.Epoch); err != nil {

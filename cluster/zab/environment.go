@@ -31,4 +31,4 @@ func (e *Environment) now() int64 { return e.Runtime.Clock.MonoUs() / 1000 }
 
 // checkInterval is how often leaders and learners check their timeouts. It is short enough that a silent leader is replaced a fraction
 // of a second after syncLimit.
-const lookEvery = 25 * time.Millisecond
+const checkInterval = 25 * time.Millisecond

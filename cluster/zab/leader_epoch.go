@@ -17,7 +17,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 		l.send(ToLearner, m.Server, &DropLearner{Reason: reason})
 		return
 	}
-	if reason := l.keptOut(m); reason != "" {
+	if reason := l.leftBehindReason(m); reason != "" {
 		l.send(ToLearner, m.Server, &DropLearner{Reason: reason, LeftBehind: true})
 		return
 	}

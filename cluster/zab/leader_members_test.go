@@ -264,7 +264,7 @@ func TestALeaderWithAFullDisk(t *testing.T) {
 			t.Fatalf("%s: it has ended before its log could have found room: %s", name, reason)
 		}
 		for range 3 {
-			r.now += drainLimit/2 + 1
+			r.now += drainTimeoutMs/2 + 1
 			r.l.Pong(&messages.Pong{Server: 2, DiskFull: others.full}, r.now)
 			r.l.Pong(&messages.Pong{Server: 3, DiskFull: others.full}, r.now)
 			r.l.Tick(r.now)

@@ -9,7 +9,7 @@ import (
 )
 
 // publishStatus publishes the status that only a leader has.
-func (a *leaderActor) show() {
+func (a *leaderActor) publishStatus() {
 	phase := PhaseDiscovery
 	switch {
 	case a.core.Active():
@@ -69,10 +69,10 @@ func (l *Leader) newlyAcked(m *messages.Ack, yield func([]messages.Proposal)) {
 
 // between returns the transactions with a zxid in the range (after, upTo]. items must be sorted by zxid.
 func between(items []messages.Proposal, after, upTo messages.Zxid) []messages.Proposal {
-	behind := func(zxid messages.Zxid) int {
+	firstAfter := func(zxid messages.Zxid) int {
 		return sort.Search(len(items), func(i int) bool { return items[i].Header.Zxid > zxid })
 	}
-	return items[behind(after):behind(max(after, upTo))]
+	return items[firstAfter(after):firstAfter(max(after, upTo))]
 }
 
 // slot handles a learner's request for a synchronization slot, or the end of its synchronization.

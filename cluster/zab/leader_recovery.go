@@ -14,16 +14,16 @@ import (
 const LeftBehind = "the ensemble has lost its majority and was recovered (troupe recover) without this server"
 
 // leftBehindRemedy describes how an operator lets such a server rejoin.
-const leftBehind = "stop it, move the troupe directory out of its dataDir and dataLogDir, and restart it to copy the ensemble's data"
+const leftBehindRemedy = "stop it, move the troupe directory out of its dataDir and dataLogDir, and restart it to copy the ensemble's data"
 
 // leftBehindReason returns why a learner that has accepted an epoch must not follow, or "" if it may.
-func (l *Leader) keptOut(m *messages.LearnerInfo) string {
+func (l *Leader) leftBehindReason(m *messages.LearnerInfo) string {
 	r := l.recovery
 	if r == nil || m.AcceptedEpoch == 0 || m.AcceptedEpoch >= r.Epoch || r.Survived(m.Server) {
 		return ""
 	}
 	return fmt.Sprintf("server %d has data from before this ensemble was recovered without it (troupe recover, epoch %d): %s",
-		m.Server, r.Epoch, leftBehind)
+		m.Server, r.Epoch, leftBehindRemedy)
 }
 
 // foreignHistory returns why a learner's history must not be truncated: it extends beyond the history that the ensemble was recovered
@@ -35,5 +35,5 @@ func (l *Leader) foreignHistory(server messages.ServerID, m *messages.EpochAck) 
 	}
 	return fmt.Sprintf("server %d has data up to %v in epoch %d, but this ensemble was recovered from data up to %v in epoch %d (troupe "+
 		"recover), so the transactions that only this server has would be lost. If that is acceptable, "+
-		"%s", server, m.Last, m.CurrentEpoch, r.LastZxid, r.LastEpoch, leftBehind)
+		"%s", server, m.Last, m.CurrentEpoch, r.LastZxid, r.LastEpoch, leftBehindRemedy)
 }

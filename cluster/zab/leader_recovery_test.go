@@ -24,10 +24,10 @@ func TestWhoFollowsAfterRecovery(t *testing.T) {
 	}{
 		{"survivor", 2, 5, 5, messages.MakeZxid(5, 80), true},
 		{"survivor with the end of an older leader's log", 2, 6, 4, messages.MakeZxid(4, 99), true},
-		{"survivor that nobody has compared, and that knows more", 2, 5, 5, last + 1, false},
+		{"uncompared survivor with a longer history", 2, 5, 5, last + 1, false},
 		{"survivor that has found the lost majority since", 2, 7, 7, messages.MakeZxid(5, 90), false},
 		{"lost server", 3, 5, 5, messages.MakeZxid(5, 10), false},
-		{"lost server with an empty folder", 3, 0, 0, 0, true},
+		{"lost server with an empty directory", 3, 0, 0, 0, true},
 		{"the same, which was stopped while it copied", 3, epoch + 1, 5, messages.MakeZxid(5, 50), true},
 		{"the same, later", 3, epoch + 1, epoch + 1, messages.MakeZxid(epoch+1, 3), true},
 		{"lost server that a leader of an earlier release has let in", 3, epoch + 1, 5, last + 7, false},

@@ -8,7 +8,7 @@ import (
 )
 
 // A leader whose state is being replaced ends its term once everything is committed, without notifying any learner.
-func TestALeaderFinishesInSilence(t *testing.T) {
+func TestLeaderFinishesWithoutNotifyingLearners(t *testing.T) {
 	r := newTerm(t, 3, 0, 0, 0)
 	if err := r.l.Finish(r.now); err == nil {
 		t.Error("a leader finishes that isn't established")
@@ -29,7 +29,7 @@ func TestALeaderFinishesInSilence(t *testing.T) {
 }
 
 // A learner with a restore that was never committed truncates it, or receives a snapshot that replaces it.
-func TestPlanForARestoreThatIsNoHistory(t *testing.T) {
+func TestPlanForAnUncommittedRestore(t *testing.T) {
 	restored := persistence.RestoreZxid(1, 0)
 	b := &BeginSync{Base: messages.MakeZxid(2, 5), Committed: messages.MakeZxid(2, 5)}
 	disk := &logModel{records: []messages.Zxid{messages.MakeZxid(1, 3), messages.MakeZxid(2, 4), b.Base}}

@@ -56,11 +56,11 @@ func CheckSuccession(was, is uint32) error {
 // request that passed prep is committed and answered on all servers, and then announces the successor. If that takes too long, prep
 // resumes and nothing has changed.
 type transfer struct {
-	to    messages.ServerID // the successor; 0 if no transfer is in progress
-	held  bool              // prep has stopped
-	homes []messages.SessionOwnership
-	began int64
-	full  bool // this server's disk is full
+	to     messages.ServerID // the successor; 0 if no transfer is in progress
+	held   bool              // prep has stopped
+	owners []messages.SessionOwnership
+	began  int64
+	full   bool // this server's disk is full
 	// silent means that no learner is notified, because this server's state is being replaced; see Finish.
 	silent bool
 }
@@ -81,7 +81,7 @@ type prepOrder struct {
 }
 
 // drainTimeoutMs is how long writes may wait for a transfer to complete before it is canceled.
-const drainLimit = 2000
+const drainTimeoutMs = 2000
 
 // TransferLeadership starts a transfer to the given server, or to the voter with the longest log if to is 0. It returns an error if the
 // transfer cannot start.
@@ -136,9 +136,9 @@ func (l *Leader) bestSuccessor() (best messages.ServerID) {
 }
 
 // PrepHeld records that the prep stage has stopped and will issue no more proposals.
-func (l *Leader) PrepHeld(homes []messages.SessionOwnership) {
+func (l *Leader) PrepHeld(owners []messages.SessionOwnership) {
 	if l.transfer.to != 0 {
-		l.transfer.held, l.transfer.homes = true, homes
+		l.transfer.held, l.transfer.owners = true, owners
 		l.finishTransfer()
 	}
 }
@@ -159,7 +159,7 @@ func (l *Leader) finishTransfer() {
 	l.each(func(s *learnerState) {
 		msg := last
 		if s.id == l.transfer.to {
-			msg.Homes = l.transfer.homes
+			msg.Homes = l.transfer.owners
 		}
 		if s.phase == learnerUp {
 			l.send(ToLearner, s.id, &msg)
@@ -167,7 +167,7 @@ func (l *Leader) finishTransfer() {
 	})
 	l.phase = leaderEnded
 	l.reason = fmt.Sprintf("leadership transferred to server %d", l.transfer.to)
-	l.send(ToPeer, 0, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.homes})
+	l.send(ToPeer, 0, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners})
 }
 
 // checkTransfer cancels a transfer that takes too long. If the cause is that proposals are waiting for space in this server's own log,
@@ -175,12 +175,12 @@ func (l *Leader) finishTransfer() {
 // transaction.
 func (l *Leader) checkTransfer(now int64) {
 	switch {
-	case l.transfer.to == 0 || now-l.transfer.began <= drainLimit:
+	case l.transfer.to == 0 || now-l.transfer.began <= drainTimeoutMs:
 	case l.transfer.full && l.durable != l.proposed:
 		l.end("the disk is full, and the log ends at %v while the last proposal is %v: stepping down for a voter with free "+
 			"space", l.durable, l.proposed)
 	default:
-		l.cancelTransfer(fmt.Sprintf("server %d did not catch up within %d ms", l.transfer.to, drainLimit))
+		l.cancelTransfer(fmt.Sprintf("server %d did not catch up within %d ms", l.transfer.to, drainTimeoutMs))
 	}
 }
 

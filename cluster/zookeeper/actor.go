@@ -10,8 +10,8 @@ import (
 )
 
 type (
-	lookTick struct{}
-	wrote    struct {
+	pollTick  struct{}
+	writeDone struct {
 		conn *connection
 		err  error
 	}
@@ -26,16 +26,16 @@ type leaderActor struct {
 	core  *Observer
 	log   zerolog.Logger
 
-	servers  []*server
-	conn     *connection // the connection to the leader, or nil
-	dialled  int
-	output   []byte // queued until the transport has finished its current write
-	writing  bool
-	timer    engine.Timer
-	ticks    int
-	heard    int64 // when the leader last sent something while this server was in sync, in monotonic microseconds
-	over     bool
-	previous Status
+	servers     []*server
+	conn        *connection // the connection to the leader, or nil
+	dialed      int
+	output      []byte // queued until the transport has finished its current write
+	writing     bool
+	timer       engine.Timer
+	ticks       int
+	lastContact int64 // when the leader last sent something while this server was in sync, in monotonic microseconds
+	stopped     bool
+	previous    Status
 }
 
 // NewLeader returns the props of the actor that represents ZooKeeper's leader to the learner that owns it. The owner spawns the actor
@@ -51,7 +51,7 @@ func NewLeader(o Options, start Start, owner *actor.PID) *actor.Props {
 			PrivateChildren: engine.PrivateChildren{Runtime: o.Runtime}, opts: o, owner: owner, core: core,
 			log: o.Runtime.Log.With().Str("component", "zookeeper").Logger(),
 		}
-		a.know(nil)
+		a.addServers(nil)
 		return a
 	})
 }
@@ -61,18 +61,18 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		ctx.Send(a.owner, link.Up{Link: ctx.Self(), Peer: messages.Hello{From: a.opts.Self}})
-		a.heard = a.opts.Runtime.Clock.MonoUs()
-		a.look(ctx)
-	case lookTick:
-		a.look(ctx)
-	case led:
-		a.led(ctx, m)
-	case arrived:
-		a.arrived(m)
-	case wrote:
-		a.wrote(ctx, m)
-	case ended:
-		a.ended(m.conn, m.err)
+		a.lastContact = a.opts.Runtime.Clock.MonoUs()
+		a.poll(ctx)
+	case pollTick:
+		a.poll(ctx)
+	case leaderFound:
+		a.leaderFound(ctx, m)
+	case eventsReceived:
+		a.eventsReceived(m)
+	case writeDone:
+		a.writeDone(ctx, m)
+	case connClosed:
+		a.connClosed(m.conn, m.err)
 	case TakeOver:
 		if err := a.core.TakeOver(&m); err != nil {
 			m.Done(err)
@@ -109,7 +109,7 @@ func (a *leaderActor) fromLearner(ctx actor.Context, msg any) {
 	}
 }
 
-func (a *leaderActor) arrived(m arrived) {
+func (a *leaderActor) eventsReceived(m eventsReceived) {
 	if m.conn != a.conn {
 		return
 	}
@@ -117,7 +117,7 @@ func (a *leaderActor) arrived(m arrived) {
 		a.core.Take(m.events[i])
 	}
 	if a.core.UpToDate() {
-		a.serverOf(a.conn).begun = 0
+		a.serverOf(a.conn).failedSyncs = 0
 	}
 }
 
@@ -131,16 +131,16 @@ func (a *leaderActor) flush(ctx actor.Context) {
 		a.write(ctx, out.Leader)
 	}
 	if out.HangUp {
-		a.hangUp(out.Status.Reason)
+		a.disconnect(out.Status.Reason)
 	}
 	if out.Reattach {
 		a.reattach()
 	}
-	a.tell(out.Status)
+	a.publishStatus(out.Status)
 	switch {
 	case out.End != "":
 		a.end(ctx, out.End)
-	case out.Status.Phase == PhaseTakenOver && !a.over:
+	case out.Status.Phase == PhaseTakenOver && !a.stopped:
 		a.stop()
 	}
 }
@@ -152,7 +152,7 @@ var phaseTexts = map[Phase]string{
 }
 
 // publishStatus publishes the status and logs its changes.
-func (a *leaderActor) tell(s Status) {
+func (a *leaderActor) publishStatus(s Status) {
 	was := a.previous
 	if s == was {
 		return
@@ -163,7 +163,7 @@ func (a *leaderActor) tell(s Status) {
 	}
 	if s.Members != was.Members {
 		if m, err := messages.ParseMembership(s.Members); err == nil {
-			a.know(m.Members)
+			a.addServers(m.Members)
 		}
 	}
 	switch {
@@ -192,13 +192,13 @@ func (a *leaderActor) write(ctx actor.Context, b []byte) {
 		return // see writeDone
 	}
 	self, root, conn := ctx.Self(), a.opts.Runtime.System.Root, a.conn
-	conn.transport.WriteRest(b[n:], func(err error) { root.Send(self, wrote{conn, err}) })
+	conn.transport.WriteRest(b[n:], func(err error) { root.Send(self, writeDone{conn, err}) })
 }
 
 // writeDone writes the output that was queued in the meantime. After a write error nothing more is written, but the actor keeps reading
 // until the connection reports that it is closed, because the remaining data may be the last transactions of an ensemble that has
 // stopped.
-func (a *leaderActor) wrote(ctx actor.Context, m wrote) {
+func (a *leaderActor) writeDone(ctx actor.Context, m writeDone) {
 	if m.conn != a.conn || m.err != nil {
 		return
 	}
@@ -211,20 +211,20 @@ func (a *leaderActor) wrote(ctx actor.Context, m wrote) {
 
 // end notifies the learner that no more messages will follow.
 func (a *leaderActor) end(ctx actor.Context, reason string) {
-	if !a.over {
+	if !a.stopped {
 		a.stop()
 		ctx.Send(a.owner, link.Down{Link: ctx.Self(), Reason: reason})
 	}
 }
 
 func (a *leaderActor) stop() {
-	a.over = true
+	a.stopped = true
 	if a.timer != nil {
 		a.timer.Stop()
 	}
 	for _, s := range a.servers {
 		if s.conn != nil {
-			a.giveUp(s, "")
+			a.abandon(s, "")
 		}
 	}
 	a.conn = nil

@@ -17,15 +17,15 @@ import (
 // A connection sends these messages to its owner, in this order.
 type (
 	// leaderFound reports that the other side is a leader in the given epoch. From now on the owner writes to the connection.
-	led struct {
+	leaderFound struct {
 		conn  *connection
 		epoch uint32
 	}
-	arrived struct {
+	eventsReceived struct {
 		conn   *connection
 		events []Event
 	}
-	ended struct {
+	connClosed struct {
 		conn *connection
 		err  error
 	}
@@ -35,42 +35,42 @@ const (
 	// dialTimeout covers all steps until packets can be sent on the connection.
 	dialTimeout = 5 * time.Second
 	// maxEvents is the maximum number of events in one message to the owner.
-	mostEvents = 1000
+	maxEvents = 1000
 )
 
 // errAbandoned is the error of a connection that its owner has abandoned.
-var errGivenUp = errors.New("connection abandoned")
+var errAbandoned = errors.New("connection abandoned")
 
 // connection is a connection, or connection attempt, to one ZooKeeper server. It is an actor with its own goroutine that reads until
 // the connection closes. A snapshot has no length prefix, so its reader must be able to block for the next byte.
 type connection struct {
-	opts      *Options
-	address   string
-	owner     *actor.PID
-	pid       *actor.PID   // this actor's PID; accessed only by the owner
-	waits     atomic.Int64 // when the pending read started, in monotonic microseconds; 0 while it is not blocked
-	transport engine.Transport
-	in        *io.PipeReader // the data that the transport has received
-	fill      *io.PipeWriter
-	gone      chan struct{} // closed by the owner
+	opts         *Options
+	address      string
+	owner        *actor.PID
+	pid          *actor.PID   // this actor's PID; accessed only by the owner
+	waitingSince atomic.Int64 // when the pending read started, in monotonic microseconds; 0 while it is not blocked
+	transport    engine.Transport
+	in           *io.PipeReader // the data that the transport has received
+	fill         *io.PipeWriter
+	gone         chan struct{} // closed by the owner
 }
 
 func newConnection(o *Options, address string, owner *actor.PID) *connection {
 	c := &connection{opts: o, address: address, owner: owner, gone: make(chan struct{})}
-	c.waits.Store(o.Runtime.Clock.MonoUs())
+	c.waitingSince.Store(o.Runtime.Clock.MonoUs())
 	c.in, c.fill = io.Pipe()
 	return c
 }
 
 // abandon closes the connection. The owner calls it once.
-func (c *connection) giveUp() {
+func (c *connection) abandon() {
 	close(c.gone)
-	_ = c.in.CloseWithError(errGivenUp)
+	_ = c.in.CloseWithError(errAbandoned)
 }
 
 // silent returns how many microseconds the connection has been waiting for data.
 func (c *connection) silent(now int64) int64 {
-	if since := c.waits.Load(); since != 0 {
+	if since := c.waitingSince.Load(); since != 0 {
 		return now - since
 	}
 	return 0
@@ -78,9 +78,9 @@ func (c *connection) silent(now int64) int64 {
 
 // Read implements io.Reader for the connection's own goroutine.
 func (c *connection) Read(b []byte) (int, error) {
-	c.waits.Store(c.opts.Runtime.Clock.MonoUs())
+	c.waitingSince.Store(c.opts.Runtime.Clock.MonoUs())
 	n, err := c.in.Read(b)
-	c.waits.Store(0)
+	c.waitingSince.Store(0)
 	return n, err
 }
 
@@ -94,7 +94,7 @@ func (c *connection) Receive(ctx actor.Context) {
 	if c.transport != nil {
 		c.transport.Close()
 	}
-	ctx.Send(c.owner, ended{c, err}) // the owner stops this actor, because Terminated would overtake this message
+	ctx.Send(c.owner, connClosed{c, err}) // the owner stops this actor, because Terminated would overtake this message
 }
 
 func (c *connection) run(ctx actor.Context) error {
@@ -121,7 +121,7 @@ func (c *connection) run(ctx actor.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx.Send(c.owner, led{c, epoch})
+	ctx.Send(c.owner, leaderFound{c, epoch})
 	return c.read(ctx, NewStream(r))
 }
 
@@ -131,10 +131,10 @@ func (c *connection) dial() error {
 		transport engine.Transport
 		err       error
 	}
-	dialled := make(chan result, 1)
+	dialed := make(chan result, 1)
 	tooLate := func() { // called by both goroutines, because either may finish last
 		select {
-		case r := <-dialled:
+		case r := <-dialed:
 			if r.transport != nil {
 				r.transport.Close()
 			}
@@ -142,7 +142,7 @@ func (c *connection) dial() error {
 		}
 	}
 	c.opts.Network.Dial(c.address, dialTimeout, func(t engine.Transport, err error) {
-		dialled <- result{t, err}
+		dialed <- result{t, err}
 		select {
 		case <-c.gone:
 			tooLate()
@@ -150,12 +150,12 @@ func (c *connection) dial() error {
 		}
 	})
 	select {
-	case r := <-dialled:
+	case r := <-dialed:
 		c.transport = r.transport
 		return r.err
 	case <-c.gone:
 		tooLate()
-		return errGivenUp
+		return errAbandoned
 	}
 }
 
@@ -168,7 +168,7 @@ func (c *connection) greet(r io.Reader) (epoch uint32, err error) {
 	p, err := ReadPacket(r)
 	switch {
 	case errors.Is(err, io.EOF):
-		return 0, errors.New(c.address + hangsUp)
+		return 0, errors.New(c.address + closedSilently)
 	case err != nil:
 		return 0, fmt.Errorf("%s: %w", c.address, err)
 	case p.Type != PacketLeaderInfo:
@@ -185,8 +185,8 @@ func (c *connection) read(ctx actor.Context, s *Stream) error {
 		if err == nil {
 			events = append(events, e)
 		}
-		if len(events) > 0 && (err != nil || len(events) == mostEvents || !s.Buffered()) {
-			ctx.Send(c.owner, arrived{c, events})
+		if len(events) > 0 && (err != nil || len(events) == maxEvents || !s.Buffered()) {
+			ctx.Send(c.owner, eventsReceived{c, events})
 			events = nil
 		}
 		if err != nil {
@@ -219,6 +219,6 @@ func (w wire) Write(b []byte) (int, error) {
 	case err = <-written:
 		return len(b), err
 	case <-w.c.gone:
-		return n, errGivenUp
+		return n, errAbandoned
 	}
 }

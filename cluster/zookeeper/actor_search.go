@@ -19,31 +19,31 @@ import (
 // This file finds ZooKeeper's leader and detects its loss.
 
 const (
-	lookEvery = 100 * time.Millisecond
+	pollInterval = 100 * time.Millisecond
 	// beatTicks is the number of poll intervals between requests to the learner for its active sessions. ZooKeeper's leader asks for them
 	// every half tick.
-	beatEvery = 3
+	beatTicks = 3
 	// detachTicks is the number of poll intervals between checks for clients that must be disconnected.
-	detachEvery = 10
+	detachTicks = 10
 	// dialBackoff is the initial delay between attempts to connect to one server.
-	dialPause = 200 * time.Millisecond
+	dialBackoff = 200 * time.Millisecond
 )
 
 // server is a ZooKeeper server, with the result of the last attempt to find the leader there.
 type server struct {
-	address string
-	conn    *connection // the attempt in progress, or nil
-	ended   int64       // when the last attempt ended, in monotonic microseconds
-	begun   int         // consecutive attempts in which it was the leader but synchronization did not complete
-	reason  string
+	address     string
+	conn        *connection // the attempt in progress, or nil
+	endedAt     int64       // when the last attempt ended, in monotonic microseconds
+	failedSyncs int         // consecutive attempts in which it was the leader but synchronization did not complete
+	reason      string
 }
 
 // backoff returns the delay before the next attempt. A leader that is already sending its maximum number of snapshots closes new
 // connections, and may do so for minutes.
-func (s *server) pause() time.Duration { return dialPause << min(s.begun, 4) }
+func (s *server) backoff() time.Duration { return dialBackoff << min(s.failedSyncs, 4) }
 
 // addServers builds the server list from the configured addresses and the members in ZooKeeper's own configuration.
-func (a *leaderActor) know(members []messages.Member) {
+func (a *leaderActor) addServers(members []messages.Member) {
 	addresses := slices.Clone(a.opts.Servers)
 	for _, m := range members {
 		for _, at := range m.Addresses {
@@ -59,17 +59,17 @@ func (a *leaderActor) know(members []messages.Member) {
 }
 
 // poll does the periodic work. Only a leader accepts observers, so all servers are dialed repeatedly until one does.
-func (a *leaderActor) look(ctx actor.Context) {
-	if a.over {
+func (a *leaderActor) poll(ctx actor.Context) {
+	if a.stopped {
 		return
 	}
 	self, root, now := ctx.Self(), a.opts.Runtime.System.Root, a.opts.Runtime.Clock.MonoUs()
-	a.timer = a.opts.Runtime.Clock.After(lookEvery, func() { root.Send(self, lookTick{}) })
-	a.hears(now)
-	if a.ticks++; a.ticks%beatEvery == 0 {
+	a.timer = a.opts.Runtime.Clock.After(pollInterval, func() { root.Send(self, pollTick{}) })
+	a.updateLastContact(now)
+	if a.ticks++; a.ticks%beatTicks == 0 {
 		a.core.Beat()
 	}
-	if a.ticks%detachEvery == 0 {
+	if a.ticks%detachTicks == 0 {
 		a.detach(now)
 	}
 	if a.conn != nil {
@@ -85,18 +85,18 @@ func (a *leaderActor) look(ctx actor.Context) {
 	for _, s := range a.servers {
 		switch {
 		case s.conn != nil && s.conn.silent(now) > a.opts.InitLimit.Microseconds():
-			a.giveUp(s, s.address+" did not respond")
-		case s.conn == nil && (s.ended == 0 || now-s.ended >= s.pause().Microseconds()):
+			a.abandon(s, s.address+" did not respond")
+		case s.conn == nil && (s.endedAt == 0 || now-s.endedAt >= s.backoff().Microseconds()):
 			a.dial(ctx, s)
 		}
 	}
 }
 
 func (a *leaderActor) dial(ctx actor.Context, s *server) {
-	a.dialled++
+	a.dialed++
 	conn := newConnection(&a.opts, s.address, ctx.Self())
 	props := a.opts.Runtime.PinnedProps("zookeeper-connection", func() actor.Actor { return conn })
-	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("connection-%d", a.dialled))
+	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("connection-%d", a.dialed))
 	if err != nil {
 		a.gone(s, err.Error())
 		return
@@ -112,37 +112,37 @@ func (a *leaderActor) serverOf(c *connection) *server {
 }
 
 // abandon closes a server's connection.
-func (a *leaderActor) giveUp(s *server, reason string) {
-	s.conn.giveUp()
+func (a *leaderActor) abandon(s *server, reason string) {
+	s.conn.abandon()
 	a.opts.Runtime.System.Root.Stop(s.conn.pid)
 	a.gone(s, reason)
 }
 
 func (a *leaderActor) gone(s *server, reason string) {
-	s.conn, s.ended, s.reason = nil, a.opts.Runtime.Clock.MonoUs(), reason
+	s.conn, s.endedAt, s.reason = nil, a.opts.Runtime.Clock.MonoUs(), reason
 }
 
 // leaderFound continues with the first leader that responds.
-func (a *leaderActor) led(ctx actor.Context, m led) {
+func (a *leaderActor) leaderFound(ctx actor.Context, m leaderFound) {
 	s := a.serverOf(m.conn)
 	if s == nil {
 		return // the connection was abandoned
 	}
 	if err := a.core.Connected(s.address, m.epoch); err != nil {
-		a.giveUp(s, err.Error())
+		a.abandon(s, err.Error())
 		return
 	}
 	a.conn, a.output, a.writing = m.conn, nil, false
-	s.begun++
+	s.failedSyncs++
 	for _, other := range a.servers {
 		if other != s && other.conn != nil {
-			a.giveUp(other, "")
+			a.abandon(other, "")
 		}
 	}
 }
 
 // connClosed handles a connection's final message.
-func (a *leaderActor) ended(c *connection, err error) {
+func (a *leaderActor) connClosed(c *connection, err error) {
 	s := a.serverOf(c)
 	switch {
 	case s == nil:
@@ -151,7 +151,7 @@ func (a *leaderActor) ended(c *connection, err error) {
 		if errors.Is(err, syscall.ECONNREFUSED) { // servers that are not the leader refuse connections
 			reason = s.address + " refused the connection"
 		}
-		a.giveUp(s, reason)
+		a.abandon(s, reason)
 		a.noLeader()
 	case errors.Is(err, txn.ErrFormat) || errors.Is(err, tree.ErrRecord):
 		a.core.stop("cannot decode the data from ZooKeeper's leader at %s: %v", c.address, err)
@@ -166,9 +166,9 @@ func (a *leaderActor) ended(c *connection, err error) {
 // closedSilently is the suffix of the reason for a server that closes the connection without responding. closedSilentlyHint lists the
 // likely causes once for all such servers.
 const (
-	hangsUp    = " closed the connection without responding"
-	whyHangsUp = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires TLS " +
-		"(sslQuorum) or SASL (quorum.auth.serverRequireSasl)"
+	closedSilently     = " closed the connection without responding"
+	closedSilentlyHint = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires " +
+		"TLS (sslQuorum) or SASL (quorum.auth.serverRequireSasl)"
 )
 
 // noLeader reports why no leader was found, once all servers have been tried.
@@ -178,8 +178,8 @@ func (a *leaderActor) noLeader() {
 		if reasons[i] = s.reason; s.reason == "" {
 			return
 		}
-		if strings.HasSuffix(s.reason, hangsUp) {
-			hint = whyHangsUp
+		if strings.HasSuffix(s.reason, closedSilently) {
+			hint = closedSilentlyHint
 		}
 	}
 	a.core.Lost("no ZooKeeper server is the leader: " + strings.Join(reasons, "; ") + hint)
@@ -189,7 +189,7 @@ func (a *leaderActor) noLeader() {
 func (a *leaderActor) childGone(who *actor.PID) {
 	for _, s := range a.servers {
 		if s.conn != nil && s.conn.pid.Equal(who) {
-			a.ended(s.conn, errors.New("the local connection actor failed"))
+			a.connClosed(s.conn, errors.New("the local connection actor failed"))
 		}
 	}
 }
@@ -199,14 +199,14 @@ func (a *leaderActor) lost(reason string) {
 	for _, s := range a.servers {
 		s.reason = ""
 	}
-	a.hangUp(reason)
+	a.disconnect(reason)
 	a.core.Lost(reason)
 }
 
-func (a *leaderActor) hangUp(reason string) {
-	a.hears(a.opts.Runtime.Clock.MonoUs())
+func (a *leaderActor) disconnect(reason string) {
+	a.updateLastContact(a.opts.Runtime.Clock.MonoUs())
 	if s := a.serverOf(a.conn); a.conn != nil && s != nil {
-		a.giveUp(s, reason)
+		a.abandon(s, reason)
 	}
 	a.conn, a.output = nil, nil
 }

@@ -26,13 +26,13 @@ type leader struct {
 
 func accept(t *testing.T, l net.Listener) *leader {
 	t.Helper()
-	_ = l.(*net.TCPListener).SetDeadline(time.Now().Add(patience))
+	_ = l.(*net.TCPListener).SetDeadline(time.Now().Add(testTimeout))
 	conn, err := l.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(testTimeout))
 	return &leader{t, conn, bufio.NewReader(conn)}
 }
 
@@ -45,7 +45,7 @@ func (l *leader) expect(want PacketType) Packet {
 	return p
 }
 
-func (l *leader) say(packets ...Packet) {
+func (l *leader) send(packets ...Packet) {
 	l.Helper()
 	for i := range packets {
 		if _, err := l.Write(packets[i].Append(nil)); err != nil {
@@ -71,11 +71,11 @@ func lead(t *testing.T, at net.Listener, epoch uint32) (l *leader, last messages
 }
 
 // synchronize sends a DIFF with the given transactions.
-func (l *leader) synchronise(epoch uint32, informs ...Packet) {
+func (l *leader) synchronize(epoch uint32, informs ...Packet) {
 	l.Helper()
-	l.say(Packet{Type: PacketDiff})
-	l.say(informs...)
-	l.say(Packet{Type: PacketNewLeader, Zxid: zx(epoch, 0)}, Packet{Type: PacketUpToDate, Zxid: noZxid})
+	l.send(Packet{Type: PacketDiff})
+	l.send(informs...)
+	l.send(Packet{Type: PacketNewLeader, Zxid: zx(epoch, 0)}, Packet{Type: PacketUpToDate, Zxid: noZxid})
 	l.expect(PacketAck)
 	l.expect(PacketAck)
 }
@@ -98,22 +98,22 @@ func TestNextLeader(t *testing.T) {
 	}
 	_ = refuses.Close()
 	silent, _ := lead(t, first, 1)
-	silent.synchronise(1, rejection(zx(1, 1)), rejection(zx(1, 2)))
+	silent.synchronize(1, rejection(zx(1, 1)), rejection(zx(1, 2)))
 	next, last := lead(t, second, 2)
 	if last != zx(1, 2) {
 		t.Errorf("the second leader hears that the observer has %v", last)
 	}
-	next.synchronise(2)
-	next.say(rejection(zx(2, 1)))
+	next.synchronize(2)
+	next.send(rejection(zx(2, 1)))
 	w.await("the second leader's transaction", func(l *testLearner) bool { return l.tree.LastZxid() == zx(2, 1) })
 }
 
 // Everything that a leader sent before it was killed is applied, even after writes to it have started to fail.
-func TestLastWords(t *testing.T) {
+func TestDataFromAKilledLeaderIsApplied(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())
 	dying, _ := lead(t, l, 1)
-	dying.synchronise(1, rejection(zx(1, 1)))
+	dying.synchronize(1, rejection(zx(1, 1)))
 	const many = 5000
 	var all []byte
 	for i := range uint32(many) {
@@ -132,11 +132,11 @@ func TestLastWords(t *testing.T) {
 
 // ZooKeeper may continue without this server and expire the sessions of its clients. The clients must not believe for longer than their
 // session timeout that they still hold their locks.
-func TestCutOff(t *testing.T) {
+func TestClientsAreDisconnectedWithoutALeader(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())
 	served, _ := lead(t, l, 1)
-	served.synchronise(1, rejection(zx(1, 1)))
+	served.synchronize(1, rejection(zx(1, 1)))
 	w.await("the first transaction", func(l *testLearner) bool { return l.tree.LastZxid() == zx(1, 1) })
 	for id, timeout := range map[messages.ConnID]int32{1: 200, 2: 200, 3: 100_000} {
 		stats := &engine.ConnStats{}
@@ -149,7 +149,7 @@ func TestCutOff(t *testing.T) {
 	_ = l.Close()
 	_ = served.Close()
 	w.await("a closed connection", func(l *testLearner) bool { return len(l.notes) > 0 })
-	w.look(func(l *testLearner) {
+	w.inspect(func(l *testLearner) {
 		if !strings.Contains(l.notes[0], "Conn:c1 ") {
 			t.Errorf("the clients hear %q", l.notes)
 		}
@@ -163,9 +163,9 @@ func TestUnknownTransaction(t *testing.T) {
 	newer, _ := lead(t, l, 1)
 	p := rejection(zx(1, 1))
 	binary.BigEndian.PutUint32(p.Data[28:], 77)
-	newer.say(Packet{Type: PacketDiff}, p)
+	newer.send(Packet{Type: PacketDiff}, p)
 	w.await("the end", func(l *testLearner) bool { return len(l.notes) > 0 })
-	w.look(func(l *testLearner) {
+	w.inspect(func(l *testLearner) {
 		if st := w.status.Load(); st.Phase != PhaseStopped || !strings.Contains(l.notes[0], "type 77") {
 			t.Errorf("%+v, the learner heard %q", st, l.notes)
 		}
@@ -180,7 +180,7 @@ func TestLogin(t *testing.T) {
 		go func() {
 			defer there.Close()
 			exchange, err := server.Start("")
-			state, done := saslGoesOn, false
+			state, done := saslContinue, false
 			for err == nil && !done {
 				var token, reply []byte
 				if _, token, err = readSASL(there); err != nil {

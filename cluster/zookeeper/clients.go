@@ -8,18 +8,18 @@ import (
 // This file decides when this server's clients must reconnect. Their sessions stay alive.
 
 // updateLastContact records when this server last received data from ZooKeeper's leader.
-func (a *leaderActor) hears(now int64) {
+func (a *leaderActor) updateLastContact(now int64) {
 	if a.conn != nil && a.core.UpToDate() {
-		a.heard = now - a.conn.silent(now)
+		a.lastContact = now - a.conn.silent(now)
 	}
 }
 
 // detach closes the connections of clients whose sessions ZooKeeper may have expired by now. A leader that continues without this
 // server receives no heartbeats for those sessions and gives their locks to other clients, so the clients must stop relying on them.
 func (a *leaderActor) detach(now int64) {
-	alone := (now - a.heard) / 1000 // milliseconds
+	silentMs := (now - a.lastContact) / 1000 // milliseconds
 	a.closeConns("no contact with a ZooKeeper leader for longer than the session timeout", func(s *engine.ConnStats) bool {
-		return alone > int64(s.Timeout.Load())
+		return silentMs > int64(s.Timeout.Load())
 	})
 }
 

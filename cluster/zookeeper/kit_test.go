@@ -24,7 +24,7 @@ import (
 )
 
 // testTimeout limits how long a test waits.
-const patience = 20 * time.Second
+const testTimeout = 20 * time.Second
 
 // testLearner replies as this server's learner does, and applies the transactions that it receives.
 type testLearner struct {
@@ -215,7 +215,7 @@ func startWorldWith(t *testing.T, change func(*Options), servers ...string) *wor
 	w.learner = newTestLearner(sums)
 	o := Options{
 		Runtime: w.rt, Self: 120, Servers: servers, Network: ownServers{link.NewTCP(link.DefaultTCPOptions()), servers},
-		InitLimit: patience, SyncLimit: patience, Status: &w.status, Sums: sums,
+		InitLimit: testTimeout, SyncLimit: testTimeout, Status: &w.status, Sums: sums,
 	}
 	change(&o)
 	w.pid = w.rt.System.Root.Spawn(w.rt.SharedProps("owner", func() actor.Actor {
@@ -231,7 +231,7 @@ func startWorldWith(t *testing.T, change func(*Options), servers ...string) *wor
 }
 
 // inspect runs f in the learner's actor.
-func (w *world) look(f func(*testLearner)) {
+func (w *world) inspect(f func(*testLearner)) {
 	done := make(chan struct{})
 	w.rt.System.Root.Send(w.pid, func() { f(w.learner); close(done) })
 	<-done
@@ -240,16 +240,16 @@ func (w *world) look(f func(*testLearner)) {
 // await waits until the learner satisfies a condition.
 func (w *world) await(what string, is func(*testLearner) bool) {
 	w.t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(testTimeout)
 	for {
 		ok := false
-		if w.look(func(l *testLearner) { ok = is(l) }); ok {
+		if w.inspect(func(l *testLearner) { ok = is(l) }); ok {
 			return
 		}
 		select {
 		case <-w.changed:
 		case <-deadline:
-			w.look(func(l *testLearner) {
+			w.inspect(func(l *testLearner) {
 				w.t.Fatalf("waited in vain for %s; status %+v, tree at %v, %q", what, w.status.Load(), l.tree.LastZxid(), l.notes)
 			})
 		}

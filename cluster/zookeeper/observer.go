@@ -22,23 +22,23 @@ import (
 //   - A request waits for its transaction. If the leader is lost, the next leader's history completes the requests whose transactions
 //     it contains. The other requests were never executed and are sent again.
 type Observer struct {
-	self    messages.ServerID
-	alive   func(messages.ConnID) bool // reports whether a client connection still exists
-	sums    *Sums                      // nil if digests are not compared
-	longest int                        // maximum size of a request packet, in bytes
-	members string                     // this ensemble's membership; if empty, the copy keeps ZooKeeper's
+	self           messages.ServerID
+	alive          func(messages.ConnID) bool // reports whether a client connection still exists
+	sums           *Sums                      // nil if digests are not compared
+	maxRequestSize int                        // maximum size of a request packet, in bytes
+	members        string                     // this ensemble's membership; if empty, the copy keeps ZooKeeper's
 
-	step     joinStep
-	epoch    uint32 // the highest epoch seen
-	joined   uint32 // the epoch of the last leader that this server was in sync with
-	old      bool   // the leader runs ZooKeeper 3.4
-	last     messages.Zxid
-	unsure   []*txn.Txn // the leader's history after last, held back until UPTODATE
-	digest   digest     // ZooKeeper's digest after last
-	sessions *sessions
-	requests requests
-	asked    []*messages.Revalidate
-	touched  map[messages.SessionID]struct{}
+	step          joinStep
+	epoch         uint32 // the highest epoch seen
+	joined        uint32 // the epoch of the last leader that this server was in sync with
+	zk34          bool   // the leader runs ZooKeeper 3.4
+	last          messages.Zxid
+	unconfirmed   []*txn.Txn // the leader's history after last, held back until UPTODATE
+	digest        digest     // ZooKeeper's digest after last
+	sessions      *sessions
+	requests      requests
+	revalidations []*messages.Revalidate
+	touched       map[messages.SessionID]struct{}
 
 	learner  messages.ServerID // this server's Troupe id
 	sync     learnerSync
@@ -68,11 +68,11 @@ type Output struct {
 type joinStep uint8
 
 const (
-	joinAway    joinStep = iota // there is no leader
-	joinChooses                 // waiting for DIFF, TRUNC or SNAP
-	joinCopies                  // receiving transactions until UPTODATE
-	joinOver                    // this server is up to date
-	joinEnded                   // permanently stopped
+	joinDisconnected joinStep = iota // there is no leader
+	joinAwaitingMode                 // waiting for DIFF, TRUNC or SNAP
+	joinCopying                      // receiving transactions until UPTODATE
+	joinUpToDate                     // this server is up to date
+	joinEnded                        // permanently stopped
 )
 
 // defaultBuffer is ZooKeeper's default jute.maxbuffer in bytes. bufferExtra is how far every ZooKeeper release lets a packet exceed it.
@@ -83,13 +83,13 @@ const (
 
 // NewObserver creates the observer for a server with the given starting state.
 func NewObserver(o *Options, start Start, alive func(messages.ConnID) bool) *Observer {
-	longest := o.MaxBuffer
-	if longest == 0 {
-		longest = defaultBuffer
+	maxRequestSize := o.MaxBuffer
+	if maxRequestSize == 0 {
+		maxRequestSize = defaultBuffer
 	}
 	last := start.Tree.LastZxid()
 	return &Observer{
-		self: o.Self, alive: alive, sums: o.Sums, longest: longest + bufferExtra, members: o.Members,
+		self: o.Self, alive: alive, sums: o.Sums, maxRequestSize: maxRequestSize + bufferExtra, members: o.Members,
 		epoch: start.Epoch, last: last, sessions: newSessions(start.Tree), requests: newRequests(),
 		touched: map[messages.SessionID]struct{}{}, sync: learnerSync{start: last},
 		status: Status{Phase: PhaseLooking, Epoch: last.Epoch(), Zxid: last},
@@ -99,13 +99,13 @@ func NewObserver(o *Options, start Start, alive func(messages.ConnID) bool) *Obs
 // Connected starts the exchange with the leader at address, which leads or is starting the given epoch. It returns an error if that
 // leader must not be followed.
 func (o *Observer) Connected(address string, epoch uint32) error {
-	if o.step != joinAway {
+	if o.step != joinDisconnected {
 		return errors.New("this server is not looking for a ZooKeeper leader")
 	}
 	if epoch < o.epoch {
 		return fmt.Errorf("%s is the leader of epoch %d, but the later epoch %d has already been seen", address, epoch, o.epoch)
 	}
-	o.step, o.epoch, o.status.Epoch, o.status.Leader = joinChooses, epoch, epoch, address
+	o.step, o.epoch, o.status.Epoch, o.status.Leader = joinAwaitingMode, epoch, epoch, address
 	last := o.last
 	if last.Counter() == 0 { // no transaction has a zero counter
 		last = noZxid
@@ -120,11 +120,11 @@ func (o *Observer) Lost(reason string) {
 	if o.step == joinEnded {
 		return
 	}
-	o.step, o.unsure = joinAway, nil
+	o.step, o.unconfirmed = joinDisconnected, nil
 	o.status.Phase, o.status.Reason, o.status.Leader, o.status.Quiet = PhaseLooking, reason, "", 0
 }
 
-func (o *Observer) hangUp(format string, args ...any) {
+func (o *Observer) disconnect(format string, args ...any) {
 	o.Lost(fmt.Sprintf(format, args...))
 	o.out.HangUp = true
 }
@@ -148,11 +148,11 @@ func (o *Observer) send(p Packet) { o.out.Leader = p.Append(o.out.Leader) }
 // Take handles an event from the leader.
 func (o *Observer) Take(e Event) {
 	switch {
-	case o.step == joinAway || o.step == joinEnded:
+	case o.step == joinDisconnected || o.step == joinEnded:
 	case e.Copy != nil:
 		o.copied(e.Copy)
-	case e.Txn != nil && o.step != joinOver:
-		o.unsure = append(o.unsure, e.Txn)
+	case e.Txn != nil && o.step != joinUpToDate:
+		o.unconfirmed = append(o.unconfirmed, e.Txn)
 	case e.Txn != nil:
 		o.transaction(e.Txn)
 	default:
@@ -179,16 +179,16 @@ func (o *Observer) packet(p *Packet) {
 	case PacketRevalidate:
 		o.revalidated(p)
 	default:
-		o.hangUp("ZooKeeper's leader at %s sent a packet of type %d, which is unexpected for an observer", o.status.Leader, p.Type)
+		o.disconnect("ZooKeeper's leader at %s sent a packet of type %d, which is unexpected for an observer", o.status.Leader, p.Type)
 	}
 }
 
 func (o *Observer) begins(phase Phase) {
-	if o.step != joinChooses {
-		o.hangUp("ZooKeeper's leader at %s started a synchronization unexpectedly", o.status.Leader)
+	if o.step != joinAwaitingMode {
+		o.disconnect("ZooKeeper's leader at %s started a synchronization unexpectedly", o.status.Leader)
 		return
 	}
-	o.step, o.status.Phase, o.status.Reason = joinCopies, phase, ""
+	o.step, o.status.Phase, o.status.Reason = joinCopying, phase, ""
 }
 
 // truncate handles TRUNC, which a leader sends if it lacks this server's last transaction. An observer has only committed transactions,
@@ -205,7 +205,7 @@ func (o *Observer) truncate(after messages.Zxid) {
 // snapshot handles SNAP, which a leader sends if its log does not reach back to this server's last transaction. If this server is
 // serving clients, the outcome of their pending writes can then no longer be determined.
 func (o *Observer) snapshot() {
-	if o.sync.step != syncWaits {
+	if o.sync.step != syncWaiting {
 		o.end(PhaseLooking, "this server was disconnected from ZooKeeper's leader for too long and needs a full snapshot")
 		return
 	}
@@ -227,11 +227,11 @@ func (o *Observer) copied(c *Copy) {
 }
 
 func (o *Observer) newLeader(p *Packet) {
-	if o.step != joinCopies {
-		o.hangUp("ZooKeeper's leader at %s sent NEWLEADER unexpectedly", o.status.Leader)
+	if o.step != joinCopying {
+		o.disconnect("ZooKeeper's leader at %s sent NEWLEADER unexpectedly", o.status.Leader)
 		return
 	}
-	if o.old = len(p.Data) == 0; !o.old {
+	if o.zk34 = len(p.Data) == 0; !o.zk34 {
 		o.configured(string(p.Data))
 	}
 	o.ack()
@@ -251,17 +251,17 @@ func (o *Observer) ack() { o.send(Packet{Type: PacketAck, Zxid: messages.MakeZxi
 
 // upToDate handles UPTODATE. This server now has the leader's history, which includes everything that earlier leaders committed.
 func (o *Observer) upToDate() {
-	if o.step != joinCopies {
-		o.hangUp("ZooKeeper's leader at %s sent UPTODATE unexpectedly", o.status.Leader)
+	if o.step != joinCopying {
+		o.disconnect("ZooKeeper's leader at %s sent UPTODATE unexpectedly", o.status.Leader)
 		return
 	}
 	if !o.takeHistory() {
 		return
 	}
 	o.ack()
-	o.step, o.status.Phase = joinOver, PhaseFollowing
-	if o.sync.step == syncWaits {
-		o.synchronise()
+	o.step, o.status.Phase = joinUpToDate, PhaseFollowing
+	if o.sync.step == syncWaiting {
+		o.synchronize()
 	} else {
 		o.newEpoch(o.epoch)
 	}
@@ -269,7 +269,7 @@ func (o *Observer) upToDate() {
 }
 
 // synchronize starts bringing the learner up to the observer's last zxid.
-func (o *Observer) synchronise() {
+func (o *Observer) synchronize() {
 	if t := o.sync.copied; t != nil && t.LastZxid() == o.sync.start { // the learner's own tree should be the same
 		o.sync.copied = nil
 		if o.last == o.sync.start {
@@ -283,22 +283,22 @@ func (o *Observer) synchronise() {
 }
 
 func (o *Observer) newEpoch(epoch uint32) {
-	o.pass()
+	o.forward()
 	o.sync.newEpoch(epoch)
 }
 
 // UpToDate reports whether this server is in sync with ZooKeeper's leader and receives its regular pings.
-func (o *Observer) UpToDate() bool { return o.step == joinOver }
+func (o *Observer) UpToDate() bool { return o.step == joinUpToDate }
 
 // Flush returns and clears the pending output.
 func (o *Observer) Flush() Output {
-	o.pass()
+	o.forward()
 	out := o.out
 	out.Learner, o.sync.messages = o.sync.messages, nil
 	o.out = Output{}
 	o.status.Waiting = o.requests.count
 	out.Status = o.status
-	if !o.sync.over() {
+	if !o.sync.done() {
 		out.Status.Zxid = o.sync.start
 		if out.Status.Phase == PhaseFollowing {
 			out.Status.Phase = PhaseCopying
@@ -315,14 +315,14 @@ func (o *Observer) TakeOver(m *TakeOver) error {
 	case m.To == 0:
 		o.end(PhaseTakenOver, "this server's ensemble continues without ZooKeeper")
 		return nil
-	case !o.sync.over():
+	case !o.sync.done():
 		return errors.New("this server does not have all of ZooKeeper's data yet")
-	case o.step != joinAway:
+	case o.step != joinDisconnected:
 		return fmt.Errorf("ZooKeeper's leader at %s is still connected: stop all ZooKeeper servers first", o.status.Leader)
 	case o.last != m.Zxid:
 		return fmt.Errorf("this server has ZooKeeper's history up to %v, not up to %v", o.last, m.Zxid)
 	}
-	o.pass()
+	o.forward()
 	o.sync.send(&messages.TransferLeadership{To: m.To, Zxid: m.Zxid})
 	o.end(PhaseTakenOver, "this server's ensemble continues without ZooKeeper")
 	o.out.End = "" // the learner ends the link itself when it is done

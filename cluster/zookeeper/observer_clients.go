@@ -55,7 +55,7 @@ func (o *Observer) Touches(m *messages.Touches) {
 // ping replies to the leader's heartbeat with the active sessions. ZooKeeper's leader expires sessions that no server reports. It
 // expects no reply until this server is up to date.
 func (o *Observer) ping(p *Packet) {
-	if o.step != joinOver {
+	if o.step != joinUpToDate {
 		return
 	}
 	o.status.Proposed = p.Zxid
@@ -83,14 +83,14 @@ func (o *Observer) Requests(m *messages.Requests) {
 }
 
 func (o *Observer) submit(r *request) {
-	if code := r.check(o.old, o.longest); code != messages.ErrOK {
+	if code := r.check(o.zk34, o.maxRequestSize); code != messages.ErrOK {
 		o.complete(r, code, nil)
 		return
 	}
 	o.requests.add(r)
-	if o.step == joinOver {
+	if o.step == joinUpToDate {
 		r.sent++
-		o.send(r.packet(o.old))
+		o.send(r.packet(o.zk34))
 	}
 }
 
@@ -101,7 +101,7 @@ func (o *Observer) complete(r *request, code messages.ErrCode, results []message
 
 // completeUnknown closes the clients' connections instead of replying, because it is unknown whether these requests have been or will
 // be executed.
-func (o *Observer) unknown(list ...*request) {
+func (o *Observer) completeUnknown(list ...*request) {
 	for _, r := range list {
 		o.complete(r, messages.ErrSessionMoved, nil)
 	}
@@ -110,7 +110,7 @@ func (o *Observer) unknown(list ...*request) {
 // answered returns the request that produced a transaction, or nil.
 func (o *Observer) answered(h *messages.TxnHeader) *request {
 	r, before := o.requests.answered(h)
-	o.unknown(before...)
+	o.completeUnknown(before...)
 	return r
 }
 
@@ -131,14 +131,14 @@ func (o *Observer) resume() {
 	for _, r := range o.requests.takeAll() {
 		harmless := r.Op == messages.OpCreateSession || r.Op == messages.OpCloseSession // repeating these has no effect
 		gone := r.Conn != 0 && r.Op != messages.OpCloseSession && !o.alive(r.Conn)
-		if again && !harmless || gone || r.sent >= mostSent {
-			o.unknown(r)
+		if again && !harmless || gone || r.sent >= maxSends {
+			o.completeUnknown(r)
 			continue
 		}
 		o.submit(r)
 	}
-	for _, m := range o.asked {
-		o.ask(m)
+	for _, m := range o.revalidations {
+		o.sendRevalidate(m)
 	}
 	o.out.Reattach = o.out.Reattach || again
 }
@@ -149,16 +149,16 @@ func (o *Observer) Revalidate(m *messages.Revalidate) {
 	switch {
 	case o.step == joinEnded:
 	case !bytes.Equal(m.Password, txn.Password(m.Session)):
-		o.tell(m, false)
+		o.replyRevalidated(m, false)
 	default:
-		o.asked = append(o.asked, m)
-		if o.step == joinOver {
-			o.ask(m)
+		o.revalidations = append(o.revalidations, m)
+		if o.step == joinUpToDate {
+			o.sendRevalidate(m)
 		}
 	}
 }
 
-func (o *Observer) ask(m *messages.Revalidate) {
+func (o *Observer) sendRevalidate(m *messages.Revalidate) {
 	o.send(Packet{Type: PacketRevalidate, Zxid: noZxid, Data: jute.AppendInt(jute.AppendLong(nil, int64(m.Session)), m.Timeout)})
 }
 
@@ -166,24 +166,24 @@ func (o *Observer) revalidated(p *Packet) {
 	d := jute.NewDecoder(p.Data)
 	id, valid := messages.SessionID(d.Long()), d.Bool()
 	if d.Err() != nil {
-		o.hangUp("ZooKeeper's leader at %s sent an invalid REVALIDATE packet: %v", o.status.Leader, d.Err())
+		o.disconnect("ZooKeeper's leader at %s sent an invalid REVALIDATE packet: %v", o.status.Leader, d.Err())
 		return
 	}
-	i := slices.IndexFunc(o.asked, func(m *messages.Revalidate) bool { return m.Session == id })
+	i := slices.IndexFunc(o.revalidations, func(m *messages.Revalidate) bool { return m.Session == id })
 	if i < 0 {
 		return
 	}
-	m := o.asked[i]
-	o.asked = slices.Delete(o.asked, i, i+1)
+	m := o.revalidations[i]
+	o.revalidations = slices.Delete(o.revalidations, i, i+1)
 	if _, ok := o.sessions.timeouts[id]; ok && valid {
 		o.sessions.timeouts[id] = m.Timeout
 	}
-	o.tell(m, valid)
+	o.replyRevalidated(m, valid)
 }
 
 // replyRevalidated queues the reply after all transactions received so far, because the client may have seen any of them.
-func (o *Observer) tell(m *messages.Revalidate, valid bool) {
-	o.pass()
+func (o *Observer) replyRevalidated(m *messages.Revalidate, valid bool) {
+	o.forward()
 	o.sync.send(&messages.Revalidated{
 		Server: m.Server, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout, Valid: valid, After: o.last,
 	})

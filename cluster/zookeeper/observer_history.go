@@ -9,10 +9,10 @@ import (
 
 // takeHistory processes the history that the leader has sent so far, and reports whether it was valid and without gaps.
 func (o *Observer) takeHistory() bool {
-	history := o.unsure
-	o.unsure = nil
+	history := o.unconfirmed
+	o.unconfirmed = nil
 	for _, t := range history {
-		if o.transaction(t); o.step != joinCopies {
+		if o.transaction(t); o.step != joinCopying {
 			return false
 		}
 	}
@@ -24,7 +24,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 	zxid := t.Header.Zxid
 	known := zxid <= o.last
 	if !known && !zxid.Follows(o.last) {
-		o.hangUp("gap in the history: ZooKeeper's leader at %s sent transaction %v after %v", o.status.Leader, zxid, o.last)
+		o.disconnect("gap in the history: ZooKeeper's leader at %s sent transaction %v after %v", o.status.Leader, zxid, o.last)
 		return
 	}
 	if o.status.Quiet = 0; known {
@@ -34,7 +34,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 		}
 		return
 	}
-	if o.sync.step != syncWaits && zxid.Epoch() > o.last.Epoch() {
+	if o.sync.step != syncWaiting && zxid.Epoch() > o.last.Epoch() {
 		o.newEpoch(zxid.Epoch())
 	}
 	p := messages.Proposal{Header: t.Header, Body: o.sessions.apply(&t.Header, o.ownMembers(t))}
@@ -51,10 +51,10 @@ func (o *Observer) transaction(t *txn.Txn) {
 		} else {
 			p.Origin, p.Ticket = o.learner, r.Ticket
 		}
-	} else if o.step != joinOver {
-		o.unknown(o.requests.movedOn(&t.Header)...)
+	} else if o.step != joinUpToDate {
+		o.completeUnknown(o.requests.movedOn(&t.Header)...)
 	}
-	if o.sync.step == syncWaits {
+	if o.sync.step == syncWaiting {
 		o.sync.history = append(o.sync.history, p)
 		return
 	}
@@ -75,7 +75,7 @@ func (o *Observer) ownMembers(t *txn.Txn) messages.TxnBody {
 
 // forward sends the accumulated output to the learner. Rejected writes go first, because the stage that replies to clients must learn
 // of them before a later write of the same session arrives.
-func (o *Observer) pass() {
+func (o *Observer) forward() {
 	if len(o.outcomes) > 0 {
 		o.sync.send(&messages.RemoteCompletions{Server: o.learner, Items: o.outcomes})
 		o.outcomes = nil

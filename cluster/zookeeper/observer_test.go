@@ -85,13 +85,13 @@ func (s *script) lead(epoch uint32, items ...*txn.Txn) {
 	if err := s.core.Connected("zk:2888", epoch); err != nil {
 		s.Fatal(err)
 	}
-	s.say(PacketDiff, 0, nil)
+	s.send(PacketDiff, 0, nil)
 	s.commit(items...)
-	s.say(PacketNewLeader, messages.MakeZxid(epoch, 0), []byte("server.1=zk:2888:3888\nversion=0"))
-	s.say(PacketUpToDate, noZxid, nil)
+	s.send(PacketNewLeader, messages.MakeZxid(epoch, 0), []byte("server.1=zk:2888:3888\nversion=0"))
+	s.send(PacketUpToDate, noZxid, nil)
 }
 
-func (s *script) say(t PacketType, zxid messages.Zxid, data []byte) {
+func (s *script) send(t PacketType, zxid messages.Zxid, data []byte) {
 	s.Helper()
 	s.core.Take(Event{Packet: Packet{Type: t, Zxid: zxid, Data: data}})
 	s.turn()
@@ -106,7 +106,7 @@ func (s *script) commit(items ...*txn.Txn) {
 }
 
 // submitCreate submits a client's request to create a node. Its request id is the xid.
-func (s *script) ask(xid int32) {
+func (s *script) submitCreate(xid int32) {
 	s.Helper()
 	s.request(messages.Request{Op: messages.OpCreate, Xid: xid, Body: createBody(fmt.Sprintf("/n%d", xid))})
 }
@@ -124,7 +124,7 @@ func createBody(path string) []byte {
 }
 
 // forwardedXids returns the xids of the requests that the leader has received.
-func (s *script) asked() (xids []int32) {
+func (s *script) forwardedXids() (xids []int32) {
 	for _, p := range s.takeSent() {
 		if p.Type == PacketRequest {
 			d := jute.NewDecoder(p.Data)
@@ -177,17 +177,17 @@ func rejected(zxid messages.Zxid, xid int32, code messages.ErrCode) *txn.Txn {
 func TestLeaderChangesUnderWrites(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
-	s.ask(1)
-	s.ask(2)
-	s.ask(3)
-	if got := s.asked(); !slices.Equal(got, []int32{1, 2, 3}) {
+	s.submitCreate(1)
+	s.submitCreate(2)
+	s.submitCreate(3)
+	if got := s.forwardedXids(); !slices.Equal(got, []int32{1, 2, 3}) {
 		t.Fatalf("the first leader got %v", got)
 	}
 	s.core.Lost("it was killed")
-	s.ask(4)
+	s.submitCreate(4)
 	s.lead(2, created(zx(1, 2), 1), rejected(zx(1, 3), 2, messages.ErrNodeExists))
 	s.answers("2 node exists")
-	if got := s.asked(); !slices.Equal(got, []int32{3, 4}) {
+	if got := s.forwardedXids(); !slices.Equal(got, []int32{3, 4}) {
 		t.Fatalf("the second leader got %v", got)
 	}
 	s.commit(created(zx(2, 1), 3), created(zx(2, 2), 4))
@@ -201,22 +201,22 @@ func TestLeaderChangesUnderWrites(t *testing.T) {
 
 // A leader sends its history before a quorum has it. If it dies before UPTODATE, the next leader may lack part of that history, so no
 // client may see it and it must not complete any write.
-func TestUnsureHistory(t *testing.T) {
+func TestUnconfirmedHistory(t *testing.T) {
 	for _, first := range []bool{false, true} {
 		s := newScript(t, Options{})
 		before := []*txn.Txn{opened(zx(1, 1))}
 		if !first {
 			s.lead(1, before...)
-			s.ask(1)
+			s.submitCreate(1)
 			s.core.Lost("it was killed")
 			before = nil
 		}
 		if err := s.core.Connected("zk:2888", 2); err != nil {
 			t.Fatal(err)
 		}
-		s.say(PacketDiff, 0, nil)
+		s.send(PacketDiff, 0, nil)
 		s.commit(append(before, created(zx(1, 2), 1))...)
-		s.say(PacketNewLeader, zx(2, 0), nil)
+		s.send(PacketNewLeader, zx(2, 0), nil)
 		s.core.Lost("it was killed, too")
 		if got := s.learner.tickets; len(got) != 0 {
 			t.Errorf("writes are answered that may be lost: %v", got)
@@ -226,7 +226,7 @@ func TestUnsureHistory(t *testing.T) {
 		if got := s.learner.tree.LastZxid(); got != zx(1, 1) {
 			t.Errorf("the tree is at %v", got)
 		}
-		if got := s.asked(); !first && !slices.Equal(got, []int32{1}) {
+		if got := s.forwardedXids(); !first && !slices.Equal(got, []int32{1}) {
 			t.Errorf("the third leader got %v", got)
 		}
 		s.commit(created(zx(3, 1), 1))
@@ -257,13 +257,13 @@ func TestZxidOfAnUnfinishedCopy(t *testing.T) {
 func TestSameLeaderAgain(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
-	s.ask(1)
-	s.ask(2)
+	s.submitCreate(1)
+	s.submitCreate(2)
 	s.core.Lost("the cable")
 	s.takeSent()
 	s.lead(1, created(zx(1, 2), 1))
 	s.answers("2 session moved")
-	if got := s.asked(); got != nil || !s.last.Reattach {
+	if got := s.forwardedXids(); got != nil || !s.last.Reattach {
 		t.Fatalf("the leader got %v again; clients reattach: %v", got, s.last.Reattach)
 	}
 	s.commit(created(zx(1, 3), 2)) // it arrives late and completes no request
@@ -277,38 +277,38 @@ func TestStaleWrites(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
 	s.core.Lost("it was killed")
-	s.ask(1)
+	s.submitCreate(1)
 	s.lead(2, created(zx(1, 2), 5))
 	s.answers("1 session moved")
 	s.core.Lost("it was killed, too")
-	s.ask(9)
+	s.submitCreate(9)
 	s.lead(3, created(zx(2, 1), 1)) // from a client that restarts its xids
 	s.answers("9 session moved")
 	s.core.Lost("so was this one")
-	s.ask(6)
+	s.submitCreate(6)
 	s.closed[someConn] = true
 	s.takeSent()
 	s.lead(4)
 	s.answers("6 session moved")
-	if got := s.asked(); got != nil {
+	if got := s.forwardedXids(); got != nil {
 		t.Errorf("the leader got %v", got)
 	}
 }
 
 // A request that crashes one leader after another is not resent forever.
-func TestDeadlyRequest(t *testing.T) {
+func TestRequestThatCrashesLeaders(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))
-	s.ask(1)
-	for epoch := uint32(2); epoch <= mostSent; epoch++ {
+	s.submitCreate(1)
+	for epoch := uint32(2); epoch <= maxSends; epoch++ {
 		s.core.Lost("it died")
 		s.lead(epoch)
 		s.answers()
 	}
 	s.core.Lost("it died")
-	s.lead(mostSent + 1)
+	s.lead(maxSends + 1)
 	s.answers("1 session moved")
-	if got := s.asked(); len(got) != mostSent {
+	if got := s.forwardedXids(); len(got) != maxSends {
 		t.Errorf("leaders got %v", got)
 	}
 }
@@ -323,7 +323,7 @@ func TestRejectedHere(t *testing.T) {
 	s.request(messages.Request{Xid: 3, Op: messages.OpReconfig})
 	s.request(messages.Request{Xid: 4, Op: messages.OpCreate, Body: createBody("/" + strings.Repeat("x", 2000))})
 	s.answers("1 marshalling error", "2 unimplemented", "3 reconfiguration is disabled", "4 bad arguments")
-	if got := s.asked(); got != nil {
+	if got := s.forwardedXids(); got != nil {
 		t.Errorf("the leader got %v", got)
 	}
 }
@@ -335,15 +335,15 @@ func TestSyncAndLinearizableReads(t *testing.T) {
 	s.request(messages.Request{Xid: 1, Op: messages.OpSync, Body: jute.AppendString(nil, "/")})
 	s.request(messages.Request{Xid: 2, Op: messages.OpGetData, Fresh: true})
 	s.commit(created(zx(1, 2), 1))
-	s.say(PacketSync, 0, nil)
+	s.send(PacketSync, 0, nil)
 	s.answers("1 ok")
 	s.core.Lost("it was killed")
 	s.takeSent()
 	s.lead(2)
-	if got := s.asked(); !slices.Equal(got, []int32{2}) {
+	if got := s.forwardedXids(); !slices.Equal(got, []int32{2}) {
 		t.Fatalf("the second leader got %v", got)
 	}
-	s.say(PacketSync, 0, nil)
+	s.send(PacketSync, 0, nil)
 	s.answers("2 ok")
 }
 
@@ -353,8 +353,8 @@ func TestSessions(t *testing.T) {
 	s.lead(1, opened(zx(1, 1)))
 	s.takeSent()
 	s.core.Touches(&messages.Touches{Sessions: []messages.SessionID{someSession, 99}})
-	s.say(PacketPing, zx(1, 4), nil)
-	s.say(PacketPing, zx(1, 4), nil)
+	s.send(PacketPing, zx(1, 4), nil)
+	s.send(PacketPing, zx(1, 4), nil)
 	want := jute.AppendInt(jute.AppendLong(nil, int64(someSession)), 6000)
 	if got := s.takeSent(); len(got) != 2 || !bytes.Equal(got[0].Data, want) || got[1].Data == nil || len(got[1].Data) != 0 {
 		t.Errorf("the answers to two heartbeats are %+v", got)
@@ -371,7 +371,7 @@ func TestSessions(t *testing.T) {
 	s.turn()
 	s.core.Lost("it was killed")
 	s.lead(2)
-	s.say(PacketRevalidate, noZxid, jute.AppendBool(jute.AppendLong(nil, int64(someSession)), true))
+	s.send(PacketRevalidate, noZxid, jute.AppendBool(jute.AppendLong(nil, int64(someSession)), true))
 	var got []string
 	for _, note := range s.learner.notes {
 		if strings.Contains(note, "Revalidated") {
@@ -428,7 +428,7 @@ func TestWrongHistory(t *testing.T) {
 		if err := s.core.Connected("zk:2888", 2); err != nil {
 			t.Fatal(err)
 		}
-		s.say(PacketTrunc, zx(1, 1), nil)
+		s.send(PacketTrunc, zx(1, 1), nil)
 		if s.last.Status.Phase != PhaseStopped || !strings.Contains(s.last.End, "0x100000002") {
 			t.Errorf("%+v", s.last)
 		}
@@ -456,7 +456,7 @@ func TestWrongHistory(t *testing.T) {
 		if err := s.core.Connected("zk:2888", 2); err != nil {
 			t.Fatal(err)
 		}
-		s.say(PacketSnap, zx(1, 1), nil)
+		s.send(PacketSnap, zx(1, 1), nil)
 		if s.last.Status.Phase != PhaseLooking || s.last.End == "" {
 			t.Errorf("%+v", s.last)
 		}
@@ -479,7 +479,7 @@ func TestTakeOver(t *testing.T) {
 	take(2, zx(1, 1), "zk:2888 is still connected")
 	s.core.Lost("it was killed")
 	take(2, zx(1, 2), "up to 0x100000001")
-	s.ask(1)
+	s.submitCreate(1)
 	take(2, zx(1, 1), "<nil>")
 	if got := s.learner.notes; len(got) != 1 || !strings.Contains(got[0], "TransferLeadership") || s.last.Status.Phase != PhaseTakenOver {
 		t.Errorf("the learner heard %q; %+v", got, s.last)
@@ -499,10 +499,10 @@ func TestCopy(t *testing.T) {
 	if err := s.core.Connected("zk:2888", 1); err != nil {
 		t.Fatal(err)
 	}
-	s.say(PacketSnap, zx(1, 1), nil)
+	s.send(PacketSnap, zx(1, 1), nil)
 	s.core.Take(Event{Copy: &Copy{Tree: copied, Digest: digest{zookeeper.Digest(copied), true}}})
-	s.say(PacketNewLeader, zx(1, 0), nil)
-	s.say(PacketUpToDate, noZxid, nil)
+	s.send(PacketNewLeader, zx(1, 0), nil)
+	s.send(PacketUpToDate, noZxid, nil)
 	if st := s.last.Status; st.Zxid != zx(1, 1) || st.Phase != PhaseFollowing {
 		t.Errorf("the status is %+v", st)
 	}

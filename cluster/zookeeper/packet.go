@@ -100,28 +100,28 @@ func ReadPacket(r io.Reader) (Packet, error) {
 func readInt(r io.Reader) (int32, error) {
 	var b [4]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
-		return 0, cutOff(err)
+		return 0, unexpectedEOF(err)
 	}
 	return int32(binary.BigEndian.Uint32(b[:])), nil
 }
 
 // readBuffer reads a length and that many bytes. It returns nil for the length -1.
-func readBuffer(r io.Reader, most int) ([]byte, error) {
+func readBuffer(r io.Reader, limit int) ([]byte, error) {
 	n, err := readInt(r)
 	switch {
 	case err != nil || n == -1:
 		return nil, err
-	case n < 0 || int(n) > most:
-		return nil, fmt.Errorf("%w: length %d is not between 0 and %d", ErrPacket, n, most)
+	case n < 0 || int(n) > limit:
+		return nil, fmt.Errorf("%w: length %d is not between 0 and %d", ErrPacket, n, limit)
 	case n <= readAhead:
 		b := make([]byte, n)
 		_, err = io.ReadFull(r, b)
-		return b, cutOff(err)
+		return b, unexpectedEOF(err)
 	}
 	var b bytes.Buffer
 	b.Grow(readAhead)
 	_, err = io.CopyN(&b, r, int64(n))
-	return b.Bytes(), cutOff(err)
+	return b.Bytes(), unexpectedEOF(err)
 }
 
 func skipIdentities(r io.Reader) error {
@@ -138,7 +138,7 @@ func skipIdentities(r io.Reader) error {
 }
 
 // unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for a stream that ends in the middle of a value.
-func cutOff(err error) error {
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

@@ -19,7 +19,7 @@ func TestRecordedLeaders(t *testing.T) {
 			play(t, l, first)
 			play(t, l, second)
 			w.await("the last transaction", func(l *testLearner) bool { return l.tree.LastZxid() == want.Zxid })
-			w.look(func(l *testLearner) {
+			w.inspect(func(l *testLearner) {
 				fixturetest.Compare(t, l.tree, want)
 				if l.checked == 0 && name != "peer-3.4.14" {
 					t.Error("no digest was compared")

@@ -18,7 +18,7 @@ type request struct {
 
 // maxSends is the maximum number of leaders that a request is sent to. A request that crashes every leader would otherwise block all
 // other requests forever.
-const mostSent = 3
+const maxSends = 3
 
 // requests holds the requests that are waiting for an outcome. The outcome of a write is a transaction with the same session and xid,
 // and a session's transactions arrive in the order of its writes. The replies to syncs arrive in the order in which all syncs were
@@ -89,7 +89,7 @@ func (q *requests) takeAll() []*request {
 }
 
 // packet encodes the request for the leader. zk34 indicates that the leader runs ZooKeeper 3.4.
-func (r *request) packet(old bool) Packet {
+func (r *request) packet(zk34 bool) Packet {
 	op, body := r.Op, r.Body
 	switch {
 	case r.sync:
@@ -102,7 +102,7 @@ func (r *request) packet(old bool) Packet {
 		body = body[:min(timeout, len(body))]
 	case op == messages.OpCloseSession:
 		body = nil
-	case op == messages.OpCreate2 && old:
+	case op == messages.OpCreate2 && zk34:
 		op = messages.OpCreate // the stat for the reply comes from this server's tree
 	}
 	data := make([]byte, 0, requestHead+len(body))
@@ -121,7 +121,7 @@ var ownIdentity = []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}}
 
 // check returns the error code for a request that cannot be sent to ZooKeeper, or ErrOK. A leader that cannot decode a request either
 // rejects it under the zxid of another transaction or never replies.
-func (r *request) check(old bool, longest int) messages.ErrCode {
+func (r *request) check(zk34 bool, maxRequestSize int) messages.ErrCode {
 	d := jute.NewDecoder(r.Body)
 	switch r.Op {
 	case messages.OpRejected:
@@ -132,7 +132,7 @@ func (r *request) check(old bool, longest int) messages.ErrCode {
 	case messages.OpPut, messages.OpDeleteContainer:
 		return messages.ErrUnimplemented
 	case messages.OpCreateContainer, messages.OpCreateTTL:
-		if old {
+		if zk34 {
 			return messages.ErrUnimplemented
 		}
 		jute.DecodeCreateRequest(&d, r.Op)
@@ -146,7 +146,7 @@ func (r *request) check(old bool, longest int) messages.ErrCode {
 		jute.DecodeSetACLRequest(&d)
 	case messages.OpMulti:
 		for _, op := range jute.DecodeMulti(&d, false) {
-			if old && !knownTo34(op.Op) {
+			if zk34 && !knownTo34(op.Op) {
 				return messages.ErrUnimplemented
 			}
 		}
@@ -158,7 +158,7 @@ func (r *request) check(old bool, longest int) messages.ErrCode {
 	switch {
 	case d.Err() != nil:
 		return messages.ErrMarshalling
-	case requestHead+len(r.Body) > longest:
+	case requestHead+len(r.Body) > maxRequestSize:
 		return messages.ErrBadArguments
 	}
 	return messages.ErrOK

@@ -14,12 +14,12 @@ import (
 const (
 	saslMagic = 0x5f2435013501edcc
 
-	saslGoesOn  int32 = 0
-	saslDone    int32 = 1
-	saslRefused int32 = -1
+	saslContinue int32 = 0
+	saslDone     int32 = 1
+	saslRefused  int32 = -1
 
-	saslSteps     = 10
-	saslTokenSize = 64 << 10
+	maxSASLSteps     = 10
+	maxSASLTokenSize = 64 << 10
 )
 
 // authenticate authenticates this server to the ZooKeeper server on conn, before the first packet. host is that server's host name.
@@ -28,9 +28,9 @@ func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 	if err != nil {
 		return err
 	}
-	state := saslGoesOn
+	state := saslContinue
 	var token []byte
-	for range saslSteps {
+	for range maxSASLSteps {
 		reply, done, err := exchange.Step(token)
 		switch {
 		case err != nil:
@@ -41,7 +41,7 @@ func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 			return nil
 		}
 		packet := binary.BigEndian.AppendUint64(nil, saslMagic)
-		if _, err := conn.Write(jute.AppendBuffer(jute.AppendInt(packet, saslGoesOn), reply)); err != nil {
+		if _, err := conn.Write(jute.AppendBuffer(jute.AppendInt(packet, saslContinue), reply)); err != nil {
 			return err
 		}
 		if state, token, err = readSASL(conn); err != nil {
@@ -54,7 +54,7 @@ func authenticate(conn io.ReadWriter, login sasl.Mechanism, host string) error {
 func readSASL(r io.Reader) (state int32, token []byte, err error) {
 	var head [12]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
-		return 0, nil, fmt.Errorf("no SASL response from the other side, which may not have quorum.auth.enableSasl=true: %w", cutOff(err))
+		return 0, nil, fmt.Errorf("no SASL response from the other side, which may not have quorum.auth.enableSasl=true: %w", unexpectedEOF(err))
 	}
 	if binary.BigEndian.Uint64(head[:]) != saslMagic {
 		return 0, nil, errors.New("the other side does not use SASL: it does not have quorum.auth.enableSasl=true")
@@ -62,6 +62,6 @@ func readSASL(r io.Reader) (state int32, token []byte, err error) {
 	if state = int32(binary.BigEndian.Uint32(head[8:])); state == saslRefused {
 		return state, nil, fmt.Errorf("%w by the other side: check the user and the password", sasl.ErrRefused)
 	}
-	token, err = readBuffer(r, saslTokenSize)
+	token, err = readBuffer(r, maxSASLTokenSize)
 	return state, token, err
 }

@@ -13,12 +13,12 @@ import (
 type syncStep uint8
 
 const (
-	syncWaits     syncStep = iota // waiting for the observer to catch up with ZooKeeper
-	syncDiscovers                 // waiting for the learner to accept the epoch
-	syncSends                     // sending the data that the learner lacks
-	syncPromises                  // waiting for the learner to make that data durable
-	syncOver                      // forwarding each transaction as it arrives
-	syncEpoch                     // paused until the learner has made a new epoch durable
+	syncWaiting     syncStep = iota // waiting for the observer to catch up with ZooKeeper
+	syncDiscovery                   // waiting for the learner to accept the epoch
+	syncSending                     // sending the data that the learner lacks
+	syncAwaitingAck                 // waiting for the learner to make that data durable
+	syncDone                        // forwarding each transaction as it arrives
+	syncEpoch                       // paused until the learner has made a new epoch durable
 )
 
 const (
@@ -44,12 +44,12 @@ type learnerSync struct {
 
 // begin starts the synchronization once everything that the learner lacks, up to last, is available.
 func (s *learnerSync) begin(epoch uint32, last messages.Zxid) {
-	s.step, s.epoch, s.newest, s.last, s.credits = syncDiscovers, epoch, epoch, last, partsAhead
+	s.step, s.epoch, s.newest, s.last, s.credits = syncDiscovery, epoch, epoch, last, partsAhead
 	s.messages = append(s.messages, &messages.LeaderInfo{Epoch: epoch})
 }
 
 // done reports whether the learner has been told to serve clients.
-func (s *learnerSync) over() bool { return s.step >= syncOver }
+func (s *learnerSync) done() bool { return s.step >= syncDone }
 
 // send queues a message for the learner, after all held messages.
 func (s *learnerSync) send(m any) {
@@ -59,14 +59,14 @@ func (s *learnerSync) send(m any) {
 
 // newEpoch makes the learner persist an epoch before it receives any later message.
 func (s *learnerSync) newEpoch(epoch uint32) {
-	if s.step != syncWaits && epoch > s.newest {
+	if s.step != syncWaiting && epoch > s.newest {
 		s.newest = epoch
 		s.send(EpochBegun{Epoch: epoch})
 	}
 }
 
 func (s *learnerSync) release() {
-	for s.step == syncOver && len(s.held) > 0 {
+	for s.step == syncDone && len(s.held) > 0 {
 		m := s.held[0]
 		if s.held = s.held[1:]; len(s.held) == 0 {
 			s.held = nil
@@ -81,20 +81,20 @@ func (s *learnerSync) release() {
 // epochKept resumes sending after the learner has persisted a new epoch.
 func (s *learnerSync) epochKept() {
 	if s.step == syncEpoch {
-		s.step = syncOver
+		s.step = syncDone
 		s.release()
 	}
 }
 
 // epochAck starts sending the data that the learner lacks.
 func (s *learnerSync) epochAck(m *messages.EpochAck) error {
-	if s.step != syncDiscovers {
+	if s.step != syncDiscovery {
 		return errors.New("unexpected EpochAck from the learner")
 	}
 	if m.Last != s.start {
 		return fmt.Errorf("the learner's history ends at %v, but ended at %v when the synchronization started", m.Last, s.start)
 	}
-	s.step = syncSends
+	s.step = syncSending
 	if s.copied != nil {
 		s.image = s.copied.BeginSnapshot()
 		s.messages = append(s.messages, &messages.SnapBegin{Zxid: s.copied.LastZxid(), Bytes: s.copied.DataSize()})
@@ -109,7 +109,7 @@ func (s *learnerSync) credit() error {
 
 // parts sends as many parts as the learner has granted credits for.
 func (s *learnerSync) parts() error {
-	for s.step == syncSends && s.credits > 0 {
+	for s.step == syncSending && s.credits > 0 {
 		switch {
 		case s.image != nil:
 			if err := s.snapshotPart(); err != nil {
@@ -118,7 +118,7 @@ func (s *learnerSync) parts() error {
 		case len(s.history) > 0:
 			s.historyPart()
 		default:
-			s.step, s.history = syncPromises, nil
+			s.step, s.history = syncAwaitingAck, nil
 			s.messages = append(s.messages, &messages.NewLeader{Epoch: s.epoch, Last: s.last})
 			return nil
 		}
@@ -160,10 +160,10 @@ func (s *learnerSync) historyPart() {
 
 // promised handles NewLeaderAck and lets the learner serve clients.
 func (s *learnerSync) promised() {
-	if s.step != syncPromises {
+	if s.step != syncAwaitingAck {
 		return
 	}
 	s.messages = append(s.messages, &messages.UpToDate{Epoch: s.epoch})
-	s.step = syncOver
+	s.step = syncDone
 	s.release()
 }
