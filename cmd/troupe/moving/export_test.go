@@ -128,7 +128,7 @@ func TestExportFromAStoppedServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := export(t.Context(), "--zookeeper", dir, "--data", data); err == nil || !strings.Contains(err.Error(), "runs") {
+	if _, err := export(t.Context(), "--zookeeper", dir, "--data", data); err == nil || !strings.Contains(err.Error(), "is running") {
 		t.Errorf("while the server runs: %v", err)
 	}
 	if err := errors.Join(r.Log.Close(), store.Close()); err != nil {
