@@ -29,11 +29,11 @@ func TestChangesAppearAsTheyAreMade(t *testing.T) {
 	s.see("/app/<i>limits rate 400 <b>")
 	s.await(`document.querySelector("del")?.innerText === "400" && document.querySelector("ins").innerText === "650"`)
 	if text := eval[string](s.tab, "document.body.innerText"); regexp.MustCompile("secret|hidden|/else").MatchString(text) {
-		t.Errorf("the page shows what it shouldn't:\n%s", text)
+		t.Errorf("the page shows an unreadable node or a node outside the subtree:\n%s", text)
 	}
 	s.click("Pause")
 	s.create(c, "/app/later", "")
-	s.see("1 more since the pause")
-	s.click("Go on")
+	s.see("1 new while paused")
+	s.click("Resume")
 	s.see("/app/later")
 }

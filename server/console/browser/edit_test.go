@@ -29,10 +29,10 @@ func TestTwoEdit(t *testing.T) {
 	other.fill("New value", "a: 1\nb: 2\nc: 30\n")
 	s.click("Save over version 0")
 	s.see("version 1")
-	other.see("Somebody has saved version 1 meanwhile.")
+	other.see("Another client saved version 1 while you were editing.")
 	other.click("Save over version 0")
-	other.see("What has been saved")
-	other.click("Go on with both")
+	other.see("Their changes")
+	other.click("Merge both")
 	other.click("Save over version 1")
 	other.see("version 2")
 	if got := value(t, c, "/limits"); got != "a: 10\nb: 2\nc: 30\n" {
@@ -40,7 +40,7 @@ func TestTwoEdit(t *testing.T) {
 	}
 	s.see("Changed to version 2.")
 	if shown := eval[string](s.tab, `document.querySelector("pre.value").textContent`); shown != "a: 10\nb: 2\nc: 3\n" {
-		t.Errorf("the first page shows %q before it was asked to", shown)
+		t.Errorf("the first page shows %q before the user clicked Show", shown)
 	}
 	s.click("Show")
 	s.see("c: 30")
@@ -55,25 +55,25 @@ func TestKeyboardEdits(t *testing.T) {
 	s.keys(kb.Enter)
 	s.await(`document.activeElement.tagName === "TEXTAREA"`)
 	s.fill("New value", `{"a": 2, "b": 12345678901234567890`)
-	s.see("This was JSON and isn't any more")
+	s.see("The value is no longer valid JSON")
 	s.keys(kb.Escape)
 	s.visit("/console/nodes?path=/two")
-	s.see("Not saved yet: /one")
+	s.see("Unsaved drafts: /one")
 	s.focus("/one")
 	s.keys(kb.Enter)
-	s.focus("Go on editing")
+	s.focus("Resume editing")
 	s.keys(kb.Enter)
 	s.await(`document.activeElement.tagName === "TEXTAREA"`)
 	do(s.tab, "go to the end", chromedp.KeyEvent(kb.End, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 	s.keys("}")
 	s.control("s")
-	s.see("Write the old value back")
+	s.see("Undo save")
 	if got := value(t, c, "/one"); got != `{"a":2,"b":12345678901234567890}` {
-		t.Errorf("saved is %s", got)
+		t.Errorf("the saved value is %s", got)
 	}
 	s.control("z")
 	s.see("version 2")
 	if got := value(t, c, "/one"); got != `{"a":1,"b":12345678901234567890}` {
-		t.Errorf("taken back to %s", got)
+		t.Errorf("the value after undo is %s", got)
 	}
 }

@@ -16,15 +16,15 @@ func TestFind(t *testing.T) {
 	s.create(s.connect(), "/app", "", "/app/a", "<i>nothing</i>", "/app/b", `{"host": "<i>db-7</i>"}`, "/db-7", "db-7")
 	s.visit("/console/nodes?path=/app")
 	s.click("Search")
-	s.fill("Value has", "db-7"+kb.Enter)
+	s.fill("Value contains", "db-7"+kb.Enter)
 	s.see("1 found in 3 nodes")
 	s.see(`{"host": "<i>db-7</i>"}`)
 	s.click("/app/b")
 	s.await(`new URLSearchParams(location.search).get("path") === "/app/b"`)
 	s.see("1 found in 3 nodes")
 	s.click("Size, age, session")
-	s.fill("Size from", "big"+kb.Enter)
-	s.see(`Size from: "big" is no size: allowed are`)
+	s.fill("Minimum size", "big"+kb.Enter)
+	s.see(`Minimum size: invalid size "big": use 0 to 2G`)
 }
 
 // endless mocks a search that returns one node and then stalls until the page aborts it.

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		allocator, stop = chromedp.NewExecAllocator(context.Background(), options...)
 		browser, _ = chromedp.NewContext(allocator)
 		if _, err := chromedp.Run(browser, chromedp.Evaluate[int]("1")); err != nil { // the browser starts with its first tab
-			fmt.Fprintln(os.Stderr, "Chromium doesn't start:", err)
+			fmt.Fprintln(os.Stderr, "failed to start Chromium:", err)
 			os.Exit(1)
 		}
 		code := m.Run()
@@ -56,7 +56,7 @@ type site struct {
 func open(t *testing.T, o server.EmbedOptions) *site {
 	t.Helper()
 	if browser == nil {
-		t.Skip("the console is tested with Chromium, which isn't here: apt-get install chromium")
+		t.Skip("Chromium is not installed: apt-get install chromium")
 	}
 	e, err := server.Embed(t.Context(), o)
 	if err != nil {
@@ -118,7 +118,7 @@ func do[T any](b *tab, what string, a chromedp.Action[T]) T {
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
 			text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
-			err = fmt.Errorf("%w; the page has:\n%s", err, text)
+			err = fmt.Errorf("%w; the page shows:\n%s", err, text)
 		}
 		b.t.Fatalf("%s: %v", what, err)
 	}

@@ -19,7 +19,7 @@ import (
 // largeFlag makes TestLargeTree report the latency of the console and of other clients:
 //
 //	go test -tags browser ./server/console/browser -run TestLargeTree -large 1000000 -timeout 30m -v
-var largeFlag = flag.Int("large", 0, "children of one node in TestLargeTree, in thousands; it measures then")
+var largeFlag = flag.Int("large", 0, "number of children of one node in TestLargeTree, rounded down to a multiple of 1000; enables latency measurements")
 
 const (
 	fewChildren  = 1000
@@ -53,7 +53,7 @@ func TestLargeTree(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	populate(t, s, n)
 	other := s.readAlong("/large/few")
-	other.phase("nobody looks")
+	other.phase("console idle")
 	for range rounds {
 		s.browse("/large/few", fewChildren)
 	}
@@ -70,11 +70,11 @@ func TestLargeTree(t *testing.T) {
 	other.phase("search")
 
 	if len(made) > 50*rounds {
-		t.Errorf("%d requests: their number may not grow with that of the nodes", len(made))
+		t.Errorf("%d requests: the count must not grow with the number of nodes", len(made))
 	}
 	for _, r := range made {
 		if r.Bytes > 100_000 {
-			t.Errorf("%s has an answer of %d bytes", r.Path, r.Bytes)
+			t.Errorf("%s has a response of %d bytes", r.Path, r.Bytes)
 		}
 	}
 	if *largeFlag > 0 {
@@ -97,7 +97,7 @@ func (s *site) browse(path string, n int) []request {
 	s.rows("1–200 of "+counted(n), 0, 199)
 	s.click("next")
 	s.rows("201–400 of "+counted(n), 200, 399)
-	s.fill("Filter children by the beginning of their names", "child-00007")
+	s.fill("Filter children by name prefix", "child-00007")
 	s.rows("", 700, 799)
 	made := s.requests() // navigating resets the list
 	s.visit(fmt.Sprintf("/console/nodes?path=%s/child-%07d", path, n-300))

@@ -26,8 +26,8 @@ func (b *tab) mayWrite() {
 	b.t.Helper()
 	b.visit("/")
 	b.click("Read-only")
-	b.click("Change test")
-	b.see("Writing is on")
+	b.click("Enable writes to test")
+	b.see("Writes enabled")
 }
 
 // value returns a node's data.
@@ -57,12 +57,12 @@ func TestValueIsText(t *testing.T) {
 	s.visit("/console/nodes?path=/not")
 	s.see("{not json}")
 	if form := eval[string](s.tab, `document.querySelector("#form").value`); form != "text" {
-		t.Errorf("what only looks like JSON is shown as %s", form)
+		t.Errorf("invalid JSON is shown as %s", form)
 	}
 	s.visit("/console/nodes?path=/xml")
 	s.see("<a onclick='window.ran = 1'>")
 	if eval[bool](s.tab, `"ran" in window || !!document.querySelector("pre script, pre svg, pre img, pre a")`) {
-		t.Error("a value has become a part of the page")
+		t.Error("a value was interpreted as HTML")
 	}
 }
 
@@ -77,7 +77,7 @@ func TestBytesStay(t *testing.T) {
 
 	s.visit("/console/nodes?path=/binary")
 	s.click("Edit")
-	s.focus("New value in hexadecimal digits")
+	s.focus("New value in hexadecimal")
 	s.keys(kb.End + kb.Backspace + kb.Backspace + "7f")
 	s.click("Save over version 0")
 	s.see("version 1")
@@ -95,7 +95,7 @@ func TestBytesStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	if text, err := io.ReadAll(r); string(text) != `{"a": 2}` || err != nil {
-		t.Errorf("%q is packed, %v", text, err)
+		t.Errorf("the decompressed value is %q, error %v", text, err)
 	}
 
 	s.visit("/console/nodes?path=/ends")

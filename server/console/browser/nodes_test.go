@@ -37,7 +37,7 @@ func TestChildrenPages(t *testing.T) {
 	s.see("task-0000000200")
 	s.visit(eval[string](s.tab, "location.pathname + location.search"))
 	s.see("task-0000000200")
-	s.click("Filter children by the beginning of their names")
+	s.click("Filter children by name prefix")
 	s.keys("task-000000044")
 	s.await(`document.querySelectorAll(".rows a").length === 11 && location.search.includes("prefix=task-000000044")`)
 	s.visit("/console/nodes?path=/jobs/task-0000000300")
@@ -55,8 +55,8 @@ func TestNodesByKeyboard(t *testing.T) {
 	s.visit("/console/nodes")
 	s.see("other")
 	s.keys("/")
-	s.await(`document.activeElement.placeholder === "begins with"`)
-	s.fill("Filter children by the beginning of their names", "ap"+kb.Enter)
+	s.await(`document.activeElement.placeholder === "Name prefix"`)
+	s.fill("Filter children by name prefix", "ap"+kb.Enter)
 	for _, name := range []string{"app/", "eu/", "limits"} {
 		s.await(fmt.Sprintf("(%s || '').startsWith(%q)", row, name))
 		s.keys(kb.Enter)
@@ -76,7 +76,7 @@ func TestNamesAreText(t *testing.T) {
 	s.see("<img src=x onerror=title=1>")
 	s.see(`exe.\u{202e}gpj`)
 	if eval[bool](s.tab, "document.images.length > 0") {
-		t.Error("the name of a node has become an image")
+		t.Error("a node name was interpreted as HTML")
 	}
 }
 

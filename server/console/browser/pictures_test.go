@@ -29,14 +29,14 @@ import (
 // picturesFlag regenerates the manual's screenshots of the console, which takes a few minutes:
 //
 //	go test -tags browser ./server/console/browser -run TestPictures -pictures -timeout 10m
-var picturesFlag = flag.Bool("pictures", false, "write the manual's pictures of the console")
+var picturesFlag = flag.Bool("pictures", false, "regenerate the manual's screenshots of the console")
 
 const manualDir = "../../../cmd/troupe/manual/"
 
 // TestPictures takes screenshots of an ensemble with a realistic workload.
 func TestPictures(t *testing.T) {
 	if !*picturesFlag {
-		t.Skip("-pictures makes the manual's pictures")
+		t.Skip("pass -pictures to regenerate the manual's screenshots")
 	}
 	s := open(t, server.EmbedOptions{
 		Servers: 3, Change: func(_ int, o *server.Options) { o.FS.(*disk.MemFS).Capacity = 200e9 },
@@ -71,10 +71,10 @@ func TestPictures(t *testing.T) {
 	do(s.tab, "set the size", chromedp.EmulateViewport(1280, 720))
 	s.visit("/")
 	s.click("Read-only")
-	s.click("Change orders-prod")
+	s.click("Enable writes to orders-prod")
 
 	s.visit("/console/locks?path=/orders/locks/settlement")
-	s.see("waits for 4")
+	s.see("waiting for #4")
 	s.picture("locks")
 
 	s.visit("/console/nodes?path=/orders/config/limits")
@@ -92,7 +92,7 @@ func TestPictures(t *testing.T) {
 	s.picture("clients")
 
 	s.visit("/")
-	s.see("3 of 3 voters are in step")
+	s.see("3 of 3 voters are in sync")
 	s.await(`document.querySelectorAll("svg").length > 0`)
 	s.picture("overview")
 }

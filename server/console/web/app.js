@@ -66,7 +66,7 @@ function App() {
     <${Header} me=${me} pages=${titles} place=${place} canWrite=${canWrite} onUser=${() => setWho(user.get())} />
     <main tabindex="-1" key=${who}>
       <${Problem} error=${error} />
-      ${me && (shown ? html`<${shown.page} query=${place.query} me=${me} canWrite=${canWrite && me.write} />` : html`<p>There is no such page.</p>`)}
+      ${me && (shown ? html`<${shown.page} query=${place.query} me=${me} canWrite=${canWrite && me.write} />` : html`<p>Page not found.</p>`)}
     </main>
   `;
 }

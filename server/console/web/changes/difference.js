@@ -37,8 +37,8 @@ export function difference(before, now) {
 /** The value of a change, or how it differs from the one before. @param {{change: import("./follow.js").Change}} props */
 export function Value({ change }) {
   const { text, before } = change;
-  if (change.change === "deleted") return change.session_ended ? html`<span class="dim">with its session</span>` : null;
-  if (!text) return change.bytes ? html`<span class="dim">${bytes(change.bytes)}, not text</span>` : null;
+  if (change.change === "deleted") return change.session_ended ? html`<span class="dim">because its session ended</span>` : null;
+  if (!text) return change.bytes ? html`<span class="dim">${bytes(change.bytes)}, binary</span>` : null;
   if (before === undefined || before === text) return html`<span class="mono">${cut(flat(text), 2 * most)}</span>`;
   const { same, gone, added, rest } = difference(before, text);
   return html`<span class="mono">

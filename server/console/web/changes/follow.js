@@ -53,7 +53,7 @@ export function useChanges(path, paused) {
       }));
     };
     const run = async () => {
-      let error = new Error("The server has ended the connection.");
+      let error = new Error("The server closed the connection.");
       try {
         await lines("/console/api/changes", take, { query: { path }, signal: stop.signal });
       } catch (problem) {

@@ -23,14 +23,16 @@ export function From({ client }) {
   const { state, address, users, left_ms } = client;
   if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${users.map(visible).join(", ")}</span>`;
   const left = left_ms === null ? "" : `, expires in ${span(left_ms)}`;
-  return state === "gone" ? html`<span class="warn">client gone${left}</span>` : html`<span class="dim">client not found${left}</span>`;
+  return state === "gone"
+    ? html`<span class="warn">client disconnected${left}</span>`
+    : html`<span class="dim">client not found${left}</span>`;
 }
 
 /** Says which members haven't answered. @param {{missing: Missing[]}} props */
 export function Missings({ missing }) {
   if (!missing.length) return null;
   return html`<div class="notice warn" role="status">
-    <span><b>Something may be missing.</b> ${missing.map(({ member, problem }) => `Server ${member} doesn't tell of its clients: ${visible(problem)}.`).join(" ")}</span>
+    <span><b>The results may be incomplete.</b> ${missing.map(({ member, problem }) => `Failed to list the clients of server ${member}: ${visible(problem)}.`).join(" ")}</span>
   </div>`;
 }
 

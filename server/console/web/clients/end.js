@@ -11,7 +11,7 @@ import { ephemerals, From, Missings } from "./client.js";
 /** @param {{id: string, onEnd: () => void}} props */
 export function EndSession({ id, onEnd }) {
   const [open, setOpen] = useState(false);
-  return html`<button type="button" class="danger" aria-label="End session ${id}" onClick=${() => setOpen(true)}>End session</button>
+  return html`<button type="button" class="danger" aria-label="Close session ${id}" onClick=${() => setOpen(true)}>Close session</button>
     ${open && html`<${Dialog} id=${id} onClose=${() => setOpen(false)} onEnd=${onEnd} />`}`;
 }
 
@@ -31,8 +31,8 @@ function Dialog({ id, onClose, onEnd }) {
     }
     setBusy(false);
   };
-  return html`<${Ask} title="End session ${id}" action="End the session" danger busy=${busy} disabled=${!value} onYes=${end} onNo=${onClose}>
-    <p>Its client loses what it holds, and has to begin anew.</p>
+  return html`<${Ask} title="Close session ${id}?" action="Close the session" danger busy=${busy} disabled=${!value} onYes=${end} onNo=${onClose}>
+    <p>The client will lose its ephemeral nodes, locks and watches, and must open a new session.</p>
     <${Problem} error=${failed ?? error} />
     ${value && html`<${Legacy} legacy=${value} />`}
   <//>`;
@@ -42,11 +42,11 @@ function Dialog({ id, onClose, onEnd }) {
 function Legacy({ legacy }) {
   const { paths, passes } = legacy;
   const more = legacy.ephemerals - paths.length;
-  return html`<p><b>${legacy.ephemerals ? ephemerals(legacy.ephemerals) : "No nodes"}</b> ${legacy.ephemerals === 1 ? "goes" : "go"} with it.</p>
+  return html`<p><b>${legacy.ephemerals ? ephemerals(legacy.ephemerals) : "No nodes"}</b> will be deleted.</p>
     ${paths.length > 0 && html`<ul class="paths">${paths.map((path) => html`<li class="mono">${visible(path)}</li>`)}${more > 0 && html`<li>and ${count(more)} more</li>`}</ul>`}
     ${passes.map(
       ({ path, recipe, to }) => html`<p>
-        The ${recipe} <${PathLink} path=${path} /> passes on to ${to.length ? to.map((next, i) => html`${i ? ", " : ""}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`) : "nobody: no one waits"}.
+        The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "has no waiters"}${to.map((next, i) => html`${i ? ", " : ""}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.
       </p>`,
     )}
     <${Missings} missing=${legacy.missing} />`;

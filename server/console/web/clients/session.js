@@ -48,13 +48,13 @@ function Facts({ client }) {
   return html`<dl class="facts">
     <dt>Client</dt><dd><${From} client=${client} /></dd>
     ${connected && html`<dt>Connected</dt><dd>${client.member ? `to server ${client.member}, ` : ""}since ${time(client.connected_ms)}</dd>`}
-    <dt>Timeout</dt><dd>${span(client.timeout_ms)}${client.left_ms !== null && `, expires in ${span(client.left_ms)} if nothing is heard of it`}</dd>
+    <dt>Timeout</dt><dd>${span(client.timeout_ms)}${client.left_ms !== null && `, expires in ${span(client.left_ms)} without a heartbeat`}</dd>
     ${
       connected &&
-      html`<dt>At present</dt><dd>${rate(now.requests)} requests a second, ${bytes(Math.round(now.bytes_in))}/s in, ${bytes(Math.round(now.bytes_out))}/s out</dd>
-        <dt>Since it connected</dt><dd>${noun(client.requests, "request")}, ${bytes(client.bytes_in)} in, ${bytes(client.bytes_out)} out</dd>
-        <dt>Latency</dt><dd>${latency(client.latency_us)} on average, ${latency(client.slowest_us)} at most</dd>
-        <dt>Waiting</dt><dd>${noun(client.waiting, "request")}</dd>
+      html`<dt>Current rate</dt><dd>${rate(now.requests)} requests/s, ${bytes(Math.round(now.bytes_in))}/s in, ${bytes(Math.round(now.bytes_out))}/s out</dd>
+        <dt>Connection total</dt><dd>${noun(client.requests, "request")}, ${bytes(client.bytes_in)} in, ${bytes(client.bytes_out)} out</dd>
+        <dt>Latency</dt><dd>${latency(client.latency_us)} average, ${latency(client.slowest_us)} maximum</dd>
+        <dt>Pending</dt><dd>${noun(client.waiting, "request")}</dd>
         <dt>Last request</dt><dd>${client.last_op ? `${visible(client.last_op)}, ${ago(client.last_ms)}` : "none yet"}</dd>`
     }
   </dl>`;
@@ -64,7 +64,7 @@ function Facts({ client }) {
 function Pages({ all, skip, onSkip }) {
   if (all <= page) return null;
   return html`<span class="row">
-    <button type="button" disabled=${!skip} onClick=${() => onSkip(skip - page)}>Back</button>
+    <button type="button" disabled=${!skip} onClick=${() => onSkip(skip - page)}>Previous</button>
     <span class="dim">${count(skip + 1)} to ${count(Math.min(skip + page, all))}</span>
     <button type="button" disabled=${skip + page >= all} onClick=${() => onSkip(skip + page)}>Next</button>
   </span>`;

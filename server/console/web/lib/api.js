@@ -62,7 +62,7 @@ export async function ask(path, options = {}) {
     cache: "no-store",
   }).catch((error) => {
     if (error.name === "AbortError") throw error;
-    throw new Failure(0, "The server doesn't answer. Another member has the same pages.");
+    throw new Failure(0, "The server is not responding. Try the console of another member.");
   });
   if (answer.ok) return answer;
   const text = await answer.text();

@@ -17,7 +17,7 @@ export async function copy(text) {
   const done = document.execCommand("copy");
   box.remove();
   if (focused instanceof HTMLElement) focused.focus();
-  if (!done) throw new Error("The browser doesn't let the page copy: select the text and press Ctrl+C.");
+  if (!done) throw new Error("The browser denied access to the clipboard. Select the text and press Ctrl+C.");
 }
 
 /** A button that copies. what names it for screen readers. @param {{text: string, what: string}} props */

@@ -21,7 +21,7 @@ export function Header({ me, pages, place, canWrite, onUser }) {
     <nav aria-label="Pages">
       ${pages.map(({ name, title }) => html`<a href=${to(name)} aria-current=${place.page === name ? "page" : undefined}>${title}</a>`)}
     </nav>
-    <form role="search" onSubmit=${find}><input name="find" placeholder="Path or name" aria-label="Go to a path, or find a name" /></form>
+    <form role="search" onSubmit=${find}><input name="find" placeholder="Path or name" aria-label="Go to a path or search for a name" /></form>
     ${me && html`<${WriteSwitch} me=${me} canWrite=${canWrite} />`}
     <${User} users=${me?.users ?? []} onUser=${onUser} />
   </header>`;
@@ -30,18 +30,18 @@ export function Header({ me, pages, place, canWrite, onUser }) {
 /** @param {{me: import("../app.js").Me, canWrite: boolean}} props */
 function WriteSwitch({ me, canWrite }) {
   const [asking, setAsking] = useState(false);
-  if (!me.write) return html`<span class="dim" title="console.write=true lets the console change nodes">read-only</span>`;
+  if (!me.write) return html`<span class="dim" title="Set console.write=true to allow changes from the console">read-only</span>`;
   const yes = () => {
     writing.set(true);
     setAsking(false);
   };
   return html`<button type="button" aria-pressed=${canWrite} onClick=${() => (canWrite ? writing.set(false) : setAsking(true))}>
-      ${canWrite ? "Writing is on" : "Read-only"}
+      ${canWrite ? "Writes enabled" : "Read-only"}
     </button>
     ${
       asking &&
-      html`<${Ask} title="Switch writing on?" action=${`Change ${visible(me.ensemble)}`} onYes=${yes} onNo=${() => setAsking(false)}>
-      <p>Changes go to <b>${visible(me.ensemble)}</b> at once, and all its clients see them. Writing stays on in this tab until you switch it off.</p>
+      html`<${Ask} title="Enable writes?" action=${`Enable writes to ${visible(me.ensemble)}`} onYes=${yes} onNo=${() => setAsking(false)}>
+      <p>Changes are applied to <b>${visible(me.ensemble)}</b> immediately and are visible to all its clients. Writes stay enabled in this tab until you disable them.</p>
     <//>`
     }`;
 }
@@ -62,12 +62,12 @@ function User({ users, onUser }) {
     onUser();
   };
   return html`<button type="button" class="link dim" onClick=${() => (user.get() ? leave() : setAsking(true))}>
-      ${users.length ? `${named.length ? visible(named.join(", ")) : "anybody"} · ` : ""}${user.get() ? "log out" : "log in"}
+      ${users.length ? `${named.length ? visible(named.join(", ")) : "anonymous"} · ` : ""}${user.get() ? "log out" : "log in"}
     </button>
     ${
       asking &&
       html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
-      <p class="dim">The user of the scheme digest, as in ACLs. This tab keeps the password until it is closed.</p>
+      <p class="dim">Log in as a user of the digest ACL scheme. The password is stored in this tab until you close it.</p>
       <p><label>User <input name="user" autocomplete="username" required autofocus /></label></p>
       <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
     <//>`

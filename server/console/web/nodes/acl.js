@@ -10,11 +10,18 @@ import { work } from "./nodework.js";
 
 /** @param {{acl: import("./noderead.js").Grant[]}} props */
 export function Rights({ acl }) {
-  if (!acl.length) return "you may not read that";
+  if (!acl.length) return "no permission to read the ACL";
   return html`<ul class="plain">${inWords(acl).map((sentence) => html`<li>${sentence}</li>`)}</ul>`;
 }
 
-const schemes = { world: "everybody", digest: "digest user", ip: "address", auth: "yourself", x509: "certificate", sasl: "SASL user" };
+const schemes = {
+  world: "everyone",
+  digest: "digest user",
+  ip: "IP address",
+  auth: "current user",
+  x509: "X.509 certificate",
+  sasl: "SASL user",
+};
 
 /** @param {{node: import("./noderead.js").Read, onClose: () => void, onDone: () => void}} props */
 export function EditRights({ node, onClose, onDone }) {
@@ -59,13 +66,12 @@ export function EditRights({ node, onClose, onDone }) {
     }
   };
   if (left)
-    return html`<${Ask} title="Some nodes keep their ACL" action="Close" onYes=${onClose} onNo=${onClose}>
-      <p>${noun(left.nodes, "node")} changed, ${count(left.left)} not:</p>
+    return html`<${Ask} title="Some ACLs were not changed" action="Close" onYes=${onClose} onNo=${onClose}>
+      <p>${noun(left.nodes, "node")} changed, ${count(left.left)} not changed:</p>
       <ul>${left.why.map((reason) => html`<li>${visible(reason)}</li>`)}</ul>
     <//>`;
-  const action =
-    !foreseen && below ? "Count first" : foreseen && below ? `Change ${noun(foreseen.nodes - foreseen.same, "node")}` : "Change";
-  return html`<${Ask} title=${`Who may use ${visible(node.path)}`} action=${action} busy=${busy} disabled=${!entries.length || (foreseen?.locks_out && !sure)}
+  const action = !foreseen && below ? "Preview" : foreseen && below ? `Change ${noun(foreseen.nodes - foreseen.same, "node")}` : "Save";
+  return html`<${Ask} title=${`Edit the ACL of ${visible(node.path)}`} action=${action} busy=${busy} disabled=${!entries.length || (foreseen?.locks_out && !sure)}
     onYes=${yes} onNo=${onClose}>
     ${entries.map(
       (one, i) => html`<${Row} entry=${one} onChange=${(/** @type {Partial<Entry>} */ change) => set(i, change)}
@@ -74,21 +80,21 @@ export function EditRights({ node, onClose, onDone }) {
         setForeseen(undefined);
       }} />`,
     )}
-    <p><button type="button" onClick=${() => setEntries([...entries, { scheme: "digest", id: "", perms: "r", password: "" }])}>Add somebody</button></p>
+    <p><button type="button" onClick=${() => setEntries([...entries, { scheme: "digest", id: "", perms: "r", password: "" }])}>Add entry</button></p>
     <p><label class="check"><input type="checkbox" checked=${below} onChange=${(/** @type {any} */ event) => {
       setBelow(event.target.checked);
       setForeseen(undefined);
-    }} /> Give all nodes below it the same rights</label></p>
+    }} /> Apply the same ACL to all descendants</label></p>
     ${busy && html`<p role="status">${seen ? `${count(seen)} nodes…` : "…"}</p>`}
     ${
       foreseen &&
       below &&
-      html`<p role="status">${noun(foreseen.nodes, "node")}, of which ${count(foreseen.same)} have these rights already${foreseen.denied ? ` and ${count(foreseen.denied)} can't be read by you` : ""}.</p>`
+      html`<p role="status">${noun(foreseen.nodes, "node")}, of which ${count(foreseen.same)} already ${foreseen.same === 1 ? "has" : "have"} this ACL${foreseen.denied ? `. You do not have permission to read ${noun(foreseen.denied, "node")}` : ""}.</p>`
     }
     ${
       foreseen?.locks_out &&
-      html`<div class="notice bad" role="alert"><div>You lock yourself out: with this nobody that you are may change these rights again.
-        <label class="check"><input type="checkbox" checked=${sure} onChange=${(/** @type {any} */ event) => setSure(event.target.checked)} /> Change it all the same</label></div></div>`
+      html`<div class="notice bad" role="alert"><div>This ACL locks you out: none of your identities will have permission to change it again.
+        <label class="check"><input type="checkbox" checked=${sure} onChange=${(/** @type {any} */ event) => setSure(event.target.checked)} /> Change it anyway</label></div></div>`
     }
     <${Problem} error=${error} />
   <//>`;
@@ -100,13 +106,13 @@ function Row({ entry, onChange, onRemove }) {
   const fresh = entry.scheme === "digest" && !entry.id.includes(":");
   const scheme = (/** @type {any} */ event) => onChange({ scheme: event.target.value, id: event.target.value === "world" ? "anyone" : "" });
   return html`<fieldset class="row">
-    <select aria-label="Kind of user" value=${entry.scheme} onChange=${scheme}>
+    <select aria-label="ACL scheme" value=${entry.scheme} onChange=${scheme}>
       ${Object.entries({ [entry.scheme]: entry.scheme, ...schemes }).map(([name, words]) => html`<option value=${name}>${words}</option>`)}
     </select>
     ${named && html`<input aria-label="User" class="mono" value=${entry.id} onInput=${(/** @type {any} */ event) => onChange({ id: event.target.value })} required />`}
     ${
       fresh &&
-      html`<input type="password" aria-label="Password of that user" placeholder="password" autocomplete="new-password" required
+      html`<input type="password" aria-label="Password for this user" placeholder="password" autocomplete="new-password" required
       value=${entry.password ?? ""} onInput=${(/** @type {any} */ event) => onChange({ password: event.target.value })} />`
     }
     <button type="button" class="end" aria-label="Remove this entry" onClick=${onRemove}>Remove</button>

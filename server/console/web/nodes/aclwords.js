@@ -5,12 +5,12 @@ import { visible } from "../lib/format.js";
 /** @typedef {import("./noderead.js").Grant} Grant */
 
 /** The permissions by their letters, in the order in which they are told. */
-export const permissions = { r: "read", w: "write", c: "create children", d: "delete children", a: "change who may do what" };
+export const permissions = { r: "read", w: "write", c: "create children", d: "delete children", a: "change the ACL" };
 
 /** @param {Grant} grant */
 export function who({ scheme, id }) {
-  if (scheme === "world") return "everybody";
-  if (scheme === "ip") return `who comes from ${visible(id)}`;
+  if (scheme === "world") return "everyone";
+  if (scheme === "ip") return `clients from ${visible(id)}`;
   const name = scheme === "digest" ? id.split(":")[0] : id;
   return `${scheme} user ${visible(name)}`;
 }

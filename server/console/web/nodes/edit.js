@@ -55,7 +55,7 @@ export const save = (path, data, version) => get("/console/api/node/set", { body
 
 /** @param {{format: string, line: number, text: string}} fault */
 const faultText = ({ format, line, text }) =>
-  `This was ${format.toUpperCase()} and isn't any more${line ? `, from line ${line} on` : ""}: ${visible(text)}`;
+  `The value is no longer valid ${format.toUpperCase()}${line ? ` (line ${line})` : ""}: ${visible(text)}`;
 
 /**
  * most is how large a value may be in bytes, newer the version that somebody else has saved meanwhile. onSaved gets the new Stat, the bytes, and
@@ -179,41 +179,41 @@ export function Editor({ path, start, form, typed, most, newer, acl, onLeave, on
       newer !== undefined &&
       !busy &&
       newer !== base.version &&
-      html`<p class="notice warn" role="status">Somebody has saved version ${newer} meanwhile.
+      html`<p class="notice warn" role="status">Another client saved version ${newer} while you were editing.
         <button type="button" class="link" onClick=${() => conflict().catch(setError)}>Compare</button></p>`
     }
-    ${form === "file" && !file && html`<p>This value is too large to be edited here, as it is binary or packed. A file can replace it.</p>`}
+    ${form === "file" && !file && html`<p>This binary or compressed value is too large to edit here. Upload a file to replace it.</p>`}
     ${
       file
-        ? html`<p>The file <b>${visible(file.name)}</b>, ${bytes(file.bytes.length)}, replaces the value as it is.
-          <button type="button" class="link" onClick=${() => setFile(undefined)}>Don't use it</button></p>`
+        ? html`<p>The file <b>${visible(file.name)}</b> (${bytes(file.bytes.length)}) will be stored as the new value, byte for byte.
+          <button type="button" class="link" onClick=${() => setFile(undefined)}>Remove file</button></p>`
         : form !== "file" &&
-          html`<textarea ref=${field} aria-label=${form === "hex" ? "New value in hexadecimal digits" : "New value"} readOnly=${busy} spellcheck=${false} autocomplete="off"
+          html`<textarea ref=${field} aria-label=${form === "hex" ? "New value in hexadecimal" : "New value"} readOnly=${busy} spellcheck=${false} autocomplete="off"
           rows=${Math.min(30, Math.max(8, text.split("\n", 31).length + 1))} value=${text}
           onInput=${(/** @type {any} */ event) => setText(event.target.value)}></textarea>`
     }
     ${seen?.fault && html`<p class="notice warn" role="alert">${faultText(seen.fault)}</p>`}
-    ${large && html`<p class="notice bad" role="alert">${bytes(seen.size)} are too much: this server takes values up to ${bytes(most)} (jute.maxbuffer).</p>`}
-    ${!safe && html`<p class="notice warn">The text is too large to outlive a reload of this page.</p>`}
+    ${large && html`<p class="notice bad" role="alert">The value is too large (${bytes(seen.size)}). This server accepts up to ${bytes(most)} (jute.maxbuffer).</p>`}
+    ${!safe && html`<p class="notice warn">The draft is too large to store in the browser and will be lost if you reload this page.</p>`}
     ${
       gone &&
-      html`<p class="notice warn" role="alert">The node has been deleted meanwhile.
-        <button type="button" class="link" onClick=${create}>Create it again with this value</button></p>`
+      html`<p class="notice warn" role="alert">The node was deleted while you were editing.
+        <button type="button" class="link" onClick=${create}>Recreate it with this value</button></p>`
     }
     <${Problem} error=${error} />
-    ${dirty && seen && form !== "file" && html`<${Difference} lines=${seen.lines} name="What changes" />`}
+    ${dirty && seen && form !== "file" && html`<${Difference} lines=${seen.lines} name="Unsaved changes" />`}
     <p class="row">
       <button type="button" class="go" disabled=${!dirty || busy || large} onClick=${submit}>
-        Save over version ${base.version}${seen?.fault ? " all the same" : ""}
+        Save over version ${base.version}${seen?.fault ? " anyway" : ""}
       </button>
       <button type="button" onClick=${() => (dirty ? setDiscarding(true) : onLeave())}>Discard</button>
       <label class="button">Upload a file<input type="file" class="only-readers" onChange=${upload} /></label>
-      <span class="dim">Ctrl+S saves · Escape leaves, and keeps what you have typed</span>
+      <span class="dim">Ctrl+S saves · Escape closes the editor and keeps your draft</span>
     </p>
     ${
       discarding &&
       html`<${Ask} title="Discard your changes?" action="Discard" danger onYes=${discard} onNo=${() => setDiscarding(false)}>
-        <p>What you have changed in <span class="mono">${visible(path)}</span> is not saved.</p>
+        <p>Your unsaved changes to <span class="mono">${visible(path)}</span> will be lost.</p>
       <//>`
     }
   </div>`;

@@ -18,24 +18,24 @@ export function Conflict({ base, mine, theirs, form, onChoose }) {
     [before, mine, after],
   );
   return html`<div role="alertdialog" aria-label="Conflict">
-    <p class="notice warn">Version ${theirs.version} has been saved while you were editing version ${base.version}. Nothing is lost: choose what to go on with.</p>
+    <p class="notice warn">Version ${theirs.version} was saved while you were editing version ${base.version}. Nothing has been lost. Choose which changes to keep.</p>
     <${Problem} error=${error} />
     ${
       both &&
-      html`<h3>What has been saved</h3>
-      ${after === undefined ? html`<p>It is binary now.</p>` : html`<${Difference} lines=${both[0].lines} name="What has been saved" />`}
-      <h3>What you have changed</h3>
-      <${Difference} lines=${both[1].lines} name="What you have changed" />
+      html`<h3>Their changes</h3>
+      ${after === undefined ? html`<p>The value is now binary.</p>` : html`<${Difference} lines=${both[0].lines} name="Their changes" />`}
+      <h3>Your changes</h3>
+      <${Difference} lines=${both[1].lines} name="Your changes" />
       <p class="row">
         ${
           both[1].merged === null
-            ? html`<span class="dim">Both have changed the same lines, so they can't be merged by themselves.</span>`
-            : html`<button type="button" class="go" autofocus onClick=${() => onChoose(both[1].merged ?? mine)}>Go on with both</button>`
+            ? html`<span class="dim">The changes affect the same lines and cannot be merged automatically.</span>`
+            : html`<button type="button" class="go" autofocus onClick=${() => onChoose(both[1].merged ?? mine)}>Merge both</button>`
         }
-        <button type="button" onClick=${() => onChoose(mine)}>Go on with mine</button>
-        ${after !== undefined && html`<button type="button" onClick=${() => onChoose(after)}>Go on with theirs</button>`}
+        <button type="button" onClick=${() => onChoose(mine)}>Keep mine</button>
+        ${after !== undefined && html`<button type="button" onClick=${() => onChoose(after)}>Keep theirs</button>`}
       </p>
-      <p class="dim">Nothing is saved yet. The editor shows next what would change in version ${theirs.version}.</p>`
+      <p class="dim">Your choice is not saved yet. The editor will first show how it differs from version ${theirs.version}.</p>`
     }
   </div>`;
 }

@@ -14,13 +14,13 @@ const signs = { same: " ", deleted: "−", added: "+", changed: "~", skipped: ""
 
 /** @param {{lines: Line[] | null, name: string}} props */
 export function Difference({ lines, name }) {
-  if (!lines) return html`<p class="dim">Nothing differs.</p>`;
+  if (!lines) return html`<p class="dim">No differences.</p>`;
   return html`<pre class="value diff" tabindex="0" aria-label=${name}>${lines.map((line) => html`<${DiffLine} line=${line} />`)}</pre>`;
 }
 
 /** @param {{line: Line}} props */
 function DiffLine({ line }) {
-  if (line.kind === "skipped") return html`<div class="dim">⋯ ${noun(line.count ?? 0, "line")} without a change</div>`;
+  if (line.kind === "skipped") return html`<div class="dim">⋯ ${noun(line.count ?? 0, "unchanged line")}</div>`;
   const parts = (line.parts ?? []).map(({ kind, text }) => {
     const of = kind || (line.kind === "changed" ? "" : line.kind);
     const shown = html`<${Plain} text=${text} />`;

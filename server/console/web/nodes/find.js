@@ -17,15 +17,15 @@ import { Rows } from "./tree-rows.js";
 const drawMs = 100;
 
 const often = [
-  { name: "find", label: "Name", hint: "part, or task-*" },
-  { name: "value", label: "Value has", hint: "text" },
+  { name: "find", label: "Name", hint: "substring or task-*" },
+  { name: "value", label: "Value contains", hint: "text" },
 ];
 const rarely = [
-  { name: "least", label: "Size from", hint: "200k" },
-  { name: "most", label: "Size to", hint: "1M" },
+  { name: "least", label: "Minimum size", hint: "200k" },
+  { name: "most", label: "Maximum size", hint: "1M" },
   { name: "newer", label: "Changed within", hint: "15m" },
   { name: "older", label: "Unchanged for", hint: "30d" },
-  { name: "owner", label: "Of session", hint: "0x…" },
+  { name: "owner", label: "Owner session", hint: "0x…" },
 ];
 
 /** An error that begins with a field's name says its label instead. @param {Error} error */
@@ -125,14 +125,14 @@ export function Find({ query, below, onClose }) {
       </p>
     </form>
     <${Problem} error=${error} />
-    ${found.length > 0 && html`<${Rows} label="Found" rows=${rows} current=${query.path} />`}
+    ${found.length > 0 && html`<${Rows} label="Search results" rows=${rows} current=${query.path} />`}
   </section>`;
 }
 
 /** @param {number} found @param {Searched} at @param {boolean} busy */
 function progress(found, at, busy) {
-  const state = busy ? "" : at.more ? ", and there are more" : at.done ? "" : ", stopped";
-  const denied = at.denied ? ` · ${noun(at.denied, "node")} you may not read` : "";
+  const state = busy ? "" : at.more ? ", result limit reached" : at.done ? "" : ", stopped";
+  const denied = at.denied ? ` · no permission to read ${noun(at.denied, "node")}` : "";
   return `${count(found)} found in ${noun(at.seen, "node")}${state}${denied}`;
 }
 

@@ -60,29 +60,29 @@ export function History({ node, canWrite, onWrite, onChange }) {
     <h3>History</h3>
     <${Problem} error=${error ?? failed} />
     ${busy && !value && html`<p role="status">Reading the transaction log…</p>`}
-    ${value && !value.changes.length && html`<p class="dim">The transaction log has nothing about this node.</p>`}
+    ${value && !value.changes.length && html`<p class="dim">The transaction log has no entries for this node.</p>`}
     ${
       values.length > 0 &&
       html`<div class="scroll"><table>
-      <thead><tr><th>From</th><th>To</th><th>Version</th><th>When</th><th>Who</th><th class="n">Size</th><th></th></tr></thead>
+      <thead><tr><th>From</th><th>To</th><th>Version</th><th>Time</th><th>Changed by</th><th class="n">Size</th><th></th></tr></thead>
       <tbody>${values.map(
         (one) => html`<tr>
         ${pick("from", one)}${pick("upto", one)}
-        <td>${one.version}${one.change === "created" && " created"}${one.put_back && " put back"}</td>
-        <td title=${one.time_ms ? time(one.time_ms) : undefined}>${one.time_ms ? ago(one.time_ms) : "not known"}</td>
+        <td>${one.version}${one.change === "created" && " created"}${one.put_back && " restored"}</td>
+        <td title=${one.time_ms ? time(one.time_ms) : undefined}>${one.time_ms ? ago(one.time_ms) : "unknown"}</td>
         <td>${one.session && html`<${Session} id=${one.session} />`} ${[one.user, one.address]
           .filter(Boolean)
           .map((text) => visible(text ?? ""))
           .join(" ")}</td>
         <td class="n">${bytes(one.bytes)}</td>
-        <td>${canWrite && one.zxid !== node.stat.mzxid && html`<button type="button" class="link" onClick=${() => back(one.zxid)}>Write this value back</button>`}</td>
+        <td>${canWrite && one.zxid !== node.stat.mzxid && html`<button type="button" class="link" onClick=${() => back(one.zxid)}>Restore this value</button>`}</td>
       </tr>`,
       )}</tbody></table></div>`
     }
     <${Problem} error=${difference.error} />
     ${difference.value && html`<${Difference} lines=${difference.value.lines} name="Difference between two versions" />`}
-    ${value?.more && html`<p><button type="button" disabled=${busy} onClick=${() => setLimit(Math.min(10 * limit, 10_000))}>Show older ones</button></p>`}
-    ${value && !value.more && value.reaches_time_ms > 0 && html`<p class="dim">The log reaches back to ${time(value.reaches_time_ms)}.</p>`}
+    ${value?.more && html`<p><button type="button" disabled=${busy} onClick=${() => setLimit(Math.min(10 * limit, 10_000))}>Show older versions</button></p>`}
+    ${value && !value.more && value.reaches_time_ms > 0 && html`<p class="dim">The transaction log goes back to ${time(value.reaches_time_ms)}.</p>`}
     ${value?.notes?.map((note) => html`<p class="dim">${visible(note)}</p>`)}
     <${Deleted} path=${path} canWrite=${canWrite} onChange=${onChange} />
   </section>`;

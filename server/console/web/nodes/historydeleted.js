@@ -31,16 +31,16 @@ export function Deleted({ path, canWrite, onChange }) {
     async (signal) => (on ? get("/history", { query: { path, all: true, limit: 10_000 }, signal }) : undefined),
     [path, on],
   );
-  if (!on) return html`<p><button type="button" onClick=${() => setAsked(path)}>Look for deleted children</button></p>`;
+  if (!on) return html`<p><button type="button" onClick=${() => setAsked(path)}>Find deleted children</button></p>`;
   const list = value ? gone(value.changes, path) : [];
   return html`<h3>Deleted children</h3>
     <${Problem} error=${error} />
     ${busy && !value && html`<p role="status">Reading the transaction log…</p>`}
-    ${value && !list.length && html`<p class="dim">None that the log still has${value.more ? " among the last 10,000 changes" : ""}.</p>`}
+    ${value && !list.length && html`<p class="dim">No deleted children found in ${value.more ? "the last 10,000 changes" : "the transaction log"}.</p>`}
     <ul class="plain">${list.map(
       (one) => html`<li class="row"><span class="mono">${visible(nameOf(one.path))}</span>
       <span class="dim">${one.time_ms > 0 && ago(one.time_ms)} ${one.session && html`by <${Session} id=${one.session} />`} ${visible(one.user ?? "")}</span>
-      ${canWrite && html`<button type="button" class="link" onClick=${() => setPutting(one.path)}>Put back</button>`}</li>`,
+      ${canWrite && html`<button type="button" class="link" onClick=${() => setPutting(one.path)}>Restore</button>`}</li>`,
     )}</ul>
     ${
       putting &&
@@ -71,7 +71,8 @@ function PutBack({ path, onClose, onDone }) {
       },
       { method: "POST", query: { path, dry_run: dry } },
     );
-    if (last?.error || !last?.finished) throw new Error(last?.error ?? "The server has gone before this was done.");
+    if (last?.error || !last?.finished)
+      throw new Error(last?.error ?? "The connection to the server was lost before the restore finished.");
   };
   useEffect(() => {
     undelete(true, setPlan).catch(setError);
@@ -87,16 +88,16 @@ function PutBack({ path, onClose, onDone }) {
       setBusy(false);
     }
   };
-  return html`<${Ask} title=${`Put ${visible(path)} back?`} action=${plan ? `Put ${noun(plan.missing, "node")} back` : "Put back"} busy=${busy}
+  return html`<${Ask} title=${`Restore ${visible(path)}?`} action=${plan ? `Restore ${noun(plan.missing, "node")}` : "Restore"} busy=${busy}
     disabled=${!plan || !!error} onYes=${yes} onNo=${onClose}>
-    ${!plan && !error && html`<p role="status">Reading what was there…</p>`}
+    ${!plan && !error && html`<p role="status">Reading the deleted nodes…</p>`}
     ${
       plan &&
-      html`<p>${noun(plan.missing, "node")} with ${bytes(plan.missing_bytes)} come back with their versions, times and ACLs, as they were when they were deleted.
-      ${plan.existing_nodes > 0 && ` ${noun(plan.existing_nodes, "node")} that exist by now stay as they are.`}</p>
+      html`<p>${noun(plan.missing, "node")} (${bytes(plan.missing_bytes)}) will be restored, with versions, timestamps and ACLs as of the deletion.
+      ${plan.existing_nodes > 0 && ` ${noun(plan.existing_nodes, "existing node")} will not be changed.`}</p>
       <ul class="plain mono">${plan.examples.map((one) => html`<li>${visible(one)}</li>`)}</ul>`
     }
-    ${busy && html`<p role="status">${count(done)} put back…</p>`}
+    ${busy && html`<p role="status">${count(done)} restored…</p>`}
     <${Problem} error=${error} />
   <//>`;
 }

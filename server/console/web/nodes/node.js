@@ -107,19 +107,19 @@ export function Node({ path, canWrite, onChange }) {
         ? html`<${Editor} key=${path} path=${path} start=${edited.start} form=${edited.form} typed=${edited.typed} most=${node.most}
           newer=${newer?.stat?.version} acl=${node.acl} onLeave=${() => setEditing(undefined)} onSaved=${done} onCreated=${created} />`
         : html`<${ValueView} path=${path} value=${node.value} size=${node.size} whole=${all} more=${() => load(true)}>
-          ${canWrite && html`<button type="button" class="go" onClick=${edit}>${draft ? "Go on editing" : "Edit"}</button>`}
+          ${canWrite && html`<button type="button" class="go" onClick=${edit}>${draft ? "Resume editing" : "Edit"}</button>`}
           ${
             draft &&
             html`<button type="button" onClick=${() => {
               forget(path);
               load();
-            }}>Discard what isn't saved</button>`
+            }}>Discard draft</button>`
           }
-          ${undo && canWrite && html`<button type="button" title="Ctrl+Z" onClick=${back}>Write the old value back</button>`}
+          ${undo && canWrite && html`<button type="button" title="Ctrl+Z" onClick=${back}>Undo save</button>`}
         <//>`
     }
-    ${others.length > 0 && html`<p class="dim">Not saved yet: ${others.map((one, i) => [i ? ", " : "", html`<${PathLink} path=${one} />`])}</p>`}
-    <${Facts} node=${node} create=${button("create", "Create a child")} rights=${button("rights", "Change")} />
+    ${others.length > 0 && html`<p class="dim">Unsaved drafts: ${others.map((one, i) => [i ? ", " : "", html`<${PathLink} path=${one} />`])}</p>`}
+    <${Facts} node=${node} create=${button("create", "Create a child")} rights=${button("rights", "Edit ACL")} />
     <p class="row">
       <a href=${to("nodes", { ...query, show: past ? undefined : "history" })}>${past ? "Hide history" : "History"}</a>
       ${path !== "/" && button("delete", "Delete this node", "link bad end")}
@@ -135,6 +135,6 @@ export function Node({ path, canWrite, onChange }) {
 function News({ newer, onShow }) {
   return html`<p class="notice warn" role="status">
     ${newer.gone ? "The node has been deleted." : `Changed to version ${newer.stat?.version}.`}
-    <button type="button" class="link" onClick=${onShow}>${newer.gone ? "Look again" : "Show"}</button>
+    <button type="button" class="link" onClick=${onShow}>${newer.gone ? "Refresh" : "Show"}</button>
   </p>`;
 }

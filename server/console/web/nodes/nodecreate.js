@@ -9,9 +9,9 @@ import { inWords, isOpen } from "./aclwords.js";
 import { base64Of } from "./value.js";
 
 const kinds = {
-  persistent: "stays until it is deleted",
-  container: "goes when its last child has gone",
-  ttl: "goes some time after its last change",
+  persistent: "remains until it is deleted",
+  container: "deleted automatically after its last child is deleted",
+  ttl: "expires a set time after its last change",
 };
 
 /** @param {{parent: import("./noderead.js").Read, onClose: () => void, onChange: () => void}} props */
@@ -49,16 +49,16 @@ export function Create({ parent, onClose, onChange }) {
     <div class="form" ref=${box}>
       <label>Name <input name="name" class="mono" autofocus autocomplete="off" spellcheck=${false} /></label>
       <label>Value <textarea name="value" rows="4" spellcheck=${false}></textarea></label>
-      <label>Lifetime <select name="kind" value=${kind} onChange=${(/** @type {any} */ event) => setKind(event.target.value)}>
+      <label>Type <select name="kind" value=${kind} onChange=${(/** @type {any} */ event) => setKind(event.target.value)}>
         ${Object.entries(kinds).map(([name, words]) => html`<option value=${name}>${name === "ttl" ? "TTL" : name}: ${words}</option>`)}
       </select></label>
-      ${kind === "ttl" && html`<label>Seconds without a change <input name="ttl" type="number" min="0.001" step="any" value="3600" required /></label>`}
-      ${kind !== "container" && html`<label class="check"><input type="checkbox" name="sequential" /> Append the next sequential number</label>`}
+      ${kind === "ttl" && html`<label>TTL in seconds <input name="ttl" type="number" min="0.001" step="any" value="3600" required /></label>`}
+      ${kind !== "container" && html`<label class="check"><input type="checkbox" name="sequential" /> Sequential (append the next sequence number)</label>`}
       ${
         !isOpen(parent.acl) &&
-        html`<label>Who may use it <select name="acl">
-          ${!masked && html`<option value="parent">as with ${visible(parent.path)}: ${inWords(parent.acl).join("; ")}</option>`}
-          <option value="open">everybody may do everything</option>
+        html`<label>ACL <select name="acl">
+          ${!masked && html`<option value="parent">same as ${visible(parent.path)}: ${inWords(parent.acl).join("; ")}</option>`}
+          <option value="open">everyone may do everything</option>
         </select></label>`
       }
     </div>

@@ -64,30 +64,30 @@ export function Delete({ path, self, onClose, onChange }) {
   const nodes = what ? noun(what.nodes, "node") : "";
   const sure = what && (what.nodes <= many || typed === name);
   return html`<${Ask} title=${`Delete ${visible(path)}?`} action=${`Delete ${nodes}`} danger busy=${busy} disabled=${!sure} onYes=${yes} onNo=${close}>
-    ${!what && !error && html`<p role="status">Counting what goes with it… ${seen > 0 && count(seen)}</p>`}
+    ${!what && !error && html`<p role="status">Counting the nodes to delete… ${seen > 0 && count(seen)}</p>`}
     ${
       what &&
-      html`<p><b>${nodes}</b> with ${bytes(what.bytes)} of data${what.nodes > 1 ? ", all below it included," : ""} are deleted.
-        ${watchers > 0 && ` ${noun(watchers, "client")} ${watchers === 1 ? "watches" : "watch"} this node.`}</p>`
+      html`<p><b>${nodes}</b> with ${bytes(what.bytes)} of data will be deleted${what.nodes > 1 ? " (this node and all its descendants)" : ""}.
+        ${watchers > 0 && ` ${noun(watchers, "client")} ${watchers === 1 ? "is" : "are"} watching this node.`}</p>`
     }
     ${
       what &&
       what.ephemerals > 0 &&
-      html`<div class="notice warn"><div>${noun(what.ephemerals, "ephemeral")} of ${noun(what.holders.length, "live session")}: somebody may hold a lock, or be found by them.
+      html`<div class="notice warn"><div>This includes ${noun(what.ephemerals, "ephemeral node")} owned by ${noun(what.holders.length, "live session")}. Clients may depend on ephemeral nodes for locks or service discovery.
         <ul>${what.holders
           .slice(0, 5)
           .map(
             (one) =>
-              html`<li><span class="mono">${one.session}</span> has ${count(one.ephemerals)}, as <span class="mono">${visible(one.example)}</span></li>`,
+              html`<li><span class="mono">${one.session}</span> owns ${count(one.ephemerals)}, such as <span class="mono">${visible(one.example)}</span></li>`,
           )}</ul></div></div>`
     }
     ${
       what &&
       what.nodes > many &&
-      html`<p><label>Type the name <b class="mono">${visible(name)}</b> to go on${" "}
+      html`<p><label>Type the name <b class="mono">${visible(name)}</b> to confirm${" "}
         <input value=${typed} autocomplete="off" onInput=${(/** @type {any} */ event) => setTyped(event.target.value)} /></label></p>`
     }
-    ${busy && html`<p role="status">${count(seen)} deleted. Cancel stops it, and what is deleted stays so.</p>`}
+    ${busy && html`<p role="status">${count(seen)} deleted. Cancel stops the deletion but does not restore deleted nodes.</p>`}
     <${Problem} error=${error} />
   <//>`;
 }

@@ -15,26 +15,27 @@ export function Summary({ node }) {
 
 /** What goes when, and why. @param {Read} node */
 function lifetime({ kind, ttl = 0, stat, made }) {
-  if (kind === "ephemeral") return html`ephemeral: it goes with <${Holder} id=${stat.owner} />`;
-  if (kind === "container") return `container: it goes when its last child has gone${made === 0 ? ", and has had none yet" : ""}`;
-  if (kind !== "ttl") return "persistent: it stays until somebody deletes it";
-  if (stat.children) return `TTL: it goes ${span(ttl)} after its last change, once it has no children`;
+  if (kind === "ephemeral") return html`ephemeral: owned by <${Holder} id=${stat.owner} />`;
+  if (kind === "container")
+    return `container: deleted automatically after its last child is deleted${made === 0 ? " (it has had no children yet)" : ""}`;
+  if (kind !== "ttl") return "persistent: remains until it is deleted";
+  if (stat.children) return `TTL: expires ${span(ttl)} after its last change, once it has no children`;
   const left = stat.mtime + ttl - Date.now();
-  return `TTL: it goes ${left > 0 ? `in ${span(left)}` : "at any moment"}, as it lives ${span(ttl)} without a change`;
+  return `TTL: expires ${left > 0 ? `in ${span(left)}` : "at any moment"} (${span(ttl)} after its last change)`;
 }
 
 /** @param {{node: Read, rights?: any, create?: any}} props rights and create change what their lines tell */
 export function Facts({ node, rights, create }) {
   const { stat, made } = node;
-  const next = made < 0 ? "" : `, ${count(made)} ever made: the next sequential one is ${String(made).padStart(10, "0")}`;
+  const next = made < 0 ? "" : ` · ${count(made)} created in total · next sequence number ${String(made).padStart(10, "0")}`;
   return html`<dl class="facts">
-    <dt>Lifetime</dt><dd>${lifetime(node)}</dd>
+    <dt>Type</dt><dd>${lifetime(node)}</dd>
     <dt>Created</dt><dd>${time(stat.ctime)}, ${ago(stat.ctime)}</dd>
     <dt>Children</dt><dd class="row">${stat.children ? noun(stat.children, "child", "children") : "none"}${next} ${create}</dd>
-    <dt>Who may</dt><dd class="row"><${Rights} acl=${node.acl} /> ${rights}</dd>
+    <dt>ACL</dt><dd class="row"><${Rights} acl=${node.acl} /> ${rights}</dd>
     <${Watchers} node=${node} />
-    <dt>Zxids</dt><dd><details><summary>created by ${stat.czxid}</summary>
-      value written by ${stat.mzxid}, list of children changed by ${stat.pzxid} for the ${noun(stat.cversion, "time")}, ACL version ${stat.aversion}
+    <dt>Zxids</dt><dd><details><summary>created at ${stat.czxid}</summary>
+      value last changed at ${stat.mzxid}, children last changed at ${stat.pzxid}, child version ${count(stat.cversion)}, ACL version ${stat.aversion}
     </details></dd>
   </dl>`;
 }

@@ -26,7 +26,7 @@ function from({ state, address, users, left_ms }) {
 export function Holder({ id }) {
   const { value, error } = useAnswer((signal) => get("/console/api/session", { query: { id }, signal }), [id]);
   const ended = error instanceof Failure && error.status === 404;
-  return html`session <${Session} id=${id} /> ${value ? from(value) : ended && "that has ended"}`;
+  return html`session <${Session} id=${id} /> ${value ? from(value) : ended && "(ended)"}`;
 }
 
 const cheap = 100_000; // transactions that a server reads without much ado
@@ -41,11 +41,11 @@ export function Author({ node }) {
     async (signal) => (search ? get("/history", { query: { path, since: stat.mzxid, limit: 1000 }, signal }) : undefined),
     [path, stat.mzxid, search],
   );
-  if (!search) return html` <button type="button" class="link" onClick=${() => setAsked(stat.mzxid)}>by whom?</button>`;
+  if (!search) return html` <button type="button" class="link" onClick=${() => setAsked(stat.mzxid)}>show author</button>`;
   if (error) return recent ? null : html` <span class="bad">${visible(error.message)}</span>`;
   /** @type {{zxid: string, session?: string, user?: string, address?: string} | undefined} */
   const change = value?.changes.find((/** @type {{zxid: string}} */ one) => one.zxid === stat.mzxid);
-  if (!change?.session) return busy || recent ? null : " · nobody knows by whom";
+  if (!change?.session) return busy || recent ? null : " · author unknown";
   const known = change.address ? html` from ${visible(change.address)}${change.user && ` as ${visible(change.user)}`}` : null;
   return html` by ${known ? html`session <${Session} id=${change.session} />${known}` : html`<${Holder} id=${change.session} />`}`;
 }
@@ -61,7 +61,7 @@ export function Watchers({ node }) {
   const others = value.watchers.filter((/** @type {Client} */ one) => one.session !== node.self);
   const more = value.total - value.watchers.length; // that the answer doesn't list
   const total = new Set(others.map((one) => one.session)).size + more;
-  const missing = value.missing.map((/** @type {{member: number}} */ one) => `server ${one.member} hasn't answered`).join(", ");
+  const missing = value.missing.map((/** @type {{member: number}} */ one) => `server ${one.member} did not respond`).join(", ");
   const list = html`<ul class="plain">${others
     .slice(0, 100)
     .map(
@@ -69,5 +69,5 @@ export function Watchers({ node }) {
         html`<li><${Session} id=${one.session} /> ${from(one)} <span class="dim">${one.kinds?.join(", ")}${one.path !== node.path && ` on ${visible(one.path ?? "")}`}</span></li>`,
     )}</ul>`;
   return html`<dt>Watched by</dt>
-    <dd>${total ? html`<details><summary>${noun(total, "client")}</summary>${list}</details>` : "nobody"} ${missing && html`<span class="warn">${missing}</span>`}</dd>`;
+    <dd>${total ? html`<details><summary>${noun(total, "client")}</summary>${list}</details>` : "no clients"} ${missing && html`<span class="warn">${missing}</span>`}</dd>`;
 }

@@ -20,6 +20,6 @@ export async function work(path, options, seen) {
     options,
   );
   if (last?.failure) throw new Failure(500, last.failure.error, last.failure.code);
-  if (!last?.done) throw new Failure(0, "The server has gone before this was done.");
+  if (!last?.done) throw new Failure(0, "The connection to the server was lost before the operation finished.");
   return last.result;
 }

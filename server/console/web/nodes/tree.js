@@ -51,10 +51,10 @@ export function Tree({ query, me, state, onSearch }) {
 function Trouble({ error, path, me }) {
   if (error?.code === "NoNode") return html`<${Missing} path=${path} />`;
   if (error?.code !== "NoAuth") return html`<${Problem} error=${error} />`;
-  const who = me.users.map(visible).join(", ") || "nobody that ACLs know";
+  const who = me.users.map(visible).join(", ") || "none";
   return html`<div role="alert">
-    <p>You may not see the children of <b class="mono">${visible(path)}</b>.</p>
-    <p class="dim">To its ACL you are ${who}. “log in” at the top of the page makes you a user of the scheme digest.</p>
+    <p>You do not have permission to list the children of <b class="mono">${visible(path)}</b>.</p>
+    <p class="dim">Your identities: ${who}. To authenticate as a digest user, click “log in” at the top of the page.</p>
   </div>`;
 }
 
@@ -62,11 +62,11 @@ function Trouble({ error, path, me }) {
 export function Missing({ path }) {
   const { value } = useAnswer((signal) => get("/console/api/nearest", { query: { path }, signal }), [path]);
   return html`<div role="alert">
-    <h1>There is no <span class="mono">${visible(path)}</span></h1>
+    <h1>Node <span class="mono">${visible(path)}</span> does not exist</h1>
     ${
       value &&
-      html`<p>It was deleted, or never there. The nearest parent that exists is <${PathLink} path=${value.path} />.
-      <a href=${to("nodes", { path: value.path, show: "history" })}>Its history</a> tells what was deleted, and puts it back.</p>`
+      html`<p>It was deleted or never existed. The nearest existing ancestor is <${PathLink} path=${value.path} />.${" "}
+      <a href=${to("nodes", { path: value.path, show: "history" })}>Open its history</a> to find and restore deleted nodes.</p>`
     }
   </div>`;
 }
@@ -115,7 +115,7 @@ function Filter({ query, folder, onDown }) {
     else return;
     event.preventDefault();
   };
-  return html`<input class="fill" type="search" value=${text} placeholder="begins with" aria-label="Filter children by the beginning of their names"
+  return html`<input class="fill" type="search" value=${text} placeholder="Name prefix" aria-label="Filter children by name prefix"
     data-filter autocomplete="off" spellcheck="false" onInput=${(/** @type {any} */ e) => changed(e.target.value)} onKeyDown=${pressed} />`;
 }
 
@@ -156,7 +156,7 @@ function List({ list, query, onLeft, onOpen, onOver }) {
   return html`
     <${Rows} label=${`Children of ${visible(folder)}`} rows=${rows} current=${currentOf(folder, query.path)} start=${children[0]?.name}
       onLeft=${onLeft} onOpen=${onOpen} onOver=${onOver} />
-    ${!children.length && html`<p class="dim">${prefix ? `No name here begins with “${visible(prefix)}”.` : "No children."}</p>`}
+    ${!children.length && html`<p class="dim">${prefix ? `No child name starts with “${visible(prefix)}”.` : "No children."}</p>`}
     <footer class="dim row">
       ${(list.more || first > 0) && children.length > 0 && html`<span>${range} of ${count(first < 0 ? list.total : list.matching)}</span>`}
       ${previous && html`<a href=${previous}>previous</a>`}
@@ -165,7 +165,7 @@ function List({ list, query, onLeft, onOpen, onOver }) {
     </footer>
     ${
       list.sorted < 1 &&
-      html`<p class="dim" role="status">The server is still putting ${noun(Math.round(list.total * (1 - list.sorted)), "name")} in order. These are some of them.</p>`
+      html`<p class="dim" role="status">The server is still sorting ${noun(Math.round(list.total * (1 - list.sorted)), "name")}. This list is incomplete.</p>`
     }
   `;
 }
@@ -176,7 +176,7 @@ function currentOf(folder, path) {
 }
 
 /** @type {Record<string, string>} */
-const words = { E: "ephemeral", C: "container", T: "with a time to live", S: "sequential" };
+const words = { E: "ephemeral", C: "container", T: "TTL", S: "sequential" };
 const kinds = { ephemeral: "E", container: "C", ttl: "T" };
 
 /** @param {Child} child */
@@ -211,7 +211,7 @@ function amount(child) {
 
 /** @param {Child} child */
 function titleOf(child) {
-  if (child.denied) return "You may not read it.";
-  const owner = child.owner ? ` · of session ${child.owner}` : "";
+  if (child.denied) return "You do not have permission to read this node.";
+  const owner = child.owner ? ` · owned by session ${child.owner}` : "";
   return `${visible(child.name)}\n${noun(child.children, "child", "children")} · ${bytes(child.size)} · changed ${ago(child.changed)}${owner}`;
 }

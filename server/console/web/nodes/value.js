@@ -223,8 +223,8 @@ export function hexOf(bytes) {
 export function fromHex(text) {
   for (const [i, line] of text.split("\n").entries()) {
     const digits = line.replace(/\s/g, "");
-    if (!/^[0-9a-f]*$/i.test(digits)) throw new Error(`Line ${i + 1} has something that is no hexadecimal digit.`);
-    if (digits.length % 2) throw new Error(`Line ${i + 1} has an odd number of digits: each byte has two.`);
+    if (!/^[0-9a-f]*$/i.test(digits)) throw new Error(`Line ${i + 1} contains a character that is not a hexadecimal digit.`);
+    if (digits.length % 2) throw new Error(`Line ${i + 1} has an odd number of digits. Each byte requires two.`);
   }
   return Uint8Array.from(text.replace(/\s/g, "").match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }

@@ -93,18 +93,18 @@ export function ValueView({ path, value, size, whole, more, children }) {
   }, [value, form, hexAt]);
   const saved = async () => download(path, await whole());
   const notes = [bytes(size)];
-  if (value.zipped) notes.push(`gzip, ${bytes(value.bytes.length)} unpacked`);
-  if (windows) notes.push("lines end with CR LF");
+  if (value.zipped) notes.push(`gzip, ${bytes(value.bytes.length)} uncompressed`);
+  if (windows) notes.push("CRLF line endings");
   return html`
     ${size === 0 ? html`<p class="dim">The node has no value.</p>` : html`<pre class="value" tabindex="0" aria-label="Value"><${Colored} text=${shown} format=${form} /></pre>`}
-    ${value.cut && html`<p class="dim">This is the beginning of the value. ${more && html`<button type="button" class="link" onClick=${more}>Show all ${bytes(size)}</button>`}</p>`}
+    ${value.cut && html`<p class="dim">Only the beginning of the value is shown. ${more && html`<button type="button" class="link" onClick=${more}>Show all ${bytes(size)}</button>`}</p>`}
     ${
       form === "hex" &&
       value.bytes.length > mostHex &&
       html`<p class="row">
-      <button type="button" disabled=${!hexAt} onClick=${() => setHexAt(hexAt - mostHex)}>Before</button>
+      <button type="button" disabled=${!hexAt} onClick=${() => setHexAt(hexAt - mostHex)}>Previous</button>
       <button type="button" disabled=${hexAt + mostHex >= value.bytes.length} onClick=${() => setHexAt(hexAt + mostHex)}>Next</button>
-      <span class="dim">${noun(hexAt, "byte")} before these</span>
+      <span class="dim">offset ${noun(hexAt, "byte")}</span>
     </p>`
     }
     <p class="row">

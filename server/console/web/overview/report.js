@@ -49,22 +49,22 @@ export function commandFor(command, report) {
 }
 
 const roles = /** @type {Record<string, string>} */ ({
-  leader: "leads",
-  follower: "follows",
-  observer: "observes",
-  standalone: "runs alone",
-  "read-only": "serves reads only, and looks for a leader",
-  looking: "looks for a leader",
-  away: "away",
-  unknown: "doesn't answer",
+  leader: "leader",
+  follower: "follower",
+  observer: "observer",
+  standalone: "standalone",
+  "read-only": "read-only, looking for a leader",
+  looking: "looking for a leader",
+  away: "unreachable",
+  unknown: "not responding",
 });
 
 /** What a server does that is to take over from a ZooKeeper. */
 const phases = /** @type {Record<string, string>} */ ({
-  looking: "looks for ZooKeeper's leader",
-  copying: "copies ZooKeeper's data",
-  following: "follows ZooKeeper",
-  stopped: "follows ZooKeeper no more",
+  looking: "looking for the ZooKeeper leader",
+  copying: "copying data from ZooKeeper",
+  following: "following ZooKeeper",
+  stopped: "no longer following ZooKeeper",
 });
 
 /** What a member does, and why it isn't there. @param {Member} member @returns {{role: string, more: string, good: boolean}} */
@@ -76,8 +76,8 @@ export function roleOf(member) {
     return { role: phases[phase] ?? phase, more: leader, good: phase === "following" };
   }
   if (facts) return { role, more: `for ${span(facts.state_seconds * 1000)}`, good: facts.serving && state !== "read-only" };
-  if (member.earlier_release) return { role, more: "runs an earlier release", good: true };
-  const since = state === "away" && away ? `away for ${span(away * 1000)}` : state === "away" ? "away" : "doesn't answer";
+  if (member.earlier_release) return { role, more: "running an older release", good: true };
+  const since = state === "away" && away ? `unreachable for ${span(away * 1000)}` : state === "away" ? "unreachable" : "not responding";
   return { role: since, more: member.problem, good: false };
 }
 
@@ -86,7 +86,7 @@ export function behind(report, member) {
   const { lag_zxids: writes, lag_seconds: seconds } = member;
   if (writes === null || (member.id === report.leader && member.id !== 0)) return "–";
   if (member.state === "away") return noun(writes, "write");
-  return seconds ? `${span(seconds * 1000)}, ${noun(writes, "write")}` : "in step";
+  return seconds ? `${span(seconds * 1000)}, ${noun(writes, "write")}` : "in sync";
 }
 
 /** When the first disk is full. @param {Report} report @returns {{big: string, small: string}} */
@@ -94,8 +94,8 @@ export function diskTime(report) {
   const hours = report.disk_full_in_hours;
   if (hours !== null) return { big: span(Math.min(hours, 24 * 365 * 100) * 3600e3), small: "until full at this rate" };
   const disks = report.members.flatMap((member) => member.facts?.disks ?? []);
-  if (disks.some((disk) => disk.growth_bytes_per_hour !== null)) return { big: "", small: "not getting fuller" };
-  return { big: "", small: "a trend takes ten minutes" };
+  if (disks.some((disk) => disk.growth_bytes_per_hour !== null)) return { big: "", small: "usage is not growing" };
+  return { big: "", small: "no estimate yet (needs 10 minutes of samples)" };
 }
 
 /** The least room that any server has left. @param {Report} report */

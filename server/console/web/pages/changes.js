@@ -33,16 +33,16 @@ export function Changes({ query }) {
         <span class="dim" role="status">${error ? html`<span class="bad">${visible(error.message)}</span>` : connected ? "live" : "connecting"}</span>
       </header>
       <form class="row" onSubmit=${move}>
-        <label>Below <input class="mono" name="path" key=${path} defaultValue=${path} aria-label="Path whose changes are shown" /></label>
-        <select aria-label="Kind of changes" value=${query.kind ?? ""} onChange=${choose}>
-          <option value="">All kinds</option>
+        <label>Subtree <input class="mono" name="path" key=${path} defaultValue=${path} aria-label="Subtree to watch for changes" /></label>
+        <select aria-label="Change type" value=${query.kind ?? ""} onChange=${choose}>
+          <option value="">All types</option>
           ${kinds.map((kind) => html`<option value=${kind}>${kind}</option>`)}
         </select>
-        <button type="button" onClick=${() => setPaused(!paused)}>${paused ? "Go on" : "Pause"}</button>
+        <button type="button" onClick=${() => setPaused(!paused)}>${paused ? "Resume" : "Pause"}</button>
         <button type="button" onClick=${clear}>Clear</button>
         <span class="dim end">
-          ${paused && waiting > 0 && html`${count(waiting)} more since the pause · `}
-          ${noun(seen, "change")}${leftOut > 0 && html`, ${count(leftOut)} of them too fast to show`}
+          ${paused && waiting > 0 && html`${count(waiting)} new while paused · `}
+          ${noun(seen, "change")}${leftOut > 0 && html`, ${count(leftOut)} not shown (rate too high)`}
         </span>
       </form>
       ${shown.length > 0 ? html`<${Table} list=${shown} />` : html`<p class="dim">Nothing has changed since this page was opened.</p>`}
@@ -52,8 +52,8 @@ export function Changes({ query }) {
 
 /** @param {{list: Change[]}} props */
 function Table({ list }) {
-  return html`<section class="recent" tabindex="0" aria-label="The latest changes, the newest first"><table class="stack changes">
-    <thead><tr><th>Time</th><th>What</th><th>Node</th><th>Who</th></tr></thead>
+  return html`<section class="recent" tabindex="0" aria-label="Recent changes, newest first"><table class="stack changes">
+    <thead><tr><th>Time</th><th>Change</th><th>Node</th><th>Changed by</th></tr></thead>
     <tbody>${list.map((change) => html`<${Row} key=${change.id} change=${change} />`)}</tbody>
   </table></section>`;
 }
@@ -64,7 +64,7 @@ const marks = /** @type {Record<string, string>} */ ({ created: "ok", changed: "
 function Row({ change }) {
   const at = time(change.time_ms);
   if (change.gap) {
-    return html`<tr><td class="dim" title=${at}>${at.slice(11)}</td><td colspan="3" class="warn">The connection was lost: changes before this may be missing.</td></tr>`;
+    return html`<tr><td class="dim" title=${at}>${at.slice(11)}</td><td colspan="3" class="warn">The connection was lost. Changes before this point may be missing.</td></tr>`;
   }
   return html`<tr>
     <td class="dim" title=${`${at}, zxid ${change.zxid}`}>${at.slice(11)}</td>

@@ -21,7 +21,7 @@ const columns = [
   ["requests", "Requests/s", (c) => rate(c.now.requests), (g) => rate(g.requests)],
   ["bytes", "Data/s", (c) => bytes(Math.round(c.now.bytes_in + c.now.bytes_out)), (g) => bytes(Math.round(g.bytes_in + g.bytes_out))],
   ["latency", "Latency", (c) => latency(c.now.latency_us), (g) => latency(g.latency_us)],
-  ["waiting", "Waiting", (c) => count(c.waiting), (g) => count(g.waiting)],
+  ["waiting", "Pending", (c) => count(c.waiting), (g) => count(g.waiting)],
   ["watches", "Watches", (c) => count(c.watches), (g) => count(g.watches)],
   ["ephemerals", "Ephemerals", (c) => count(c.ephemerals), (g) => count(g.ephemerals)],
 ];
@@ -47,7 +47,7 @@ function All({ query }) {
   const only = [
     address && `from ${address}`,
     user && (user === "none" ? "without a user" : `as ${user}`),
-    state && "whose client is gone",
+    state && "with a disconnected client",
   ].filter(Boolean);
   return html`
     <${Problem} error=${error} />
@@ -61,7 +61,7 @@ function All({ query }) {
         <input type="search" aria-label="Filter clients" placeholder="Session, address or user" value=${filter ?? ""}
           onInput=${(/** @type {any} */ event) => change({ filter: event.target.value }, true)} />
         <label>Group by <select value=${group ?? ""} onChange=${(/** @type {any} */ event) => change({ group: event.target.value, by: "" })}>
-          <option value="">nothing</option><option value="address">address</option><option value="user">user</option>
+          <option value="">none</option><option value="address">address</option><option value="user">user</option>
         </select></label>
         ${only.length > 0 && html`<span>${visible(only.join(" "))} <button type="button" class="link" onClick=${() => change({ address: "", user: "", state: "" })}>Show all</button></span>`}
       </div>
@@ -80,7 +80,7 @@ function Titles({ by, query, names }) {
 
 /** @param {{list: List, by: string, query: Record<string, string>}} props */
 function Rows({ list, by, query }) {
-  if (!list.clients.length) return html`<p class="dim">No client matches.</p>`;
+  if (!list.clients.length) return html`<p class="dim">No matching clients.</p>`;
   const titles = columns.map(([name, title]) => /** @type {[string, string]} */ ([name, title]));
   return html`<div class="scroll"><table class="stack">
       <thead><tr><th>Session</th><th>Client</th><${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th></tr></thead>
@@ -92,7 +92,7 @@ function Rows({ list, by, query }) {
         </tr>`,
       )}</tbody>
     </table></div>
-    ${list.matching > list.clients.length && html`<p class="dim">The first ${count(list.clients.length)} of ${count(list.matching)}.</p>`}`;
+    ${list.matching > list.clients.length && html`<p class="dim">Showing the first ${count(list.clients.length)} of ${count(list.matching)}.</p>`}`;
 }
 
 /** @param {{list: List, group: string, by: string, query: Record<string, string>}} props */

@@ -31,7 +31,7 @@ export function Help({ query, me }) {
     go(to("help", { topic: query.topic, find: /** @type {HTMLInputElement} */ (event.target).value }), true);
   return html`<div class="two help">
     <nav class="card" aria-label="Topics">
-      <input type="search" value=${query.find ?? ""} onInput=${type} placeholder="Find in the manual" aria-label="Find in the manual" />
+      <input type="search" value=${query.find ?? ""} onInput=${type} placeholder="Search the manual" aria-label="Search the manual" />
       <ul>
         ${pages.map(
           ({ name, title, sections }) => html`<li>
@@ -41,7 +41,7 @@ export function Help({ query, me }) {
         )}
         <li><a href=${to("help", { topic: settingsTopic })} aria-current=${topic === settingsTopic ? "page" : undefined}>Settings</a></li>
       </ul>
-      <p class="dim">Troupe ${me.version}${!pages.length && html`. This program has no manual in it: <code>troupe help</code> prints the pages.`}</p>
+      <p class="dim">Troupe ${me.version}${!pages.length && html`. This binary does not include the manual. Run <code>troupe help</code> to read it.`}</p>
     </nav>
     <article class="card">
       ${
@@ -51,7 +51,7 @@ export function Help({ query, me }) {
             ? html`<${Markdown} tokens=${page.tokens} topic=${page.name} />`
             : topic === settingsTopic
               ? html`<h1>Settings</h1><${Settings} settings=${settings} />`
-              : html`<p>There is no page ${visible(topic)}.</p>`
+              : html`<p>The manual has no page named “${visible(topic)}”.</p>`
       }
     </article>
   </div>`;
@@ -62,7 +62,7 @@ function Results({ pages, settings, find }) {
   const found = search(pages, find);
   const words = wordsOf(find);
   const keys = settings.filter((one) => words.every((word) => `${one.key} ${one.effect}`.toLowerCase().includes(word)));
-  return html`<h1 role="status">${found.length + keys.length ? `${noun(found.length, "place")}, ${noun(keys.length, "setting")}` : "Nothing has these words"}</h1>
+  return html`<h1 role="status">${found.length + keys.length ? `${noun(found.length, "section")}, ${noun(keys.length, "setting")}` : "No results"}</h1>
     ${found.map(
       ({ page, section, around }) => html`<p>
         <a href=${to("help", { topic: page.name, at: section.at })}>${section.heading}</a> <span class="dim">${page.title.replace(/:.*/, "")}</span><br />

@@ -33,17 +33,17 @@ function All({ filter }) {
     <${Problem} error=${error} />
     ${found && html`<${Missings} missing=${found.missing} />`}
     <section class="card">
-      <header><h1>Locks and elections</h1>${found && html`<span class="dim">${count(found.total)}${!found.whole && " and more: there are too many ephemeral nodes to look at all"}</span>`}</header>
+      <header><h1>Locks and elections</h1>${found && html`<span class="dim">${count(found.total)}${!found.whole && " or more (too many ephemeral nodes to scan them all)"}</span>`}</header>
       <div class="row tools">
         <input type="search" aria-label="Filter locks" placeholder="Part of a path" value=${filter}
           onInput=${(/** @type {any} */ event) => go(to("locks", { filter: event.target.value }), true)} />
-        ${/^\/.*[^/]$/.test(filter) && html`<a href=${to("locks", { path: filter })}>Who is in line at ${visible(filter)}?</a>`}
+        ${/^\/.*[^/]$/.test(filter) && html`<a href=${to("locks", { path: filter })}>Show the holders and waiters of ${visible(filter)}</a>`}
       </div>
       ${
         found &&
         (found.lines.length
           ? html`<${Lines} lines=${found.lines} />`
-          : html`<p class="dim">${filter ? "No path with this in it has clients in line." : "No client is in line for anything. A queue of work is found by its path."}</p>`)
+          : html`<p class="dim">${filter ? "No locks or elections match this filter." : "No locks or elections found. To inspect a work queue, enter its path."}</p>`)
       }
     </section>`;
 }
@@ -51,11 +51,11 @@ function All({ filter }) {
 /** @param {{lines: Line[]}} props */
 function Lines({ lines }) {
   return html`<div class="scroll"><table class="stack">
-    <thead><tr><th>Path</th><th class="n">In line</th><th>Held by</th><th>In line since</th></tr></thead>
+    <thead><tr><th>Path</th><th class="n">Queue length</th><th>Held by</th><th>Oldest entry</th></tr></thead>
     <tbody>${lines.map(
       (line) => html`<tr key=${line.path}>
         <td class="what"><a class="mono" href=${to("locks", { path: line.path })}>${visible(line.path)}</a> <span class="dim">${line.recipe}</span></td>
-        <td class="n" data-name="In line">${count(line.length)}</td>
+        <td class="n" data-name="Queue length">${count(line.length)}</td>
         <td class="what">${line.places.slice(0, 3).map((place, i) => html`${i > 0 && html`<br />`}<${Who} place=${place} />`)}${line.places.length > 3 && " and others"}</td>
         <td>${ago(line.oldest_ms)}</td>
       </tr>`,
@@ -65,8 +65,8 @@ function Lines({ lines }) {
 
 /** @param {{place: Place}} props */
 function Who({ place }) {
-  if (place.session === "0x0") return html`<span class="dim">nobody's: it stays until it is deleted</span>`;
-  return html`<${SessionLink} id=${place.session} /> ${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">has just ended</span>`}`;
+  if (place.session === "0x0") return html`<span class="dim">no session: the node remains until it is deleted</span>`;
+  return html`<${SessionLink} id=${place.session} /> ${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">session just ended</span>`}`;
 }
 
 /** @param {{path: string, canWrite: boolean}} props */
@@ -79,8 +79,8 @@ function One({ path, canWrite }) {
     <${Problem} error=${error} />
     ${line && html`<${Missings} missing=${line.missing} />`}
     <section class="card">
-      <header><h1><${PathLink} path=${path} /></h1>${line && html`<span class="dim">${line.length > 0 ? `${line.recipe}, ${work ? noun(line.length, "element") : `${count(line.length)} in line`}` : "nobody is in line"}</span>`}</header>
-      ${line && work && line.length > 0 && html`<p>The oldest element came ${ago(line.oldest_ms)}${!line.whole && ", as far as a look at a part of them tells"}.</p>`}
+      <header><h1><${PathLink} path=${path} /></h1>${line && html`<span class="dim">${line.length > 0 ? `${line.recipe}, ${work ? noun(line.length, "element") : noun(line.length, "contender")}` : "no holders or waiters"}</span>`}</header>
+      ${line && work && line.length > 0 && html`<p>The oldest element was added ${ago(line.oldest_ms)}${!line.whole && " (based on a partial scan)"}.</p>`}
       ${line && line.places.length > 0 && html`<${Places} line=${line} canWrite=${canWrite} onEnd=${again} />`}
     </section>`;
 }
@@ -90,11 +90,12 @@ function Places({ line, canWrite, onEnd }) {
   const work = line.recipe === "queue";
   const position = new Map(line.places.map((place, i) => [place.name, i + 1]));
   const state = (/** @type {Place} */ place) => {
-    if (place.holds) return html`<b class="ok">${place.shares && line.recipe === "read/write lock" ? "reads" : "holds it"}</b>`;
-    return `waits for ${position.get(place.waits_for) ?? visible(place.waits_for)}${place.shares ? ", to read" : ""}`;
+    if (place.holds) return html`<b class="ok">${place.shares && line.recipe === "read/write lock" ? "holder (read)" : "holder"}</b>`;
+    const ahead = position.get(place.waits_for);
+    return `waiting for ${ahead ? `#${ahead}` : visible(place.waits_for)}${place.shares ? " (read)" : ""}`;
   };
   return html`<div class="scroll"><table class="stack">
-      <thead><tr><th class="n">#</th>${!work && html`<th>State</th><th>Session</th>`}<th>Node</th><th>In line since</th>${!work && html`<th class="n">Expires in</th>`}${canWrite && !work && html`<th></th>`}</tr></thead>
+      <thead><tr><th class="n">#</th>${!work && html`<th>State</th><th>Session</th>`}<th>Node</th><th>Queued</th>${!work && html`<th class="n">Expires in</th>`}${canWrite && !work && html`<th></th>`}</tr></thead>
       <tbody>${line.places.map(
         (place, i) => html`<tr key=${place.name}>
           <td class="n">${i + 1}</td>
@@ -106,5 +107,5 @@ function Places({ line, canWrite, onEnd }) {
         </tr>`,
       )}</tbody>
     </table></div>
-    ${line.length > line.places.length && html`<p class="dim">The first ${count(line.places.length)} of ${count(line.length)}.</p>`}`;
+    ${line.length > line.places.length && html`<p class="dim">Showing the first ${count(line.places.length)} of ${count(line.length)}.</p>`}`;
 }

@@ -41,7 +41,7 @@ export function Overview() {
       <${Verdict} report=${report} />
       <${Figures} report=${report} />
       <${Members} report=${report} />
-      ${report.ensemble_id && html`<p class="dim">Ensemble id <code>${visible(report.ensemble_id)}</code></p>`}
+      ${report.ensemble_id && html`<p class="dim">Ensemble ID <code>${visible(report.ensemble_id)}</code></p>`}
     </div>`;
 }
 
@@ -54,18 +54,18 @@ function Lost({ report, error, at }) {
   }, []);
   const others = otherConsoles(report);
   return html`<div class="notice bad">
-    <span><b role="alert">This picture is of ${time(at)}</b>, ${span(Date.now() - at)} ago. ${visible(error.message)}</span>
-    ${others.length > 0 && html`<span>Ask another: ${others.map(({ id, address }) => html`<a href=${address}>server ${id}</a> `)}</span>`}
+    <span><b role="alert">Last updated at ${time(at)}</b>, ${span(Date.now() - at)} ago. ${visible(error.message)}</span>
+    ${others.length > 0 && html`<span>Try another member: ${others.map(({ id, address }) => html`<a href=${address}>server ${id}</a> `)}</span>`}
   </div>`;
 }
 
-const verdicts = { ok: "All is well", degraded: "Degraded", down: "Down" };
+const verdicts = { ok: "Healthy", degraded: "Degraded", down: "Down" };
 const looks = { ok: "ok", degraded: "warn", down: "bad" };
 
 /** @param {{report: Report}} props */
 function Verdict({ report }) {
   const { text, next, rest } = headline(report);
-  return html`<section class="notice verdict ${looks[report.verdict]}" aria-label="Verdict">
+  return html`<section class="notice verdict ${looks[report.verdict]}" aria-label="Health status">
     <div class="finding"><h1 role="status">${verdicts[report.verdict]}</h1><span class="what">${sentence(text)}</span><${Next} command=${next} report=${report} /></div>
     ${rest.map(
       (finding, i) => html`<div class="finding ${finding.severity === "note" ? "dim" : ""}">
@@ -80,7 +80,7 @@ function Verdict({ report }) {
 function Next({ command, report }) {
   if (!command) return null;
   const topic = command.match(/^troupe help (\w+)$/)?.[1];
-  if (topic) return html`<span class="next"><a href=${to("help", { topic })}>Read how</a></span>`;
+  if (topic) return html`<span class="next"><a href=${to("help", { topic })}>See the manual</a></span>`;
   const whole = commandFor(command, report);
   return html`<span class="next"><span class="dim">next:</span> <code>${visible(whole)}</code> <${CopyButton} text=${whole} what="command" /></span>`;
 }
@@ -106,7 +106,7 @@ function Figures({ report }) {
       <p class="dim">${
         has
           ? html`${noun(has.sessions, "session")} · ${noun(has.ephemerals, "ephemeral")}<br />${noun(has.watches, "watch", "watches")}`
-          : "can't be told while nobody is served"
+          : "unknown: no member is serving clients"
       }</p>
     </section>
   </div>`;
@@ -115,10 +115,10 @@ function Figures({ report }) {
 /** @param {{title: string, now: number, p99: number | null, past: number[]}} props */
 function Rate({ title, now, p99: slow, past }) {
   const values = [...past, now];
-  const label = `${title} a second in the last ten minutes: ${count(Math.round(Math.min(...values)))} to ${count(Math.round(Math.max(...values)))}`;
+  const label = `${title} per second over the last 10 minutes: ${count(Math.round(Math.min(...values)))} to ${count(Math.round(Math.max(...values)))}`;
   return html`<section class="card">
     <header><h2>${title}</h2><span class="dim">${p99(slow)}</span></header>
-    <p><span class="big">${count(Math.round(now))}</span> <span class="dim">a second</span></p>
+    <p><span class="big">${count(Math.round(now))}</span> <span class="dim">per second</span></p>
     <${Line} values=${values} label=${label} />
   </section>`;
 }
@@ -129,7 +129,7 @@ function Members({ report }) {
   return html`<section class="card">
     <header><h2>${alone ? "Server" : "Members"}</h2>${report.leader !== 0 && html`<span class="dim">epoch ${count(report.epoch)}</span>`}</header>
     <table class="stack">
-      <thead><tr><th>Server</th><th>Role</th><th class="n">Behind</th><th class="n">Clients</th><th class="n">Memory</th><th class="n">Disk free</th><th class="n">Up</th></tr></thead>
+      <thead><tr><th>Server</th><th>Role</th><th class="n">Lag</th><th class="n">Clients</th><th class="n">Memory</th><th class="n">Disk free</th><th class="n">Uptime</th></tr></thead>
       <tbody>${report.members.map((member) => html`<${Row} key=${member.id} report=${report} member=${member} />`)}</tbody>
     </table>
   </section>`;
@@ -143,10 +143,10 @@ function Row({ report, member }) {
   return html`<tr>
     <td class="who"><i class="dot ${good ? "ok" : "warn"}" /> ${member.id || ""} <span class="mono dim">${visible(member.client_address)}</span></td>
     <td class="what">${role} <span class="dim">${visible(more)}</span></td>
-    <td class="n" data-name="Behind">${behind(report, member)}</td>
+    <td class="n" data-name="Lag">${behind(report, member)}</td>
     <td class="n" data-name="Clients">${facts ? count(facts.connections) : "–"}</td>
     <td class="n" data-name="Memory">${facts ? bytes(facts.memory_bytes) : "–"}</td>
     <td class="n" data-name="Disk free">${free === undefined ? "–" : bytes(free)}</td>
-    <td class="n" data-name="Up">${facts ? span(facts.uptime_seconds * 1000) : "–"}</td>
+    <td class="n" data-name="Uptime">${facts ? span(facts.uptime_seconds * 1000) : "–"}</td>
   </tr>`;
 }
