@@ -5,16 +5,18 @@ const number = new Intl.NumberFormat("en-US");
 /** @param {number} n */
 export const count = (n) => number.format(n);
 
-/** @param {number} n */
+const sizeUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+
+/**
+ * Formats a size like go-humanize's IBytes, which the command line uses: "512 B", "1.0 KiB", "977 KiB". The unit is chosen before rounding,
+ * so a size just below 1 MiB is "1024 KiB".
+ * @param {number} n
+ */
 export function bytes(n) {
-  if (n < 1000) return `${n} B`;
-  const units = ["kB", "MB", "GB", "TB"];
-  let i = -1;
-  do {
-    n /= 1000;
-    i++;
-  } while (n >= 999.5 && i < units.length - 1);
-  return `${n < 9.95 ? n.toFixed(1) : Math.round(n)} ${units[i]}`;
+  let unit = 0;
+  for (; n >= 1024 && unit < sizeUnits.length - 1; unit++) n /= 1024;
+  const tenths = Math.round(n * 10);
+  return `${unit > 0 && tenths < 100 ? (tenths / 10).toFixed(1) : Math.round(n)} ${sizeUnits[unit]}`;
 }
 
 /** In the largest unit of which there are two, as the command line says it. @param {number} ms a length of time in milliseconds */
