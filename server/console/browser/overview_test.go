@@ -18,7 +18,7 @@ func TestOverviewFollowsTheEnsemble(t *testing.T) {
 	s.see("One more failure would stop writes: 2 of 3 voters are in sync.")
 	s.see("troupe status 3 --admin " + s.Server(1).AdminAddress())
 	s.StopServer(2)
-	s.see("nothing can be written until enough of them are back")
+	s.see("writes are unavailable until enough of them return")
 	s.see("unknown: no member is serving clients")
 	s.StopServer(1)
 	s.see("Last updated at")
