@@ -4,6 +4,7 @@ package browser
 
 import (
 	"bytes"
+	"fmt"
 	"image"
 	"image/png"
 	"strings"
@@ -20,9 +21,9 @@ func TestHelpFindsWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	pages := fstest.MapFS{
-		"dot.png":      {Data: dot.Bytes()},
-		"operating.md": {Data: []byte("# Operating: servers\n\nSee [the herd](words.md#the-herd).\n\n![A dot](dot.png)\n")},
-		"words.md":     {Data: []byte("# Words\n\nFirst.\n\n## The herd\n\nMany <img src=x onerror=alert(1)> clients come `back` at once.\n")},
+		"dot.png":            {Data: dot.Bytes()},
+		"getting-started.md": {Data: []byte("# Getting started\n\nSee [the herd](words.md#the-herd).\n\n![A dot](dot.png)\n")},
+		"words.md":           {Data: []byte("# Words\n\nFirst.\n\n## The herd\n\nMany <img src=x onerror=alert(1)> clients come `back` at once.\n")},
 	}
 	s := open(t, server.EmbedOptions{
 		Keys: map[string]string{"ssl.keyStore.password": "hush-hush"}, Change: func(_ int, o *server.Options) { o.Manual = pages },
@@ -41,4 +42,78 @@ func TestHelpFindsWords(t *testing.T) {
 	if text := eval[string](s.tab, "document.body.innerText"); strings.Contains(text, "hush-hush") {
 		t.Errorf("the page shows a password:\n%s", text)
 	}
+}
+
+// openManual opens a console whose manual consists of the given pages, by topic.
+func openManual(t *testing.T, pages map[string]string) *site {
+	t.Helper()
+	files := fstest.MapFS{}
+	for topic, text := range pages {
+		files[topic+".md"] = &fstest.MapFile{Data: []byte(text)}
+	}
+	return open(t, server.EmbedOptions{Change: func(_ int, o *server.Options) { o.Manual = files }})
+}
+
+// seePage waits until the help page with the given title is open and marked in the navigation.
+func (b *tab) seePage(title string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`["article h1", ".help nav [aria-current]"].every(one => document.querySelector(one)?.innerText === %q)`, title))
+}
+
+// TestHelpTopics checks the default page, aliases in links and bookmarks, and titles that contain a colon.
+func TestHelpTopics(t *testing.T) {
+	s := openManual(t, map[string]string{
+		"configuration":   "# Configuration reference: TLS\n\n<!-- aliases: settings getting-started -->\n\nCiphers.\n",
+		"custom-actors":   "# Custom actors\n\n<!-- aliases: stages other -->\n\n## Hooks\n",
+		"getting-started": "# Getting started\n\nSee [the hooks](stages.md#hooks).\n",
+	})
+	s.visit("/console/help")
+	s.seePage("Getting started")
+	s.click("the hooks")
+	s.seePage("Custom actors")
+	s.click("Configuration reference: TLS")
+	s.seePage("Configuration reference: TLS")
+	s.fill("Search the manual", "ciphers")
+	s.await(`document.querySelector("article p .dim")?.innerText === "Configuration reference: TLS"`)
+	s.visit("/console/help?topic=other")
+	s.seePage("Custom actors")
+	if text := eval[string](s.tab, "document.body.innerText"); strings.Contains(text, "aliases") {
+		t.Errorf("the page shows the alias comment:\n%s", text)
+	}
+	s.visit("/console/help?topic=settings")
+	s.seePage("Settings")
+	s.visit("/console/help?topic=stage")
+	s.see("The manual has no page named “stage”.")
+	s.visit("/console/changes")
+	s.click("About custom stages")
+	s.await(`location.search === "?topic=custom-actors"`)
+	s.seePage("Custom actors")
+}
+
+// TestHelpMarkdown checks backslash escapes in a page, the navigation and search results, and the start number of an ordered list.
+func TestHelpMarkdown(t *testing.T) {
+	s := openManual(t, map[string]string{"keys": `# Keys
+
+## Family ssl.\*
+
+Set server.\<id\> to a \*wildcard\*, not to ` + "`a\\*b`" + `.
+
+| Key | Values |
+|---|---|
+| x.\* | on\|off |
+
+3. Third
+4. Fourth
+`})
+	s.visit("/console/help")
+	s.seePage("Settings") // the default if there is no getting-started page
+	s.click("Keys")
+	const sentence = `Set server.<id> to a *wildcard*, not to a\*b.`
+	s.see(sentence)
+	s.see("x.*\ton|off")
+	s.await(`document.querySelector("article ol").start === 3`)
+	s.await(`["article h2", ".help nav ul ul a"].every(one => document.querySelector(one).innerText === "Family ssl.*")`)
+	s.fill("Search the manual", "server.<id> *wildcard*")
+	s.see("1 section, ")
+	s.see(sentence + " Key Values x.* on|off Third Fourth")
 }

@@ -18,7 +18,7 @@ const refreshMs = 2000;
 export function Stages() {
   const { value, error } = useAnswer((signal) => get("/commands/stages", { signal }), [], refreshMs);
   const stages = /** @type {Stage[]} */ (value?.stages ?? []);
-  const manual = html`<a href=${to("help", { topic: "stages" })}>About custom stages</a>`;
+  const manual = html`<a href=${to("help", { topic: "custom-actors" })}>About custom stages</a>`;
   return html`<section class="card">
     <header><h2>Custom stages</h2><span class="dim">${manual}</span></header>
     <${Problem} error=${error} />

@@ -57,7 +57,7 @@ function draw(token, topic) {
       return html`<img class="picture" src=${`/console/manual/${encodeURIComponent(token.href)}`} alt=${token.text} loading="lazy" />`;
     case "list": {
       const items = token.items.map((/** @type {Token} */ item) => html`<li><${Markdown} tokens=${item.tokens} topic=${topic} /></li>`);
-      return token.ordered ? html`<ol>${items}</ol>` : html`<ul>${items}</ul>`;
+      return token.ordered ? html`<ol start=${token.start}>${items}</ol>` : html`<ul>${items}</ul>`;
     }
     case "table":
       return html`<div class="scroll" tabindex="0"><table>

@@ -3,26 +3,37 @@
 import { lexer } from "../vendor/marked.js";
 import { slug } from "./markdown.js";
 
+/** @typedef {import("../vendor/marked.js").Token} Token */
+
 /**
  * A page of the manual, and what stands below each of its headings.
- * @typedef {{name: string, title: string, tokens: import("../vendor/marked.js").Token[], sections: Section[]}} Page
+ * @typedef {{name: string, aliases: string[], title: string, tokens: Token[], sections: Section[]}} Page
  * @typedef {{heading: string, at: string, text: string}} Section
  * @typedef {{page: Page, section: Section, around: string}} Found
  */
+
+/** Lists the other topic names of a page, as in cmd/troupe/manual.go. */
+const aliasComment = /^<!-- aliases: (.*) -->$/m;
 
 /** @param {{name: string, text: string}} page @returns {Page} */
 export function readPage({ name, text }) {
   const tokens = lexer(text);
   const sections = /** @type {Section[]} */ ([]);
   for (const token of tokens) {
-    if (token.type === "heading") sections.push({ heading: token.text.replaceAll("`", ""), at: slug(token.text), text: "" });
-    else if (token.type !== "html" && sections.length) sections[sections.length - 1].text += plain(token.raw);
+    if (token.type === "heading") sections.push({ heading: plain(token).trim(), at: slug(token.text), text: "" });
+    else if (sections.length) sections[sections.length - 1].text += `${plain(token)} `;
   }
-  return { name, title: sections[0]?.heading ?? name, tokens, sections };
+  const aliases = wordsOf(text.match(aliasComment)?.[1] ?? "");
+  return { name, aliases, title: sections[0]?.heading ?? name, tokens, sections };
 }
 
-/** @param {string} text */
-const plain = (text) => text.replace(/\[([^\]]+)\]\([^)]+\)/g, "$1").replace(/[`*|]|^```.*$/gm, " ");
+/** Returns the text of a token as it is displayed, without markup or escapes. @param {Token} token @returns {string} */
+function plain(token) {
+  if (token.type === "html") return "";
+  if (token.type === "table") return [...token.header, ...token.rows.flat()].map(plain).join(" ");
+  if (token.type === "list") return ` ${token.items.map(plain).join(" ")}`;
+  return token.tokens?.map(plain).join("") ?? token.text ?? " ";
+}
 
 /** @param {string} text */
 export const wordsOf = (text) => text.toLowerCase().split(/\s+/).filter(Boolean);

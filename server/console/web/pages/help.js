@@ -12,6 +12,17 @@ import { html, useEffect } from "../vendor/preact.js";
 /** @typedef {{key: string, value: string, source: string, group: string, range: string, default: string, effect: string, variable: string}} Setting */
 
 const settingsTopic = "settings";
+const defaultTopic = "getting-started";
+
+/**
+ * Returns the page with the given topic or alias. An alias never hides another page or the built-in list of settings.
+ * @param {Page[]} pages
+ * @param {string} topic
+ */
+function findPage(pages, topic) {
+  const page = pages.find(({ name }) => name === topic);
+  return page || topic === settingsTopic ? page : pages.find(({ aliases }) => aliases.includes(topic));
+}
 
 /** @param {import("../app.js").PageProps} props */
 export function Help({ query, me }) {
@@ -25,8 +36,8 @@ export function Help({ query, me }) {
   }, [value, query.topic, query.at]);
   if (!value) return html`<${Problem} error=${error} />`;
   const { pages, settings } = value;
-  const topic = query.topic || (pages.some((page) => page.name === "operating") ? "operating" : settingsTopic);
-  const page = pages.find((one) => one.name === topic);
+  const page = findPage(pages, query.topic || defaultTopic);
+  const topic = page?.name ?? (query.topic || settingsTopic);
   const type = (/** @type {Event} */ event) =>
     go(to("help", { topic: query.topic, find: /** @type {HTMLInputElement} */ (event.target).value }), true);
   return html`<div class="two help">
@@ -35,7 +46,7 @@ export function Help({ query, me }) {
       <ul>
         ${pages.map(
           ({ name, title, sections }) => html`<li>
-          <a href=${to("help", { topic: name })} aria-current=${name === topic ? "page" : undefined}>${title.replace(/:.*/, "")}</a>
+          <a href=${to("help", { topic: name })} aria-current=${name === topic ? "page" : undefined}>${title}</a>
           ${name === topic && html`<ul>${sections.slice(1).map(({ heading, at }) => html`<li><a class="dim" href=${to("help", { topic: name, at })}>${heading}</a></li>`)}</ul>`}
         </li>`,
         )}
@@ -65,7 +76,7 @@ function Results({ pages, settings, find }) {
   return html`<h1 role="status">${found.length + keys.length ? `${noun(found.length, "section")}, ${noun(keys.length, "setting")}` : "No results"}</h1>
     ${found.map(
       ({ page, section, around }) => html`<p>
-        <a href=${to("help", { topic: page.name, at: section.at })}>${section.heading}</a> <span class="dim">${page.title.replace(/:.*/, "")}</span><br />
+        <a href=${to("help", { topic: page.name, at: section.at })}>${section.heading}</a> <span class="dim">${page.title}</span><br />
         <${Marked} text=${around} words=${words} />
       </p>`,
     )}

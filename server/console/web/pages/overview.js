@@ -79,7 +79,7 @@ function Verdict({ report }) {
 /** What to type next, or to read. @param {{command: string, report: Report}} props */
 function Next({ command, report }) {
   if (!command) return null;
-  const topic = command.match(/^troupe help (\w+)$/)?.[1];
+  const topic = command.match(/^troupe help ([\w-]+)$/)?.[1];
   if (topic) return html`<span class="next"><a href=${to("help", { topic })}>See the manual</a></span>`;
   const whole = commandFor(command, report);
   return html`<span class="next"><span class="dim">next:</span> <code>${visible(whole)}</code> <${CopyButton} text=${whole} what="command" /></span>`;
