@@ -4,7 +4,7 @@ import { bytes, visible } from "../lib/format.js";
 import { html } from "../vendor/preact.js";
 
 /** How many characters are shown before what has changed, and at most of each side. */
-const [around, most] = [24, 80];
+const [around, maxLength] = [24, 80];
 
 /** Text on one line. @param {string} text */
 const flat = (text) => visible(text.replace(/\s*\n\s*/g, " ⏎ "));
@@ -39,11 +39,11 @@ export function Value({ change }) {
   const { text, before } = change;
   if (change.change === "deleted") return change.session_ended ? html`<span class="dim">because its session ended</span>` : null;
   if (!text) return change.bytes ? html`<span class="dim">${bytes(change.bytes)}, binary</span>` : null;
-  if (before === undefined || before === text) return html`<span class="mono">${cut(flat(text), 2 * most)}</span>`;
+  if (before === undefined || before === text) return html`<span class="mono">${cut(flat(text), 2 * maxLength)}</span>`;
   const { same, gone, added, rest } = difference(before, text);
   return html`<span class="mono">
-    ${same.length > around ? "…" : ""}${flat(same.slice(-around))}${gone && html`<del>${cut(flat(gone), most)}</del>`}${
-      added && html`<ins>${cut(flat(added), most)}</ins>`
+    ${same.length > around ? "…" : ""}${flat(same.slice(-around))}${gone && html`<del>${cut(flat(gone), maxLength)}</del>`}${
+      added && html`<ins>${cut(flat(added), maxLength)}</ins>`
     }${cut(flat(rest), around)}
   </span>`;
 }

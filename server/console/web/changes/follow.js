@@ -11,9 +11,9 @@ import { useEffect, useRef, useState } from "../vendor/preact.js";
  */
 
 /** How many changes a page shows: more than anybody reads, and few enough to be drawn at once. */
-const most = 300;
+const maxChanges = 300;
 /** How many nodes' values are remembered, to show what has changed. */
-const mostValues = 2000;
+const maxValues = 2000;
 const againMs = 2000;
 
 /**
@@ -41,7 +41,7 @@ export function useChanges(path, paused) {
     const take = (/** @type {{changes?: Change[], left_out?: number, gap?: boolean}} */ line) => {
       const fresh = (line.changes ?? []).map((change) => ({ ...change, id: held.current.next++, before: noteValue(values, change) }));
       if (line.gap) fresh.unshift(/** @type {any} */ ({ id: held.current.next++, gap: true, time_ms: Date.now() }));
-      held.current.list = [...fresh.reverse(), ...held.current.list].slice(0, most);
+      held.current.list = [...fresh.reverse(), ...held.current.list].slice(0, maxChanges);
       setState((old) => ({
         ...old,
         list: held.current.paused ? old.list : held.current.list,
@@ -87,6 +87,6 @@ function noteValue(values, change) {
   const before = values.get(change.path);
   values.delete(change.path); // so that the oldest ones come first
   if (change.change !== "deleted" && change.text !== undefined) values.set(change.path, change.text);
-  if (values.size > mostValues) values.delete(/** @type {string} */ (values.keys().next().value));
+  if (values.size > maxValues) values.delete(/** @type {string} */ (values.keys().next().value));
   return before;
 }

@@ -34,13 +34,13 @@ export function codec({ stored, value }, form) {
   };
 }
 
-const mostHex = 64 << 10; // bytes of a binary value whose digits can be edited
+const maxHex = 64 << 10; // bytes of a binary value whose digits can be edited
 
 /** @param {Base} base @returns {Form} */
 export function formOf({ value }) {
   if (value.cut) return "file";
   if (value.text !== undefined && value.format !== "hex") return "text";
-  return value.bytes.length <= mostHex ? "hex" : "file";
+  return value.bytes.length <= maxHex ? "hex" : "file";
 }
 
 /** @param {string} before @param {string} after @param {string} [theirs] @returns {Promise<Compared>} */
@@ -58,13 +58,13 @@ const faultText = ({ format, line, text }) =>
   `The value is no longer valid ${format.toUpperCase()}${line ? ` (line ${line})` : ""}: ${visible(text)}`;
 
 /**
- * most is how large a value may be in bytes, newer the version that somebody else has saved meanwhile. onSaved gets the new Stat, the bytes, and
+ * maxSize is how large a value may be in bytes, newer the version that somebody else has saved meanwhile. onSaved gets the new Stat, the bytes, and
  * what they have replaced. Where the node has gone, it is created again with acl.
- * @param {{path: string, start: Base, form: Form, typed?: string, most: number, newer?: number,
+ * @param {{path: string, start: Base, form: Form, typed?: string, maxSize: number, newer?: number,
  *   acl: import("./noderead.js").Grant[], onLeave: () => void, onCreated: () => void,
  *   onSaved: (stat: import("./noderead.js").Stat, bytes: Uint8Array, old: Base) => Promise<void>}} props
  */
-export function Editor({ path, start, form, typed, most, newer, acl, onLeave, onSaved, onCreated }) {
+export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave, onSaved, onCreated }) {
   const [base, setBase] = useState(start);
   const how = useMemo(() => codec(base, form), [base, form]);
   const encoded = useMemo(() => base64Of(base.stored), [base]);
@@ -97,7 +97,7 @@ export function Editor({ path, start, form, typed, most, newer, acl, onLeave, on
   const look = async () => {
     const data = file?.bytes ?? (await how.stored(text));
     let after = text;
-    if (file && form !== "file") after = (form === "text" && textOf(data)) || hexOf(data.subarray(0, mostHex));
+    if (file && form !== "file") after = (form === "text" && textOf(data)) || hexOf(data.subarray(0, maxHex));
     const answer = { ...(await compare(how.shown, after)), of: text, size: data.length };
     setSeen(answer);
     setError(undefined);
@@ -123,7 +123,7 @@ export function Editor({ path, start, form, typed, most, newer, acl, onLeave, on
     try {
       const known = seen?.of === text ? seen : undefined;
       const { answer, data } = await look();
-      if (answer.size > most || (answer.fault && !known?.fault)) return; // it is told now, and the next try goes on
+      if (answer.size > maxSize || (answer.fault && !known?.fault)) return; // it is told now, and the next try goes on
       const stat = await save(path, data, base.version);
       forget(path);
       await onSaved(stat, data, base);
@@ -173,7 +173,7 @@ export function Editor({ path, start, form, typed, most, newer, acl, onLeave, on
     };
     return html`<${Conflict} base=${base} mine=${text} theirs=${theirs} form=${form} onChoose=${goOn} />`;
   }
-  const large = seen && seen.size > most;
+  const large = seen && seen.size > maxSize;
   return html`<div class="edit">
     ${
       newer !== undefined &&
@@ -193,7 +193,7 @@ export function Editor({ path, start, form, typed, most, newer, acl, onLeave, on
           onInput=${(/** @type {any} */ event) => setText(event.target.value)}></textarea>`
     }
     ${seen?.fault && html`<p class="notice warn" role="alert">${faultText(seen.fault)}</p>`}
-    ${large && html`<p class="notice bad" role="alert">The value is too large (${bytes(seen.size)}). This server accepts up to ${bytes(most)} (jute.maxbuffer).</p>`}
+    ${large && html`<p class="notice bad" role="alert">The value is too large (${bytes(seen.size)}). This server accepts up to ${bytes(maxSize)} (jute.maxbuffer).</p>`}
     ${!safe && html`<p class="notice warn">The draft is too large to store in the browser and will be lost if you reload this page.</p>`}
     ${
       gone &&

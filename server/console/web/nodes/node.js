@@ -104,7 +104,7 @@ export function Node({ path, canWrite, onChange }) {
     ${newer && !edited && html`<${News} newer=${newer} onShow=${() => load()} />`}
     ${
       edited
-        ? html`<${Editor} key=${path} path=${path} start=${edited.start} form=${edited.form} typed=${edited.typed} most=${node.most}
+        ? html`<${Editor} key=${path} path=${path} start=${edited.start} form=${edited.form} typed=${edited.typed} maxSize=${node.most}
           newer=${newer?.stat?.version} acl=${node.acl} onLeave=${() => setEditing(undefined)} onSaved=${done} onCreated=${created} />`
         : html`<${ValueView} path=${path} value=${node.value} size=${node.size} whole=${all} more=${() => load(true)}>
           ${canWrite && html`<button type="button" class="go" onClick=${edit}>${draft ? "Resume editing" : "Edit"}</button>`}

@@ -191,10 +191,10 @@ function Mark({ mark }) {
   return html`<abbr class="kind" title=${words[mark]}>${mark}</abbr>`;
 }
 
-const mostLetters = 32; // that a line has room for
+const maxLetters = 32; // that a line has room for
 
 /** A long name keeps its end, which is often all that tells it from the next one. @param {string} name */
-const short = (name) => (name.length > mostLetters ? `${name.slice(0, mostLetters / 2 - 1)}…${name.slice(-mostLetters / 2)}` : name);
+const short = (name) => (name.length > maxLetters ? `${name.slice(0, maxLetters / 2 - 1)}…${name.slice(-maxLetters / 2)}` : name);
 
 /** @param {Child} child @param {string[]} common marks that all lines would have */
 function line(child, common) {

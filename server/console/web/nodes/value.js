@@ -19,8 +19,8 @@ export function base64Of(bytes) {
  */
 
 /** How large a value that was zipped may become, in bytes. */
-const mostUnzipped = 8 << 20;
-const mostLayers = 3;
+const maxUnzipped = 8 << 20;
+const maxLayers = 3;
 
 /**
  * Finds out what a value is.
@@ -31,7 +31,7 @@ const mostLayers = 3;
 export async function open(stored, cut) {
   let bytes = stored;
   let zipped = 0;
-  while (zipped < mostLayers && bytes[0] === 0x1f && bytes[1] === 0x8b) {
+  while (zipped < maxLayers && bytes[0] === 0x1f && bytes[1] === 0x8b) {
     const inner = await unzip(bytes);
     if (!inner.bytes.length || (inner.broken && !cut)) break;
     bytes = inner.bytes;
@@ -53,7 +53,7 @@ async function unzip(bytes) {
   const parts = [];
   let size = 0;
   let broken = false;
-  while (size < mostUnzipped) {
+  while (size < maxUnzipped) {
     const { done, value } = await reader.read().catch(() => {
       broken = true;
       return { done: true, value: undefined };
@@ -63,7 +63,7 @@ async function unzip(bytes) {
     size += value.length;
   }
   reader.cancel();
-  return { bytes: joined(parts, size).subarray(0, mostUnzipped), broken: false, cut: true };
+  return { bytes: joined(parts, size).subarray(0, maxUnzipped), broken: false, cut: true };
 }
 
 /** @param {Uint8Array} bytes @param {number} layers */

@@ -7,9 +7,9 @@ import { hexDump, indent } from "./value.js";
 
 /** @typedef {import("./value.js").Opened} Opened @typedef {import("./value.js").Format} Format */
 
-const mostColored = 100_000; // characters: each token is an element
-const mostHex = 32 << 10; // bytes that are shown at once
-const mostMarks = 2000;
+const maxColored = 100_000; // characters: each token is an element
+const maxHex = 32 << 10; // bytes that are shown at once
+const maxMarks = 2000;
 
 const names = { text: "Text", json: "JSON", yaml: "YAML", xml: "XML", hex: "Hex" };
 
@@ -18,8 +18,8 @@ const names = { text: "Text", json: "JSON", yaml: "YAML", xml: "XML", hex: "Hex"
  * @param {{text: string}} props
  */
 export function Plain({ text }) {
-  const parts = text.split(/((?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u, 2 * mostMarks);
-  if (parts.length === 2 * mostMarks) return text.replace(/(?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, visible);
+  const parts = text.split(/((?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u, 2 * maxMarks);
+  if (parts.length === 2 * maxMarks) return text.replace(/(?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, visible);
   return parts.map((part, i) => (i % 2 ? html`<span class="mark">${visible(part)}</span>` : part));
 }
 
@@ -33,11 +33,11 @@ const classes = ["key", "string", "word", "dim"];
 
 /** Cuts a long text where its lines end, since the browser only lays out the blocks that are looked at. @param {string} text */
 function blocks(text) {
-  const most = 8192; // characters
+  const maxLength = 8192; // characters
   const out = [];
   for (let at = 0; at < text.length; ) {
-    let end = at + most < text.length ? text.lastIndexOf("\n", at + most) : text.length;
-    if (end <= at) end = at + most;
+    let end = at + maxLength < text.length ? text.lastIndexOf("\n", at + maxLength) : text.length;
+    if (end <= at) end = at + maxLength;
     out.push(text.slice(at, end));
     at = text[end] === "\n" ? end + 1 : end;
   }
@@ -46,7 +46,7 @@ function blocks(text) {
 
 /** @param {{text: string, format: Format}} props */
 function Colored({ text, format }) {
-  if (text.length > mostColored) return blocks(text).map((block) => html`<div class="block"><${Plain} text=${block} /></div>`);
+  if (text.length > maxColored) return blocks(text).map((block) => html`<div class="block"><${Plain} text=${block} /></div>`);
   if (format === "text" || format === "hex") return html`<${Plain} text=${text} />`;
   const out = [];
   let at = 0;
@@ -87,7 +87,7 @@ export function ValueView({ path, value, size, whole, more, children }) {
   const form = forms.includes(/** @type {Format} */ (chosen)) ? /** @type {Format} */ (chosen) : value.format;
   const windows = value.text?.includes("\r\n") && !/[^\r]\n|\r(?!\n)/.test(value.text);
   const shown = useMemo(() => {
-    if (form === "hex") return hexDump(value.bytes.subarray(hexAt, hexAt + mostHex), innerWidth < 700 ? 8 : 16, hexAt);
+    if (form === "hex") return hexDump(value.bytes.subarray(hexAt, hexAt + maxHex), innerWidth < 700 ? 8 : 16, hexAt);
     const text = windows ? value.text?.replaceAll("\r\n", "\n") : value.text;
     return form === "json" && !text?.includes("\n") ? indent(text ?? "") : (text ?? "");
   }, [value, form, hexAt]);
@@ -100,10 +100,10 @@ export function ValueView({ path, value, size, whole, more, children }) {
     ${value.cut && html`<p class="dim">Only the beginning of the value is shown. ${more && html`<button type="button" class="link" onClick=${more}>Show all ${bytes(size)}</button>`}</p>`}
     ${
       form === "hex" &&
-      value.bytes.length > mostHex &&
+      value.bytes.length > maxHex &&
       html`<p class="row">
-      <button type="button" disabled=${!hexAt} onClick=${() => setHexAt(hexAt - mostHex)}>Previous</button>
-      <button type="button" disabled=${hexAt + mostHex >= value.bytes.length} onClick=${() => setHexAt(hexAt + mostHex)}>Next</button>
+      <button type="button" disabled=${!hexAt} onClick=${() => setHexAt(hexAt - maxHex)}>Previous</button>
+      <button type="button" disabled=${hexAt + maxHex >= value.bytes.length} onClick=${() => setHexAt(hexAt + maxHex)}>Next</button>
       <span class="dim">offset ${noun(hexAt, "byte")}</span>
     </p>`
     }

@@ -117,12 +117,12 @@ export const p99 = (ms) => (ms === null ? "" : `p99 ${latency(ms)}`);
 export function contents(report) {
   const all = report.members.flatMap((member) => (member.facts?.serving ? member.facts : []));
   if (!all.length) return null;
-  const most = (/** @type {(facts: Facts) => number} */ of) => Math.max(...all.map(of));
+  const maxOf = (/** @type {(facts: Facts) => number} */ of) => Math.max(...all.map(of));
   return {
     nodes: report.znodes,
-    sessions: most((facts) => facts.sessions),
-    ephemerals: most((facts) => facts.ephemerals),
-    bytes: most((facts) => facts.data_bytes),
+    sessions: maxOf((facts) => facts.sessions),
+    ephemerals: maxOf((facts) => facts.ephemerals),
+    bytes: maxOf((facts) => facts.data_bytes),
     watches: all.reduce((sum, facts) => sum + (facts.watches ?? 0), 0),
   };
 }
