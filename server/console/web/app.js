@@ -1,4 +1,4 @@
-// What all pages have in common: the ensemble's name in its color, the way to the pages, who the user is, and whether writing is on.
+// The application shell: the ensemble's name and color, navigation, the current user, and the write mode.
 
 import { get, user, writing } from "./lib/api.js";
 import { Header } from "./lib/header.js";
@@ -13,11 +13,11 @@ import { Overview } from "./pages/overview.js";
 import { html, render, useEffect, useState } from "./vendor/preact.js";
 
 /**
- * What each page gets. canWrite tells that the user has switched writing on.
+ * The properties of every page. canWrite is true if the user has enabled writes.
  * @typedef {{query: Record<string, string>, me: Me, canWrite: boolean}} PageProps
  */
 /**
- * The answer of /console/api/me.
+ * The response of /console/api/me.
  * @typedef {{ensemble: string, color: string, version: string, server: number, write: boolean, users: string[]}} Me
  */
 
@@ -58,7 +58,7 @@ function App() {
   useEffect(() => {
     const passes = !me && error && (!("status" in error) || error.status === 0 || error.status === 503);
     if (!passes) return;
-    const timer = setTimeout(again, 3000); // a server that starts answers soon
+    const timer = setTimeout(again, 3000); // a server that is starting will respond soon
     return () => clearTimeout(timer);
   }, [me, error]);
   const titles = Object.entries(pages).map(([name, { title }]) => ({ name, title }));

@@ -1,19 +1,19 @@
-// What has changed in a value, in one line.
+// A one-line diff of a value.
 
 import { bytes, visible } from "../lib/format.js";
 import { html } from "../vendor/preact.js";
 
-/** How many characters are shown before what has changed, and at most of each side. */
+/** The number of context characters around a change, and the maximum length of the removed and of the added text. */
 const [around, maxLength] = [24, 80];
 
-/** Text on one line. @param {string} text */
+/** Collapses text to a single line. @param {string} text */
 const flat = (text) => visible(text.replace(/\s*\n\s*/g, " ⏎ "));
 
 /** @param {string} text @param {number} length */
 const cut = (text, length) => (text.length > length ? `${text.slice(0, length)}…` : text);
 
 /**
- * Where two texts differ, in whole words and numbers.
+ * Returns the range in which two texts differ, extended to whole words and numbers.
  * @param {string} before
  * @param {string} now
  * @returns {{same: string, gone: string, added: string, rest: string}}
@@ -34,7 +34,7 @@ export function difference(before, now) {
   };
 }
 
-/** The value of a change, or how it differs from the one before. @param {{change: import("./follow.js").Change}} props */
+/** Displays the new value of a change, or a diff if the previous value is known. @param {{change: import("./follow.js").Change}} props */
 export function Value({ change }) {
   const { text, before } = change;
   if (change.change === "deleted") return change.session_ended ? html`<span class="dim">because its session ended</span>` : null;

@@ -1,24 +1,24 @@
-// Keeps the latest changes below a path, as the server tells of them.
+// Subscribes to the changes in a subtree and keeps the most recent ones.
 
 import { lines } from "../lib/api.js";
 import { useEffect, useRef, useState } from "../vendor/preact.js";
 
 /**
- * A change, as server/history describes it; before is the value that this page has seen of the node before.
+ * A change, as defined in server/history. `before` is the node's previous value, if this page has seen it.
  * @typedef {{id: number, zxid: string, time_ms: number, path: string, change: string, version: number, bytes: number, text?: string,
  *   text_cut?: boolean, ephemeral?: boolean, session?: string, user?: string, address?: string, session_ended?: boolean, before?: string,
  *   gap?: boolean}} Change
  */
 
-/** How many changes a page shows: more than anybody reads, and few enough to be drawn at once. */
+/** The maximum number of changes displayed. The limit keeps rendering fast. */
 const maxChanges = 300;
-/** How many nodes' values are remembered, to show what has changed. */
+/** The maximum number of nodes whose last value is kept for diffs. */
 const maxValues = 2000;
 const againMs = 2000;
 
 /**
  * @param {string} path
- * @param {boolean} paused changes are only counted meanwhile
+ * @param {boolean} paused while true, new changes are counted but not displayed
  */
 export function useChanges(path, paused) {
   const [state, setState] = useState({
@@ -82,10 +82,10 @@ export function useChanges(path, paused) {
   return { ...state, clear };
 }
 
-/** Remembers the value of a node, and gives the one before. @param {Map<string, string>} values @param {Change} change */
+/** Records the new value of a node and returns the previous one. @param {Map<string, string>} values @param {Change} change */
 function noteValue(values, change) {
   const before = values.get(change.path);
-  values.delete(change.path); // so that the oldest ones come first
+  values.delete(change.path); // reinserting keeps the map ordered by last change, oldest first
   if (change.change !== "deleted" && change.text !== undefined) values.set(change.path, change.text);
   if (values.size > maxValues) values.delete(/** @type {string} */ (values.keys().next().value));
   return before;

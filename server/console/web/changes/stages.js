@@ -1,4 +1,4 @@
-// The stages of somebody's own that run in the server, with what they have rejected.
+// The custom stages that run in the server, and the requests that they have rejected.
 
 import { get } from "../lib/api.js";
 import { ago, count, span, visible } from "../lib/format.js";
@@ -7,7 +7,7 @@ import { PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html } from "../vendor/preact.js";
 
 /**
- * A stage, as /commands/stages tells of it.
+ * A stage, as returned by /commands/stages.
  * @typedef {{id: string, place: string, state: string, stuck: boolean, shown: number, refused: number, held: number, oldest_ms: number,
  *   failures: number, last_failure: string, last_failure_time: number,
  *   last_rejections: {time: number, reason: string, operation: string, path: string, session: string}[]}} Stage

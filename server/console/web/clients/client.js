@@ -1,4 +1,4 @@
-// What the pages Clients and Locks say of a client.
+// Client details shared by the Clients and Locks pages.
 
 import { noun, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
@@ -18,7 +18,7 @@ export const noSession = "0x0";
 export const SessionLink = ({ id }) =>
   id === noSession ? html`<span class="dim">no session yet</span>` : html`<a class="mono" href=${to("clients", { session: id })}>${id}</a>`;
 
-/** Where a client is, or that it is gone. @param {{client: Client}} props */
+/** Displays the address and users of a client, or that it is disconnected. @param {{client: Client}} props */
 export function From({ client }) {
   const { state, address, users, left_ms } = client;
   if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${users.map(visible).join(", ")}</span>`;
@@ -28,7 +28,7 @@ export function From({ client }) {
     : html`<span class="dim">client not found${left}</span>`;
 }
 
-/** Says which members haven't answered. @param {{missing: Missing[]}} props */
+/** Warns about members that did not respond. @param {{missing: Missing[]}} props */
 export function Missings({ missing }) {
   if (!missing.length) return null;
   return html`<div class="notice warn" role="status">

@@ -1,4 +1,4 @@
-// Ends a session, after showing what goes with it and who gets its locks.
+// Closes a session, after showing which nodes will be deleted and which sessions will acquire its locks.
 
 import { ask, get } from "../lib/api.js";
 import { count, visible } from "../lib/format.js";

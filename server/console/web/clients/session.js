@@ -1,4 +1,4 @@
-// One client: where it is, what it does, holds and watches.
+// The details of one session: its address, traffic, ephemeral nodes and watches.
 
 import { get } from "../lib/api.js";
 import { ago, bytes, count, noun, span, time, visible } from "../lib/format.js";

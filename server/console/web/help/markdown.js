@@ -1,4 +1,4 @@
-// Draws the manual's pages. Their parts become elements one by one, so that no text of theirs is taken for HTML.
+// Renders the pages of the manual. Each Markdown token is converted to an element, so that page text is never interpreted as HTML.
 
 import { CopyButton } from "../lib/copy.js";
 import { to } from "../lib/route.js";
@@ -6,7 +6,7 @@ import { html } from "../vendor/preact.js";
 
 /** @typedef {import("../vendor/marked.js").Token} Token */
 
-/** The id of a heading, as in links between pages. @param {string} heading */
+/** Returns the anchor of a heading, as used in links between pages. @param {string} heading */
 export const slug = (heading) =>
   heading
     .toLowerCase()
@@ -14,7 +14,11 @@ export const slug = (heading) =>
     .trim()
     .replace(/\s/g, "-");
 
-/** Where a link of a page leads within the help; "" if that isn't a page of the manual. @param {string} link @param {string} topic */
+/**
+ * Returns the console URL for a link in a page, or "" if the link does not point into the manual.
+ * @param {string} link
+ * @param {string} topic
+ */
 function target(link, topic) {
   const [, page, at] = link.match(/^(?:([\w-]+)\.md)?(?:#(.*))?$/) ?? [];
   return page || at ? to("help", { topic: page || topic, at }) : "";
@@ -53,7 +57,7 @@ function draw(token, topic) {
       if (inner) return html`<a href=${inner}>${inside()}</a>`;
       return /^https?:\/\//.test(token.href) ? html`<a href=${token.href} rel="noreferrer">${inside()}</a>` : inside();
     }
-    case "image": // a file beside the page
+    case "image": // a file in the manual's directory
       return html`<img class="picture" src=${`/console/manual/${encodeURIComponent(token.href)}`} alt=${token.text} loading="lazy" />`;
     case "list": {
       const items = token.items.map((/** @type {Token} */ item) => html`<li><${Markdown} tokens=${item.tokens} topic=${topic} /></li>`);
@@ -69,13 +73,13 @@ function draw(token, topic) {
     case "br":
       return html`<br />`;
     case "space":
-    case "html": // remarks for machines
+    case "html": // HTML comments, such as the list of aliases
       return null;
   }
   return token.tokens ? inside() : token.text;
 }
 
-/** What is to be typed of a block: of a conversation at a prompt its commands alone. @param {Token} token */
+/** Returns the text to copy from a code block. For a terminal transcript, that is only the commands. @param {Token} token */
 function commands(token) {
   if (token.lang !== "console") return token.text;
   const typed = token.text.split("\n").flatMap((line) => (line.startsWith("$ ") ? line.slice(2) : []));

@@ -1,4 +1,4 @@
-// Finds words in the manual and the settings.
+// Full-text search of the manual.
 
 import { lexer } from "../vendor/marked.js";
 import { slug } from "./markdown.js";
@@ -6,7 +6,7 @@ import { slug } from "./markdown.js";
 /** @typedef {import("../vendor/marked.js").Token} Token */
 
 /**
- * A page of the manual, and what stands below each of its headings.
+ * A page of the manual, with the plain text of each section.
  * @typedef {{name: string, aliases: string[], title: string, tokens: Token[], sections: Section[]}} Page
  * @typedef {{heading: string, at: string, text: string}} Section
  * @typedef {{page: Page, section: Section, around: string}} Found
@@ -38,7 +38,12 @@ function plain(token) {
 /** @param {string} text */
 export const wordsOf = (text) => text.toLowerCase().split(/\s+/).filter(Boolean);
 
-/** The places that have all words, those with one in the heading first. @param {Page[]} pages @param {string} text @returns {Found[]} */
+/**
+ * Returns the sections that contain all the words. Sections with matches in the heading come first.
+ * @param {Page[]} pages
+ * @param {string} text
+ * @returns {Found[]}
+ */
 export function search(pages, text) {
   const words = wordsOf(text);
   if (!words.length) return [];
@@ -49,7 +54,7 @@ export function search(pages, text) {
     .sort((a, b) => has(b.section.heading) - has(a.section.heading));
 }
 
-/** The words with some text around them. @param {string} text @param {string[]} words */
+/** Returns an excerpt around the first match. @param {string} text @param {string[]} words */
 function around(text, words) {
   const flat = text.replace(/\s+/g, " ").trim();
   const first = Math.max(Math.min(...words.map((word) => flat.toLowerCase().indexOf(word)).filter((i) => i >= 0), flat.length) - 60, 0);

@@ -1,6 +1,6 @@
-// Requests to the server. Each one carries the user whom the page has been told, and says whether writing is switched on.
+// HTTP requests to the server. Each request carries the credentials that the user entered and whether writes are enabled.
 
-/** A request that the server has answered with an error. `code` is ZooKeeper's name of it, if it is one of those. */
+/** A failed request. `code` is the name of the ZooKeeper error, or "" for other errors. */
 export class Failure extends Error {
   /** @param {number} status @param {string} text @param {string} [code] */
   constructor(status, text, code) {
@@ -13,7 +13,7 @@ export class Failure extends Error {
 const userKey = "troupe-user";
 const writeKey = "troupe-write";
 
-/** The header Authorization of whom this tab has logged in; "" leaves it to the browser. It is forgotten with the tab. */
+/** The Authorization header of the user who logged in, stored until the tab closes. If it is "", the browser supplies the credentials. */
 export const user = {
   get: () => sessionStorage.getItem(userKey) ?? "",
   /** @param {string} name @param {string} password */
@@ -24,7 +24,7 @@ export const user = {
   clear: () => sessionStorage.removeItem(userKey),
 };
 
-/** Whether this tab may change something. */
+/** Whether writes are enabled in this tab. */
 export const writing = {
   get: () => sessionStorage.getItem(writeKey) === "on",
   /** @param {boolean} on */
@@ -36,8 +36,8 @@ export const writing = {
 };
 
 /**
- * Asks the server and gives its answer, whatever that is.
- * @param {string} path below the server's address
+ * Sends a request and returns the raw response. It throws a Failure if the server is unreachable or returns an error status.
+ * @param {string} path relative to the server's origin
  * @param {{query?: Record<string, string | number | boolean | undefined>, body?: unknown, method?: string, signal?: AbortSignal}} [options]
  * @returns {Promise<Response>}
  */
@@ -50,7 +50,7 @@ export async function ask(path, options = {}) {
   const headers = {};
   if (user.get()) {
     headers.Authorization = user.get();
-    headers["X-Troupe-Login"] = "page"; // the browser's own question for a password would change nothing
+    headers["X-Troupe-Login"] = "page"; // suppresses the browser's password prompt, which would have no effect
   }
   if (writing.get()) headers["X-Troupe-Write"] = "on";
   if (options.body !== undefined) headers["Content-Type"] = "application/json";
@@ -70,13 +70,13 @@ export async function ask(path, options = {}) {
   try {
     told = { ...told, ...JSON.parse(text) };
   } catch {
-    // plain text is the sentence itself
+    // a body that is not JSON is the error message itself
   }
   throw new Failure(answer.status, told.error, told.code);
 }
 
 /**
- * Asks for a JSON document.
+ * Sends a request and returns the parsed JSON response.
  * @param {string} path
  * @param {Parameters<typeof ask>[1]} [options]
  * @returns {Promise<any>}
@@ -86,7 +86,7 @@ export async function get(path, options) {
 }
 
 /**
- * Asks for lines of JSON and hands each one on as it comes.
+ * Sends a request whose response is a stream of JSON lines, and calls each for every line as it arrives.
  * @param {string} path
  * @param {(line: any) => void} each
  * @param {Parameters<typeof ask>[1]} [options]

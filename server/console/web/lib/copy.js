@@ -1,9 +1,9 @@
-// Text that people take along: commands, paths, values.
+// Copies commands, paths and values to the clipboard.
 
 import { html, useState } from "../vendor/preact.js";
 
 /**
- * Puts text into the clipboard, also on pages without TLS, where browsers keep their newer way to do that from scripts.
+ * Copies text to the clipboard. It falls back to execCommand on pages without TLS, where browsers disable the Clipboard API.
  * @param {string} text
  */
 export async function copy(text) {
@@ -20,7 +20,7 @@ export async function copy(text) {
   if (!done) throw new Error("The browser denied access to the clipboard. Select the text and press Ctrl+C.");
 }
 
-/** A button that copies. what names it for screen readers. @param {{text: string, what: string}} props */
+/** A button that copies text. `what` describes the text for screen readers. @param {{text: string, what: string}} props */
 export function CopyButton({ text, what }) {
   const [said, setSaid] = useState("");
   const run = async () => {

@@ -1,4 +1,4 @@
-// Numbers, times and texts as people read them.
+// Formats numbers, times and text for display.
 
 const number = new Intl.NumberFormat("en-US");
 
@@ -19,7 +19,10 @@ export function bytes(n) {
   return `${unit > 0 && tenths < 100 ? (tenths / 10).toFixed(1) : Math.round(n)} ${sizeUnits[unit]}`;
 }
 
-/** In the largest unit of which there are two, as the command line says it. @param {number} ms a length of time in milliseconds */
+/**
+ * Formats a duration like the command line: from seconds up, in the largest unit that fits at least twice.
+ * @param {number} ms a duration in milliseconds
+ */
 export function span(ms) {
   if (ms < 1000) return `${Math.max(0, Math.round(ms))} ms`;
   const s = Math.floor(ms / 1000);
@@ -29,7 +32,7 @@ export function span(ms) {
   return `${Math.floor(s / 86400)} days`;
 }
 
-/** How long a request took. @param {number} ms */
+/** Formats the latency of a request. @param {number} ms */
 export function latency(ms) {
   if (ms < 0.1) return "below 0.1 ms";
   return `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
@@ -38,7 +41,7 @@ export function latency(ms) {
 /** @param {number} ms milliseconds since 1970 */
 export const ago = (ms) => (Date.now() - ms < 1000 ? "just now" : `${span(Date.now() - ms)} ago`);
 
-/** The time in the browser's zone, as 2026-05-04 13:14:15. @param {number} ms milliseconds since 1970 */
+/** Formats a time in the browser's time zone, as 2026-05-04 13:14:15. @param {number} ms milliseconds since 1970 */
 export function time(ms) {
   const d = new Date(ms);
   const two = (/** @type {number} */ n) => String(n).padStart(2, "0");
@@ -46,13 +49,13 @@ export function time(ms) {
 }
 
 /**
- * Text that may have anything in it, in one visible form: control characters and marks that turn the direction of writing are shown by
- * their code, so that a name can't look like another one.
+ * Replaces control characters, invisible characters and bidirectional marks with their code points, so that one name cannot be disguised as
+ * another.
  * @param {string} text
  */
 export function visible(text) {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (c) => `\\u{${/** @type {number} */ (c.codePointAt(0)).toString(16)}}`);
 }
 
-/** A number and its noun. @param {number} n @param {string} one @param {string} [more] */
+/** Formats a count with its singular or plural noun. @param {number} n @param {string} one @param {string} [more] */
 export const noun = (n, one, more = `${one}s`) => `${count(n)} ${n === 1 ? one : more}`;

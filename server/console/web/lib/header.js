@@ -1,4 +1,4 @@
-// The line at the top of each page.
+// The bar at the top of every page.
 
 import { html, useState } from "../vendor/preact.js";
 import { user, writing } from "./api.js";
@@ -46,7 +46,10 @@ function WriteSwitch({ me, canWrite }) {
     }`;
 }
 
-/** Who somebody is, and the way to be another one, also where the server has let nobody in. @param {{users: string[], onUser: () => void}} props */
+/**
+ * Shows the current user and a button to log in or out. The button is available even if the server has rejected the user.
+ * @param {{users: string[], onUser: () => void}} props
+ */
 function User({ users, onUser }) {
   const [asking, setAsking] = useState(false);
   const named = users.filter((one) => !one.startsWith("ip:"));

@@ -1,17 +1,17 @@
-// The address has all that a page shows, so that it can be sent to others: /console/PAGE?path=…&prefix=…
+// Routing. The URL holds the full state of a page, so that it can be shared: /console/PAGE?path=…&prefix=…
 
 import { useEffect, useState } from "../vendor/preact.js";
 
 /** @typedef {{page: string, query: Record<string, string>}} Place */
 
-/** @returns {Place} where the browser is */
+/** @returns {Place} the current location */
 export function here() {
   const page = location.pathname.startsWith("/console/") ? location.pathname.slice("/console/".length) : "overview";
   return { page, query: Object.fromEntries(new URLSearchParams(location.search)) };
 }
 
 /**
- * The address of a page. Empty values are left out.
+ * Returns the URL of a page. Empty query values are omitted.
  * @param {string} page
  * @param {Record<string, string | number | undefined>} [query]
  */
@@ -22,7 +22,7 @@ export function to(page, query = {}) {
 }
 
 /**
- * Goes there. replace changes the present entry of the browser's history, for a filter as it is typed.
+ * Navigates to a URL. With replace it overwrites the current history entry, which suits a filter that changes with each keystroke.
  * @param {string} address
  * @param {boolean} [replace]
  */
@@ -31,7 +31,7 @@ export function go(address, replace) {
   dispatchEvent(new Event("place"));
 }
 
-/** @returns {Place} the present place; the component is drawn anew when it changes */
+/** @returns {Place} the current location; the component re-renders when it changes */
 export function usePlace() {
   const [place, setPlace] = useState(here);
   useEffect(() => {
@@ -46,7 +46,7 @@ export function usePlace() {
   return place;
 }
 
-/** Follows links within the console without loading it anew. @param {MouseEvent} event */
+/** Follows links within the console without reloading the page. @param {MouseEvent} event */
 export function follow(event) {
   const link = event.target instanceof Element ? event.target.closest("a") : null;
   if (!link || event.defaultPrevented || event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return;

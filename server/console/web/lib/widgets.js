@@ -1,15 +1,15 @@
-// What several pages use.
+// Hooks and components that several pages share.
 
 import { html, useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
 import { visible } from "./format.js";
 import { to } from "./route.js";
 
 /**
- * Keeps an answer of the server up to date.
+ * Loads data from the server and keeps it up to date.
  * @template T
  * @param {(signal: AbortSignal) => Promise<T>} load
- * @param {unknown[]} on what the answer depends on
- * @param {number} [everyMs] again after so long, as long as the page is looked at; 0: once
+ * @param {unknown[]} on the dependencies; the data is reloaded when one changes
+ * @param {number} [everyMs] the refresh interval while the page is visible; 0 loads only once
  * @returns {{value?: T, error?: Error, busy: boolean, again: () => void}}
  */
 export function useAnswer(load, on, everyMs = 0) {
@@ -43,7 +43,7 @@ export function useAnswer(load, on, everyMs = 0) {
   return { ...state, again: useCallback(() => setRound((n) => n + 1), []) };
 }
 
-/** Says what went wrong, for people and screen readers. @param {{error?: Error}} props */
+/** Displays an error and announces it to screen readers. @param {{error?: Error}} props */
 export function Problem({ error }) {
   return error ? html`<p class="notice bad" role="alert">${visible(error.message)}</p>` : null;
 }
@@ -54,7 +54,7 @@ export function PathLink({ path, children }) {
 }
 
 /**
- * A dialog that asks before something is done. It closes with Escape, and gives the focus back.
+ * A confirmation dialog. Escape closes it, and the focus returns to its previous position.
  * @param {{title: string, action: string, danger?: boolean, busy?: boolean, disabled?: boolean, onYes: () => void, onNo: () => void, children?: any}} props
  */
 export function Ask({ title, action, danger, busy, disabled, onYes, onNo, children }) {

@@ -1,4 +1,4 @@
-// Who may do what with a node, and the form that changes it.
+// Displays and edits the ACL of a node.
 
 import { count, noun, visible } from "../lib/format.js";
 import { Ask, Problem } from "../lib/widgets.js";

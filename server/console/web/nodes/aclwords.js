@@ -1,10 +1,10 @@
-// ACLs in words.
+// Describes ACLs in English.
 
 import { visible } from "../lib/format.js";
 
 /** @typedef {import("./noderead.js").Grant} Grant */
 
-/** The permissions by their letters, in the order in which they are told. */
+/** The description of each permission letter, in display order. */
 export const permissions = { r: "read", w: "write", c: "create children", d: "delete children", a: "change the ACL" };
 
 /** @param {Grant} grant */
@@ -25,8 +25,8 @@ function what(perms) {
   return list.length ? `${list.join(", ")} and ${last}` : last;
 }
 
-/** A sentence for each entry. @param {Grant[]} acl */
+/** Returns one sentence per ACL entry. @param {Grant[]} acl */
 export const inWords = (acl) => acl.map((one) => `${who(one)} may ${what(one.perms)}`);
 
-/** Whether everybody may do everything. @param {Grant[]} acl */
+/** Reports whether the ACL grants all permissions to everyone. @param {Grant[]} acl */
 export const isOpen = (acl) => acl.some((one) => one.scheme === "world" && one.perms.length === 5);

@@ -1,4 +1,4 @@
-// The editor of a value. It saves only over the version that was read, and shows what it changes before it does.
+// The value editor. It shows a diff before saving, and saves only if the node still has the version that was read.
 
 import { Failure, get } from "../lib/api.js";
 import { bytes, visible } from "../lib/format.js";
@@ -12,14 +12,18 @@ import { read } from "./noderead.js";
 import { base64Of, editable, fromHex, hexOf, textOf, zip } from "./value.js";
 
 /**
- * A value that is edited, or was: stored are its bytes.
+ * Base is the version of a value that an edit starts from. `stored` holds its raw bytes.
  * @typedef {{version: number, stored: Uint8Array, value: import("./value.js").Opened}} Base
- * @typedef {"text" | "hex" | "file"} Form as which a value is edited; "file": it can only be replaced
+ * @typedef {"text" | "hex" | "file"} Form how a value is edited; "file" means that it can only be replaced by an upload
  * @typedef {{format: string, lines: import("./editdiff.js").Line[] | null, fault?: {format: string, line: number, text: string},
  *   merged: string | null}} Compared
  */
 
-/** What one sees of a value in the editor, and the bytes that stand for what has become of it. @param {Base} base @param {Form} form */
+/**
+ * Returns the text to show in the editor, and a function that converts the edited text back to bytes.
+ * @param {Base} base
+ * @param {Form} form
+ */
 export function codec({ stored, value }, form) {
   const how =
     form === "text"
@@ -34,7 +38,7 @@ export function codec({ stored, value }, form) {
   };
 }
 
-const maxHex = 64 << 10; // bytes of a binary value whose digits can be edited
+const maxHex = 64 << 10; // maximum size in bytes of a binary value that can be edited as hex
 
 /** @param {Base} base @returns {Form} */
 export function formOf({ value }) {
@@ -47,7 +51,7 @@ export function formOf({ value }) {
 export const compare = (before, after, theirs) => get("/console/api/check", { body: { before, after, theirs: theirs ?? null } });
 
 /**
- * Saves a value over a version and gives the node's new Stat.
+ * Writes a value if the node has the given version, and returns the new Stat.
  * @param {string} path @param {Uint8Array} data @param {number} version
  * @returns {Promise<import("./noderead.js").Stat>}
  */
@@ -58,8 +62,8 @@ const faultText = ({ format, line, text }) =>
   `The value is no longer valid ${format.toUpperCase()}${line ? ` (line ${line})` : ""}: ${visible(text)}`;
 
 /**
- * maxSize is how large a value may be in bytes, newer the version that somebody else has saved meanwhile. onSaved gets the new Stat, the bytes, and
- * what they have replaced. Where the node has gone, it is created again with acl.
+ * maxSize is the maximum size of a value in bytes. newer is the version that another client has saved in the meantime. onSaved receives the
+ * new Stat, the saved bytes and the value that they replaced. If the node has been deleted, it can be recreated with acl.
  * @param {{path: string, start: Base, form: Form, typed?: string, maxSize: number, newer?: number,
  *   acl: import("./noderead.js").Grant[], onLeave: () => void, onCreated: () => void,
  *   onSaved: (stat: import("./noderead.js").Stat, bytes: Uint8Array, old: Base) => Promise<void>}} props
@@ -85,7 +89,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     if (text === how.shown) forget(path);
     else setSafe(keep(path, { version: base.version, stored: encoded, form, text }));
   }, [text, base]);
-  const fragile = !!file || (dirty && !safe); // a reload keeps all else
+  const fragile = !!file || (dirty && !safe); // all other edits survive a reload as a draft
   useEffect(() => {
     if (!fragile) return;
     const stay = (/** @type {BeforeUnloadEvent} */ event) => event.preventDefault();
@@ -93,7 +97,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     return () => removeEventListener("beforeunload", stay);
   }, [fragile]);
 
-  /** Looks at what is to be saved, so that nothing is saved that hasn't been shown. */
+  /** Validates the pending value and computes its diff, so that the user sees what will be saved. */
   const look = async () => {
     const data = file?.bytes ?? (await how.stored(text));
     let after = text;
@@ -123,7 +127,7 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
     try {
       const known = seen?.of === text ? seen : undefined;
       const { answer, data } = await look();
-      if (answer.size > maxSize || (answer.fault && !known?.fault)) return; // it is told now, and the next try goes on
+      if (answer.size > maxSize || (answer.fault && !known?.fault)) return; // show the problem; saving again overrides a syntax error
       const stat = await save(path, data, base.version);
       forget(path);
       await onSaved(stat, data, base);

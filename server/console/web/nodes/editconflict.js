@@ -1,4 +1,4 @@
-// Two people have changed one value: both changes are shown, and none is lost.
+// Resolves an edit conflict. Both sets of changes are shown, so that neither is lost.
 
 import { Problem, useAnswer } from "../lib/widgets.js";
 import { html } from "../vendor/preact.js";
@@ -6,7 +6,8 @@ import { codec, compare } from "./edit.js";
 import { Difference } from "./editdiff.js";
 
 /**
- * base is what both have begun with, mine the text as it is typed. onChoose gets the text to go on with, over their version.
+ * base is the version that both edits started from, and mine is the text in the editor. onChoose receives the text to continue editing, on
+ * top of their version.
  * @param {{base: import("./edit.js").Base, mine: string, theirs: import("./edit.js").Base, form: import("./edit.js").Form,
  *   onChoose: (text: string) => void}} props
  */

@@ -1,11 +1,11 @@
-// The difference between two texts.
+// Displays a diff of two texts.
 
 import { noun } from "../lib/format.js";
 import { html } from "../vendor/preact.js";
 import { Plain } from "./valueview.js";
 
 /**
- * As /console/api/check answers.
+ * A line of a diff, as returned by /console/api/check.
  * @typedef {{kind: "same" | "deleted" | "added" | "changed" | "skipped", count?: number, parts?: {kind?: string, text: string}[]}} Line
  */
 

@@ -1,7 +1,7 @@
-// What somebody has typed and not saved. It outlives a click elsewhere and a reload, and ends with the tab.
+// Drafts of unsaved edits. A draft survives navigation and reloads, and is lost when the tab closes.
 
 /**
- * stored is the value that was edited, as base64, and version its version.
+ * `stored` is the original value in base64, and `version` is its version.
  * @typedef {{version: number, stored: string, form: import("./edit.js").Form, text: string}} Draft
  */
 
@@ -13,7 +13,7 @@ export function kept(path) {
   return text === null ? undefined : JSON.parse(text);
 }
 
-/** Tells whether there was room for it. @param {string} path @param {Draft} draft */
+/** Stores a draft and reports whether it fit in the session storage. @param {string} path @param {Draft} draft */
 export function keep(path, draft) {
   try {
     sessionStorage.setItem(prefix + path, JSON.stringify(draft));
@@ -27,7 +27,7 @@ export function keep(path, draft) {
 /** @param {string} path */
 export const forget = (path) => sessionStorage.removeItem(prefix + path);
 
-/** The nodes that have one. */
+/** Returns the paths of the nodes that have a draft. */
 export const paths = () =>
   Object.keys(sessionStorage)
     .filter((key) => key.startsWith(prefix))

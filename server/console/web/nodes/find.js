@@ -1,4 +1,4 @@
-// The search below a node: its fields are in the address, results come while it runs.
+// Subtree search. The criteria are stored in the URL, and results appear while the search runs.
 
 import { lines } from "../lib/api.js";
 import { ago, bytes, count, noun, visible } from "../lib/format.js";
@@ -9,7 +9,7 @@ import { beside, findFields, nameOf, searches } from "./tree-place.js";
 import { Rows } from "./tree-rows.js";
 
 /**
- * Lines of the answer of /console/api/find.
+ * The lines of the response of /console/api/find.
  * @typedef {import("./tree-load.js").Child & {path: string, hit?: {before: string, text: string, after: string}}} Found
  * @typedef {{seen: number, denied?: number, done?: boolean, more?: boolean, failure?: {error: string}}} Searched
  */
@@ -28,14 +28,14 @@ const rarely = [
   { name: "owner", label: "Owner session", hint: "0x…" },
 ];
 
-/** An error that begins with a field's name says its label instead. @param {Error} error */
+/** Replaces the field name at the start of an error message with the field's label. @param {Error} error */
 function labelled(error) {
   const field = [...often, ...rarely].find(({ name }) => error.message.startsWith(`${name === "find" ? "name" : name}: `));
   return field ? new Error(`${field.label}: ${error.message.replace(/^\w+: /, "")}`) : error;
 }
 
 /**
- * Runs the search that the address asks for.
+ * Runs the search specified in the URL.
  * @param {string} path
  * @param {import("./tree-place.js").Query} query
  */

@@ -1,4 +1,4 @@
-// What a node's value was, and which of its children are gone.
+// The history of a node: its earlier values and its deleted children.
 
 import { ask, get } from "../lib/api.js";
 import { ago, bytes, time, visible } from "../lib/format.js";
@@ -11,7 +11,7 @@ import { Session } from "./nodeusers.js";
 import { open } from "./value.js";
 
 /**
- * As /history lists them, the newest first.
+ * Changes as returned by /history, newest first.
  * @typedef {{zxid: string, time_ms: number, path: string, change: "created" | "changed" | "deleted" | "acl", version: number, bytes: number,
  *   session?: string, user?: string, address?: string, put_back?: boolean, session_ended?: boolean, from_snapshot?: boolean}} Change
  * @typedef {{changes: Change[], more: boolean, reaches_time_ms: number, notes?: string[]}} Changes
@@ -23,7 +23,12 @@ async function valueAt(path, zxid) {
   return { version: 0, stored, value: await open(stored, false) };
 }
 
-/** Two values as texts of the same kind. @param {string} path @param {string} from @param {string} upto */
+/**
+ * Compares the values at two zxids, as text if both are text and as hex otherwise.
+ * @param {string} path
+ * @param {string} from
+ * @param {string} upto
+ */
 async function between(path, from, upto) {
   const [a, b] = await Promise.all([valueAt(path, from), valueAt(path, upto)]);
   const form = formOf(a) === "text" && formOf(b) === "text" ? "text" : "hex";

@@ -1,4 +1,4 @@
-// Children that were deleted, and how they are put back.
+// Lists and restores deleted children.
 
 import { get, lines } from "../lib/api.js";
 import { ago, bytes, count, noun, visible } from "../lib/format.js";
@@ -10,8 +10,8 @@ import { Session } from "./nodeusers.js";
 /** @typedef {import("./history.js").Change} Change */
 
 /**
- * The children whose last change is that somebody has deleted them. Ephemerals go by themselves, and nobody misses them.
- * @param {Change[]} changes the newest first @param {string} path
+ * Returns the children whose last change is a deletion. It omits ephemeral nodes that were deleted because their session ended.
+ * @param {Change[]} changes newest first @param {string} path
  */
 export function gone(changes, path) {
   const seen = new Set();

@@ -1,4 +1,4 @@
-// One node: its value and all that the ensemble knows of it.
+// The node details pane: the value and metadata of a node.
 
 import { visible } from "../lib/format.js";
 import { to, usePlace } from "../lib/route.js";
@@ -17,13 +17,13 @@ import { bytesOf, open } from "./value.js";
 import { ValueView } from "./valueview.js";
 
 /**
- * What has been saved last, by path, so that one click writes the old value back.
+ * The last save of each path, with the value that it replaced, for undo.
  * @type {Map<string, {version: number, old: import("./edit.js").Base}>}
  */
 const saved = new Map();
 
 /**
- * onChange hears that the node has been created, deleted or changed here.
+ * onChange is called after the user creates, deletes or changes a node in this pane.
  * @param {{path: string, me: import("../app.js").Me, canWrite: boolean, onChange: () => void}} props
  */
 export function Node({ path, canWrite, onChange }) {
@@ -67,7 +67,11 @@ export function Node({ path, canWrite, onChange }) {
     setProblem(undefined);
     onChange();
   };
-  /** Saves other bytes over a version. If it is another one by now, the server rejects that. @param {Uint8Array} bytes @param {number} version */
+  /**
+   * Writes a value. The server rejects the write if the node no longer has the given version.
+   * @param {Uint8Array} bytes
+   * @param {number} version
+   */
   const write = async (bytes, version) => {
     const { stored, value } = await read(path, true);
     await done(await save(path, bytes, version), bytes, { version, stored, value });

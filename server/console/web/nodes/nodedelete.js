@@ -1,4 +1,4 @@
-// Deletes a node, after saying what goes with it.
+// Deletes a node, after showing what will be deleted with it.
 
 import { get } from "../lib/api.js";
 import { bytes, count, noun, visible } from "../lib/format.js";
@@ -8,13 +8,13 @@ import { html, useEffect, useRef, useState } from "../vendor/preact.js";
 import { work } from "./nodework.js";
 
 /**
- * As the server counts them.
+ * The size of a subtree, as measured by the server.
  * @typedef {{nodes: number, bytes: number, ephemerals: number, holders: {session: string, ephemerals: number, example: string}[]}} Measured
  */
 
-const many = 100; // nodes above which the name has to be typed
+const many = 100; // to delete more nodes than this, the user must type the node's name
 
-/** The last part of a path. @param {string} path */
+/** Returns the last component of a path. @param {string} path */
 export const nameOf = (path) => path.slice(path.lastIndexOf("/") + 1);
 
 /** @param {string} path */
@@ -40,7 +40,7 @@ export function Delete({ path, self, onClose, onChange }) {
         sessions.delete(self);
         setWatchers(sessions.size + answer.total - answer.watchers.length);
       })
-      .catch(() => {}); // the count is worth having, and not worth an error
+      .catch(() => {}); // the watcher count is optional, so errors are ignored
     return () => stop.current.abort();
   }, [path]);
   const name = nameOf(path);
@@ -58,7 +58,7 @@ export function Delete({ path, self, onClose, onChange }) {
     onChange();
   };
   const close = () => {
-    if (busy) onChange(); // some nodes have gone already
+    if (busy) onChange(); // some nodes have already been deleted
     onClose();
   };
   const nodes = what ? noun(what.nodes, "node") : "";

@@ -1,7 +1,8 @@
 import { useEffect, useRef } from "../vendor/preact.js";
 
 /**
- * Hears of keys wherever the focus is. What is drawn and what the keys do belong together at any moment, also right after a change.
+ * Calls pressed for every key press, regardless of the focus. It always calls the handler from the latest render, so that shortcuts match
+ * the screen even immediately after an update.
  * @param {(event: KeyboardEvent) => void} pressed
  */
 export function useKeys(pressed) {

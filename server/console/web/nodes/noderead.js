@@ -1,11 +1,11 @@
-// A node as the server tells of it, and whether that is still true.
+// Reads a node and detects later changes to it.
 
 import { get } from "../lib/api.js";
 import { useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
 import { bytesOf, open } from "./value.js";
 
 /**
- * The answer of /console/api/node. data is base64, zxids and sessions are 0x…, times milliseconds since 1970.
+ * The response of /console/api/node. `data` is base64, zxids and session IDs are hex (0x…), and times are milliseconds since 1970.
  * @typedef {{path: string, data: string | null, size: number, stat: Stat, acl: Grant[], kind: "persistent" | "ephemeral" | "container" | "ttl",
  *   ttl?: number, made: number, most: number, self: string, later: number}} NodeAnswer
  * @typedef {{czxid: string, mzxid: string, pzxid: string, ctime: number, mtime: number, version: number, cversion: number, aversion: number,
@@ -14,11 +14,16 @@ import { bytesOf, open } from "./value.js";
  */
 
 /**
- * A node as it was read, with its value opened. stored are the bytes that have been read of it.
+ * A node with its decoded value. `stored` holds the raw bytes that were read, which may be only the start of the value.
  * @typedef {NodeAnswer & {stored: Uint8Array, value: import("./value.js").Opened}} Read
  */
 
-/** @param {string} path @param {boolean} whole also more than the beginning of a large value @param {AbortSignal} [signal] @returns {Promise<Read>} */
+/**
+ * @param {string} path
+ * @param {boolean} whole whether to read all of a large value instead of only its beginning
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<Read>}
+ */
 export async function read(path, whole, signal) {
   /** @type {NodeAnswer} */
   const node = await get("/console/api/node", { query: { path, whole }, signal });
@@ -26,20 +31,20 @@ export async function read(path, whole, signal) {
   return { ...node, stored, value: await open(stored, stored.length < node.size) };
 }
 
-/** @typedef {{gone?: boolean, stat?: Stat}} Newer what has become of a node since it was read */
+/** @typedef {{gone?: boolean, stat?: Stat}} Newer the state of a node that has changed since it was read */
 
-const pause = 1000; // milliseconds between questions, for a node that changes all the time
+const pause = 1000; // milliseconds between polls, which limits the load from a node that changes constantly
 const afterFailure = 5000;
 
 /**
- * Reads a node, and waits for its changes as long as the page is looked at. What is shown stays until load is called.
+ * Reads a node and watches it for changes while the page is visible. The returned node is not refreshed until load is called.
  * @param {string} path
  * @returns {{node?: Read, error?: Error, newer?: Newer, load: (whole?: boolean) => Promise<void>, put: (node: Read) => void}}
  */
 export function useNode(path) {
   const [state, setState] = useState(/** @type {{path: string, node?: Read, error?: Error}} */ ({ path }));
   const [newer, setNewer] = useState(/** @type {Newer | undefined} */ (undefined));
-  const latest = useRef(path); // what is read of another node comes too late
+  const latest = useRef(path); // used to discard late responses for a previous path
   latest.current = path;
   const put = useCallback((/** @type {Read} */ node) => {
     if (node.path !== latest.current) return;
@@ -92,7 +97,8 @@ async function follow(path, mzxid, signal, tell) {
 }
 
 /**
- * Ends with the signal, or once the page isn't looked at: a browser has six connections to a server, and its other tabs need them.
+ * Returns a signal that aborts when the given signal does or when the page is hidden. A browser allows only six connections per server, and
+ * other tabs need them.
  * @param {AbortSignal} signal
  */
 function whileSeen(signal) {
@@ -107,7 +113,7 @@ function whileSeen(signal) {
   return stop.signal;
 }
 
-/** Waits until the page is looked at. @param {AbortSignal} signal */
+/** Waits until the page is visible. @param {AbortSignal} signal */
 function seen(signal) {
   if (!document.hidden) return;
   return new Promise((done) => {

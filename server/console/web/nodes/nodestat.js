@@ -1,4 +1,4 @@
-// A node's Stat in words.
+// Displays the Stat of a node.
 
 import { ago, count, noun, span, time } from "../lib/format.js";
 import { html } from "../vendor/preact.js";
@@ -13,7 +13,7 @@ export function Summary({ node }) {
   return html`<span class="dim" title=${time(stat.mtime)}>version ${count(stat.version)} · changed ${ago(stat.mtime)}<${Author} node=${node} /></span>`;
 }
 
-/** What goes when, and why. @param {Read} node */
+/** Describes the type of a node and when it will be deleted. @param {Read} node */
 function lifetime({ kind, ttl = 0, stat, made }) {
   if (kind === "ephemeral") return html`ephemeral: owned by <${Holder} id=${stat.owner} />`;
   if (kind === "container")
@@ -24,7 +24,7 @@ function lifetime({ kind, ttl = 0, stat, made }) {
   return `TTL: expires ${left > 0 ? `in ${span(left)}` : "at any moment"} (${span(ttl)} after its last change)`;
 }
 
-/** @param {{node: Read, rights?: any, create?: any}} props rights and create change what their lines tell */
+/** @param {{node: Read, rights?: any, create?: any}} props rights and create are the buttons in the ACL and Children rows */
 export function Facts({ node, rights, create }) {
   const { stat, made } = node;
   const next = made < 0 ? "" : ` · ${count(made)} created in total · next sequence number ${String(made).padStart(10, "0")}`;

@@ -1,4 +1,4 @@
-// Who uses a node: who has written its value, who holds it, and who watches it.
+// The sessions related to a node: the author of its value, its owner, and its watchers.
 
 import { Failure, get } from "../lib/api.js";
 import { noun, span, visible } from "../lib/format.js";
@@ -7,7 +7,7 @@ import { useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 
 /**
- * As /console/api/session and /console/api/watchers tell of them.
+ * A client, as returned by /console/api/session and /console/api/watchers.
  * @typedef {{session: string, state: string, address: string, users: string[], left_ms: number | null, kinds?: string[], path?: string}} Client
  */
 
@@ -22,16 +22,20 @@ function from({ state, address, users, left_ms }) {
   return parts.filter(Boolean).join(" ");
 }
 
-/** A session, and whose it is if it still lives. @param {{id: string}} props */
+/** Displays a session and, if it is still alive, its client. @param {{id: string}} props */
 export function Holder({ id }) {
   const { value, error } = useAnswer((signal) => get("/console/api/session", { query: { id }, signal }), [id]);
   const ended = error instanceof Failure && error.status === 404;
   return html`session <${Session} id=${id} /> ${value ? from(value) : ended && "(ended)"}`;
 }
 
-const cheap = 100_000; // transactions that a server reads without much ado
+const cheap = 100_000; // the number of transactions that a server can scan cheaply
 
-/** Who has written the value. Only the transaction log knows, so an old value's author is looked for when somebody asks. @param {{node: import("./noderead.js").Read}} props */
+/**
+ * Displays the author of the value. Finding the author requires a scan of the transaction log, so for an old value the scan runs only on
+ * request.
+ * @param {{node: import("./noderead.js").Read}} props
+ */
 export function Author({ node }) {
   const { path, stat, later } = node;
   const [asked, setAsked] = useState("");
@@ -59,7 +63,7 @@ export function Watchers({ node }) {
   if (!value) return null;
   /** @type {Client[]} */
   const others = value.watchers.filter((/** @type {Client} */ one) => one.session !== node.self);
-  const more = value.total - value.watchers.length; // that the answer doesn't list
+  const more = value.total - value.watchers.length; // watchers omitted from the response
   const total = new Set(others.map((one) => one.session)).size + more;
   const missing = value.missing.map((/** @type {{member: number}} */ one) => `server ${one.member} did not respond`).join(", ");
   const list = html`<ul class="plain">${others

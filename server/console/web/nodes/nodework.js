@@ -1,9 +1,9 @@
-// What takes long tells how far it is.
+// Long-running operations that report progress.
 
 import { Failure, lines } from "../lib/api.js";
 
 /**
- * Asks for something that takes long, and gives its result. seen hears how many nodes are done; the signal stops it.
+ * Runs a long operation and returns its result. seen is called with the number of nodes processed so far. The signal cancels it.
  * @param {string} path
  * @param {{query?: Record<string, string>, body?: unknown, signal?: AbortSignal}} options
  * @param {(nodes: number) => void} seen

@@ -1,11 +1,11 @@
-// The list of children, kept up to date while others change them.
+// Loads the list of children and refreshes it periodically.
 
 import { get } from "../lib/api.js";
 import { useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
 import { nameOf, parentOf } from "./tree-place.js";
 
 /**
- * The answer of /console/api/children.
+ * The response of /console/api/children.
  * @typedef {{path: string, prefix: string, after: string, before: string, total: number, matching: number, first: number, more: boolean,
  *   sorted: number, children: Child[]}} Children
  * @typedef {{name: string, denied?: boolean, kind?: "ephemeral" | "container" | "ttl", owner?: string, size: number, children: number,
@@ -13,13 +13,14 @@ import { nameOf, parentOf } from "./tree-place.js";
  */
 
 const refreshMs = 3000;
-const sortingMs = 500; // while the server puts names in order
+const sortingMs = 500; // the refresh interval while the server is still sorting the names
 
 /**
- * The list that belongs to an address: of a node without children that of its parent.
+ * Loads the list for a URL. For a node without children, it loads the parent's list.
  * @param {import("./tree-place.js").Query} query
  * @param {AbortSignal} signal
- * @param {Children} [last] the same page is read again, also if the node has its first child by now, or its name has come to another page
+ * @param {Children} [last] the previous result; its page is reloaded even if the node has since gained its first child or moved to
+ *   another page
  * @returns {Promise<Children>}
  */
 async function load({ path = "/", in: folder, prefix, after, before }, signal, last) {
@@ -31,23 +32,29 @@ async function load({ path = "/", in: folder, prefix, after, before }, signal, l
   return ask({ path: parentOf(path), at: nameOf(path) }).catch(() => own);
 }
 
-/** Whether two answers are about the same page. @param {Children} a @param {Children} b */
+/** Reports whether two responses are for the same page of the same list. @param {Children} a @param {Children} b */
 const samePage = (a, b) => pageKey(a) === pageKey(b);
 
 /** @param {Children} list */
 export const pageKey = ({ path, prefix, after, before }) => [path, prefix, after, before].join("\n");
 
-/** The new list with the rows at their old places. @param {Children} old @param {Children} fresh @returns {Children} */
+/**
+ * Returns the new list with the rows of the old one, updated in place. Rows that are no longer listed are marked as gone.
+ * @param {Children} old
+ * @param {Children} fresh
+ * @returns {Children}
+ */
 function steady(old, fresh) {
   const now = new Map(fresh.children.map((child) => [child.name, child]));
   return { ...fresh, children: old.children.map((child) => now.get(child.name) ?? { ...child, gone: true }) };
 }
 
 /**
- * @param {import("./tree-place.js").Query | undefined} query undefined: nobody looks at the list
- * @param {number} round the list is read anew when it grows
+ * @param {import("./tree-place.js").Query | undefined} query undefined if the list is not displayed
+ * @param {number} round incrementing it reloads the list
  * @returns {{list?: Children, error?: import("../lib/api.js").Failure, busy: boolean, hold: (on: boolean) => void}}
- *   busy: the list is still that of the address before; hold keeps the rows where they are, for somebody who is about to click on one
+ *   busy is true while the list still belongs to the previous URL. hold freezes the row positions, so that a row does not move just before
+ *   the user clicks it.
  */
 export function useChildren(query, round) {
   const [state, setState] = useState(/** @type {{list?: Children, error?: any, of?: string}} */ ({}));

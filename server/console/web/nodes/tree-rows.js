@@ -1,16 +1,16 @@
-// A list of links through which one goes with the arrow keys. The Tab key stops at one of them.
+// A list of links with arrow key navigation. Only one of the links is a tab stop.
 
 import { go } from "../lib/route.js";
 import { html, useLayoutEffect, useRef, useState } from "../vendor/preact.js";
 
 /**
- * One line. name is for screen readers, title tells them and the pointer more. stays: the list
- * stays when the row is opened. gone: it isn't there any more, and keeps its place until the pointer has left the list.
+ * One row. `name` is the label for screen readers, and `title` is the tooltip. `stays` means that the list remains when the row is opened.
+ * `gone` means that the node no longer exists; its row keeps its position until the pointer leaves the list.
  * @typedef {{key: string, href: string, name: string, title?: string, stays?: boolean, gone?: boolean, content: any}} Row
  */
 
 /**
- * Puts the focus on the row of the list where the Tab key stops, if it isn't in the list.
+ * Focuses the row that is the tab stop, unless the focus is already in the list.
  * @param {Element | null} within
  */
 export function enter(within) {
@@ -22,12 +22,12 @@ export function enter(within) {
 
 /**
  * @param {{label: string, rows: Row[], current?: string, start?: string, onLeft?: () => void, onOpen?: () => void, onOver?: (over: boolean) => void}} props
- *   current is the key of the row that the rest of the page shows, start the one where the Tab key stops at first
+ *   current is the key of the row that is displayed in the details pane, and start is the key of the initial tab stop.
  */
 export function Rows({ label, rows, current, start, onLeft, onOpen, onOver }) {
   const list = useRef(/** @type {HTMLUListElement | null} */ (null));
   const [at, setAt] = useState("");
-  const place = useRef(-1); // of the focus
+  const place = useRef(-1); // index of the focused row
   const has = (/** @type {string | undefined} */ key) => key !== undefined && rows.some((row) => row.key === key);
   const stop = [at, current, start].find(has) ?? rows[0]?.key;
 
@@ -46,10 +46,10 @@ export function Rows({ label, rows, current, start, onLeft, onOpen, onOver }) {
   const clicked = (/** @type {MouseEvent} */ event) => {
     const link = event.target instanceof Element ? event.target.closest("a") : null;
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
-    event.preventDefault(); // the focus stays here
+    event.preventDefault(); // keep the focus in the list
     onOpen?.();
     go(link.pathname + link.search);
-    // On a phone the node is below the list.
+    // On a narrow screen the details pane is below the list.
     if (rows[links().indexOf(link)]?.stays && matchMedia("(max-width: 800px)").matches)
       list.current?.closest(".card")?.nextElementSibling?.scrollIntoView();
   };
@@ -67,7 +67,7 @@ export function Rows({ label, rows, current, start, onLeft, onOpen, onOver }) {
     if (list.current && row) list.current.scrollTop = row.offsetTop - list.current.clientHeight / 2;
   }, []);
   useLayoutEffect(() => {
-    // Somebody has deleted the node that had the focus.
+    // Restore the focus if the focused node was deleted.
     if (place.current >= 0 && document.activeElement === document.body) links()[Math.min(place.current, rows.length - 1)]?.focus();
   }, [rows]);
 

@@ -1,4 +1,4 @@
-// The children of a node, a page at a time.
+// The paginated list of a node's children.
 
 import { get } from "../lib/api.js";
 import { ago, bytes, count, noun, visible } from "../lib/format.js";
@@ -11,7 +11,7 @@ import { enter, Rows } from "./tree-rows.js";
 
 /** @typedef {import("./tree-load.js").Child} Child */
 
-const typingMs = 150; // a pause after which the names are asked for
+const typingMs = 150; // debounce delay of the filter
 
 /**
  * @param {{query: import("./tree-place.js").Query, me: import("../app.js").Me, state: ReturnType<typeof import("./tree-load.js").useChildren>, onSearch: () => void}} props
@@ -21,7 +21,7 @@ export function Tree({ query, me, state, onSearch }) {
   const path = query.path || "/";
   const folder = list?.path ?? (query.in || path);
   const card = useRef(/** @type {HTMLElement | null} */ (null));
-  const [entries, setEntries] = useState(0); // how often the focus was to follow into the next list
+  const [entries, setEntries] = useState(0); // counts the requests to move the focus into the next list
   const entered = useRef(0);
   useEffect(() => {
     if (busy || entered.current === entries) return;
@@ -71,7 +71,7 @@ export function Missing({ path }) {
   </div>`;
 }
 
-/** Each node on the way from the root, as a link. @param {{path: string}} props */
+/** Breadcrumbs: a link for each component of the path. @param {{path: string}} props */
 export function Crumbs({ path }) {
   const names = path === "/" ? [] : path.slice(1).split("/");
   const last = names.length - 1;
@@ -90,7 +90,7 @@ function Filter({ query, folder, onDown }) {
   const timer = useRef(0);
   const typed = useRef(query.prefix ?? "");
   useEffect(() => {
-    // The browser's buttons have changed the address.
+    // Update the field if back or forward navigation changed the URL.
     if ((query.prefix ?? "") !== typed.current) setText(query.prefix ?? "");
     typed.current = query.prefix ?? "";
   }, [query.prefix]);
@@ -125,7 +125,7 @@ function Filter({ query, folder, onDown }) {
  */
 function List({ list, query, onLeft, onOpen, onOver }) {
   const { path: folder, prefix, after, before, first, children } = list;
-  // What all have in common is told once.
+  // Marks that apply to every row are shown once, in the footer.
   const marks = [...new Set(children.flatMap(marksOf))];
   const common = children.length > 1 ? marks.filter((mark) => children.every((child) => marksOf(child).includes(mark))) : [];
   const rows = children.map((child) => {
@@ -170,7 +170,7 @@ function List({ list, query, onLeft, onOpen, onOver }) {
   `;
 }
 
-/** The name of the child that the page shows. @param {string} folder @param {string} [path] */
+/** Returns the name of the child that is displayed in the details pane. @param {string} folder @param {string} [path] */
 function currentOf(folder, path) {
   return path && path !== "/" && parentOf(path) === folder ? path.slice(path.lastIndexOf("/") + 1) : undefined;
 }
@@ -191,12 +191,12 @@ function Mark({ mark }) {
   return html`<abbr class="kind" title=${words[mark]}>${mark}</abbr>`;
 }
 
-const maxLetters = 32; // that a line has room for
+const maxLetters = 32; // the number of characters that fit in a row
 
-/** A long name keeps its end, which is often all that tells it from the next one. @param {string} name */
+/** Shortens a long name in the middle, because names often differ only at the end. @param {string} name */
 const short = (name) => (name.length > maxLetters ? `${name.slice(0, maxLetters / 2 - 1)}…${name.slice(-maxLetters / 2)}` : name);
 
-/** @param {Child} child @param {string[]} common marks that all lines would have */
+/** @param {Child} child @param {string[]} common the marks that apply to every row */
 function line(child, common) {
   const marks = marksOf(child).filter((mark) => !common.includes(mark));
   return html`<span>${short(visible(child.name))}${child.children > 0 && html`<span class="dim">/</span>`}</span>

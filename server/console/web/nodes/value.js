@@ -1,8 +1,8 @@
-// Values as bytes and as text. Nothing here draws anything, and what is read is written back byte for byte.
+// Converts values between bytes and text, without any rendering. Data that the user did not edit is written back byte for byte.
 
 import { get } from "../lib/api.js";
 
-/** The bytes that a JSON document has as base64. @param {string | null} text */
+/** Decodes a base64 field of a JSON response. @param {string | null} text */
 export const bytesOf = (text) => Uint8Array.from(atob(text ?? ""), (c) => c.charCodeAt(0));
 
 /** @param {Uint8Array} bytes */
@@ -13,19 +13,19 @@ export function base64Of(bytes) {
 }
 
 /**
- * A value with what it has turned out to be. zipped counts the layers of gzip around it. Without a text it is binary.
+ * A decoded value and its detected format. `zipped` is the number of gzip layers around it. `text` is undefined for a binary value.
  * @typedef {{bytes: Uint8Array, zipped: number, text?: string, format: Format, cut: boolean}} Opened
  * @typedef {"text" | "json" | "yaml" | "xml" | "hex"} Format
  */
 
-/** How large a value that was zipped may become, in bytes. */
+/** The maximum size of a decompressed value, in bytes. */
 const maxUnzipped = 8 << 20;
 const maxLayers = 3;
 
 /**
- * Finds out what a value is.
+ * Decompresses a value and detects its format.
  * @param {Uint8Array} stored
- * @param {boolean} cut whether these are only the first bytes of it
+ * @param {boolean} cut whether stored is only the beginning of the value
  * @returns {Promise<Opened>}
  */
 export async function open(stored, cut) {
@@ -89,7 +89,7 @@ function joined(parts, size) {
   return all;
 }
 
-/** The text that has exactly these bytes in UTF-8; undefined if there is none. @param {Uint8Array} bytes @param {boolean} [cut] */
+/** Decodes UTF-8, or returns undefined if the bytes are not valid UTF-8. @param {Uint8Array} bytes @param {boolean} [cut] */
 export function textOf(bytes, cut = false) {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: cut });
@@ -118,9 +118,9 @@ export function isJSON(text) {
 }
 
 const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
-const deepest = 40; // levels that are indented: the text would grow with their square
+const deepest = 40; // maximum indentation depth; without it the output would grow quadratically
 
-/** JSON in lines, with each number and string as it was written. @param {string} text valid JSON */
+/** Pretty-prints JSON, keeping each number and string exactly as written. @param {string} text valid JSON */
 export function indent(text) {
   const tokens = text.match(jsonToken) ?? [];
   const out = [];
@@ -151,7 +151,12 @@ export function indent(text) {
   return out.join("");
 }
 
-/** Where a list ends that is read best in one line: it is short, and has no other lists or objects; 0 if it isn't. @param {string[]} tokens @param {number} at */
+/**
+ * Returns the index of an array's closing bracket if the array is short and has no nested arrays or objects, and 0 otherwise. Such an array
+ * is printed on one line.
+ * @param {string[]} tokens
+ * @param {number} at
+ */
 function shortList(tokens, at) {
   let length = 0;
   for (let i = at + 1; length < 60; i++) {
@@ -162,11 +167,12 @@ function shortList(tokens, at) {
   return 0;
 }
 
-/** JSON in one line, with so much behind commas and colons. @param {string} text valid JSON @param {string} space */
+/** Formats JSON on one line, with space after each comma and colon. @param {string} text valid JSON @param {string} space */
 const inLine = (text, space) => (text.match(jsonToken) ?? []).map((t) => (t === "," || t === ":" ? t + space : t)).join("");
 
 /**
- * How a text is edited: what one sees, and what is stored of it. Line ends and the spaces of JSON in one line are those that the value had.
+ * Returns the text to show in the editor, and a function that converts the edited text to the text to store. The conversion preserves the
+ * original line endings and the spacing of single-line JSON.
  * @param {string} text
  * @param {Format} format
  * @returns {{shown: string, stored: (edited: string) => string}}
@@ -178,12 +184,16 @@ export function editable(text, format) {
         return { shown: indent(text), stored: (edited) => (isJSON(edited) ? inLine(edited, space) : edited) };
     }
   }
-  const shown = text.replace(/\r\n?/g, "\n"); // as the browser makes it in a field
+  const shown = text.replace(/\r\n?/g, "\n"); // a textarea normalizes line endings in the same way
   if (shown === text) return { shown, stored: (edited) => edited };
   return { shown, stored: (edited) => withEnds(text, edited) };
 }
 
-/** Gives lines that haven't changed the ends that they had, and others the usual one. @param {string} text @param {string} edited */
+/**
+ * Restores the original endings of unchanged lines. Changed lines get the most common ending.
+ * @param {string} text
+ * @param {string} edited
+ */
 function withEnds(text, edited) {
   const old = text.match(/[^\r\n]*(?:\r\n|\r|\n)|[^\r\n]+$/g) ?? [];
   const lines = edited.match(/[^\n]*\n|[^\n]+$/g) ?? [];
@@ -198,7 +208,12 @@ function withEnds(text, edited) {
   return [...old.slice(0, head), ...middle, ...old.slice(old.length - tail)].join("");
 }
 
-/** Bytes in lines of hexadecimal digits, with their text beside them. @param {Uint8Array} bytes @param {number} width bytes a line @param {number} from where they stand in the value */
+/**
+ * Returns a hex dump with offsets and an ASCII column.
+ * @param {Uint8Array} bytes
+ * @param {number} width bytes per line
+ * @param {number} from the offset of the bytes in the value
+ */
 export function hexDump(bytes, width, from) {
   const lines = [];
   for (let at = 0; at < bytes.length; at += width) {
@@ -212,14 +227,14 @@ export function hexDump(bytes, width, from) {
 /** @param {Uint8Array} bytes */
 const hexLine = (bytes) => Array.from(bytes, (b) => b.toString(16).padStart(2, "0")).join(" ");
 
-/** The digits alone, to be edited. @param {Uint8Array} bytes */
+/** Returns only the hex digits, for editing. @param {Uint8Array} bytes */
 export function hexOf(bytes) {
   const lines = [];
   for (let at = 0; at < bytes.length; at += 16) lines.push(hexLine(bytes.subarray(at, at + 16)));
   return lines.join("\n");
 }
 
-/** The bytes of such a text. An error says which line is wrong. @param {string} text */
+/** Parses the format of hexOf. An error names the invalid line. @param {string} text */
 export function fromHex(text) {
   for (const [i, line] of text.split("\n").entries()) {
     const digits = line.replace(/\s/g, "");

@@ -1,4 +1,4 @@
-// A value as people read it.
+// The read-only view of a value.
 
 import { CopyButton } from "../lib/copy.js";
 import { bytes, noun, visible } from "../lib/format.js";
@@ -7,14 +7,14 @@ import { hexDump, indent } from "./value.js";
 
 /** @typedef {import("./value.js").Opened} Opened @typedef {import("./value.js").Format} Format */
 
-const maxColored = 100_000; // characters: each token is an element
-const maxHex = 32 << 10; // bytes that are shown at once
+const maxColored = 100_000; // maximum characters to highlight, because each token becomes an element
+const maxHex = 32 << 10; // bytes per page of the hex view
 const maxMarks = 2000;
 
 const names = { text: "Text", json: "JSON", yaml: "YAML", xml: "XML", hex: "Hex" };
 
 /**
- * Text in which control characters, and marks that are invisible or turn the direction of writing, are seen.
+ * Displays text with control characters, invisible characters and bidirectional marks escaped.
  * @param {{text: string}} props
  */
 export function Plain({ text }) {
@@ -23,7 +23,7 @@ export function Plain({ text }) {
   return parts.map((part, i) => (i % 2 ? html`<span class="mark">${visible(part)}</span>` : part));
 }
 
-/** What has a color of its own, in the order of the expression's groups: key, text, number or word, sign or comment. */
+/** Syntax highlighting patterns. The groups match, in order: a key, a string, a number or keyword, and punctuation or a comment. */
 const tokens = {
   json: /("[^"\\]*(?:\\.[^"\\]*)*"(?=\s*:))|("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:"]+)|([{}[\],:]+)/g,
   yaml: /(^[ \t]*(?:- +)*[^\s#:'"-][^#:\n]*(?=:(?:\s|$)))|("[^"\n]*"|'[^'\n]*')|(\b(?:true|false|null|\d[\d.]*)(?=\s*(?:$|,|#)))|((?:^|\s)#.*$)/gm,
@@ -31,7 +31,7 @@ const tokens = {
 };
 const classes = ["key", "string", "word", "dim"];
 
-/** Cuts a long text where its lines end, since the browser only lays out the blocks that are looked at. @param {string} text */
+/** Splits a long text into blocks at line boundaries, so that the browser lays out only the visible blocks. @param {string} text */
 function blocks(text) {
   const maxLength = 8192; // characters
   const out = [];
@@ -60,7 +60,7 @@ function Colored({ text, format }) {
   return out;
 }
 
-/** Lets the browser save bytes as a file. @param {string} path whose last part names the file @param {Uint8Array} data */
+/** Downloads bytes as a file. @param {string} path its last component becomes the file name @param {Uint8Array} data */
 export function download(path, data) {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (data)]));
@@ -70,7 +70,7 @@ export function download(path, data) {
 }
 
 /**
- * The value, with the forms in which it can be read. whole loads what an answer has left out.
+ * Displays a value with a choice of formats. whole loads the complete value if the response was truncated.
  * @param {{path: string, value: Opened, size: number, whole: () => Promise<Uint8Array>, more?: () => void, children?: any}} props
  */
 export function ValueView({ path, value, size, whole, more, children }) {

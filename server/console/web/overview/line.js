@@ -1,8 +1,8 @@
-// A small line of how something has gone.
+// A sparkline.
 
 import { html } from "../vendor/preact.js";
 
-/** @param {{values: number[], label: string}} props the oldest value first */
+/** @param {{values: number[], label: string}} props values are ordered oldest first */
 export function Line({ values, label }) {
   const max = Math.max(...values, 1);
   const width = 100;

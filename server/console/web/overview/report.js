@@ -1,9 +1,9 @@
-// What a report says, in the words of `troupe status`.
+// Formats a status report in the same terms as `troupe status`.
 
 import { latency, noun, span, visible } from "../lib/format.js";
 
 /**
- * The answer of /console/api/overview, as server/status describes it.
+ * The response of /console/api/overview, as defined in server/status.
  * @typedef {{verdict: "ok" | "degraded" | "down", summary: string, time: string, asked: number, leader: number, epoch: number, voters: number,
  *   voters_in_step: number, writable: boolean, znodes: number, connections: number, reads_per_second: number, writes_per_second: number,
  *   read_p99_ms: number | null, write_p99_ms: number | null, fsync_p99_ms: number | null, disk_full_in_hours: number | null,
@@ -19,13 +19,13 @@ import { latency, noun, span, visible } from "../lib/format.js";
  * @typedef {{every_seconds: number, reads_per_second: number[], writes_per_second: number[]}} Course
  */
 
-/** A text of the report as a sentence. @param {string} text */
+/** Capitalizes a text from the report and ends it with a period. @param {string} text */
 export function sentence(text) {
   const shown = visible(text);
   return shown.charAt(0).toUpperCase() + shown.slice(1) + (/[.:!?]$/.test(shown) ? "" : ".");
 }
 
-/** The worst finding, or the summary if nothing is wrong, and what else there is to say. @param {Report} report */
+/** Returns the most severe finding (or the summary if there is no problem) and the remaining findings. @param {Report} report */
 export function headline(report) {
   const [first, ...rest] = report.findings;
   if (first && first.severity !== "note") return { text: first.text, next: first.next, rest };
@@ -33,7 +33,7 @@ export function headline(report) {
 }
 
 /**
- * The command that a finding names, with the flags that lead to this ensemble from anywhere.
+ * Returns the command that a finding suggests, with the flags needed to reach this ensemble from another machine.
  * @param {string} command
  * @param {Report} report
  */
@@ -59,7 +59,7 @@ const roles = /** @type {Record<string, string>} */ ({
   unknown: "not responding",
 });
 
-/** What a server does that is to take over from a ZooKeeper. */
+/** Labels for the phases of a server that is taking over from ZooKeeper. */
 const phases = /** @type {Record<string, string>} */ ({
   looking: "looking for the ZooKeeper leader",
   copying: "copying data from ZooKeeper",
@@ -67,7 +67,11 @@ const phases = /** @type {Record<string, string>} */ ({
   stopped: "no longer following ZooKeeper",
 });
 
-/** What a member does, and why it isn't there. @param {Member} member @returns {{role: string, more: string, good: boolean}} */
+/**
+ * Returns the role of a member, or the reason why it is unavailable.
+ * @param {Member} member
+ * @returns {{role: string, more: string, good: boolean}}
+ */
 export function roleOf(member) {
   const { facts, state, away_seconds: away } = member;
   const role = roles[state] ?? state;
@@ -81,7 +85,7 @@ export function roleOf(member) {
   return { role: since, more: member.problem, good: false };
 }
 
-/** How far a member is behind the leader. @param {Report} report @param {Member} member */
+/** Formats a member's replication lag. @param {Report} report @param {Member} member */
 export function behind(report, member) {
   const { lag_zxids: writes, lag_seconds: seconds } = member;
   if (writes === null || (member.id === report.leader && member.id !== 0)) return "–";
@@ -89,7 +93,7 @@ export function behind(report, member) {
   return seconds ? `${span(seconds * 1000)}, ${noun(writes, "write")}` : "in sync";
 }
 
-/** When the first disk is full. @param {Report} report @returns {{big: string, small: string}} */
+/** Formats the estimated time until the first disk is full. @param {Report} report @returns {{big: string, small: string}} */
 export function diskTime(report) {
   const hours = report.disk_full_in_hours;
   if (hours !== null) return { big: span(Math.min(hours, 24 * 365 * 100) * 3600e3), small: "until full at this rate" };
@@ -98,7 +102,7 @@ export function diskTime(report) {
   return { big: "", small: "no estimate yet (needs 10 minutes of samples)" };
 }
 
-/** The least room that any server has left. @param {Report} report */
+/** Returns the smallest amount of free disk space on any server, or null if it is unknown. @param {Report} report */
 export function leastFree(report) {
   const free = report.members.flatMap((member) => (member.facts?.disks ?? []).map((disk) => disk.free_bytes));
   return free.length ? Math.min(...free) : null;
@@ -113,7 +117,7 @@ export function backupOf(report) {
 /** @param {number | null} ms */
 export const p99 = (ms) => (ms === null ? "" : `p99 ${latency(ms)}`);
 
-/** What the ensemble holds, by the members that serve; null: none does, and so nobody can tell. @param {Report} report */
+/** Returns the ensemble's totals, as reported by the members that serve clients, or null if no member does. @param {Report} report */
 export function contents(report) {
   const all = report.members.flatMap((member) => (member.facts?.serving ? member.facts : []));
   if (!all.length) return null;
@@ -127,11 +131,11 @@ export function contents(report) {
   };
 }
 
-/** Where members have had this page since it was opened, by their ids. @type {Map<number, string>} */
+/** The console URLs of all members seen since the page was opened, by member ID. @type {Map<number, string>} */
 const consoles = new Map();
 
 /**
- * Notes where the members have this page, as far as the browser may reach it: a machine's own address is no good elsewhere.
+ * Records the console URL of each member. It skips loopback addresses unless this page was itself opened on a loopback address.
  * @param {Report} report
  */
 export function noteConsoles(report) {
@@ -144,7 +148,10 @@ export function noteConsoles(report) {
   }
 }
 
-/** The pages of the other members: of those that answered last, or else of all that ever have. @param {Report} report */
+/**
+ * Returns the consoles of the other members that responded in the last report, or all known ones if none responded.
+ * @param {Report} report
+ */
 export function otherConsoles(report) {
   const all = [...consoles].flatMap(([id, address]) => (id === report.asked ? [] : { id, address }));
   const there = all.filter(({ id }) => report.members.some((member) => member.id === id && member.answered));

@@ -1,4 +1,4 @@
-// What happens to nodes, as it happens, and which stages stand in the way of writes.
+// The Changes page: live node changes, and the custom stages that can reject or delay writes.
 
 import { Value } from "../changes/difference.js";
 import { useChanges } from "../changes/follow.js";

@@ -1,4 +1,4 @@
-// Who uses the ensemble: the busiest clients of all members, or addresses and users with the most of them.
+// The Clients page: the busiest clients of all members, optionally grouped by address or user.
 
 import { From, latency, Missings, rate, SessionLink } from "../clients/client.js";
 import { Session } from "../clients/session.js";
@@ -16,7 +16,10 @@ import { html, useRef } from "../vendor/preact.js";
  *   missing: import("../clients/client.js").Missing[]}} List
  */
 
-/** Columns of numbers: the server's name, the title, and a client's and a group's value. @type {[string, string, (c: Client) => string, (g: Group) => string][]} */
+/**
+ * The numeric columns: the sort key in the API, the title, and the formatters for a client and for a group.
+ * @type {[string, string, (c: Client) => string, (g: Group) => string][]}
+ */
 const columns = [
   ["requests", "Requests/s", (c) => rate(c.now.requests), (g) => rate(g.requests)],
   ["bytes", "Data/s", (c) => bytes(Math.round(c.now.bytes_in + c.now.bytes_out)), (g) => bytes(Math.round(g.bytes_in + g.bytes_out))],
@@ -41,7 +44,7 @@ function All({ query }) {
     2000,
   );
   const last = useRef(/** @type {List | undefined} */ (undefined));
-  last.current = value ?? last.current; // the old rows stay until the new ones are there
+  last.current = value ?? last.current; // keep the old rows until the new ones arrive
   const list = last.current;
   const change = (/** @type {Record<string, string>} */ what, replace = false) => go(to("clients", { ...query, ...what }), replace);
   const only = [
@@ -69,7 +72,10 @@ function All({ query }) {
     </section>`;
 }
 
-/** The titles, by which one sorts. @param {{by: string, query: Record<string, string>, names: [string, string][]}} props */
+/**
+ * The column headers, which sort the table when clicked.
+ * @param {{by: string, query: Record<string, string>, names: [string, string][]}} props
+ */
 function Titles({ by, query, names }) {
   return names.map(
     ([name, title]) => html`<th class="n" aria-sort=${by === name ? "descending" : undefined}>

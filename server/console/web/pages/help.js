@@ -1,4 +1,4 @@
-// The manual of the version that runs, and every setting with the value in effect.
+// The Help page: the manual of the running version, and every setting with its effective value.
 
 import { Markdown } from "../help/markdown.js";
 import { readPage, search, wordsOf } from "../help/search.js";
@@ -83,7 +83,7 @@ function Results({ pages, settings, find }) {
     ${keys.length > 0 && html`<${Settings} settings=${keys} />`}`;
 }
 
-/** A text with words marked. @param {{text: string, words: string[]}} props */
+/** Displays text with the search words highlighted. @param {{text: string, words: string[]}} props */
 function Marked({ text, words }) {
   const any = new RegExp(`(${words.map((word) => word.replace(/[^\p{L}\p{N}]/gu, "\\$&")).join("|")})`, "i");
   return text.split(any).map((part, i) => (i % 2 ? html`<mark>${part}</mark>` : part));

@@ -1,4 +1,4 @@
-// Who holds which lock, and who waits for it.
+// The Locks page: the holders and waiters of each lock.
 
 import { From, Missings, SessionLink } from "../clients/client.js";
 import { EndSession } from "../clients/end.js";
@@ -27,7 +27,7 @@ function All({ filter }) {
   const { value, error } = useAnswer((signal) => get("/console/api/locks", { query: { filter }, signal }), [filter], 3000);
   /** @typedef {{lines: Line[], total: number, whole: boolean, missing: Line["missing"]}} Lines */
   const last = useRef(/** @type {Lines | undefined} */ (undefined));
-  last.current = value ?? last.current; // the old rows stay until the new ones are there
+  last.current = value ?? last.current; // keep the old rows until the new ones arrive
   const found = last.current;
   return html`
     <${Problem} error=${error} />

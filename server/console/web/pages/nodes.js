@@ -10,7 +10,7 @@ import { html, useEffect, useState } from "../vendor/preact.js";
 export function Nodes({ query, me, canWrite }) {
   const path = query.path || "/";
   const [round, setRound] = useState(0);
-  const [opened, setOpened] = useState(false); // the search's fields, before there is one
+  const [opened, setOpened] = useState(false); // the search form is open, but no search has been submitted
   const asked = searches(query);
   const searching = opened || asked;
   const children = useChildren(searching ? undefined : query, round);
@@ -26,7 +26,7 @@ export function Nodes({ query, me, canWrite }) {
     setOpened(false);
     if (asked) go(to("nodes", { path }));
   };
-  // Later on somebody may have begun to edit the node at the right.
+  // Replace the page only if no list was loaded. After that, the user may be editing the node in the right pane.
   if (children.error?.code === "NoNode" && !children.list)
     return html`<section class="card"><${Missing} path=${query.in || path} /></section>`;
   return html`<div class="two">
@@ -39,7 +39,7 @@ export function Nodes({ query, me, canWrite }) {
   </div>`;
 }
 
-/** The key / moves to the filter, but where one types. @param {KeyboardEvent} event */
+/** Focuses the filter when / is pressed outside a form field or dialog. @param {KeyboardEvent} event */
 function toFilter(event) {
   const target = /** @type {Element} */ (event.target);
   if (event.key !== "/" || event.ctrlKey || event.metaKey || event.altKey || target.closest("input, textarea, select, dialog")) return;

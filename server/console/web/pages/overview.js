@@ -1,4 +1,4 @@
-// The first page: whether the ensemble is well, and what to do if it isn't.
+// The Overview page: the health of the ensemble, and suggested actions if there is a problem.
 
 import { get } from "../lib/api.js";
 import { CopyButton } from "../lib/copy.js";
@@ -45,7 +45,7 @@ export function Overview() {
     </div>`;
 }
 
-/** Says that the picture is an old one, and where there may be a new one. @param {{report: Report, error: Error, at: number}} props */
+/** Warns that the data is stale, and links to the consoles of other members. @param {{report: Report, error: Error, at: number}} props */
 function Lost({ report, error, at }) {
   const [, again] = useState(0);
   useEffect(() => {
@@ -76,7 +76,7 @@ function Verdict({ report }) {
   </section>`;
 }
 
-/** What to type next, or to read. @param {{command: string, report: Report}} props */
+/** Displays a suggested command, or a link to the manual. @param {{command: string, report: Report}} props */
 function Next({ command, report }) {
   if (!command) return null;
   const topic = command.match(/^troupe help ([\w-]+)$/)?.[1];
