@@ -9,7 +9,7 @@ var layoutCases = []ruleCase{
 	}, nil},
 
 	{"design", "missing", map[string]string{"actors/a.go": "package actors\n", "server/DESIGN.md": "x\n"}, []string{"actors/DESIGN.md:1"}},
-	{"design", "there, or folder without the duty", map[string]string{"bench/DESIGN.md": "x\n", "cmd/x.go": "package x\n"}, nil},
+	{"design", "present, or not required", map[string]string{"bench/DESIGN.md": "x\n", ".ci/run": "x\n"}, nil},
 
 	{"file-names", "an underscore alone tells them apart", map[string]string{
 		"actors/prepactor.go": "package p\n", "actors/prep_actor.go": "package p\n",
