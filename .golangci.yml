@@ -1,5 +1,5 @@
-# Linters for all code, tests too: `golangci-lint run` in an editor, `.ci/run lint` for the lines that are new. There a finding
-# fails. An exception stands here with its reason if it holds everywhere, else as //nolint:name // reason at its line.
+# Linters for all code, including tests. `golangci-lint run` checks every line; `.ci/run lint` checks only new lines and fails on any
+# finding. Put an exception here, with its reason, if it applies everywhere. Otherwise add //nolint:name // reason to the line.
 version: "2"
 
 run:
@@ -10,7 +10,7 @@ linters:
   enable:
     - bodyclose
     - errcheck
-    - errorlint # %w and errors.Is instead of == on wrapped errors
+    - errorlint # requires %w for wrapping errors, and errors.As instead of type assertions
     - govet
     - ineffassign
     - misspell
@@ -22,39 +22,39 @@ linters:
     - wastedassign
   settings:
     errcheck:
-      exclude-functions: # these never fail, keep their error for Flush, or fail together with the read or write that follows
+      exclude-functions: # these never fail, or their error is reported by Flush or by the next read or write
         - (*github.com/cespare/xxhash/v2.Digest).Write
         - (*github.com/cespare/xxhash/v2.Digest).WriteString
         - (*bufio.Writer).WriteString
         - (net.Conn).SetDeadline
         - (net.Conn).SetReadDeadline
         - (net.Conn).SetWriteDeadline
-        # a stage's test asserts the code that it is about, not those on the way there
+        # a stage's test checks the result code of the request under test, not those of its setup requests
         - (*github.com/troupekeeper/troupe/actors/stagetest.Client).Create
         - (*github.com/troupekeeper/troupe/actors/stagetest.Client).Delete
         - (*github.com/troupekeeper/troupe/actors/stagetest.Client).Get
         - (*github.com/troupekeeper/troupe/actors/stagetest.Client).Set
     errorlint:
-      comparison: false # a reader's io.EOF is never wrapped
+      comparison: false # allows err == io.EOF, which readers never wrap
     staticcheck:
-      checks: ["all", "-QF*", "-ST*"] # no matters of taste
+      checks: ["all", "-QF*", "-ST*"] # omits quick fixes and style checks
     revive:
       rules:
-        # exported comments are a rule of cmd/tidy, which lets an interface explain its methods
+        # cmd/tidy checks doc comments instead, because it accepts a method that is documented in its interface
         - name: error-strings
         - name: receiver-naming
         - name: unreachable-code
   exclusions:
     presets:
-      - std-error-handling # Close and the like at the end of a read
+      - std-error-handling # unchecked errors from Close, Flush, printing and similar calls
     rules:
-      - text: field _msgpack is unused # a mark that msgpack reads by its name
+      - text: field _msgpack is unused # a marker field that msgpack finds by name
         linters: [unused]
-      - text: SA1019 # what these files are there for: the names that programs outside use
+      - text: SA1019 # these files exist to use deprecated names that external programs depend on
         path: (^cmd/released/|/released(_test)?\.go$)
         linters: [staticcheck]
 
-issues: # all of them, not the first of each kind
+issues: # report all findings, without a limit
   max-issues-per-linter: 0
   max-same-issues: 0
 

@@ -1,11 +1,11 @@
-# A container image with nothing in it but the server: no shell, no package manager, no root.
+# This image contains only the troupe binary. It has no shell or package manager, and runs as a non-root user.
 #
 #   docker build -t troupe .
 #   docker run --rm -p 127.0.0.1:2181:2181 -v troupe-data:/data troupe
 #
-# It is configured as ZooKeeper's official image is: a file mounted at /conf/zoo.cfg, or variables such as ZOO_MY_ID and
-# ZOO_SERVERS where there is none. Every key of zoo.cfg can also be given as a variable TROUPE_<KEY>, which wins over the
-# file: tickTime becomes TROUPE_TICK_TIME. The arguments of that image, as zkServer.sh start-foreground, start a server too.
+# Configure it like ZooKeeper's official image: mount a file at /conf/zoo.cfg or, without a file, set environment variables such as
+# ZOO_MY_ID and ZOO_SERVERS. Any zoo.cfg key can also be set in a variable TROUPE_<KEY>, which overrides the file; for example,
+# tickTime becomes TROUPE_TICK_TIME. The official image's arguments, such as zkServer.sh start-foreground, also start a server.
 
 FROM golang:1.26 AS build
 WORKDIR /src
@@ -13,17 +13,17 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags="-s -w" -o /out/usr/local/bin/troupe ./cmd/troupe
-# A new volume takes over owner and rights of the folder that it covers. Any user may write there, so that the image runs with
-# whatever --user says.
+# A new volume inherits the owner and permissions of the directory that it is mounted on. The directory is writable by all users, so
+# that the image works with any --user.
 RUN install -d -o 65532 -g 65532 -m 1777 /out/data
 
 FROM scratch
 COPY --from=build /out/ /
 USER 65532:65532
 
-# What counts where neither a file nor a variable says otherwise. Without a configuration the server listens on loopback only,
-# which nobody reaches in a container. Here the container's network is the fence, so both doors open to it; what leaves the
-# machine is decided by the ports that are published.
+# TROUPE_DEFAULTS applies to keys that no file, variable or flag sets. Without a configuration, the server would listen only on loopback,
+# which is unreachable from outside the container. The client and admin ports therefore listen on all interfaces, and the container's
+# network and published ports control access to them.
 ENV PATH=/usr/local/bin \
     TROUPE_DEFAULTS="dataDir=/data clientPortAddress=0.0.0.0 admin.serverAddress=0.0.0.0"
 

@@ -1,4 +1,4 @@
-# `make` alone lists the targets. A target is a name for a command, nothing more: CI runs .ci/run, not make.
+# Run `make` without arguments to list the targets. They are only shortcuts: CI runs .ci/run and does not use make.
 
 .DEFAULT_GOAL := help
 .PHONY: help check build test race tidy lint fuzz interop bench cover docker dist clean
@@ -10,44 +10,44 @@ IMAGE ?= troupe:dev
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-check: ## everything that CI runs (.ci/run; `.ci/run --list` shows the steps)
+check: ## run everything that CI runs (`.ci/run --list` lists the steps)
 	@.ci/run
 
-build: ## the static binary, bin/troupe
+build: ## build the static binary bin/troupe
 	CGO_ENABLED=0 go build -trimpath -o bin/troupe ./cmd/troupe
 
-test: ## all tests that need Go alone
+test: ## run all tests that need only Go
 	go test ./...
 
-race: ## the same under the race detector
+race: ## run the same tests with the race detector (needs a C compiler)
 	go test -race ./...
 
-tidy: ## the style rules, as a list with file and line
+tidy: ## check the style rules
 	@go run ./cmd/tidy
 
-lint: ## the linters, on what is new (the first time installs them, which takes minutes)
+lint: ## run golangci-lint on new lines (the first run builds it, which takes minutes)
 	@.ci/run lint
 
-fuzz: ## every fuzz target for FUZZ_SECONDS
+fuzz: ## run each fuzz target for FUZZ_SECONDS seconds
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) .ci/run fuzz
 
-interop: ## all foreign clients against the server, the long form (installs them)
+interop: ## test with third-party ZooKeeper clients, including the slow tests (installs missing packages)
 	server/interop/run
 
-bench: build ## the load generator; BENCH="..." are its arguments
+bench: build ## run the load generator with the arguments in BENCH="..."
 	bin/troupe bench $(BENCH)
 
-cover: ## test coverage by package, and bin/coverage.html
+cover: ## measure test coverage and write bin/coverage.html
 	@mkdir -p bin
 	go test -coverpkg=./... -coverprofile=bin/coverage.out ./...
 	go tool cover -html=bin/coverage.out -o bin/coverage.html
 	@go tool cover -func=bin/coverage.out | tail -n 1
 
-docker: ## a container image named IMAGE
+docker: ## build a container image with the tag IMAGE
 	docker build -t $(IMAGE) .
 
-dist: ## programs, Debian packages and images for all platforms, in dist
+dist: ## build the release binaries, Debian packages and container images into dist
 	go run ./cmd/troupe/deploy/build
 
-clean: ## remove what the other targets made
+clean: ## remove bin and dist
 	rm -rf bin dist
