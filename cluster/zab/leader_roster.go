@@ -95,6 +95,11 @@ func (l *Leader) drop(s *learnerState, reason string) {
 
 // awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few servers are present for that.
 func (l *Leader) awaitsBootstrap() bool {
+	return l.bootstraps() && 1+len(l.learners) < l.roster.Expect
+}
+
+// bootstraps reports whether this term creates a new ensemble: there is no confirmed id, and no connected server has been a member.
+func (l *Leader) bootstraps() bool {
 	r := &l.roster
 	if r.LeaderIdentity == nil || r.Credentials.Member || r.current.Confirmed {
 		return false
@@ -104,7 +109,7 @@ func (l *Leader) awaitsBootstrap() bool {
 			return false
 		}
 	}
-	return 1+len(l.learners) < r.Expect
+	return true
 }
 
 // rosterSaved records that an update is durable on a server, which may be this one.
@@ -204,9 +209,12 @@ func (l *Leader) enterMembers() {
 		}
 	}
 	l.admit(l.self, r.Credentials.Directory)
+	// Every server that the bootstrap waited for is admitted, even if its promise arrives after the id is confirmed. Otherwise it would
+	// need a quorum without it, and the ensemble could not start if one of the faster servers failed or had a different tree.
+	admitAll := r.Expect > 1 && l.bootstraps()
 	l.each(func(s *learnerState) {
 		switch {
-		case !promisedWithCredentials(s):
+		case s.credentials == nil, s.phase < learnerPromised && !admitAll:
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
 			l.admit(s.id, s.credentials.Directory)
 		case s.phase == learnerSynced && l.phase == leaderBroadcasts && !s.entered:
