@@ -212,7 +212,9 @@ func (s *Server) start() (err error) {
 	}
 	env := s.environment()
 	env.Auth, env.Audit = reg, s.audit
-	env.Clients = clients.Start(clients.Options{Members: s.members, Runtime: s.runtime, View: s.view.Load, Status: env.Ensemble, Auth: reg})
+	env.Clients = clients.Start(clients.Options{
+		Members: s.members, Runtime: s.runtime, View: s.view.Load, Status: env.Ensemble, Auth: reg, LocalSessions: s.options.LocalSessions,
+	})
 	if s.admin, err = admin.Start(env, s.feed); err != nil {
 		return err
 	}

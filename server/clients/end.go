@@ -137,8 +137,12 @@ func sessionState(shared *tree.Shared, session messages.SessionID) (open bool, e
 	return open, ephemerals
 }
 
-// notOpen returns the reason why the session cannot be ended.
+// notOpen returns the reason why a session that is not in the tree cannot be ended. A connection alone does not prove that it is a local
+// session, because the connection of a session that has just ended closes a moment later.
 func (s *Service) notOpen(ctx context.Context, session messages.SessionID) error {
+	if !s.o.LocalSessions {
+		return ErrNoSession
+	}
 	if _, err := s.Holder(ctx, session); err == nil {
 		return errors.New("this is a local session (localSessionsEnabled): only the client's own server knows it, and it owns no nodes")
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -242,5 +244,19 @@ func TestWhoMayEndSessions(t *testing.T) {
 		if answer.StatusCode != ask.status {
 			t.Errorf("%s %s as %q: %s, want %d", ask.method, ask.path, ask.user, answer.Status, ask.status)
 		}
+	}
+}
+
+func TestLocalSessionCannotBeEnded(t *testing.T) {
+	e := start(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"localSessionsEnabled": "true", "admin.operators": "ip:127.0.0.1"}})
+	session, _ := e.connect(1, time.Minute).Session()
+	target := "http://" + e.Server(1).AdminAddress() + "/sessions/" + clients.ID(session).String() + "/end"
+	response, err := http.Post(target, "", http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if text, _ := io.ReadAll(response.Body); !strings.Contains(string(text), "this is a local session") {
+		t.Errorf("%s: %s", response.Status, text)
 	}
 }

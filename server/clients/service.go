@@ -40,6 +40,8 @@ type Options struct {
 	View    func() *actors.View           // returns nil while the server is not serving
 	Status  func() (cluster.Status, bool) // returns false on a standalone server
 	Auth    *auth.Registry
+	// LocalSessions is the setting localSessionsEnabled.
+	LocalSessions bool
 }
 
 // Service reports on the clients of one member and queries the other members. It is safe for concurrent use.
