@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -35,6 +36,7 @@ type follower struct {
 	sums     *zookeeper.Sums // ZooKeeper's digests for the current role
 	takeOver *zookeeper.TakeOver
 	watch    followWatch
+	warnings *engine.LimitedLogger // allows one warning from watch per minute
 	watching bool
 	recopy   bool                        // the data differs from ZooKeeper's and must be copied again
 	recopies []int64                     // the times of recent decisions to copy again, in monotonic milliseconds
@@ -337,6 +339,9 @@ func (s *serving) endedAt(zxid messages.Zxid) error {
 
 // watchFollowing schedules the periodic check of the connection to ZooKeeper.
 func (a *peerActor) watchFollowing(ctx actor.Context) {
+	if a.follower.warnings == nil {
+		a.follower.warnings = engine.NewLimitedLogger(a.log, 1, time.Minute, func() time.Time { return time.UnixMilli(a.m.now()) })
+	}
 	if !a.follower.watching {
 		a.follower.watching = true
 		self, root := ctx.Self(), a.m.rt.System.Root
@@ -350,7 +355,7 @@ func (a *peerActor) checkFollowing(ctx actor.Context) {
 		return
 	}
 	if text := a.follower.watch.check(a.m.Board.Following.Load(), a.m.now()); text != "" {
-		a.log.Warn().Msg(text)
+		a.follower.warnings.On(&a.log, zerolog.WarnLevel, "following").Msg(text)
 	}
 	a.watchFollowing(ctx)
 }

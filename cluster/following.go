@@ -74,7 +74,6 @@ func pathOf(body messages.TxnBody) string {
 // Intervals and thresholds for the warnings about following ZooKeeper.
 const (
 	followCheckIntervalMs = 10_000 // time between checks
-	followLogIntervalMs   = 60_000 // minimum time between repeated warnings
 	followLagThreshold    = 10_000 // in transactions
 )
 
@@ -82,7 +81,6 @@ const (
 type followWatch struct {
 	leaderlessSince int64 // when the leader was first missing, in monotonic milliseconds; 0 if there is one
 	behind          int   // the lag at the last check, in transactions
-	loggedAt        int64
 }
 
 // check returns the warning to log, or "" if there is none.
@@ -108,9 +106,5 @@ func (w *followWatch) check(s *zookeeper.Status, now int64) (text string) {
 		w.leaderlessSince = 0
 		return ""
 	}
-	if w.loggedAt != 0 && now-w.loggedAt < followLogIntervalMs {
-		return ""
-	}
-	w.loggedAt = now
 	return text
 }
