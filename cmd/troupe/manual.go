@@ -23,7 +23,7 @@ func manualPages() fs.FS {
 	return pages
 }
 
-// manualPage is the file TOPIC.md. Its first line is "# " and the title.
+// manualPage is a Markdown file named after its topic. Its first line is "# " and the title.
 type manualPage struct{ topic, text string }
 
 // aliasComment lists the other topic names of a page. The console reads it too.

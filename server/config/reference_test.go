@@ -44,12 +44,12 @@ func referencePages() []referencePage {
 	return pages
 }
 
-// TestReference checks that the manual's configuration reference matches the key table.
+// TestReference checks that the manual's configuration reference matches the key definitions.
 func TestReference(t *testing.T) {
 	pages := referencePages()
 	for i, page := range pages {
 		var b strings.Builder
-		fmt.Fprintf(&b, "# %s\n\n<!-- Generated from the key table in server/config: %s -->\n\n", page.title, updateCommand)
+		fmt.Fprintf(&b, "# %s\n\n<!-- Generated from the key definitions in server/config: %s -->\n\n", page.title, updateCommand)
 		if i == 0 {
 			writeReferenceIntro(&b, pages[1:])
 		} else {
@@ -117,7 +117,7 @@ func writeReferenceRow(b *strings.Builder, key, values, defaultValue, text strin
 func escapeMarkdown(text string) string {
 	parts := strings.Split(text, "`")
 	for i := 0; i < len(parts); i += 2 {
-		parts[i] = strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "$", `\$`).Replace(parts[i])
+		parts[i] = strings.NewReplacer(`\`, `\\`, "*", `\*`, "<", `\<`, "$", `\$`, "](", `]\(`).Replace(parts[i])
 	}
 	return strings.ReplaceAll(strings.Join(parts, "`"), "|", `\|`)
 }
