@@ -99,7 +99,7 @@ export function diskTime(report) {
   if (hours !== null) return { big: span(Math.min(hours, 24 * 365 * 100) * 3600e3), small: "until full at this rate" };
   const disks = report.members.flatMap((member) => member.facts?.disks ?? []);
   if (disks.some((disk) => disk.growth_bytes_per_hour !== null)) return { big: "", small: "usage is not growing" };
-  return { big: "", small: "no estimate yet (needs 10 minutes of samples)" };
+  return { big: "", small: "no trend yet (needs 10 minutes)" };
 }
 
 /** Returns the smallest amount of free disk space on any server, or null if it is unknown. @param {Report} report */
