@@ -340,7 +340,8 @@ func (s *serving) endedAt(zxid messages.Zxid) error {
 // watchFollowing schedules the periodic check of the connection to ZooKeeper.
 func (a *peerActor) watchFollowing(ctx actor.Context) {
 	if a.follower.warnings == nil {
-		a.follower.warnings = engine.NewLimitedLogger(a.log, 1, time.Minute, func() time.Time { return time.UnixMilli(a.m.now()) })
+		now := func() time.Time { return time.UnixMilli(a.m.now()) }
+		a.follower.warnings = engine.NewLimitedLogger(a.log, 1, followLogIntervalMs*time.Millisecond, now)
 	}
 	if !a.follower.watching {
 		a.follower.watching = true

@@ -74,6 +74,7 @@ func pathOf(body messages.TxnBody) string {
 // Intervals and thresholds for the warnings about following ZooKeeper.
 const (
 	followCheckIntervalMs = 10_000 // time between checks
+	followLogIntervalMs   = 60_000 // minimum time between repeated warnings
 	followLagThreshold    = 10_000 // in transactions
 )
 
