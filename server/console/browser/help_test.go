@@ -23,7 +23,8 @@ func TestHelpFindsWords(t *testing.T) {
 	pages := fstest.MapFS{
 		"dot.png":            {Data: dot.Bytes()},
 		"getting-started.md": {Data: []byte("# Getting started\n\nSee [the herd](words.md#the-herd).\n\n![A dot](dot.png)\n")},
-		"words.md":           {Data: []byte("# Words\n\nFirst.\n\n## The herd\n\nMany <img src=x onerror=alert(1)> clients come `back` at once.\n")},
+		"words.md": {Data: []byte("# Words\n\nFirst.\n\n## The herd\n\n" +
+			"Many <img src=x onerror=alert(1)> clients come `back` at once.\n")},
 	}
 	s := open(t, server.EmbedOptions{
 		Keys: map[string]string{"ssl.keyStore.password": "hush-hush"}, Change: func(_ int, o *server.Options) { o.Manual = pages },

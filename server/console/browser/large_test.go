@@ -19,7 +19,7 @@ import (
 // largeFlag makes TestLargeTree report the latency of the console and of other clients:
 //
 //	go test -tags browser ./server/console/browser -run TestLargeTree -large 1000000 -timeout 30m -v
-var largeFlag = flag.Int("large", 0, "number of children of one node in TestLargeTree, rounded down to a multiple of 1000; enables latency measurements")
+var largeFlag = flag.Int("large", 0, "number of children in TestLargeTree (a multiple of 1000); enables latency measurements")
 
 const (
 	fewChildren  = 1000
