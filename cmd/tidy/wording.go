@@ -57,7 +57,7 @@ func checkWording(t *Tree, _ *Policy) (found []Finding) {
 	}
 	for _, f := range t.Files {
 		check := func(line int, text string, in markup) {
-			if term := findTerm(text); term != "" && in == plainText {
+			if term := findTerm(f, text); term != "" && in == plainText {
 				found = append(found, Finding{f.Path, line, "wording", fmt.Sprintf("uses %q; write %s.", term, standardTerms[term])})
 			}
 		}
@@ -76,18 +76,31 @@ func checkWording(t *Tree, _ *Policy) (found []Finding) {
 	return found
 }
 
-// findTerm returns the first nonstandard term in text, in lower case. Folder and Patience are released Go names, so they are accepted.
-func findTerm(text string) string {
+// findTerm returns the first nonstandard term in a text from f, in lower case. It accepts the exported names that f uses, because released
+// names cannot change.
+func findTerm(f *File, text string) string {
 	lower := strings.ToLower(text)
 	if !slices.ContainsFunc(termList, func(term string) bool { return strings.Contains(lower, term) }) {
 		return "" // the regular expression is too slow to run on every line
 	}
 	for _, m := range nonstandardTerm.FindAllStringSubmatch(text, -1) {
-		if m[1] != "Folder" && m[1] != "Patience" {
+		if !usesExportedName(f, m[1]) {
 			return strings.ToLower(m[1])
 		}
 	}
 	return ""
+}
+
+func usesExportedName(f *File, name string) bool {
+	if f.Syntax == nil || !ast.IsExported(name) {
+		return false
+	}
+	for n := range ast.Preorder(f.Syntax) {
+		if id, ok := n.(*ast.Ident); ok && id.Name == name {
+			return true
+		}
+	}
+	return false
 }
 
 // eachMessage calls visit for every string literal with several words, unless f is a test. A single word is usually a key or a flag.

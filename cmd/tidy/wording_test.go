@@ -5,7 +5,7 @@ var wordingCases = []ruleCase{
 		"a.md": src("Nobody answers.", "Copy the folder (for good).", "The members are in step."),
 	}, []string{"a.md:1", "a.md:2", "a.md:3"}},
 	{"wording", "Markdown code, flags and other words", map[string]string{
-		"a.md": src("Write directory, not `folder`.", "```", "nobody", "```", "--patience and in_step still work, as in step 3 of the placeholder."),
+		"a.md": src("Write directory, not `folder`.", "```", "nobody", "```", "--patience and in_step work, as in step 3 of the placeholder."),
 	}, nil},
 	{"wording", "a new Go file", map[string]string{
 		"server/a.go": src("package a", "// f tells whether x.", "func f(patience int) {}", "const mostItems = 1", `var e = "nobody is there"`),

@@ -18,7 +18,7 @@ import (
 // route is closed to cross-origin requests unless it is a page itself or only returns data that browsers hide from other origins.
 type rule struct {
 	role access.Role
-	// callers that need the role on an open port: nobody, remote, or all (local ones too, unless everyone has all permissions on /)
+	// callers that need the role on an open port: "nobody", "remote" or "all" (local ones too, unless everyone has all permissions on /)
 	asks string
 }
 
