@@ -24,6 +24,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // steadyCommand is a scenario with the usual flags and nothing else.
@@ -312,8 +313,8 @@ func startCommand() *cobra.Command {
 			return err
 		}
 		if f.json != "-" {
-			if _, err := fmt.Fprintf(c.OutOrStdout(), "first read of %s after %.2f s, server memory %d MiB\n",
-				s.Key, s.SecondsFirst, s.RSSBytes>>20); err != nil {
+			if _, err := fmt.Fprintf(c.OutOrStdout(), "first read of %s after %.2f s, server memory %s\n",
+				s.Key, s.SecondsFirst, messages.FormatSize(s.RSSBytes)); err != nil {
 				return err
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // OfResults shows runs that were made one after the other.
@@ -81,7 +82,7 @@ func tableOf(results []*load.Result) Table {
 			if r.Server != nil && i == 0 {
 				server = chart.Duration(r.Server.CPUUS)
 				if r.Server.RSSAfter > 0 {
-					memory = chart.Short(float64(r.Server.RSSAfter)/(1<<20)) + " MiB"
+					memory = messages.FormatSize(r.Server.RSSAfter)
 				}
 			}
 			t.Rows = append(t.Rows, []string{r.Scenario, l.Op, chart.Short(float64(l.Count) / max(r.Seconds, 1e-9)),

@@ -2,10 +2,10 @@ package main
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // serverView is what is known of a server at one moment.
@@ -42,7 +42,7 @@ func renderEnsemble(rows []serverView, selected int) []string {
 		if v.Running {
 			memory := ""
 			if v.Memory > 0 {
-				memory = strconv.FormatInt(v.Memory>>20, 10) + " MB"
+				memory = messages.FormatSize(v.Memory)
 			}
 			line += fmt.Sprintf("%10s %8d %8.0f %5.0f%% %9s %8d", v.Zxid, v.Conns, v.Rate, 100*v.CPU, memory, v.PID)
 		}

@@ -265,7 +265,8 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 		return nil, err
 	}
 	if n > available {
-		return nil, fmt.Errorf("%s has only %d MB free, which is not enough for the backup: free up space or use another member", dir, free>>20)
+		return nil, fmt.Errorf("%s has only %s free, which is not enough for the backup: free up space or use another member",
+			dir, messages.FormatSize(int64(free)))
 	}
 	then, _, err := backup.LoadTree(a.env.FS, name, nil)
 	if err != nil {

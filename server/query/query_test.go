@@ -7,6 +7,21 @@ import (
 	"time"
 )
 
+func TestSize(t *testing.T) {
+	for text, want := range map[string]int{
+		"200": 200, "1k": 1000, "1.5 MB": 1_500_000, "512 B": 512, "9.8 KiB": 10035, "977KiB": 977 << 10, "1.0 mib": 1 << 20, "1.5 GiB": 3 << 29,
+	} {
+		if got, err := Size(text); got != want || err != nil {
+			t.Errorf("Size(%q) = %d, %v; want %d", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"KiB", "1 iB", "-0.0001 KiB", "2 GiB", "NaN KiB"} {
+		if got, err := Size(text); err == nil {
+			t.Errorf("Size(%q) = %d, want an error", text, got)
+		}
+	}
+}
+
 func TestFind(t *testing.T) {
 	now := time.UnixMilli(100 * 24 * 3600 * 1000)
 	f, err := Words{Name: "a[b-d]*", Value: "x", Owner: "0x1F", Least: "1.5 kB", Most: "2M", Newer: "30d", Older: "90m"}.Find(now)

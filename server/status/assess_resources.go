@@ -83,7 +83,7 @@ func (a *assessment) disks(f *Facts, name string) {
 		case hours != nil && *hours <= fullSoon:
 			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		case d.FreeBytes < minDiskFree:
-			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, Size(d.FreeBytes))
+			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
 		case hours != nil && *hours <= fullLater:
 			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}

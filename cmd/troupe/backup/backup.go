@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -111,9 +110,9 @@ func (d *document) write(w io.Writer) {
 		row("ensemble", "%s", d.Ensemble)
 		row("timeline", "%v", d.Timeline)
 	}
-	row("nodes", "%d (%d ephemeral); %s of paths and data", d.Nodes, d.Ephemerals, dump.Size(int64(d.DataBytes)))
+	row("nodes", "%d (%d ephemeral); %s of paths and data", d.Nodes, d.Ephemerals, messages.FormatSize(int64(d.DataBytes)))
 	row("sessions", "%d", d.Sessions)
-	row("file", "%s, written by Troupe %s", dump.Size(d.FileBytes), d.Release)
+	row("file", "%s, written by Troupe %s", messages.FormatSize(d.FileBytes), d.Release)
 	for i, m := range d.Members {
 		row(map[bool]string{true: "members"}[i == 0], "%s", m)
 	}

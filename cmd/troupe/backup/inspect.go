@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -73,7 +72,7 @@ func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
 			fmt.Fprintf(w, "\n  largest subtrees\n")
 		}
 		for _, s := range result.Subtrees {
-			fmt.Fprintf(w, "  %10s %10d nodes  %s\n", dump.Size(s.Bytes), s.Nodes, messages.Printable(s.Path))
+			fmt.Fprintf(w, "  %10s %10d nodes  %s\n", messages.FormatSize(s.Bytes), s.Nodes, messages.Printable(s.Path))
 		}
 	})
 }

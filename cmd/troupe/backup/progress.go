@@ -9,8 +9,8 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // progress reports the progress of a long operation on standard error. It redraws one line on a terminal and logs periodically
@@ -32,7 +32,7 @@ func newProgress(cmd *cobra.Command) *progress {
 }
 
 func (p *progress) show(what string, done, total int64) {
-	text := fmt.Sprintf("%s: %s of %s", what, dump.Size(done), dump.Size(total))
+	text := fmt.Sprintf("%s: %s of %s", what, messages.FormatSize(done), messages.FormatSize(total))
 	p.line.Show("%s", text)
 	if p.log != nil && time.Now().After(p.next) {
 		fmt.Fprintln(p.log, text)

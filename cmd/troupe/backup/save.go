@@ -15,8 +15,8 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
@@ -93,7 +93,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 		_, err := io.Copy(cmd.OutOrStdout(), in)
 		p.done()
 		if err == nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", dump.Size(in.read))
+			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", messages.FormatSize(in.read))
 		}
 		return err
 	}
@@ -174,7 +174,7 @@ func (s *stream) Read(b []byte) (int, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("the download was interrupted after %s of %s (%w); check the server's log for the cause, or retry, which may use "+
 			"another member",
-			dump.Size(s.read), dump.Size(s.total), err)
+			messages.FormatSize(s.read), messages.FormatSize(s.total), err)
 	}
 	return n, err
 }

@@ -146,18 +146,10 @@ func count[N int | int32 | int64 | uint32 | uint64](n N, one, many string) strin
 
 func byteCount(n int) string { return count(n, "byte", "bytes") }
 
-// Size writes a number of bytes, from 10 KiB on in larger units too.
-func Size(n int64) string {
-	units := []string{"KiB", "MiB", "GiB", "TiB"}
-	value, unit := float64(n), ""
-	for i := 0; i < len(units) && value >= 1024 && n >= 10<<10; i++ {
-		value, unit = value/1024, units[i]
-	}
-	if unit == "" {
-		return count(n, "byte", "bytes")
-	}
-	return fmt.Sprintf("%.1f %s", value, unit)
-}
+// Size formats a number of bytes.
+//
+// Deprecated: use messages.FormatSize.
+func Size(bytes int64) string { return messages.FormatSize(bytes) }
 
 func zxidParts(z messages.Zxid) string { return fmt.Sprintf("%d/%d", z.Epoch(), z.Counter()) }
 

@@ -99,7 +99,7 @@ func printSegments(out io.Writer, fsys disk.FS, segments []txnlog.Segment, sums 
 	for _, seg := range segments {
 		bytes := "gone"
 		if info, err := fsys.Stat(seg.Path); err == nil {
-			bytes = Size(info.Size)
+			bytes = messages.FormatSize(info.Size)
 		}
 		sum := sums[seg.Path]
 		if sum == nil {

@@ -114,6 +114,6 @@ func tellSnapshot(fsys disk.FS, t *tree.Tree, info snapshot.Info, style Style, o
 	zxid := messages.Zxid(info.Zxid)
 	_, err := fmt.Fprintf(out, "  %s  intact: zxid %v (%s), %s, %s, %s, %s on disk%s\n", path.Base(info.Path), zxid, zxidParts(zxid),
 		count(t.NodeCount()-1, "node", "nodes"), count(t.SessionCount(), "session", "sessions"),
-		count(t.EphemeralCount(), "ephemeral", "ephemerals"), Size(info.FileBytes), written)
+		count(t.EphemeralCount(), "ephemeral", "ephemerals"), messages.FormatSize(info.FileBytes), written)
 	return err
 }

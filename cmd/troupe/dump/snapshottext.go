@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -17,7 +18,8 @@ func (w *snapshotText) header(info snapshot.Info, h *tree.HeaderRecord) error {
 		compression = "compressed with zstd"
 	}
 	fmt.Fprintf(w, "snapshot %s\n", info.Path)
-	fmt.Fprintf(w, "zxid %v (%s), database %016x, %s, %s\n", h.Zxid, zxidParts(h.Zxid), info.DatabaseID, Size(info.FileBytes), compression)
+	fmt.Fprintf(w, "zxid %v (%s), database %016x, %s, %s\n", h.Zxid, zxidParts(h.Zxid), info.DatabaseID,
+		messages.FormatSize(info.FileBytes), compression)
 	fmt.Fprintf(w, "the header lists %s, %s and %s\n", count(h.Nodes, "node", "nodes"), count(h.Sessions, "session", "sessions"),
 		count(h.ACLs, "ACL", "ACLs"))
 	return w.failed()
@@ -67,7 +69,7 @@ var topTitles = map[string]string{
 func (w *snapshotText) top(what string, list *topList) error {
 	fmt.Fprintf(w, "%s:\n", topTitles[what])
 	for _, e := range list.entries {
-		value := Size(e.value)
+		value := messages.FormatSize(e.value)
 		if what == "children" {
 			value = fmt.Sprint(e.value)
 		}
@@ -78,7 +80,7 @@ func (w *snapshotText) top(what string, list *topList) error {
 
 func (w *snapshotText) summary(t *totals) error {
 	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", count(t.nodes, "node", "nodes"),
-		count(t.ephemerals, "ephemeral", "ephemerals"), count(t.containers, "container", "containers"), t.ttls, Size(t.bytes),
+		count(t.ephemerals, "ephemeral", "ephemerals"), count(t.containers, "container", "containers"), t.ttls, messages.FormatSize(t.bytes),
 		count(t.sessions, "session", "sessions"))
 	if !t.whole {
 		fmt.Fprint(w, "; counted up to the damage")

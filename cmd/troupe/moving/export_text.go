@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
@@ -110,7 +109,7 @@ func (d *exported) write(w io.Writer) {
 	row("state", "%s", state)
 	row("nodes", "%d (%d ephemeral)", d.Nodes, d.Ephemerals)
 	row("sessions", "%d", d.Sessions)
-	row("file", "%s, %s", d.Snapshot, dump.Size(d.Bytes))
+	row("file", "%s, %s", d.Snapshot, messages.FormatSize(d.Bytes))
 	for _, text := range d.Warnings {
 		fmt.Fprintf(w, "\nwarning: %s\n", messages.Printable(text))
 	}
@@ -130,7 +129,7 @@ func (d *exported) next(w io.Writer) {
 
 // writeLine prints a one-line summary for a repeated export.
 func (d *exported) writeLine(w io.Writer) {
-	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, operate.Count(d.Nodes, "node"), dump.Size(d.Bytes))
+	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, operate.Count(d.Nodes, "node"), messages.FormatSize(d.Bytes))
 }
 
 // pace limits a periodic export to working half of the time, because the same machine may be serving clients.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -134,8 +133,9 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 // session.
 func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int) {
 	if int64(r.Largest.Bytes) > c.Limits.FrameMax {
-		r.add("%s holds %s, but requests are limited to %s: to write nodes this large, set jute.maxbuffer to the value that ZooKeeper used",
-			r.Largest.Path, dump.Size(int64(r.Largest.Bytes)), dump.Size(c.Limits.FrameMax))
+		// The sizes are exact, because rounded ones could be equal.
+		r.add("%s holds %d bytes, but requests are limited to %d bytes: to write nodes this large, set jute.maxbuffer to the value that "+
+			"ZooKeeper used", r.Largest.Path, r.Largest.Bytes, c.Limits.FrameMax)
 	}
 	if lost > 0 {
 		r.add("%s without a session: deleted at startup, as ZooKeeper would do", operate.Count(lost, "ephemeral node"))
@@ -175,9 +175,9 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 	}
 	row("from", "%s", by)
 	row("nodes", "%d: %d ephemeral, %s, %d with a TTL; %s of paths and data", r.Nodes, r.Ephemerals,
-		operate.Count(r.Containers, "container"), r.TTLNodes, dump.Size(r.DataBytes))
+		operate.Count(r.Containers, "container"), r.TTLNodes, messages.FormatSize(r.DataBytes))
 	if r.Largest.Bytes > 0 {
-		row("largest", "%s, %s", r.Largest.Path, dump.Size(int64(r.Largest.Bytes)))
+		row("largest", "%s, %s", r.Largest.Path, messages.FormatSize(int64(r.Largest.Bytes)))
 	}
 	row("sessions", "%d", r.Sessions)
 	if r.Snapshot != "" {

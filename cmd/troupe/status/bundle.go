@@ -43,7 +43,7 @@ func (c *command) writeBundle(ctx context.Context) error {
 	}
 	fmt.Fprintf(c.cmd.ErrOrStderr(), "saved %s, %s; passwords are removed, but the logs contain client names and paths. To list the "+
 		"contents: tar tzf %s\n",
-		c.bundle, status.Size(size), c.bundle)
+		c.bundle, messages.FormatSize(size), c.bundle)
 	return nil
 }
 

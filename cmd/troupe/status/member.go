@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -114,7 +115,7 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	add("release", "%s", f.Version)
 	add("up", "%s, %s for %s", seconds(f.UptimeSeconds), f.State, seconds(f.StateSeconds))
 	add("zxid", "%s", f.Zxid)
-	add("data", "%d znodes, %s; %d ephemerals, %d sessions", f.Znodes, status.Size(f.DataBytes), f.Ephemerals, f.Sessions)
+	add("data", "%d znodes, %s; %d ephemerals, %d sessions", f.Znodes, messages.FormatSize(f.DataBytes), f.Ephemerals, f.Sessions)
 	watches := "?"
 	if f.Watches != nil {
 		watches = fmt.Sprint(*f.Watches)
@@ -123,9 +124,9 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	writes, reads := f.Load.Writes, f.Load.Reads
 	add("load", "%s · %s", rate("writes", writes.PerSecond, writes.P99Millis), rate("reads", reads.PerSecond, reads.P99Millis))
 	for _, d := range f.Disks {
-		add("disk, "+d.Holds, "%s: %s used, %s free; %s", d.Path, status.Size(d.UsedBytes), status.Size(d.FreeBytes), growth(d))
+		add("disk, "+d.Holds, "%s: %s used, %s free; %s", d.Path, messages.FormatSize(d.UsedBytes), messages.FormatSize(d.FreeBytes), growth(d))
 	}
-	add("memory", "%s", status.Size(f.MemoryBytes))
+	add("memory", "%s", messages.FormatSize(f.MemoryBytes))
 	add("files", "%d open, limit %d", f.FilesOpen, f.FilesAllowed)
 	for _, cert := range f.Certificates {
 		add("certificate", "%s for %s expires %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
@@ -140,6 +141,6 @@ func growth(d status.Disk) string {
 	case d.FullInHours == nil:
 		return "usage is not growing"
 	}
-	return fmt.Sprintf("growing by %s per hour, full in %s", status.Size(*d.GrowthBytesPerHour),
+	return fmt.Sprintf("growing by %s per hour, full in %s", messages.FormatSize(*d.GrowthBytesPerHour),
 		status.Span(time.Duration(min(*d.FullInHours, 24*365*100)*float64(time.Hour))))
 }

@@ -64,7 +64,7 @@ func table(w io.Writer, r *status.Report) {
 		if f := m.Facts; f != nil {
 			clients, up = fmt.Sprint(f.Connections), status.Span(time.Duration(f.UptimeSeconds)*time.Second)
 			if len(f.Disks) > 0 {
-				free = status.Size(f.Disks[0].FreeBytes)
+				free = messages.FormatSize(f.Disks[0].FreeBytes)
 			}
 		}
 		at := printable(orDash(m.ClientAddress))

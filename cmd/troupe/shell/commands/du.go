@@ -137,7 +137,7 @@ func dominatedByDescendant(u client.Usage, list []client.Usage) bool {
 // against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
 func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
 	then, _, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) {
-		p.Show("%s of %s of the backup read", humanSize(done), humanSize(total))
+		p.Show("%s of %s of the backup read", messages.FormatSize(done), messages.FormatSize(total))
 	})
 	if err != nil {
 		return err
@@ -181,13 +181,13 @@ func measureTree(n tree.Node, known map[tree.Node]grownJSON) grownJSON {
 
 // printUsage prints two tables. The header of each path column serves as the table's title.
 func (env *Env) printUsage(d *duJSON, exact bool) {
-	size, signed := humanSize, func(n int64) string { return fmt.Sprintf("%+d", n) }
+	size, signed := messages.FormatSize, func(n int64) string { return fmt.Sprintf("%+d", n) }
 	if exact {
 		size = func(n int64) string { return strconv.FormatInt(n, 10) }
 	}
 	grown := func(n int64) string {
 		if n < 0 {
-			return "-" + size(-n)
+			return size(n)
 		}
 		return "+" + size(n)
 	}

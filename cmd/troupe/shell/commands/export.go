@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
-	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
@@ -39,7 +39,7 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 	}
 	if file != "" {
 		err = env.Show(r, func() {
-			env.printf("exported %s to %s: %s with %s\n", path, file, counted(r.Nodes, "node"), status.Size(r.Bytes))
+			env.printf("exported %s to %s: %s with %s\n", path, file, counted(r.Nodes, "node"), messages.FormatSize(r.Bytes))
 		})
 	}
 	if err == nil && r.Denied > 0 {

@@ -21,7 +21,7 @@ func findCommand() *Command {
 			{"name", "pattern", "the last path element matches; * matches any text, ? one character, [a-z] one character of a set"},
 			{"value", "text", "the value contains this text"},
 			{"type", "types", "persistent, ephemeral, container or ttl; separate several with commas"},
-			{"size", "n", "value size in bytes, or with k, M or G: +10k is larger, -1M is smaller, 0 is empty"},
+			{"size", "n", "value size in bytes, or with k, M, G, KiB or MiB: +10k is larger, -1M is smaller, 0 is empty"},
 			{"mtime", "age", "time since the last write in days, or with s, m, h or d: -1h is newer, +7d is older"},
 			{"ephemeral", "", "the same as -type ephemeral"},
 			{"owner", "session", "ephemeral nodes of this session, written as in stat: 0x1000a2b3c4d0001"},

@@ -6,10 +6,12 @@ import (
 	"math"
 	"path"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/query"
 )
@@ -140,21 +142,38 @@ func parseQuantity(text string, units map[string]int64) (sign byte, n, unit int6
 
 var sizeUnits = map[string]int64{"": 1, "c": 1, "b": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
 
-// readSize parses a size. As in find(1), a size without a sign matches values that round up to it in the given unit.
+// readSize parses a size, optionally prefixed with + for larger or - for smaller.
 func (s *search) readSize(text string) error {
-	sign, n, unit, err := parseQuantity(text, sizeUnits)
+	sign, n, low, high, err := parseSize(text)
 	bytes := func(n int64) int { return int(min(n, math.MaxInt32)) }
 	switch {
 	case err != nil || sign == '-' && n == 0:
 		return errors.New("expected bytes or a number with k, M or G, optionally prefixed with + for larger or - for smaller, such as +10k")
 	case sign == '+':
-		s.minBytes = max(s.minBytes, bytes(n*unit+1))
+		s.minBytes = max(s.minBytes, bytes(n+1))
 	case sign == '-':
-		s.maxBytes = min(s.maxBytes, bytes(n*unit-1))
+		s.maxBytes = min(s.maxBytes, bytes(n-1))
 	default:
-		s.minBytes, s.maxBytes = max(s.minBytes, bytes((n-1)*unit+1)), min(s.maxBytes, bytes(n*unit))
+		s.minBytes, s.maxBytes = max(s.minBytes, bytes(low)), min(s.maxBytes, bytes(high))
 	}
 	return nil
+}
+
+// parseSize returns a size in bytes, and the range of sizes that it matches if it has no sign. As in find(1), 10k matches the sizes that
+// round up to it. A size as du and tree print it, such as "1.5 KiB", matches the sizes that are printed the same way.
+func parseSize(text string) (sign byte, n, low, high int64, err error) {
+	if lower := strings.ToLower(text); !strings.HasSuffix(lower, "ib") && !strings.HasSuffix(lower, " b") {
+		sign, n, unit, err := parseQuantity(text, sizeUnits)
+		return sign, n * unit, (n-1)*unit + 1, n * unit, err
+	}
+	if text[0] == '+' || text[0] == '-' {
+		sign, text = text[0], text[1:]
+	}
+	size, err := query.Size(text)
+	n = int64(size)
+	same := func(other int) bool { return messages.FormatSize(int64(other)) == messages.FormatSize(n) }
+	above := sort.Search(math.MaxInt32-size, func(i int) bool { return !same(size + i) })
+	return sign, n, int64(sort.Search(size, same)), n + int64(above) - 1, err
 }
 
 const dayMillis = 24 * 60 * 60 * 1000

@@ -3,7 +3,6 @@ package commands
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -67,21 +66,6 @@ func formatData(data []byte) string {
 		return "null"
 	}
 	return string(data)
-}
-
-// humanSize writes a number of bytes as ls -h does: 512, 1.5K, 12M.
-func humanSize(n int64) string {
-	if n < 1<<10 {
-		return strconv.FormatInt(n, 10)
-	}
-	value, unit := float64(n), 0
-	for ; value >= 1<<10 && unit < 4; unit++ {
-		value /= 1 << 10
-	}
-	if value < 9.95 {
-		return fmt.Sprintf("%.1f%c", value, " KMGT"[unit])
-	}
-	return fmt.Sprintf("%.0f%c", value, " KMGT"[unit])
 }
 
 const hexRule = "+--------+-------------------------------------------------+----------------+\n"

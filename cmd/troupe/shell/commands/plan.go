@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
@@ -121,7 +120,7 @@ func interrupted(err error, format string, args ...any) error {
 
 // describeMeasured describes the size of a subtree.
 func describeMeasured(m *subtree.Measured) string {
-	text := counted(m.Nodes, "node") + " with " + status.Size(m.Bytes)
+	text := counted(m.Nodes, "node") + " with " + messages.FormatSize(m.Bytes)
 	if m.Ephemerals > 0 {
 		text += ", including " + describeHeld(m)
 	}

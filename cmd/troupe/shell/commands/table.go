@@ -143,7 +143,7 @@ func fieldsOf(tree *yaml.Node, name string) []field {
 }
 
 // numberPattern matches a number with an optional sign and unit.
-var numberPattern = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?[KMGT]?$`)
+var numberPattern = regexp.MustCompile(`^[-+]?[0-9]+(\.[0-9]+)?( B| [KMGTPE]iB)?$`)
 
 // cells returns a row's values by column name. Multiple values for one column are joined with commas.
 func cells(row *yaml.Node) (names []string, values map[string]string, numbers map[string]bool) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
-	"github.com/troupekeeper/troupe/server/status"
 )
 
 func topCommand() *Command {
@@ -123,7 +123,7 @@ func (l clientsJSON) Rows() any {
 		rows := []groupRow{}
 		for _, g := range l.Groups {
 			rows = append(rows, groupRow{
-				Name: g.Name, Clients: g.Clients, Requests: fmt.Sprintf("%.1f", g.Requests), Data: status.Size(int64(g.BytesIn + g.BytesOut)),
+				Name: g.Name, Clients: g.Clients, Requests: fmt.Sprintf("%.1f", g.Requests), Data: messages.FormatSize(int64(g.BytesIn + g.BytesOut)),
 				Latency: latencyText(g.AverageUs), Waiting: g.Waiting, Watches: g.Watches, Ephemerals: g.Ephemerals,
 			})
 		}
@@ -134,7 +134,7 @@ func (l clientsJSON) Rows() any {
 		c := &l.Clients[i]
 		rows = append(rows, clientRow{
 			Session: c.Session.String(), Client: clientText(c), Requests: fmt.Sprintf("%.1f", c.Now.Requests),
-			Data: status.Size(int64(c.Now.BytesIn + c.Now.BytesOut)), Latency: latencyText(c.Now.AverageUs), Waiting: c.Waiting,
+			Data: messages.FormatSize(int64(c.Now.BytesIn + c.Now.BytesOut)), Latency: latencyText(c.Now.AverageUs), Waiting: c.Waiting,
 			Watches: c.Watches, Ephemerals: c.Ephemerals, Expires: leftText(c),
 		})
 	}

@@ -233,7 +233,7 @@ func (d *drawing) describe(n *branch) string {
 		line += "  (" + kind + ")"
 	}
 	if d.sizes && n.err == nil {
-		line = fmt.Sprintf("[%5s]  %s", humanSize(int64(n.stat.DataLength)), line)
+		line = fmt.Sprintf("[%8s]  %s", messages.FormatSize(int64(n.stat.DataLength)), line)
 	}
 	return line
 }

@@ -1,0 +1,17 @@
+package messages
+
+import (
+	"math"
+	"testing"
+)
+
+func TestFormatSize(t *testing.T) {
+	for bytes, want := range map[int64]string{
+		0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 1_000_000: "977 KiB", 1<<20 - 1: "1024 KiB", 1 << 30: "1.0 GiB",
+		-1536: "-1.5 KiB", math.MinInt64: "-8.0 EiB",
+	} {
+		if got := FormatSize(bytes); got != want {
+			t.Errorf("FormatSize(%d) = %q, want %q", bytes, got, want)
+		}
+	}
+}
