@@ -1,15 +1,14 @@
 package cli
 
-// UsageError reports an invalid command line. No request was sent.
-type UsageError struct{ error }
+import "github.com/troupekeeper/troupe/server/connect"
 
-// Unwrap returns the underlying error.
-func (e UsageError) Unwrap() error { return e.error }
+// UsageError reports an invalid command line. No request was sent.
+type UsageError = connect.UsageError
 
 // wrongUse wraps err in a UsageError. It returns nil if err is nil.
 func wrongUse(err error) error {
 	if err == nil {
 		return nil
 	}
-	return UsageError{err}
+	return UsageError{Err: err}
 }

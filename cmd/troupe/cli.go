@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/server"
@@ -50,7 +51,7 @@ const cliExample = `  troupe cli ls /
   troupe cli < commands.txt`
 
 // newCLICommand makes the subcommand cli. What goes wrong in a command it prints
-// itself; the error is an exitCode then.
+// itself; the error is an operate.ExitCode then.
 func newCLICommand() *cobra.Command {
 	var o shell.Options
 	cmd := &cobra.Command{
@@ -82,7 +83,7 @@ func newCLICommand() *cobra.Command {
 	help := flags.BoolP("help", "h", false, "show this help")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := flags.Parse(doubleDashes(flags, args)); err != nil {
-			return usageError{fmt.Errorf("cli: %w; see troupe cli --help", err)}
+			return operate.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
 		}
 		if *help {
 			return cmd.Help()
@@ -93,10 +94,10 @@ func newCLICommand() *cobra.Command {
 		access.Ask = connect.AskAtTerminal()
 		to, err := access.Connection()
 		if errors.Is(err, connect.ErrInterrupted) {
-			return exitCode(128 + int(syscall.SIGINT)) // as if the signal had ended the program
+			return operate.Interrupted
 		}
 		if err != nil {
-			return usageError{fmt.Errorf("cli: %w", err)}
+			return operate.UsageError{Err: fmt.Errorf("cli: %w", err)}
 		}
 		o.Auth, o.TLS, o.SASL, o.Ask = to.Auth, to.TLS, to.SASL, access.Ask
 		o.Context, o.Other, o.Contexts = to.Context, otherContext(access), contextNames(access)
@@ -111,7 +112,7 @@ func newCLICommand() *cobra.Command {
 		o.Color = os.Getenv("NO_COLOR") == ""
 		o.Typing = isatty.IsTerminal(os.Stdin.Fd()) && (o.OutTerminal || o.Terminal)
 		if code := runShell(cmd.Context(), o, flags.Args()); code != 0 {
-			return exitCode(code)
+			return operate.ExitCode(code)
 		}
 		return nil
 	}

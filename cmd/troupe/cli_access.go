@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
@@ -12,7 +13,7 @@ import (
 func listProfiles(out io.Writer, access *connect.Flags) error {
 	file, err := access.File()
 	if err != nil {
-		return usageError{fmt.Errorf("cli: %w", err)}
+		return operate.UsageError{Err: fmt.Errorf("cli: %w", err)}
 	}
 	for _, name := range file.Names() {
 		fmt.Fprintln(out, name)

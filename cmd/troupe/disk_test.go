@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -192,8 +193,8 @@ func (d *dataFolder) run(line string, in io.Reader) string {
 	root.SetErr(&out)
 	root.SetIn(in)
 	err := execute(root, words)
-	var code exitCode
-	var usage usageError
+	var code operate.ExitCode
+	var usage operate.UsageError
 	switch {
 	case errors.As(err, &code):
 		fmt.Fprintf(&out, "exit %d\n", code)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 )
 
@@ -139,8 +140,8 @@ func (f *ensembleFlags) compare(cmd *cobra.Command, found ensembleLayout) error 
 		{"base-port", f.basePort, found.Servers[0].ClientPort},
 	} {
 		if cmd.Flags().Changed(c.flag) && c.asked != c.has {
-			return usageError{fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another --data-dir, or "+
-				"remove the directory", found.Folder, c.flag, c.has, c.asked)}
+			return operate.UsageError{Err: fmt.Errorf("%s contains an ensemble created with --%s %d, not %d: omit the flag, choose another "+
+				"--data-dir, or remove the directory", found.Folder, c.flag, c.has, c.asked)}
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/internal/markdown"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 )
 
@@ -68,9 +69,10 @@ func help(c, root *cobra.Command, args []string) error {
 
 func unknownTopic(text string) error {
 	if found := searchManual(text); len(found) > 0 {
-		return usageError{fmt.Errorf("no command or topic is named %q, but these topics mention it: %s", text, strings.Join(found, ", "))}
+		return operate.UsageError{Err: fmt.Errorf("no command or topic is named %q, but these topics mention it: %s",
+			text, strings.Join(found, ", "))}
 	}
-	return usageError{fmt.Errorf("no command or topic is named %q; `troupe help` lists the commands; the topics are: %s",
+	return operate.UsageError{Err: fmt.Errorf("no command or topic is named %q; `troupe help` lists the commands; the topics are: %s",
 		text, strings.Join(topics(), ", "))}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -78,10 +79,10 @@ func newLogDumpCommand() *cobra.Command {
 func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 	filter, err := f.filter.parse()
 	if err != nil {
-		return usageError{err}
+		return operate.UsageError{Err: err}
 	}
 	if f.tail < 0 {
-		return usageError{fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
+		return operate.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
 		place, err := f.where.log(args)
@@ -130,7 +131,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return f.runCut(cmd, args, style)
 	}
 	if f.yes {
-		return usageError{errors.New("--yes requires --cut")}
+		return operate.UsageError{Err: errors.New("--yes requires --cut")}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
 		place, err := f.where.log(args)
@@ -143,11 +144,11 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 
 func (f *logCheckFlags) runCut(cmd *cobra.Command, args []string, style dump.Style) error {
 	if len(args) > 0 || f.where.isSet() {
-		return usageError{errors.New("--cut already names the file: do not pass another file, directory or configuration")}
+		return operate.UsageError{Err: errors.New("--cut already names the file: do not pass another file, directory or configuration")}
 	}
 	file, off, err := txnlog.ParseCut(f.cut)
 	if err != nil {
-		return usageError{fmt.Errorf("--cut: %w", err)}
+		return operate.UsageError{Err: fmt.Errorf("--cut: %w", err)}
 	}
 	whole, err := dump.Cut(cmd.Context(), dump.CutOptions{
 		FS: disk.OSFS{}, File: file, Offset: off, Style: style, Out: cmd.OutOrStdout(),

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
@@ -157,7 +158,7 @@ func reading(cmd *cobra.Command, run func(ctx context.Context) (whole bool, err 
 	case errors.Is(err, syscall.EPIPE):
 		return nil
 	case errors.Is(err, context.Canceled):
-		return exitCode(130)
+		return operate.Interrupted
 	}
 	return verdict(whole, err)
 }
@@ -175,17 +176,17 @@ func dumpOutput(cmd *cobra.Command) (out io.Writer, done func()) {
 // verdict turns the outcome into an exit code: 1 is for damage alone, so that a script can rely on it.
 func verdict(whole bool, err error) error {
 	if err != nil {
-		return usageError{err}
+		return operate.UsageError{Err: err}
 	}
 	if !whole {
-		return exitCode(1)
+		return operate.ExitCode(1)
 	}
 	return nil
 }
 
 func atMostOneArg(cmd *cobra.Command, args []string) error {
 	if err := cobra.MaximumNArgs(1)(cmd, args); err != nil {
-		return usageError{err}
+		return operate.UsageError{Err: err}
 	}
 	return nil
 }

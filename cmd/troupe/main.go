@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/bench/cli"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
 	"github.com/troupekeeper/troupe/cmd/troupe/contexts"
 	"github.com/troupekeeper/troupe/cmd/troupe/history"
@@ -87,7 +86,7 @@ func execute(root *cobra.Command, args []string) error {
 
 // exitWith says what went wrong, unless that has been done, and returns the exit code.
 func exitWith(err error) int {
-	if err != nil && !errors.As(err, new(exitCode)) && !errors.As(err, new(operate.ExitCode)) {
+	if err != nil && !errors.As(err, new(operate.ExitCode)) {
 		fmt.Fprintln(output.Stderr(), "troupe:", messages.PrintableLines(err.Error()+operate.Hint(err)))
 		output.Stderr().Flush(lastWordPatience)
 	}
@@ -95,14 +94,11 @@ func exitWith(err error) int {
 }
 
 func codeOf(err error) int {
-	var silent exitCode
-	var operators operate.ExitCode
+	var code operate.ExitCode
 	switch {
-	case errors.As(err, &operators):
-		return int(operators)
-	case errors.As(err, &silent):
-		return int(silent)
-	case errors.As(err, &usageError{}), errors.As(err, &cli.UsageError{}), errors.As(err, &operate.UsageError{}):
+	case errors.As(err, &code):
+		return int(code)
+	case errors.As(err, &operate.UsageError{}):
 		return 2
 	}
 	return server.ExitCode(err)
@@ -110,8 +106,3 @@ func codeOf(err error) int {
 
 // lastWordPatience is how long the program's end waits for who reads its standard error.
 const lastWordPatience = time.Second
-
-// exitCode ends the program with a code; everything has been said.
-type exitCode int
-
-func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/config"
@@ -101,7 +102,7 @@ func (f *serveFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	conf, warnings, err := config.Load(path, os.Environ(), flags)
 	if err != nil {
-		return usageError{err}
+		return operate.UsageError{Err: err}
 	}
 	if err := servePprof(f.pprof, conf.Admin); err != nil {
 		return err
@@ -141,7 +142,7 @@ func writeKeys(out io.Writer, words []string) error {
 		}
 	}
 	if !found {
-		return usageError{fmt.Errorf("no configuration key has %q in its name or description", strings.Join(words, " "))}
+		return operate.UsageError{Err: fmt.Errorf("no configuration key has %q in its name or description", strings.Join(words, " "))}
 	}
 	return nil
 }
@@ -152,7 +153,7 @@ func (f *serveFlags) settings(cmd *cobra.Command) (map[string]string, error) {
 	for _, pair := range f.set {
 		key, value, ok := strings.Cut(pair, "=")
 		if !ok {
-			return nil, usageError{fmt.Errorf("invalid --set %q: expected key=value", config.HideSecrets(pair))}
+			return nil, operate.UsageError{Err: fmt.Errorf("invalid --set %q: expected key=value", config.HideSecrets(pair))}
 		}
 		flags[strings.TrimSpace(key)] = strings.TrimSpace(value)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -68,7 +69,7 @@ func newSnapshotDumpCommand() *cobra.Command {
 func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 	filter, err := (&filterFlags{path: f.path, session: f.session}).parse()
 	if err != nil {
-		return usageError{err}
+		return operate.UsageError{Err: err}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
 		place, err := f.where.snapshots(args)

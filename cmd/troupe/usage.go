@@ -9,18 +9,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 )
 
-// usageError is a command line that makes no sense.
-type usageError struct{ error }
-
-// Unwrap lets the cause be found.
-func (e usageError) Unwrap() error { return e.error }
-
 // checkUsage makes all commands below root handle invalid arguments and flags alike: they return a usage error with a suggestion.
 func checkUsage(root *cobra.Command) {
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return usageError{nearestFlag(c, err)} })
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return operate.UsageError{Err: nearestFlag(c, err)} })
 	for _, c := range root.Commands() {
 		checkArgs(c)
 	}
@@ -30,14 +25,14 @@ func checkArgs(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
 			err := check(c, args)
-			if err == nil || errors.As(err, &usageError{}) {
+			if err == nil || errors.As(err, &operate.UsageError{}) {
 				return err
 			}
 			if strings.Contains(err.Error(), "arg(s)") { // cobra's message gives only the number of arguments
-				return usageError{fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
+				return operate.UsageError{Err: fmt.Errorf("%s; expected: %s", given(args), strings.TrimSuffix(c.UseLine(), " [flags]"))}
 			}
 			// Cobra reports every surplus argument as an unknown command.
-			return usageError{errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
+			return operate.UsageError{Err: errors.New(strings.Replace(err.Error(), "unknown command", "unexpected argument", 1))}
 		}
 	}
 	for _, below := range c.Commands() {
@@ -68,7 +63,7 @@ func unknownCommand(root *cobra.Command, args []string) error {
 			if c == root && isShellCommand(word) {
 				meant = "troupe cli " + word
 			}
-			return usageError{fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+			return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
 				didYouMean("", meant), c.CommandPath())}
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
 
 // zookeeperArguments translates the arguments of ZooKeeper's container images, as in `docker run IMAGE zkServer.sh start-foreground`,
@@ -24,7 +26,8 @@ func zookeeperArguments(args []string) ([]string, error) {
 	case isScript(args[0], "zkCli.sh"):
 		return zkCliArguments(args[1:]), nil
 	case isScript(args[0], "zkCleanup.sh", "zkTxnLogToolkit.sh", "zkSnapShotToolkit.sh", "zkSnapshotComparer.sh", "zkServer-initialize.sh"):
-		return nil, usageError{fmt.Errorf("%s is not included: `troupe help` lists the equivalent commands, such as log and snapshot", name)}
+		return nil, operate.UsageError{Err: fmt.Errorf("%s is not included: `troupe help` lists the equivalent commands, "+
+			"such as log and snapshot", name)}
 	}
 	return args, nil
 }
@@ -52,12 +55,13 @@ func zkServerArguments(args []string) ([]string, error) {
 	switch args[0] {
 	case "start", "start-foreground", "restart":
 	case "status":
-		return nil, usageError{errors.New("zkServer.sh status is not supported: use `troupe status`, the four-letter word srvr or " +
+		return nil, operate.UsageError{Err: errors.New("zkServer.sh status is not supported: use `troupe status`, the four-letter word srvr or " +
 			"/commands/srvr")}
 	case "version":
 		return []string{"version"}, nil
 	default:
-		return nil, usageError{fmt.Errorf("zkServer.sh %s is not supported: `troupe serve` starts a server, and SIGTERM stops it", args[0])}
+		return nil, operate.UsageError{Err: fmt.Errorf("zkServer.sh %s is not supported: `troupe serve` starts a server, "+
+			"and SIGTERM stops it", args[0])}
 	}
 	switch {
 	case len(args) > 1 && !strings.Contains(args[1], "/") && dir != "":

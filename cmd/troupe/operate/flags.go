@@ -26,13 +26,7 @@ import (
 const DefaultServer = "127.0.0.1:2181"
 
 // UsageError reports an invalid command line. The process exits with code 2.
-type UsageError struct{ Err error }
-
-// Error implements error.
-func (e UsageError) Error() string { return e.Err.Error() }
-
-// Unwrap returns the underlying error.
-func (e UsageError) Unwrap() error { return e.Err }
+type UsageError = connect.UsageError
 
 // ExitCode is an error that makes the process exit with that code without printing anything further.
 type ExitCode int
@@ -93,7 +87,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 		return adminport.Options{}, Interrupted
 	}
 	if err != nil {
-		return adminport.Options{}, UsageError{fmt.Errorf("%s: %w", cmd.Name(), err)}
+		return adminport.Options{}, UsageError{Err: fmt.Errorf("%s: %w", cmd.Name(), err)}
 	}
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
@@ -110,7 +104,7 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	ask = to.Context.Guard(ask, func() error { return f.consent(cmd, "Continue?") })
 	o := adminport.Options{Servers: f.Servers, Admin: admin, HTTP: ask}
 	if err := o.Check(); err != nil {
-		return o, UsageError{err}
+		return o, UsageError{Err: err}
 	}
 	return o, nil
 }
@@ -164,7 +158,7 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 		return nil
 	}
 	if !isatty.IsTerminal(os.Stdin.Fd()) {
-		return UsageError{errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
+		return UsageError{Err: errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
 	var answer string

@@ -36,12 +36,13 @@ func Moment(flag, text string, now time.Time) (at time.Time, zxid messages.Zxid,
 	for _, form := range dateLayouts {
 		t, err := time.ParseInLocation(form, text, now.Location())
 		if err == nil && t.After(now) {
-			return at, 0, UsageError{fmt.Errorf("%s %q is in the future: the current time is %s", flag, text, now.Format("2006-01-02 15:04:05 MST"))}
+			return at, 0, UsageError{Err: fmt.Errorf("%s %q is in the future: the current time is %s",
+				flag, text, now.Format("2006-01-02 15:04:05 MST"))}
 		}
 		if err == nil {
 			return t, 0, nil
 		}
 	}
-	return at, 0, UsageError{fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as 2h, or a zxid "+
-		"such as 0x100000005", flag, text)}
+	return at, 0, UsageError{Err: fmt.Errorf("%s %q: expected a time such as 03:12 or \"2026-01-31 03:12\", a duration ago such as 2h, "+
+		"or a zxid such as 0x100000005", flag, text)}
 }

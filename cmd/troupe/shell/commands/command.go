@@ -2,12 +2,14 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"strings"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect"
 )
 
 // Command is a shell command.
@@ -123,20 +125,10 @@ func (c *Command) Argument(index int) string {
 	return ""
 }
 
-// usageError reports invalid arguments along with the command's usage.
-type usageError struct {
-	cmd    *Command
-	reason string // the problem, or "" if an argument is missing
-}
-
-func (e *usageError) Error() string {
-	if e.reason == "" {
-		return e.cmd.Line()
-	}
-	return e.reason + "\nusage: " + e.cmd.Line()
-}
+// missingArguments returns the usage error for too few arguments. As in zkCli, its text is only the usage line.
+func (c *Command) missingArguments() error { return connect.UsageError{Err: errors.New(c.Line())} }
 
 // Misuse returns a usage error for arguments that the command does not accept.
 func (a Arguments) Misuse(format string, args ...any) error {
-	return &usageError{a.cmd, fmt.Sprintf(format, args...)}
+	return connect.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
 }

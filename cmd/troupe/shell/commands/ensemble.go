@@ -91,7 +91,7 @@ func runReconfig(ctx context.Context, env *Env, a Arguments) error {
 	case a.has("file") && a.has("members"):
 		return errors.New("Can't use -file and -members together (conflicting non-incremental modes)")
 	case !whole && !change:
-		return &usageError{a.cmd, ""}
+		return a.cmd.missingArguments()
 	}
 	r := client.Reconfig{
 		Joining: strings.ToLower(strings.Join(a.set["add"], ",")),

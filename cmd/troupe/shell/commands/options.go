@@ -50,11 +50,13 @@ func (a *Arguments) add(text string, exact bool) {
 // ParseAt is like Parse, but resolves relative paths, including . and .., against the current node dir. Paths in another context are
 // left unchanged.
 func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
-	a, err := c.Parse(words)
-	var wrong *usageError
-	if c.Here && len(a.rest) == 0 && (err == nil || errors.As(err, &wrong) && wrong.reason == "") {
+	a, err := c.parseWords(words)
+	if err == nil && c.Here && len(a.rest) == 0 {
 		a.add(dir, false)
 		return a, nil
+	}
+	if err == nil {
+		err = a.checkCount()
 	}
 	for i, text := range a.rest {
 		if name, _ := SplitPlace(text); name == "" && IsPath(c.Argument(i), text) {
@@ -118,6 +120,15 @@ var ErrHelp = errors.New("help")
 // Parse parses arguments as zkCli does. Options may appear anywhere, with one or two dashes, and single-letter switches may be combined
 // (-sw). Negative numbers and words after "--" are not options.
 func (c *Command) Parse(words []Word) (Arguments, error) {
+	a, err := c.parseWords(words)
+	if err != nil {
+		return a, err
+	}
+	return a, a.checkCount()
+}
+
+// parseWords is like Parse, but accepts any number of positional arguments.
+func (c *Command) parseWords(words []Word) (Arguments, error) {
 	a := Arguments{cmd: c, set: map[string][]string{}}
 	for i := 0; i < len(words); i++ {
 		word := words[i].Text
@@ -159,16 +170,19 @@ func (c *Command) Parse(words []Word) (Arguments, error) {
 			return a, a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word)
 		}
 	}
-	if err := a.readForm(); err != nil {
-		return a, err
-	}
+	err := a.readForm()
+	return a, err
+}
+
+func (a Arguments) checkCount() error {
+	c := a.cmd
 	if len(a.rest) < c.Least {
-		return a, &usageError{c, ""}
+		return c.missingArguments()
 	}
 	if len(a.rest) > c.Most {
-		return a, a.Misuse("Too many arguments: %q is one more than %s takes; put quotes around data with spaces", a.rest[c.Most], c.Name)
+		return a.Misuse("Too many arguments: %q is one more than %s takes; put quotes around data with spaces", a.rest[c.Most], c.Name)
 	}
-	return a, nil
+	return nil
 }
 
 // readForm sets the output format from the common options, unless the command defines an option of the same name.
