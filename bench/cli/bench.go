@@ -198,7 +198,7 @@ func (f *flags) progress() (clear func()) {
 	if f.quiet || screen.Width(os.Stderr) == 0 {
 		return func() {}
 	}
-	f.cfg.Progress, clear = progressLine()
+	f.cfg.Progress, clear = load.ProgressLine(os.Stderr)
 	return clear
 }
 
@@ -229,11 +229,6 @@ func writeJSON(w io.Writer, path string, v any) error {
 		return err
 	}
 	return os.WriteFile(path, b, 0o644)
-}
-
-// progressLine keeps a line of the terminal up to date.
-func progressLine() (show func(load.Progress), clear func()) {
-	return load.ProgressLineWithin(os.Stderr, func() int { return screen.Width(os.Stderr) })
 }
 
 // second is the unit of the figures that start-up prints.

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -130,7 +131,7 @@ func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, st
 	ctx, stop = signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	clear = func() {}
 	if !f.quiet && screen.Width(os.Stderr) > 0 {
-		f.cfg.Progress, clear = progressLine()
+		f.cfg.Progress, clear = load.ProgressLine(os.Stderr)
 	}
 	f.cfg.Say = func(line string) {
 		clear()

@@ -90,13 +90,14 @@ func (p Progress) String() string {
 // ProgressLine returns a function for Config.Progress that keeps one line of a
 // terminal up to date, and one that clears it.
 func ProgressLine(w io.Writer) (show func(Progress), clear func()) {
-	return ProgressLineWithin(w, func() int { return 0 })
+	line := screen.NewProgress(w)
+	return func(p Progress) { line.ShowNow(p.String()) }, line.Done
 }
 
-// ProgressLineWithin cuts the line to the terminal's width at that moment: one
-// that wraps would leave a further line each time.
+// ProgressLineWithin is like ProgressLine, but also cuts the line to width().
+//
+// Deprecated: use ProgressLine, which cuts the line to the terminal's width.
 func ProgressLineWithin(w io.Writer, width func() int) (show func(Progress), clear func()) {
-	const home, eraseRest = "\r", "\x1b[K"
-	return func(p Progress) { fmt.Fprint(w, home+screen.Cut(p.String(), width())+eraseRest) },
-		func() { fmt.Fprint(w, home+eraseRest) }
+	line := screen.NewProgress(w)
+	return func(p Progress) { line.ShowNow(screen.Cut(p.String(), width())) }, line.Done
 }

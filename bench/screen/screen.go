@@ -1,12 +1,10 @@
-//go:build unix
-
 package screen
 
 import (
 	"io"
 
 	"github.com/mattn/go-isatty"
-	"golang.org/x/sys/unix"
+	"golang.org/x/term"
 )
 
 // The size assumed for a terminal that does not report one.
@@ -24,11 +22,11 @@ func Size(out io.Writer) (width, height int) {
 	if !ok || !isatty.IsTerminal(f.Fd()) {
 		return 0, 0
 	}
-	size, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
-	if err != nil || size.Col == 0 || size.Row == 0 {
+	width, height, err := term.GetSize(int(f.Fd()))
+	if err != nil || width == 0 || height == 0 {
 		return defaultWidth, defaultHeight
 	}
-	return int(size.Col), int(size.Row)
+	return width, height
 }
 
 // Cut truncates line to width-1 characters, because a terminal may wrap when its last column is written.

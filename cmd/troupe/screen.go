@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
@@ -67,18 +68,11 @@ func reachable(address string) string {
 	return net.JoinHostPort("127.0.0.1", port)
 }
 
-// newProgress reports on a recovery that takes more than a second, once a second.
-func newProgress(w io.Writer) func(persistence.Progress) {
-	last := time.Now()
+// recoveryProgress reports on a recovery that takes more than a second, once a second. w also carries the log. It does not
+// count as a terminal, so each report is a line of its own.
+func recoveryProgress(w io.Writer) func(persistence.Progress) {
+	line := screen.ProgressFor(w, time.Second)
 	return func(p persistence.Progress) {
-		if time.Since(last) < time.Second {
-			return
-		}
-		last = time.Now()
-		percent := int64(0)
-		if p.Total > 0 {
-			percent = 100 * p.Done / p.Total
-		}
-		fmt.Fprintf(w, "recovering: %s %d%%, %d records\n", p.Phase, percent, p.Records)
+		line.Show("recovering: %s %d%%, %d records", p.Phase, 100*min(p.Done, p.Total)/max(p.Total, 1), p.Records)
 	}
 }

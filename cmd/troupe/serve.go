@@ -107,7 +107,7 @@ func (f *serveFlags) run(cmd *cobra.Command, args []string) error {
 	if err := servePprof(f.pprof, conf.Admin); err != nil {
 		return err
 	}
-	o := server.Options{Config: conf, Restore: f.restore, Progress: newProgress(output.Stderr()), Manual: manualPages()}
+	o := server.Options{Config: conf, Restore: f.restore, Progress: recoveryProgress(output.Stderr()), Manual: manualPages()}
 	return server.Serve(o, warnings, func(out io.Writer, s *server.Server) { printScreen(out, s, conf) })
 }
 

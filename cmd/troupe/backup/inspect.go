@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -45,9 +46,9 @@ func newInspect() *cobra.Command {
 }
 
 func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
-	p := newProgress(cmd)
-	t, info, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) { p.show("reading", done, total) })
-	p.done()
+	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
+	t, info, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) { showBytes(p, "reading", done, total) })
+	p.Done()
 	var bad *disk.DamageError
 	if errors.As(err, &bad) && flags.JSON {
 		result := inspection{Damage: &damage{File: bad.File, Offset: bad.Offset, Text: bad.What}}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -150,8 +151,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	if dryRun {
 		query.Set("dry_run", "true")
 	}
-	p := newProgress(r.cmd)
-	defer p.done()
+	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
+	defer p.Done()
 	var body io.Reader
 	if r.file != "" {
 		f, err := os.Open(r.file)
@@ -170,7 +171,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	}
 	defer resp.Body.Close()
 	sum, in := &restore.Report{}, json.NewDecoder(resp.Body)
-	var logged time.Time
+	phase, waiting := screen.ProgressFor(r.cmd.ErrOrStderr(), 0), false // phases appear only on a terminal
+	defer phase.Done()
 	for {
 		var next restore.Report
 		switch err := in.Decode(&next); {
@@ -185,16 +187,17 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 		}
 		sum.Add(&next)
 		if next.WaitSeconds == 0 {
-			p.line.Show("%s", sum.Phase)
+			phase.Show("%s", sum.Phase)
 			continue
 		}
 		text := fmt.Sprintf("restored; not all members are in sync, so new sessions must wait for the old ones to time out: %d "+
 			"s", next.WaitSeconds)
-		p.line.Show("%s", text)
-		if p.log != nil && time.Since(logged) >= logInterval {
-			logged = time.Now()
-			fmt.Fprintln(p.log, text)
+		if waiting {
+			p.Show("%s", text)
+		} else {
+			p.ShowNow(text)
 		}
+		waiting = true
 	}
 }
 
@@ -202,14 +205,14 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 type uploadReader struct {
 	in          io.Reader
 	sent, total int64
-	p           *progress
+	p           *screen.Progress
 }
 
 // Read implements io.Reader.
 func (s *uploadReader) Read(b []byte) (int, error) {
 	n, err := s.in.Read(b)
 	s.sent += int64(n)
-	s.p.show("sending", s.sent, s.total)
+	showBytes(s.p, "sending", s.sent, s.total)
 	return n, err
 }
 

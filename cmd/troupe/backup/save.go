@@ -15,6 +15,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -86,12 +87,12 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	if resp.Header.Get("Troupe-Possibly-Incomplete") != "" {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this backup is", incompleteText)
 	}
-	p := newProgress(cmd)
-	defer p.done()
+	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
+	defer p.Done()
 	in := &stream{body: resp.Body, total: resp.ContentLength}
 	if file == "-" {
 		_, err := io.Copy(cmd.OutOrStdout(), in)
-		p.done()
+		p.Done()
 		if err == nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", messages.FormatSize(in.read))
 		}
@@ -100,8 +101,8 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	if file, err = destination(file, resp); err != nil {
 		return err
 	}
-	info, err := backup.Save(disk.OSFS{}, file, in, func(bytes int64) { p.show("saving", bytes, in.total) })
-	p.done()
+	info, err := backup.Save(disk.OSFS{}, file, in, func(bytes int64) { showBytes(p, "saving", bytes, in.total) })
+	p.Done()
 	if err != nil {
 		return fmt.Errorf("nothing was saved: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"strconv"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -50,8 +51,8 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	for key, value := range r.query {
 		query[key] = value
 	}
-	p := newProgress(r.cmd)
-	defer p.done()
+	p := screen.ProgressFor(r.cmd.ErrOrStderr(), 0)
+	defer p.Done()
 	var body io.Reader
 	if r.file != "" {
 		f, err := os.Open(r.file)
@@ -77,7 +78,7 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 		case next.Finished:
 			return next, nil
 		}
-		p.line.Show("%d nodes restored", next.Added+next.Changed+next.Deleted)
+		p.Show("%d nodes restored", next.Added+next.Changed+next.Deleted)
 	}
 }
 

@@ -8,11 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/compare"
@@ -58,7 +57,7 @@ type compareRun struct {
 	limit          int64
 	resume         string
 	json           bool
-	terminal       *terminal.Progress
+	terminal       *screen.Progress
 	nextCheckpoint time.Time // when to write the --resume file next
 	outputErr      error     // the first error from writing the output
 	stop           context.CancelFunc
@@ -109,11 +108,7 @@ func (c *compareRun) run() error {
 			return err
 		}
 	}
-	if isatty.IsTerminal(os.Stderr.Fd()) {
-		c.terminal = terminal.NewProgress(c.cmd.ErrOrStderr())
-	} else {
-		c.terminal = terminal.NewProgress(nil)
-	}
+	c.terminal = screen.ProgressFor(c.cmd.ErrOrStderr(), 0)
 	ctx, stop := operate.Context(c.cmd)
 	defer stop()
 	ctx, c.stop = context.WithCancel(ctx)

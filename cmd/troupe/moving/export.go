@@ -12,11 +12,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
@@ -64,7 +63,7 @@ type exportRun struct {
 	last         string            // path of the last snapshot written
 	before       backup.Info       // describes the last export
 	pace         pace
-	line         *terminal.Progress
+	line         *screen.Progress
 }
 
 // errUnchanged indicates that the directory already contains the current state.
@@ -122,10 +121,7 @@ func (e *exportRun) check() (err error) {
 }
 
 func (e *exportRun) run(ctx context.Context) error {
-	e.line = terminal.NewProgress(nil)
-	if isatty.IsTerminal(os.Stderr.Fd()) {
-		e.line = terminal.NewProgress(e.cmd.ErrOrStderr())
-	}
+	e.line = screen.ProgressFor(e.cmd.ErrOrStderr(), 0)
 	defer e.line.Done()
 	if len(e.data) == 0 {
 		ask, err := e.HTTP(e.cmd)

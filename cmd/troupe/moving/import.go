@@ -8,11 +8,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
@@ -98,10 +97,7 @@ func (i *importRun) read(o persistence.StoreOptions) (*persistence.Import, error
 	ctx, stop := operate.Context(i.cmd)
 	defer stop()
 	fresh := missing(ownDirs(i.conf))
-	line := terminal.NewProgress(nil)
-	if isatty.IsTerminal(os.Stderr.Fd()) {
-		line = terminal.NewProgress(i.cmd.ErrOrStderr())
-	}
+	line := screen.ProgressFor(i.cmd.ErrOrStderr(), 0)
 	steps, done := make(chan persistence.Progress), make(chan importResult, 1)
 	progress := func(p persistence.Progress) {
 		select {

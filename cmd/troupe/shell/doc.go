@@ -8,7 +8,7 @@
 // The packages below don't know the Shell, and it joins them:
 //
 //	commands/  the verbs that ask servers. They need a session and a place to write to, and nothing else of the Shell
-//	terminal/  what a person sees: the line editor, output that watch events don't break into, progress
+//	terminal/  what a person sees: the line editor, output that watch events don't break into, the pager
 //
 // The verbs here are those that change or show the Shell itself: connect, close, quit, help, version, history, redo and
 // printwatches.

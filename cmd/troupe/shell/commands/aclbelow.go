@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -19,7 +19,7 @@ type changedACL struct {
 // setACLBelow sets the same ACL on a node and all its descendants. Nodes that cannot be changed are reported and do not stop the others
 // from being changed.
 func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL, version int32) error {
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	path, list := a.rest[0], env.List()
 	var each func(string, []messages.ACL) error
@@ -61,7 +61,7 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 }
 
 func (env *Env) applyACL(
-	ctx context.Context, a Arguments, r *subtree.Rights, acl []messages.ACL, version int32, progress *terminal.Progress,
+	ctx context.Context, a Arguments, r *subtree.Rights, acl []messages.ACL, version int32, progress *screen.Progress,
 ) error {
 	left, list := nodeReporter{env: env}, env.List()
 	var lost error

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -46,7 +46,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 		return err
 	}
 	defer done()
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	from := subtree.Place{Client: fromClient, Path: fromPath, Progress: func(seen int) { progress.Show("%d nodes scanned", seen) }}
 	to := subtree.Place{Client: toClient, Path: toPath}

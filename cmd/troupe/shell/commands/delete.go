@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -62,7 +62,7 @@ func runDelete(ctx context.Context, env *Env, a Arguments) error {
 
 // deleteBelow measures a subtree, asks for confirmation if necessary, and deletes it.
 func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) error {
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	p.Progress = func(seen int) { progress.Show("%d nodes counted", seen) }
 	m, err := subtree.Measure(ctx, p)
@@ -121,7 +121,7 @@ func (m measuredTree) Rows() any {
 	}{m.Path, m.Nodes, m.Bytes, m.Ephemerals, len(m.Holders), m.Watches}}
 }
 
-func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of int64, progress *terminal.Progress) (int64, error) {
+func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of int64, progress *screen.Progress) (int64, error) {
 	o := client.DeleteTreeOptions{Batch: batch, Progress: func(n int) { progress.Show("%d of %d nodes deleted", n, of) }}
 	n, err := p.Client.DeleteTree(ctx, p.Path, o)
 	progress.Done()
@@ -132,7 +132,7 @@ func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of i
 }
 
 // deleteSaved exports the subtree to a file and deletes only the nodes that the file contains.
-func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, progress *terminal.Progress) (int64, error) {
+func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, progress *screen.Progress) (int64, error) {
 	r, err := env.export(ctx, p, file)
 	if err != nil {
 		return 0, fmt.Errorf("nothing was deleted: %w", &explained{err})

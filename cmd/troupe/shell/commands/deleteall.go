@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -40,7 +40,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	defer done()
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	u, err := c.Usage(ctx, path, client.UsageOptions{Most: 1, Progress: func(seen int) { progress.Show("%d nodes found", seen) }})
 	progress.Done()

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -135,7 +135,7 @@ func dominatedByDescendant(u client.Usage, list []client.Usage) bool {
 }
 
 // against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
-func (d *duJSON) against(file, chroot string, p *terminal.Progress) error {
+func (d *duJSON) against(file, chroot string, p *screen.Progress) error {
 	then, _, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) {
 		p.Show("%s of %s of the backup read", messages.FormatSize(done), messages.FormatSize(total))
 	})

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -50,7 +50,7 @@ func runExport(ctx context.Context, env *Env, a Arguments) error {
 
 // export saves a subtree to a file, or prints it if file is "". The file appears under its name only once it is complete.
 func (env *Env) export(ctx context.Context, p subtree.Place, file string) (subtree.Exported, error) {
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	denied := nodeReporter{env: env}
 	p.Denied = denied.denied

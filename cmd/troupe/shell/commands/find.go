@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -90,7 +90,7 @@ func runFind(ctx context.Context, env *Env, a Arguments) error {
 // survey reports the progress of a command that visits many nodes, and the nodes that it could not read.
 type survey struct {
 	env      *Env
-	progress *terminal.Progress
+	progress *screen.Progress
 	label    string // such as "nodes scanned"
 	show     func() error
 	shown    time.Time
@@ -106,7 +106,7 @@ const flushInterval = 200 * time.Millisecond
 
 // survey starts a survey. If show is not nil, it is called periodically to flush the results so far.
 func (env *Env) survey(label string, show func() error) *survey {
-	return &survey{env: env, progress: terminal.NewProgress(env.Progress), label: label, show: show}
+	return &survey{env: env, progress: screen.NewProgress(env.Progress), label: label, show: show}
 }
 
 // options returns o with callbacks that report to the survey.
@@ -125,7 +125,7 @@ func (s *survey) result() error {
 // mute stops progress output and warnings, so that only results reach the screen. Problems are then reported by end.
 func (s *survey) mute() {
 	s.progress.Done()
-	s.progress, s.muted = terminal.NewProgress(nil), true
+	s.progress, s.muted = screen.NewProgress(nil), true
 }
 
 // deny warns about a node that cannot be read. Beyond maxDeniedShown nodes, end reports only their number.

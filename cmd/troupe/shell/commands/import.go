@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -49,7 +49,7 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 		}
 		env.warn(err.Error())
 	}
-	progress := terminal.NewProgress(env.Progress)
+	progress := screen.NewProgress(env.Progress)
 	defer progress.Done()
 	to := subtree.Place{Client: c, Path: path, Progress: func(seen int) { progress.Show("%d nodes compared", seen) }}
 	t := transfer{env: env, a: a, source: f, to: to, place: a.rest[1], progress: progress}

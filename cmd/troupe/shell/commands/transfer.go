@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -19,7 +19,7 @@ type transfer struct {
 	source   subtree.Source
 	to       subtree.Place
 	place    string // the target as the user typed it
-	progress *terminal.Progress
+	progress *screen.Progress
 	moves    bool
 }
 

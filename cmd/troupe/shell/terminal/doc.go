@@ -1,4 +1,4 @@
-// Package terminal implements the shell's user interface: line editing, output and progress display. It is independent of commands and
+// Package terminal implements the shell's user interface: line editing, output and paging. It is independent of commands and
 // servers, so that all rules for drawing on the terminal are in one place.
 //
 // Three writers share the terminal: the running command, watch events, which can arrive at any time, and the line editor. An event is
