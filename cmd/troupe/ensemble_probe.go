@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
 // probePatience is how long a server may take to answer. It is shorter than the time between two looks, so that one that
@@ -118,11 +119,11 @@ func zxidEpoch(zxid string) int {
 
 // currentEpoch asks a leader for its epoch, which only the metrics tell. It is 0 if they don't, as when the admin port is off.
 func currentEpoch(ctx context.Context, server ensembleServer) int {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+loopback(server.AdminPort)+"/metrics", nil)
+	port, err := adminport.Find(ctx, adminport.Options{Admin: loopback(server.AdminPort), HTTP: http.DefaultClient})
 	if err != nil {
 		return 0
 	}
-	answer, err := http.DefaultClient.Do(request)
+	answer, err := port.Do(ctx, http.MethodGet, "/metrics", nil, nil)
 	if err != nil {
 		return 0
 	}

@@ -18,16 +18,16 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
 const (
 	// DefaultAdmin is the default address of the admin server.
-	DefaultAdmin     = "127.0.0.1:" + defaultAdminPort
-	defaultAdminPort = "8080"
+	DefaultAdmin = "127.0.0.1:" + adminport.DefaultPort
 
 	adminTimeout      = 30 * time.Second // a leadership transfer can take a while
 	adminProbeTimeout = 3 * time.Second  // per server, when several candidates are probed
-	maxAdminResponse  = 1 << 20
+	maxAdminResponse  = 16 << 20
 )
 
 // errNoAdmin indicates that the server's admin server was not found at the expected address.
@@ -36,26 +36,34 @@ var errNoAdmin = errors.New("cannot find this server's admin server")
 // errAdminRejects indicates that the admin server was found but rejected the caller.
 var errAdminRejects = errors.New("request rejected")
 
-// admin is a client for one admin server.
+// admin is one admin server. It may be ZooKeeper's, which has only the admin commands.
 type admin struct {
-	base string
-	http *http.Client
+	port     *adminport.Port
+	commands string // the path of the admin commands (admin.commandURL)
 }
 
-// http returns the HTTP client for admin requests.
-func (env *Env) http() *http.Client {
-	if env.HTTP == nil {
-		return connect.NewHTTP(nil, func() []client.Auth { return nil })
+// adminAt returns the admin server at [https://]host:port[/path] without contacting it. The path is the server's admin.commandURL.
+func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
+	o := adminport.Options{Admin: address, HTTP: env.HTTP}
+	if o.HTTP == nil {
+		o.HTTP = connect.NewHTTP(nil, func() []client.Auth { return nil })
 	}
-	return env.HTTP
+	if strings.HasPrefix(address, ":") {
+		o.Admin = "127.0.0.1" + address
+	}
+	port, err := adminport.Find(ctx, o)
+	if err != nil {
+		return admin{}, fmt.Errorf("invalid --admin %q: expected host:port, for example %s", config.HideSecrets(address), DefaultAdmin)
+	}
+	_, path, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "https://"), "/")
+	return admin{port, "/" + cmp.Or(strings.Trim(path, "/"), "commands")}, nil
 }
 
 // findAdmin returns the admin server that --admin specifies. Without that flag, it probes the default admin port on the hosts of the
 // session's servers. If leads is true, the probe accepts only the leader.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if env.Admin != "" {
-		base, err := adminURL(env.Admin)
-		return admin{base, env.http()}, err
+		return env.adminAt(ctx, env.Admin)
 	}
 	servers, _, err := client.ParseServers(env.Servers)
 	if err != nil {
@@ -84,8 +92,11 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	if err != nil {
 		return admin{}, err
 	}
-	address := net.JoinHostPort(host, cmp.Or(env.adminPort, defaultAdminPort))
-	found := admin{"http://" + address + "/commands", env.http()}
+	address := net.JoinHostPort(host, cmp.Or(env.adminPort, adminport.DefaultPort))
+	found, err := env.adminAt(ctx, address)
+	if err != nil {
+		return admin{}, err
+	}
 	var conf struct {
 		ClientPort int `json:"client_port"`
 	}
@@ -111,63 +122,75 @@ func (a admin) checkLeader(ctx context.Context) error {
 		return err
 	}
 	if !answer.Leads {
-		return fmt.Errorf("the server at %s is not the leader; the leader is server %d at %s", a.base, answer.ID, answer.Host)
+		return fmt.Errorf("the server at %s is not the leader; the leader is server %d at %s", a.port, answer.ID, answer.Host)
 	}
 	return nil
 }
 
 // ask runs an admin command and decodes the response into answer. If the response contains an error, ask returns it.
 func (a admin) ask(ctx context.Context, method, name string, arguments url.Values, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
-	defer cancel()
-	target := a.base + "/" + name
-	if len(arguments) > 0 {
-		target += "?" + arguments.Encode()
+	path := a.commands + "/" + name
+	unexpected := func(status int) error {
+		return fmt.Errorf("unexpected response from %s%s (%d %s): this does not look like an admin server",
+			a.port, path, status, http.StatusText(status))
 	}
-	request, err := http.NewRequestWithContext(ctx, method, target, nil)
-	if err != nil {
-		return err
-	}
-	response, err := a.http.Do(request)
-	if err != nil {
-		var inner *url.Error // its message would repeat the address
-		if errors.As(err, &inner) {
-			err = inner.Err
-		}
-		return fmt.Errorf("%w at %s: %w", errNoAdmin, a.base, err)
-	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxAdminResponse))
-	if err != nil {
-		return fmt.Errorf("read the response from %s: %w", target, err)
-	}
+	body, err := a.send(ctx, method, path, arguments)
+	var failed *adminport.Error
 	var common struct{ Error *string }
-	err = json.Unmarshal(body, &common)
-	if rejected := response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden ||
-		response.StatusCode == http.StatusTooManyRequests; rejected && err == nil && common.Error != nil {
-		return fmt.Errorf("%s: %w: %s", a.base, errAdminRejects, *common.Error)
-	}
-	if err != nil || response.StatusCode != http.StatusOK {
-		return fmt.Errorf("unexpected response from %s (%s): this does not look like an admin server", target, response.Status)
-	}
-	if common.Error != nil {
+	switch {
+	case errors.As(err, &failed) && (rejected(failed) || failed.Status == http.StatusTooManyRequests):
+		return fmt.Errorf("%s: %w: %s", a.port, errAdminRejects, failed.Text)
+	case failed != nil:
+		return unexpected(failed.Status)
+	case err != nil:
+		return err
+	case json.Unmarshal(body, &common) != nil:
+		return unexpected(http.StatusOK)
+	case common.Error != nil:
 		return errors.New(*common.Error)
 	}
 	return json.Unmarshal(body, answer)
 }
 
-// adminURL expands [https://]host:port[/path] to the base URL of the admin commands. The path is the server's admin.commandURL.
-func adminURL(text string) (string, error) {
-	scheme, rest := "http://", strings.TrimPrefix(text, "http://")
-	if secure, ok := strings.CutPrefix(text, "https://"); ok {
-		scheme, rest = "https://", secure
+// callPath sends a request to a route other than the admin commands, and decodes the response into answer. path starts with a slash.
+func (a admin) callPath(ctx context.Context, method, path string, parameters url.Values, answer any) error {
+	body, err := a.send(ctx, method, path, parameters)
+	var failed *adminport.Error
+	switch {
+	case errors.As(err, &failed) && rejected(failed):
+		return fmt.Errorf("%s: %w: %s", a.port, errAdminRejects, failed.Text)
+	case failed != nil && failed.Status == http.StatusNotFound && isHTML(failed):
+		return fmt.Errorf("the server at %s does not support this request: it may be running ZooKeeper", a.port)
+	case failed != nil:
+		return errors.New(failed.Text)
+	case err != nil:
+		return err
 	}
-	address, path, _ := strings.Cut(rest, "/")
-	if _, _, err := net.SplitHostPort(address); err != nil {
-		return "", fmt.Errorf("invalid --admin %q: expected host:port, for example %s", config.HideSecrets(text), DefaultAdmin)
-	}
-	if path = strings.Trim(path, "/"); path == "" {
-		path = "commands"
-	}
-	return scheme + address + "/" + path, nil
+	return json.Unmarshal(body, answer)
 }
+
+// send returns the body of a successful response. An error response results in an *adminport.Error.
+func (a admin) send(ctx context.Context, method, path string, query url.Values) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
+	defer cancel()
+	response, err := a.port.Do(ctx, method, path, query, nil)
+	if errors.As(err, new(*adminport.Error)) {
+		return nil, err
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w at %w", errNoAdmin, err) // err starts with the address
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxAdminResponse))
+	if err != nil {
+		return nil, fmt.Errorf("read the response from %s: %w", a.port, err)
+	}
+	return body, nil
+}
+
+// rejected reports whether an admin server denied access. An HTML page comes from some other web server.
+func rejected(e *adminport.Error) bool {
+	return (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden) && !isHTML(e)
+}
+
+func isHTML(e *adminport.Error) bool { return strings.HasPrefix(e.Text, "<") }

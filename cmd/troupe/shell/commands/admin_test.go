@@ -51,6 +51,31 @@ func TestLeaderVerbs(t *testing.T) {
 	}
 }
 
+// TestAdminErrorResponses checks how error responses from Troupe, ZooKeeper and other web servers are explained.
+func TestAdminErrorResponses(t *testing.T) {
+	for _, c := range []struct {
+		line       string
+		status     int
+		body, want string
+	}{
+		{"leader", 401, `{"error":"no credentials"}`, "request rejected: no credentials\nauthenticate with --auth"},
+		{"leader", 429, `{"error":"too many attempts"}`, "request rejected: too many attempts"},
+		{"leader", 403, "<html>", "(403 Forbidden): this does not look like an admin server"},
+		{"leader", 404, "404 page not found", "(404 Not Found): this does not look like an admin server"},
+		{"top", 403, "not an administrator", "request rejected: not an administrator\nauthenticate with --auth"},
+		{"top", 404, "404 page not found", "does not support /sessions"},
+		{"top", 404, "<html>", "it may be running ZooKeeper"},
+		{"top", 503, "no leader", "no leader"},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, c.body, c.status) }))
+		err := run(t.Context(), &Env{Out: io.Discard, Admin: strings.TrimPrefix(server.URL, "http://127.0.0.1")}, c.line)
+		server.Close()
+		if err == nil || !strings.Contains(Explain(err), c.want) {
+			t.Errorf("%s with status %d: %v; want %q", c.line, c.status, err, c.want)
+		}
+	}
+}
+
 // TestAdminSilent: without a server the error says what to give.
 func TestAdminSilent(t *testing.T) {
 	gone := httptest.NewServer(http.NotFoundHandler())

@@ -19,18 +19,12 @@ func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	if err != nil {
 		return nil
 	}
-	at, err := url.Parse(server.base)
-	if err != nil {
-		return nil
-	}
-	at.Path = ""
-	server.base = at.String()
 	var answer struct {
 		Total   *int  `json:"total"`
 		Missing []any `json:"missing"` // members that did not respond
 	}
 	path = env.Client.ServerPath(path)
-	err = server.ask(ctx, http.MethodGet, "watchers", url.Values{"path": {path}}, &answer)
+	err = server.callPath(ctx, http.MethodGet, "/watchers", url.Values{"path": {path}}, &answer)
 	if err != nil || len(answer.Missing) > 0 {
 		return nil
 	}
