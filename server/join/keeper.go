@@ -6,6 +6,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -49,19 +50,20 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// Calm is a rate-limited logger for wait reasons. It logs a new text immediately and repeats an unchanged one every 30 seconds.
+// Calm logs wait reasons through an engine.LimitedLogger. It logs a new text immediately and repeats an unchanged one every 30 seconds.
 type Calm struct {
-	text string
-	at   int64
+	text    string
+	now     int64
+	limiter *engine.LimitedLogger
 }
 
-const repeatIntervalMs = 30_000
+const repeatInterval = 30 * time.Second
 
 // Say logs text unless it was logged recently. now is in milliseconds.
 func (c *Calm) Say(log *zerolog.Logger, now int64, text string) {
-	if text == c.text && now-c.at < repeatIntervalMs {
-		return
+	c.now = now
+	if c.limiter == nil || text != c.text { // a limiter treats texts that differ only after a colon as the same, so start a new one
+		c.text, c.limiter = text, engine.NewLimitedLogger(*log, 1, repeatInterval, func() time.Time { return time.UnixMilli(c.now) })
 	}
-	c.text, c.at = text, now
-	log.Info().Msg(text)
+	c.limiter.On(log, zerolog.InfoLevel, text).Msg(text)
 }
