@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 
 	"github.com/mattn/go-runewidth"
 )
@@ -15,7 +16,8 @@ import (
 var ErrPagerLeft = errors.New("the pager has exited")
 
 // Pager shows text on the terminal on standard output. Text that is longer than the screen goes to $PAGER. As in git, the default is
-// less, and "cat" or an empty value disables paging. Control characters are passed through unchanged.
+// less, and "cat" or an empty value disables paging. If the pager is not installed, the text is printed directly. Control characters
+// are passed through unchanged.
 type Pager struct {
 	screen        *Screen
 	columns, rows int // the terminal size
@@ -31,7 +33,8 @@ type Pager struct {
 // shell is not interactive and no pager process is started.
 func NewPager(screen *Screen, typing bool, before, after func()) *Pager {
 	return &Pager{
-		screen: screen, columns: max(Columns(), 1), rows: Rows(), before: before, after: after, through: !typing || pagerName() == "",
+		screen: screen, before: before, after: after, through: !typing || pagerName() == "",
+		columns: cmp.Or(Columns(), 80), rows: cmp.Or(Rows(), 24), // some terminals, such as serial consoles, report a size of 0
 	}
 }
 
@@ -78,7 +81,23 @@ func (p *Pager) release() error {
 	return p.screen.writeStyled(p.held.String())
 }
 
+// firstWord matches the program in a shell command line, including any quotes.
+var firstWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|[^\s|&;<>])+`)
+
+// findProgram returns an error if the program in a shell command line is not installed. The shell itself would start and then discard
+// its input.
+func findProgram(command string) error {
+	program, err := exec.Command("sh", "-c", "printf %s "+firstWord.FindString(command)).Output() // expands quotes, ~ and variables
+	if err == nil {
+		_, err = exec.LookPath(string(program))
+	}
+	return err
+}
+
 func (p *Pager) start() error {
+	if err := findProgram(pagerName()); err != nil {
+		return err
+	}
 	c := exec.Command("sh", "-c", "exec "+pagerName()) // $PAGER may include options
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
 	c.Env = os.Environ()
