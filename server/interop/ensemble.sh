@@ -78,7 +78,7 @@ kill_leaders() {
 	while [ ! -e "$work/calm" ]; do
 		sleep "$((2 + RANDOM % 3)).$((RANDOM % 10))"
 		if gone=$(ended_member); then
-			echo "a member ended by itself; the end of $gone/server.log:" >"$work/trouble"
+			echo "a member exited unexpectedly; last lines of $gone/server.log:" >"$work/trouble"
 			tail -n 40 "$gone/server.log" >>"$work/trouble"
 			return
 		fi

@@ -48,7 +48,7 @@ need_java() {
 # suites of a run share one environment.
 need_kazoo() {
 	local modules=kazoo.client${2:+,$2} venv=${INTEROP_VENV:-$INTEROP_TMP/venv}
-	command -v python3 >/dev/null || need_apt python3 || say_skip "$1" "python3 can't be had here"
+	command -v python3 >/dev/null || need_apt python3 || say_skip "$1" "python3 is missing and could not be installed"
 	python=python3
 	python3 -c "import $modules" 2>/dev/null && return
 	python=$venv/bin/python
@@ -57,7 +57,7 @@ need_kazoo() {
 		[ -x "$python" ] || python3 -m venv "$venv" 2>/dev/null ||
 			{ rm -rf "$venv" && need_apt python3-venv && python3 -m venv "$venv"; } || exit 1
 		"$python" -c "import $modules" 2>/dev/null || "$venv/bin/pip" install -q 'kazoo[sasl]'
-	) 9>"$venv.lock" || say_skip "$1" "the package kazoo can't be had here"
+	) 9>"$venv.lock" || say_skip "$1" "the Python package kazoo could not be installed"
 }
 
 # accepts HOST:PORT tells whether somebody listens there.
@@ -134,7 +134,7 @@ await_server() {
 		kill -0 "$2" 2>/dev/null || break
 		sleep 0.2
 	done
-	echo "interop: the server at $1 does not serve; its log ends with:" >&2
+	echo "interop: the server at $1 did not start serving clients; last lines of its log:" >&2
 	tail -n 20 "$3" >&2
 	return 1
 }
@@ -169,7 +169,7 @@ await_parts() {
 		counts=$(grep -E "^${parts[i]}: [0-9]+ passed, [0-9]+ failed, [0-9]+ skipped\$" "$log" | tail -n 1)
 		grep -v -x -F "${counts:-none}" "$log"
 		if [ -z "$counts" ]; then
-			echo "FAIL ${parts[i]}: it ended with code $code before its counts"
+			echo "FAIL ${parts[i]}: exited with code $code without a summary line"
 			counts="${parts[i]}: 0 passed, 1 failed, 0 skipped"
 		fi
 		read -r -a word <<<"$counts"
