@@ -46,19 +46,19 @@ func TestStageVariables(t *testing.T) {
 func TestStageVariablesThatAreWrong(t *testing.T) {
 	mine := []custom.Spec{envStage("my-stage", "rate"), envStage("my", "stage-rate", "most-items")}
 	for env, want := range map[string]string{
-		"TROUPE_STAGE_AUDIT_FIEL=x": "environment TROUPE_STAGE_AUDIT_FIEL: stage.audit.fiel = \"x\": it has no such key; " +
-			"allowed: file, limit, policy",
+		"TROUPE_STAGE_AUDIT_FIEL=x": "environment TROUPE_STAGE_AUDIT_FIEL: stage.audit.fiel = \"x\": unknown key; " +
+			"valid keys: file, limit, policy",
 		"TROUPE_STAGE_AUDIT_POLICY=maybe":    "environment TROUPE_STAGE_AUDIT_POLICY: stage.audit.policy = \"maybe\": allowed: refuse, pass",
 		"ZOO_STAGE_AUDIT_LIMIT=0":            "environment ZOO_STAGE_AUDIT_LIMIT: stage.audit.limit = \"0\": allowed: 1 or more ms",
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=": "",
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=y": "environment TROUPE_STAGE_AUDIT_SESSIONS_FILES: stage.audit-sessions.files = \"y\": " +
-			"it has no such key",
+			"unknown key",
 		"TROUPE_STAGE_MY_STAGE_RATE=3": "environment TROUPE_STAGE_MY_STAGE_RATE: ambiguous name: " +
 			"it matches stage.my-stage.rate and stage.my.stage-rate",
 		"TROUPE_STAGE_MY_MOST_ITEMS=10": "environment TROUPE_STAGE_MY_MOST_ITEMS: stage.my.most-items = \"10\": " +
 			"allowed: 1 to 9",
-		"TROUPE_STAGE_MY_MOST=1": "environment TROUPE_STAGE_MY_MOST: stage.my.most = \"1\": it has no such key; " +
-			"allowed: limit, most-items, policy, stage-rate",
+		"TROUPE_STAGE_MY_MOST=1": "environment TROUPE_STAGE_MY_MOST: stage.my.most = \"1\": unknown key; " +
+			"valid keys: limit, most-items, policy, stage-rate",
 	} {
 		_, warnings, err := Load("", []string{"TROUPE_STAGES=audit", env}, nil, mine...)
 		if len(warnings) > 0 || (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

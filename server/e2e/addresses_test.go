@@ -56,7 +56,7 @@ func TestElectionPortIsTriedAgain(t *testing.T) {
 			for i := range 3 {
 				e.start(i)
 			}
-			e.logs(0, "trying again each second (electionPortBindRetry)")
+			e.logs(0, "retrying every second (electionPortBindRetry)")
 			if waits {
 				free()
 				e.logs(0, strconv.Itoa(e.member().ElectionPort)+"\",\"message\":\"listening for other servers")

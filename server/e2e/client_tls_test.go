@@ -145,7 +145,7 @@ func TestTLSPortAlone(t *testing.T) {
 	if _, err := sessionless.handshake(time.Second, 0, nil); err == nil {
 		t.Error("a client without TLS was let in")
 	}
-	eventually(t, "the log says so", func() bool { return s.book.has("doesn't speak TLS") })
+	eventually(t, "the log says so", func() bool { return s.book.has("does not use TLS") })
 }
 
 // With client.portUnification, one port accepts both TLS and plaintext.
@@ -194,7 +194,7 @@ func TestTLSPortTakesRenewedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, key, "half a certif")
-	eventually(t, "the log tells of a broken file", func() bool { _, _ = shown(s.by); return s.book.has("can't be used") })
+	eventually(t, "the log reports a broken file", func() bool { _, _ = shown(s.by); return s.book.has("failed to reload") })
 	if now, err := shown(s.by); now != before || err != nil {
 		t.Errorf("after a broken file: certificate %s instead of %s, %v", now, before, err)
 	}
@@ -234,8 +234,8 @@ func TestFirstFrameIsShort(t *testing.T) {
 	book := &logBook{}
 	s := startServer(t, func(o *setup) { o.options.Log = zerolog.New(book).Level(zerolog.InfoLevel) })
 	for first, says := range map[string]string{
-		"\x00\x01\x00\x00half":         "no request for a session",
-		"\x16\x03\x01\x02\x00\x01\x00": "speaks TLS",
+		"\x00\x01\x00\x00half":         "not a ConnectRequest",
+		"\x16\x03\x01\x02\x00\x01\x00": "uses TLS on a plaintext port",
 	} {
 		w := dialWire(t, s.ClientAddress())
 		w.write([]byte(first))

@@ -65,11 +65,11 @@ func TestEmbedOnDisk(t *testing.T) {
 
 func TestEmbedTellsWhatIsWrong(t *testing.T) {
 	for want, o := range map[string]server.EmbedOptions{
-		"tickTime":        {Keys: map[string]string{"tickTime": "soon"}},
-		`"none-such"`:     {Keys: map[string]string{"stages": "none-such"}},
-		"-1 observers":    {Observers: -1},
-		"255 together":    {Servers: 200, Observers: 56},
-		"a path, as /app": {Keys: map[string]string{"stages": "ratelimit", "stage.ratelimit.node": "limits"}},
+		"tickTime":             {Keys: map[string]string{"tickTime": "soon"}},
+		`"none-such"`:          {Keys: map[string]string{"stages": "none-such"}},
+		"-1 observers":         {Observers: -1},
+		"at most 255":          {Servers: 200, Observers: 56},
+		"a path, such as /app": {Keys: map[string]string{"stages": "ratelimit", "stage.ratelimit.node": "limits"}},
 	} {
 		if _, err := server.Embed(serveContext(t), o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want it to name %s", err, want)

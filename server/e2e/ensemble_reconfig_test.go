@@ -258,7 +258,7 @@ func TestServerWithoutALineOfItsOwn(t *testing.T) {
 	var told atomic.Int32
 	e.options = func(_ int, o *server.Options) {
 		o.Log = o.Log.Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
-			if strings.Contains(text, "not among the members follows") {
+			if strings.Contains(text, "not a member is following") {
 				told.Add(1)
 			}
 		}))

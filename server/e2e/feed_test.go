@@ -32,8 +32,8 @@ func TestFeedOverHTTP(t *testing.T) {
 		status int
 		text   string
 	}{
-		"?path=app":   {http.StatusBadRequest, "write it from the root"},
-		"?after=soon": {http.StatusBadRequest, "is not a zxid"},
+		"?path=app":   {http.StatusBadRequest, "must be an absolute znode path"},
+		"?after=soon": {http.StatusBadRequest, "invalid zxid"},
 	} {
 		answer, err := http.Get(base + query)
 		if err != nil {

@@ -60,7 +60,7 @@ func (e *mixedEnsemble) awaitPhase(i int, phase zookeeper.Phase) *zookeeper.Stat
 func (e *mixedEnsemble) awaitStopped() {
 	e.t.Helper()
 	for i := range 2 {
-		if reason := e.awaitPhase(i, zookeeper.PhaseStopped).Reason; !strings.Contains(reason, "server 3 follows a ZooKeeper") {
+		if reason := e.awaitPhase(i, zookeeper.PhaseStopped).Reason; !strings.Contains(reason, "set on server 3 but not on this") {
 			e.t.Errorf("server %d gives the reason %q", i+1, reason)
 		}
 		eventually(e.t, "the member stops serving", func() bool { _, serves := e.servers[i].Serving(); return !serves })

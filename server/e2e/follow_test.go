@@ -403,7 +403,7 @@ func TestTakeOverBeforeWhatAMemberHas(t *testing.T) {
 	order := zookeeper.TakeOver{Zxid: end, Done: func(err error) { done <- err }}
 	for range 2 { // the second order arrives after the server has stopped serving
 		s.TakeOver(order)
-		if err := receive(t, "the answer", done); err == nil || !strings.Contains(err.Error(), "the other members have taken over") {
+		if err := receive(t, "the answer", done); err == nil || !strings.Contains(err.Error(), "the other members took over") {
 			t.Errorf("%v", err)
 		}
 	}

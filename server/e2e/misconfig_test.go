@@ -105,11 +105,11 @@ func TestTwoServersWithOneID(t *testing.T) {
 	}
 	second := e.doublet()
 	e.start(second)
-	e.logs(second, "no election link yet: the other side refused the link: server id 2 is taken: "+
+	e.logs(second, "no election link yet: the other side refused the link: server id 2 is already in use: "+
 		"a server with that id is connected to server 1")
-	e.logs(second, "server id 2 is taken: a server with that id is connected to server 3")
-	e.logs(0, "another server is turned away: server id 2 is taken")
-	e.logs(2, "another server is turned away: server id 2 is taken")
+	e.logs(second, "server id 2 is already in use: a server with that id is connected to server 3")
+	e.logs(0, "rejected a connection from another server: server id 2 is already in use")
+	e.logs(2, "rejected a connection from another server: server id 2 is already in use")
 	for i := range 3 {
 		if now := e.looked(i); now != looking[i] {
 			t.Errorf("server %d has looked for a leader %d times more", i+1, now-looking[i])
@@ -170,14 +170,14 @@ func TestMemberThatCantStart(t *testing.T) {
 		"quorum port in use": {
 			func(e *telling) func() { return occupyPort(e.t, e.member().QuorumPort) },
 			func(e *telling) string {
-				return fmt.Sprintf("port %d is in use by another process: stop that one, or choose another port in the line server.1",
+				return fmt.Sprintf("port %d is in use by another process: stop that process or choose a different port in server.1",
 					e.member().QuorumPort)
 			},
 		},
 		"election port in use": {
 			func(e *telling) func() { return occupyPort(e.t, e.member().ElectionPort) },
 			func(e *telling) string {
-				return fmt.Sprintf("port %d is in use by another process: stop that one, or choose another port in the line server.1",
+				return fmt.Sprintf("port %d is in use by another process: stop that process or choose a different port in server.1",
 					e.member().ElectionPort)
 			},
 		},
@@ -187,8 +187,8 @@ func TestMemberThatCantStart(t *testing.T) {
 				return func() {}
 			},
 			func(e *telling) string {
-				return fmt.Sprintf("server.1: this machine has no address 192.0.2.7:%d: if it is that server, correct the line or set "+
-					"quorumListenOnAllIPs=true; if not, correct the file myid", e.member().QuorumPort)
+				return fmt.Sprintf("server.1: 192.0.2.7:%d is not an address of this machine: if this is the right server, "+
+					"correct the line or set quorumListenOnAllIPs=true; otherwise correct the myid file", e.member().QuorumPort)
 			},
 		},
 	} {
@@ -313,7 +313,7 @@ func TestHostNamesOfMembers(t *testing.T) {
 	for i := range 3 {
 		e.start(i) // server 2 has no name yet
 	}
-	e.logs(1, "server.2: this server's own host can't be resolved")
+	e.logs(1, "server.2: cannot resolve this server's own host name")
 	e.logs(2, "no election link yet: connect to s2.test:")
 	e.logs(2, "no such host")
 	eventually(t, "servers 1 and 3 serve", func() bool { return e.serving(0) && e.serving(2) })

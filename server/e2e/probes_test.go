@@ -45,27 +45,27 @@ func TestProbes(t *testing.T) {
 	leader := e.Leader()
 	follower, other := leader%3+1, (leader+1)%3+1
 	expect(leader, "/livez?verbose", 200, "[+]prep ok\n")
-	expect(leader, "/readyz", 503, "[-]clients this server leads, and serves no clients then (leaderServes=no)\n")
+	expect(leader, "/readyz", 503, "[-]clients this server is the leader and does not serve clients (leaderServes=no)\n")
 	expect(follower, "/livez", 200, "ok\n")
 	expect(follower, "/readyz?verbose", 200, "[+]serving ok\n")
 	for n := 1; n <= 4; n++ {
 		expect(n, "/safe-to-stop", 200, "ok\n")
 	}
 	expect(4, "/safe-to-stop?member=5", 400, "the members are 1, 2, 3, 4")
-	if status, text := ask(follower, http.MethodPost, "/restart"); status != 409 || !strings.Contains(text, "a part of another program") {
+	if status, text := ask(follower, http.MethodPost, "/restart"); status != 409 || !strings.Contains(text, "embedded in another application") {
 		t.Errorf("an embedded server restarts: %d %s", status, text)
 	}
 
 	e.StopServer(other)
 	expect(4, "/safe-to-stop", 200, "ok\n")
 	expect(4, "/safe-to-stop?member="+string(rune('0'+follower)), 503, "writes would stop without server")
-	expect(follower, "/safe-to-stop", 503, "is no majority; missing or behind: server ")
+	expect(follower, "/safe-to-stop", 503, "is not a quorum; unreachable or lagging: server ")
 
 	e.StopServer(leader)
 	eventually(t, "only reads are served", func() bool {
 		_, text := ask(follower, http.MethodGet, "/readyz")
-		return strings.Contains(text, "[-]quorum no leader is found: only clients that are content with reads are served\n")
+		return strings.Contains(text, "[-]quorum no leader: serving only read-only clients\n")
 	})
 	expect(follower, "/livez", 200, "ok\n")
-	expect(follower, "/safe-to-stop", 503, "no leader is found")
+	expect(follower, "/safe-to-stop", 503, "no leader found")
 }

@@ -32,7 +32,7 @@ func TestWrongSecretStaysOut(t *testing.T) {
 	for i := range 3 {
 		e.start(i)
 	}
-	e.logs(2, "the name or the password is wrong")
+	e.logs(2, "wrong user name or password")
 	eventually(t, "two servers serve", func() bool { return e.leader() >= 0 })
 	ctx := serveContext(t)
 	if _, err := e.connect(ctx, e.leader()).Create(ctx, "/secret", nil, client.Persistent); err != nil {

@@ -151,11 +151,11 @@ func TestSASLMistakesKeepAServerFromStarting(t *testing.T) {
 	t.Parallel()
 	provider := with("authProvider.1", "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
 	for words, keys := range map[string][]override{
-		"no such file":      {with("java.security.auth.login.config", filepath.Join(t.TempDir(), "missing"))},
-		"no such section":   {withLogin(t, jaasFile), with("sasl.serverconfig", "Zookeeper")},
-		"it has Client":     {withLogin(t, "Client { };"), provider},
-		"jaas.conf:1: expe": {withLogin(t, "Server { org.example.DigestLoginModule required user_ann=ann's; };")},
-		"2 names":           {with("sasl.users", "ann,bob"), with("sasl.passwords", "1")},
+		"no such file":        {with("java.security.auth.login.config", filepath.Join(t.TempDir(), "missing"))},
+		"no such section":     {withLogin(t, jaasFile), with("sasl.serverconfig", "Zookeeper")},
+		"the file has Client": {withLogin(t, "Client { };"), provider},
+		"jaas.conf:1: expe":   {withLogin(t, "Server { org.example.DigestLoginModule required user_ann=ann's; };")},
+		"2 user names":        {with("sasl.users", "ann,bob"), with("sasl.passwords", "1")},
 	} {
 		err := newServer(t, keys...).Start()
 		if err == nil || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), "ann's") {

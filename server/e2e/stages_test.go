@@ -108,10 +108,10 @@ func TestStageSettingsAreChecked(t *testing.T) {
 	rule.Keys = []custom.Key{{Name: "rate", Kind: custom.KeyWhole, Default: "5", Min: 1, Max: 9, Help: "Requests a second."}}
 	custom.Register(rule)
 	for _, wrong := range []struct{ keys, want string }{
-		{"stages=other", `no stage is called "other"; this program has:`},
-		{"stages=test-settings,test-settings", "named twice"},
+		{"stages=other", `unknown stage "other"; available stages:`},
+		{"stages=test-settings,test-settings", "listed twice"},
 		{"stages=test-settings stage.test-settings.rate=10", "allowed: 1 to 9"},
-		{"stages=test-settings stage.test-settings.speed=10", "it has no such key; allowed: limit, policy, rate"},
+		{"stages=test-settings stage.test-settings.speed=10", "unknown key; valid keys: limit, policy, rate"},
 		{"stages=test-settings stage.test-settings.policy=maybe", "allowed: refuse, pass"},
 		{"stages=test-settings stage.test-settings=1", "stage.<id>.<key>"},
 	} {

@@ -61,7 +61,7 @@ func TestStopLeavesNothing(t *testing.T) {
 			go func() { s.Stop(); close(stopped) }()
 			receive(t, "the end of Stop", stopped)
 			t.Logf("Stop took %v", time.Since(began).Round(time.Millisecond))
-			if book.has("left behind") {
+			if book.has("did not stop in time") {
 				t.Error("an actor didn't stop in time")
 			}
 			end()

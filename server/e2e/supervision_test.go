@@ -232,7 +232,7 @@ func TestThePeerPanics(t *testing.T) {
 		go func() { _ = a.servers[victim].MoveLeader(ctx, 0) }()
 		err := receive(t, "the end of a server", a.servers[victim].Failed())
 		cancel()
-		if !strings.Contains(err.Error(), "nobody is above it") {
+		if !strings.Contains(err.Error(), "has no supervisor") {
 			t.Errorf("the server ended with %v", err)
 		}
 		a.stop(victim) // a process ends by itself
@@ -284,7 +284,7 @@ func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 	s.arm("nobody", "", 0)
 	a.awaitServing()
 	a.progress("writes after the transfer", 5)
-	if a.book.has("the successor did not lead in time") {
+	if a.book.has("timed out waiting for the successor") {
 		t.Error("the transfer has waited for a handler that had failed")
 	}
 	a.verify()
@@ -302,7 +302,7 @@ func TestElectionPanicsForEver(t *testing.T) {
 			select {
 			case err := <-a.servers[victim].Failed():
 				stopped = true
-				if !strings.Contains(err.Error(), "again and again") {
+				if !strings.Contains(err.Error(), "keeps failing") {
 					t.Errorf("the server ended with %v", err)
 				}
 			case <-time.After(100 * time.Millisecond):

@@ -223,12 +223,12 @@ func TestFilesOfTLSAreChecked(t *testing.T) {
 	keys := ours.keys("server 1")
 	cert, key := keys[:strings.Index(keys, "-----BEGIN PRIVATE")], keys[strings.Index(keys, "-----BEGIN PRIVATE"):]
 	for _, c := range []struct{ keys, trust, want string }{
-		{"", ours.trust(), "ssl.quorum.keyStore.location: this side's certificate: FILE: there is no private key in it"},
-		{cert, ours.trust(), "ssl.quorum.keyStore.location: this side's certificate: FILE: there is no private key in it"},
-		{key, ours.trust(), "ssl.quorum.keyStore.location: this side's certificate: FILE: there is no certificate for its private key"},
-		{cert + strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"), ours.trust(), "none is set (see keyStore.password"},
+		{"", ours.trust(), "ssl.quorum.keyStore.location: keystore: FILE: the file contains no private key"},
+		{cert, ours.trust(), "ssl.quorum.keyStore.location: keystore: FILE: the file contains no private key"},
+		{key, ours.trust(), "ssl.quorum.keyStore.location: keystore: FILE: no certificate found for the private key"},
+		{cert + strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"), ours.trust(), "no password is set (see keyStore.password"},
 		{cert + ours.keys("x")[len(cert):], ours.trust(), "ssl.quorum.keyStore.location: "},
-		{keys, "none", "ssl.quorum.trustStore.location: the authorities that certificates must come from: "},
+		{keys, "none", "ssl.quorum.trustStore.location: truststore: "},
 	} {
 		e := newSecretTroupe(t, 3, ours)
 		writeFile(t, e.file(0, "key"), c.keys)

@@ -147,7 +147,7 @@ func firstWrite(t *testing.T, ctx context.Context, m *memServer) {
 		case <-through:
 			return true
 		default:
-			return strings.Contains(m.log.String(), "writes are refused")
+			return strings.Contains(m.log.String(), "rejecting writes")
 		}
 	})
 	cancel()
