@@ -119,7 +119,7 @@ func TestNodeRequests(t *testing.T) {
 	p.wants("node/create", `{"path":"/a/t","kind":"ttl","ttl":0}`, 400, "ttl")
 	p.wants("node/create", `{"path":"/a/e","kind":"ephemeral"}`, 400, "kind")
 	p.wants("node/create", `{"path":"/a/b","kind":"persistent"}`, 409, "NodeExists")
-	p.wants("node/create", `{"path":"/x/y","kind":"persistent"}`, 404, "/x doesn't exist")
+	p.wants("node/create", `{"path":"/x/y","kind":"persistent"}`, 404, "/x does not exist")
 
 	p.wants("node/below?path=/a", "", 200, `"nodes":4`)
 	p.wants("node/delete", `{"path":"/"}`, 400)
