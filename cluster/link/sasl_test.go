@@ -70,11 +70,11 @@ func TestSASLBetweenSteps(t *testing.T) {
 func TestSASLRefusesUnknownPeers(t *testing.T) {
 	tls := newAuthority(t).issue("both", soon(), "127.0.0.1")
 	picky := saslFor("secret", true)
-	picky.Admit = func(user string) error { return errors.New(user + " is no member") }
+	picky.Admit = func(user string) error { return errors.New(user + " is not a member") }
 	for reason, c := range map[string]struct{ listen, dial *link.SASL }{
-		"the name or the password is wrong": {saslFor("secret", false), saslFor("wrong", false)},
-		"member is no member":               {picky, saslFor("secret", true)},
-		"the other side refused":            {&link.SASL{Server: endless{}}, &link.SASL{Client: endless{}}},
+		"wrong user name or password": {saslFor("secret", false), saslFor("wrong", false)},
+		"member is not a member":      {picky, saslFor("secret", true)},
+		"the other side refused":      {&link.SASL{Server: endless{}}, &link.SASL{Client: endless{}}},
 	} {
 		accepting, dialling := saslNetworks(t, tls, c.listen), saslNetworks(t, tls, c.dial)
 		for name := range accepting {

@@ -169,7 +169,7 @@ func TestTLSChecksBothSides(t *testing.T) {
 		"strange server":                 {strange, good, "certificate signed by unknown authority"},
 		"strange server, names ignored":  {strange, unchecked, "certificate signed by unknown authority"},
 		"strange client":                 {good, strange, "bad certificate|unknown certificate authority"},
-		"other name":                     {named, good, "not for 127.0.0.1: it names other.example"},
+		"other name":                     {named, good, "not for 127.0.0.1: it is issued for other.example"},
 		"other name dials":               {good, named, "the other side does not accept this server"},
 		"known name dials":               {knows, named, ""},
 		"no name dials, names ignored":   {unchecked, nobody, ""},
@@ -338,12 +338,12 @@ func TestTLSNamesTheFileThatIsWrong(t *testing.T) {
 	}{
 		{func(o *link.TLSOptions) { o.CertFile = "/no/such/file" }, []string{"/no/such/file", "no such file"}},
 		{func(o *link.TLSOptions) { o.KeyFile = empty }, []string{empty, "no private key"}},
-		{func(o *link.TLSOptions) { o.KeyFile = sealed }, []string{sealed, "password", "none is set"}},
-		{func(o *link.TLSOptions) { o.KeyFile = sealedOld }, []string{sealedOld, "password", "none is set"}},
+		{func(o *link.TLSOptions) { o.KeyFile = sealed }, []string{sealed, "password", "no password is set"}},
+		{func(o *link.TLSOptions) { o.KeyFile = sealedOld }, []string{sealedOld, "password", "no password is set"}},
 		{func(o *link.TLSOptions) { o.CertFile, o.KeyFile = other.KeyFile, other.KeyFile },
-			[]string{"other.key: ", "no certificate for its private key"}},
-		{func(o *link.TLSOptions) { o.KeyFile = other.KeyFile }, []string{"good.pem", "other.key", "its private key does not match"}},
-		{func(o *link.TLSOptions) { o.CAFile = "/no/such/file" }, []string{"/no/such/file", "authorities"}},
+			[]string{"other.key: ", "no certificate found for the private key"}},
+		{func(o *link.TLSOptions) { o.KeyFile = other.KeyFile }, []string{"good.pem", "other.key", "the private key does not match any certificate"}},
+		{func(o *link.TLSOptions) { o.CAFile = "/no/such/file" }, []string{"/no/such/file", "truststore"}},
 		{func(o *link.TLSOptions) { o.CAFile = empty }, []string{empty, "no certificate"}},
 	} {
 		o := good

@@ -105,13 +105,13 @@ func TestRestoreThatOnlyAMinorityHas(t *testing.T) {
 		}
 		return w.plan.delay
 	}
-	until("the leader sends a snapshot")
+	until("receiving a snapshot from the leader")
 	w.net.Partition([]string{leader.name, first.name}, w.names(func(s *server) bool { return s != leader && s != first }))
 	until("installed the leader's snapshot")
 	if w.endWithout(t, &log, leader, first) {
 		t.Error("a restore became history though no majority had it")
 	}
-	if n := strings.Count(log.String(), "never became part of history"); n != 2 {
+	if n := strings.Count(log.String(), "was never committed; reverting to the previous state"); n != 2 {
 		t.Errorf("%d servers have given the restored state up, want 2", n)
 	}
 }

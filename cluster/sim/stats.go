@@ -64,10 +64,10 @@ var said = []struct{ part, name string }{
 	{`newer history`, "leader stepped down for a newer history"},
 	{`has accepted epoch`, "epoch rejected or abandoned"},
 	{`was stalled for`, "leader detected its own stall"},
-	{`the tree in memory is not used`, "tree in memory not used"},
+	{`cannot reuse the in-memory tree`, "tree in memory not used"},
 	{`lost the connections to a quorum`, "leader lost its connections to a quorum"},
 	{`no response from a quorum`, "leader timed out waiting for a quorum"},
-	{`old snapshots and logs removed`, "purges"},
+	{`purged old snapshots and logs`, "purges"},
 }
 
 func (s *Stats) logged(line []byte) {
