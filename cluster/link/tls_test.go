@@ -342,7 +342,8 @@ func TestTLSNamesTheFileThatIsWrong(t *testing.T) {
 		{func(o *link.TLSOptions) { o.KeyFile = sealedOld }, []string{sealedOld, "password", "no password is set"}},
 		{func(o *link.TLSOptions) { o.CertFile, o.KeyFile = other.KeyFile, other.KeyFile },
 			[]string{"other.key: ", "no certificate found for the private key"}},
-		{func(o *link.TLSOptions) { o.KeyFile = other.KeyFile }, []string{"good.pem", "other.key", "the private key does not match any certificate"}},
+		{func(o *link.TLSOptions) { o.KeyFile = other.KeyFile },
+			[]string{"good.pem", "other.key", "the private key does not match any certificate"}},
 		{func(o *link.TLSOptions) { o.CAFile = "/no/such/file" }, []string{"/no/such/file", "truststore"}},
 		{func(o *link.TLSOptions) { o.CAFile = empty }, []string{empty, "no certificate"}},
 	} {
