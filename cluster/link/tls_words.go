@@ -26,7 +26,7 @@ func tlsWords(err error) error {
 	return err
 }
 
-// speaksTLS tells whether a stream's first bytes are a record of a handshake or an alert.
+// speaksTLS reports whether a stream's first bytes are a TLS handshake or alert record.
 func speaksTLS(b []byte) bool {
 	return len(b) >= 2 && (b[0] == recordAlert || b[0] == recordHandshake) && b[1] == 3
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Probe is an owner of links, or whoever is offered some: it collects what it is sent.
+// Probe owns links or receives offers of links, and collects the messages sent to it.
 type Probe struct {
 	engine.PrivateChildren
 	On func(actor.Context, any) // sees each message first
@@ -87,7 +87,7 @@ func (p *Probe) Await(t testing.TB, what string, enough func(got []any) bool) []
 	}
 }
 
-// LastIs tells whether the last message that has come is of a type.
+// LastIs reports whether the last received message has the given type.
 func LastIs[T any](got []any) bool {
 	if len(got) == 0 {
 		return false
