@@ -84,9 +84,9 @@ func TestSecureCLI(t *testing.T) {
 		"a user":           {[]string{"TROUPE_SASL_PASSWORD=geheim"}, []string{"--server", p.address, "--sasl-user=ann", "whoami"}, "sasl: ann"},
 		"over TLS":         {append(stores, "TROUPE_JAAS="+logins), []string{server, "whoami"}, "sasl: ann"},
 		"wrong password":   {[]string{"TROUPE_SASL_PASSWORD=falsch"}, []string{"--server", p.address, "--sasl-user=ann", "whoami"}, `"ann"`},
-		"plaintext":        {nil, []string{server, "whoami"}, "this port speaks TLS; --tls"},
-		"no authority":     {nil, []string{server, "--tls", "whoami"}, "--tls-trust-store names"},
-		"no certificate":   {nil, []string{server, "--tls-trust-store", trust, "whoami"}, "--tls-key-store names"},
+		"plaintext":        {nil, []string{server, "whoami"}, "this port requires TLS; connect with --tls"},
+		"no authority":     {nil, []string{server, "--tls", "whoami"}, "issuing CA with --tls-trust-store"},
+		"no certificate":   {nil, []string{server, "--tls-trust-store", trust, "whoami"}, "use --tls-key-store to pass"},
 		"TLS to plaintext": {nil, []string{"--server", p.address, "--tls", "whoami"}, "secureClientPort"},
 	} {
 		if got := runCLI(t, c.variables, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "geheim") {

@@ -228,7 +228,7 @@ func TestEnsembleLeftBehind(t *testing.T) {
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.layout.lock(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("process %d runs", os.Getpid())) {
+	if _, err := e.layout.lock(); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("process %d is already running", os.Getpid())) {
 		t.Errorf("a second ensemble in the folder of the first: %v", err)
 	}
 	release()

@@ -45,8 +45,8 @@ func TestPlanEnsembleErrors(t *testing.T) {
 		voters, observers, base int
 		want                    string
 	}{
-		{0, 3, 2181, "at least one server must vote"},
-		{3, -1, 2181, "at least one server must vote"},
+		{0, 3, 2181, "at least one voting server"},
+		{3, -1, 2181, "at least one voting server"},
 		{8, 2, 2181, "at most 9 members"},
 		{3, 0, 65534, "--base-port 65534: must be between 1 and 65533"},
 		{3, 0, 0, "--base-port 0: must be between 1 and 65533"},
@@ -137,8 +137,8 @@ func TestRenderEnsemble(t *testing.T) {
 	want := `  server 2 is the leader in epoch 4; 1 of 2 learners are in sync
 
     #  state              zxid  clients    req/s    cpu    memory      pid
-    1  follower    0x300000007        2     1234     7%     35 MB      101
-    2  leader      0x300000007        0        0   150%     36 MB      102
+    1  follower    0x300000007        2     1234     7%    35 MiB      101
+    2  leader      0x300000007        0        0   150%    36 MiB      102
   > 3  killed`
 	if got := strings.Join(renderEnsemble(testRows, 3), "\n"); got != want {
 		t.Errorf("the view is\n%s\nwant\n%s", got, want)

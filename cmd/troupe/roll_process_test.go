@@ -45,8 +45,8 @@ func TestRoll(t *testing.T) {
 	written := startWriting(ctx, t, strings.Split(e.layout.connectString(), ","))
 	installProgram(t, program, os.Args[0])
 	out, err := roll()
-	if err != nil || !strings.Contains(out, "leads: another one takes over") ||
-		!strings.HasSuffix(out, "all servers were restarted and are in step\n") {
+	if err != nil || !strings.Contains(out, "is the leader: transferring leadership") ||
+		!strings.HasSuffix(out, "all servers were restarted and are in sync\n") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	stop()
@@ -65,7 +65,7 @@ func TestRoll(t *testing.T) {
 	}
 	installProgram(t, program, script)
 	out, err = roll("--wait", "1s")
-	if err == nil || !strings.Contains(err.Error(), "has not come back within 1s") ||
+	if err == nil || !strings.Contains(err.Error(), "did not come back within 1s") ||
 		!strings.Contains(err.Error(), "0 of 3 servers were restarted") {
 		t.Errorf("%v\n%s", err, out)
 	}

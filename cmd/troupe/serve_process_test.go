@@ -169,7 +169,7 @@ func TestServeReopensItsLog(t *testing.T) {
 	if err != nil || len(before) == 0 {
 		t.Errorf("the old file holds %q, %v", before, err)
 	}
-	if now, err := os.ReadFile(log); err != nil || !strings.Contains(string(now), "the log file is open anew") {
+	if now, err := os.ReadFile(log); err != nil || !strings.Contains(string(now), "reopened the log file") {
 		t.Errorf("the new file holds %q, %v", now, err)
 	}
 }

@@ -31,8 +31,8 @@ func TestWrongWords(t *testing.T) {
 		"bench clean /bench":        "unexpected argument",
 		"completion fsh":            "did you mean fish?",
 		"log dump --from nothing .": "--from",
-		"bench read -w 0":           "want 1 to",
-		"bench mixed --reads 101":   "want 0 to 100",
+		"bench read -w 0":           "must be 1 to",
+		"bench mixed --reads 101":   "must be 0 to 100",
 		"bench lock -c 1":           "at least 2",
 	} {
 		if _, err := helpOutput(strings.Fields(line)...); codeOf(err) != 2 || !strings.Contains(err.Error(), want) {

@@ -174,7 +174,7 @@ func TestFindings(t *testing.T) {
 			"full in 7 h"},
 		{"a disk is full in two days", three, func(w *world) { w.facts(2).Disks[0].FullInHours = ptr(60.0) },
 			OK, "note disk_fills_up 2", "2 days"},
-		{"little room", three, func(w *world) { w.facts(2).Disks[0].FreeBytes = 400e6 }, Degraded, "degraded disk_low 2", "400 MB left"},
+		{"little room", three, func(w *world) { w.facts(2).Disks[0].FreeBytes = 400e6 }, Degraded, "degraded disk_low 2", "381 MiB left"},
 		{"a slow disk", three, fsyncs(20, 30, 250), OK, "note slow_fsync 2", "250 ms"},
 		{"a very slow disk", three, fsyncs(20, 600, 900), Degraded, "degraded slow_fsync 2", "600 ms"},
 		{"a disk that hung once", three, fsyncs(0.1, 2000, 2000), OK, "", ""},

@@ -24,7 +24,7 @@ func TestContextCommand(t *testing.T) {
 		{"show", "server = zk1:2181\nauth = digest:ann:***\nprotected = true\n", ""},
 		{"edit", "", ""},
 		{"show test", "server = localhost:2181\ncolor = green\n", ""},
-		{"use live", "", "there are prod, test"},
+		{"use live", "", "available contexts: prod, test"},
 		{"remove prod", "", ""},
 		{"show", "", "there is no current context"},
 		{"list --json",

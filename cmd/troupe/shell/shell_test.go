@@ -174,7 +174,7 @@ func TestDetectsHTTPPort(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	code, out := single(t, Options{Servers: server.Listener.Addr().String()}, "ls", "/")
-	if code != 1 || !strings.Contains(out, "this port speaks HTTP") || !strings.Contains(out, "clientPort") {
+	if code != 1 || !strings.Contains(out, "this port serves HTTP") || !strings.Contains(out, "clientPort") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
 }

@@ -45,13 +45,13 @@ func TestUsage(t *testing.T) {
 	}
 	for _, test := range []struct{ line, want string }{
 		{"du /s", `
-/s: 4.0K in 5 nodes
+/s: 4.0 KiB in 5 nodes
 
-BYTES  NODES  LARGEST SUBTREES
- 2.0K      3  /s/a
- 2.0K      1  /s/a/x
- 2.0K      1  /s/ab
-    1      1  /s/a/y
+  BYTES  NODES  LARGEST SUBTREES
+2.0 KiB      3  /s/a
+2.0 KiB      1  /s/a/x
+2.0 KiB      1  /s/ab
+    1 B      1  /s/a/y
 
 CHILDREN  MOST CHILDREN
        2  /s

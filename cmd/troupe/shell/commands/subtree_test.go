@@ -58,7 +58,7 @@ func TestExportAndImport(t *testing.T) {
 	h.expect("export /a "+file, "error: 1 node could not be read")
 	h.expect("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node cannot be read")
 	h.expect("setAcl /a/secret world:anyone:cdrwa", "")
-	h.expect("import -overwrite -delete "+file+" /a", "not all nodes could be read when it was saved")
+	h.expect("import -overwrite -delete "+file+" /a", "some nodes could not be read during the export")
 	h.expect("get /a/secret", "three")
 	h.expect("delete -r -export "+file+" /a", "3 nodes deleted")
 	h.expect("import "+file+" /a", "3 added")
@@ -77,7 +77,7 @@ func TestExportAndImport(t *testing.T) {
 	h.expect("import - /ab/a", "3 added")
 	cut := text[:len(text)-len("{\"nodes\":3}\n")]
 	h.env.In = strings.NewReader(string(cut))
-	h.expect("import - /b", "error: standard input: the file is cut short")
+	h.expect("import - /b", "error: standard input: the file is truncated")
 	h.expect("export /ab -", `{"path":"a/secret","data":"three"`)
 	h.expect("delete -r -export - /ab", "error: -export requires a file name")
 	h.expect("ls /ab", "[a]")

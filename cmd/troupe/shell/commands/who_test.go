@@ -92,6 +92,6 @@ func TestSessionRoutesUnsupported(t *testing.T) {
 	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
 	for _, command := range []string{"who /lock", "who 0x17", "top"} {
-		h.expect(command, "runs ZooKeeper or an earlier release")
+		h.expect(command, "it is not running this release of Troupe")
 	}
 }
