@@ -41,8 +41,8 @@ func TestSessionsAreThrottled(t *testing.T) {
 	}
 }
 
-// A large request that exceeds the budget closes its connection, whether the whole request or only its length has arrived. Small
-// requests pass.
+// A large request that exceeds the budget closes its connection, whether the whole request or only its length prefix has arrived. Small
+// requests are still accepted.
 func TestLargeRequestsAreLimited(t *testing.T) {
 	hold, stalled := false, []func(){}
 	wrap := func(name string, inner actor.Actor) actor.Actor {

@@ -7,10 +7,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// This file inserts custom stages into the pipeline. Each has a wrapper, which is an ordinary stage. Like their neighbors, the wrappers
-// at the hook points BeforeRequest, AfterCommit and BeforeReply survive a role change; if their stage does not run in the new role,
-// they pass everything through. The wrappers at BeforePrep and BeforeProposal start and stop with prep. Without custom stages, none of
-// this is created.
+// This file inserts custom stages into the pipeline. Each custom stage has a wrapper, which is an ordinary stage. The wrappers at the
+// hook points BeforeRequest, AfterCommit and BeforeReply keep running across a role change, like the built-in stages next to them. If a
+// custom stage does not run in the new role, its wrapper passes everything through. The wrappers at BeforePrep and BeforeProposal start
+// and stop with prep. If no custom stages are configured, no wrappers are created.
 
 // customName returns the actor name of a stage's wrapper.
 func customName(s stage.Custom) string { return "stage-" + s.StageID() }

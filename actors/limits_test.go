@@ -14,7 +14,7 @@ import (
 // shortTransactions limits the transaction size so much that closing a session with a few ephemerals takes several transactions.
 func shortTransactions(o *stage.Options) { o.Prep.MaxTxn = 1000 }
 
-// longSession opens a session with 40 ephemerals whose paths fill several transactions. watcher watches them.
+// longSession opens a session with 40 ephemerals whose paths fill several transactions. The given client watches them.
 func (p *pipeline) longSession(watcher *client) *client {
 	p.t.Helper()
 	c := p.connect(nil)
@@ -37,7 +37,7 @@ func (p *pipeline) longSession(watcher *client) *client {
 	return c
 }
 
-// gone checks that the ephemerals were deleted in several transactions and that the watcher received an event for each.
+// `gone` checks that the ephemerals were deleted in several transactions and that the watcher received an event for each.
 func (p *pipeline) gone(watcher *client) (last messages.Zxid) {
 	p.t.Helper()
 	zxids := map[messages.Zxid]bool{}

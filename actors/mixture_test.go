@@ -30,8 +30,8 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 		clients  = 4
 		requests = 1500
 		longest  = 200_000
-		// Another client waits for at most one window of output per busy client, plus one reply beyond each window, plus the overdraft for
-		// the busy clients' writes.
+		// Another client has to wait for at most this much output: one window and one additional reply per busy client, plus the overdraft
+		// for the busy clients' writes.
 		between = clients*3<<20 + 70<<20
 	)
 	for seed := range seeds(6) {

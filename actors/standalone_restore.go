@@ -11,9 +11,9 @@ import (
 )
 
 // ReplaceState asks the role actor of a leader or standalone server to replace all state with a backup. This closes all client
-// sessions. Done is called exactly once. On success it is called when the restored state is being served (in an ensemble, by a quorum).
-// was is the replaced state, which the caller then owns, or nil if nothing was replaced. ErrRestoreLost means that another server
-// became leader with the previous state.
+// sessions. The Done callback is called exactly once. On success, it is called when the restored state is being served (in an ensemble,
+// by a quorum). Its argument `was` is the replaced state, which the caller then owns, or nil if nothing was replaced. The error
+// ErrRestoreLost means that another server became leader with the previous state.
 type ReplaceState struct {
 	With *persistence.Replacement
 	Done func(was *tree.Tree, err error)
@@ -41,8 +41,8 @@ func (a *standaloneActor) restoreInterrupted() {
 	}
 }
 
-// recover reads the state from disk and replaces it if a restore is pending. done reports the outcome of the restore, and is to be
-// called once the server is serving again.
+// recover reads the state from disk and replaces it if a restore is pending. The returned `done` function reports the outcome of the
+// restore. The caller must call it once the server is serving again.
 func (a *standaloneActor) recover() (r *persistence.Recovered, done func(), err error) {
 	m, kept := a.restore, a.tree
 	a.restore, a.tree = nil, nil

@@ -6,10 +6,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 )
 
-// A leadership transfer closes no connections and neither loses nor repeats requests. First, prep is held until everything that it has
-// validated has completed on all servers. At that point, no prep has validated any of the requests still waiting in the commit
-// processors. Each server keeps the stages that its clients depend on, connects to the new leader, and sends the waiting requests to
-// the new leader's prep in arrival order.
+// A leadership transfer closes no connections and neither loses nor repeats requests. First, prep is paused until every request that it
+// has validated has completed on all servers. Any request still waiting in a commit processor at that point has never been validated,
+// so it can safely be resubmitted. Each server keeps the stages that its clients depend on, connects to the new leader, and sends the
+// waiting requests to the new leader's prep in arrival order.
 
 // Leave stops and returns the stages that belong only to the current role. They must have finished their work.
 func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
@@ -22,8 +22,9 @@ func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
 	return stopped
 }
 
-// Switch starts the stages of base.Role that are missing after Leave, and sends the permanent stages their new neighbors. It relinks
-// downstream stages first and the request processor last, so that all stages are ready before new requests enter.
+// Switch starts the stages that base.Role needs and that are not running after Leave. It then sends the addresses of the new neighbors
+// to the stages that kept running. It relinks downstream stages first and the request processor last, so that all stages are ready
+// before new requests enter.
 func (p *Pipeline) Switch(ctx actor.Context, base stage.Env, generation int) error {
 	p.Generation = generation
 	if err := p.spawn(ctx, base); err != nil {

@@ -1,7 +1,7 @@
 package messages
 
-// Members use calls for everything outside the consensus protocol, such as metrics, files and operator commands. Each call has its own
-// link. Both sides send their data in parts, with credit-based flow control.
+// A call is a request from one member to another. Calls are used for everything outside the consensus protocol, such as metrics, files
+// and operator commands. Each call has its own link. Both sides send their data in parts, with credit-based flow control.
 
 // Call is the caller's first message. Name identifies the operation. Arguments is JSON or empty.
 type Call struct {
@@ -9,15 +9,15 @@ type Call struct {
 	Arguments []byte
 }
 
-// CallPart is one part of the request body or the response. Last marks the final part. Failure, which only a final part may have,
-// explains why the data is incomplete.
+// CallPart is one part of the request body or the response. The Last field marks the final part. The Failure field may be set only in
+// the final part, and explains why the data is incomplete.
 type CallPart struct {
 	Bytes   []byte
 	Last    bool
 	Failure string
 }
 
-// CallCredit allows the other side to send Parts more parts.
+// CallCredit allows the other side to send more parts. The Parts field says how many.
 type CallCredit struct {
 	Parts uint32
 }

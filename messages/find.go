@@ -7,7 +7,7 @@ import (
 
 // Find is a filter for nodes. A node must match all nonzero fields.
 type Find struct {
-	Name          string    // path.Match pattern for the node name, or a substring if it has none of *?[\
+	Name          string    // path.Match pattern for the node name; treated as a substring if it has none of *?[\
 	Value         []byte    // substring of the node's data
 	Owner         SessionID // session that owns the ephemeral node
 	Ephemeral     bool

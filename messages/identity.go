@@ -43,25 +43,26 @@ func unmarshalHex(data []byte, id *uint64) error {
 	return nil
 }
 
-// Roster is the identity of an ensemble and of its members' data directories. It is a value: the slice is never modified.
+// Roster holds the ids of an ensemble and of its members' data directories. It can be copied as a value, because the Entries slice is
+// never modified.
 type Roster struct {
 	Ensemble  EnsembleID `json:"ensemble"`
 	CreatedMs int64      `json:"created_ms"` // when the id was created, in Unix milliseconds
 	// Epoch is the epoch of the last leader that proposed the id, or 0 if a standalone server created it.
 	Epoch uint32 `json:"epoch"`
-	// Confirmed is true once a quorum has stored the id. Until then a later leader may choose another one.
+	// Confirmed is true once a quorum has stored the ensemble id. Until then, a later leader may choose a different id.
 	Confirmed bool          `json:"confirmed"`
 	Entries   []RosterEntry `json:"entries"` // sorted by server id; former members keep their entry
 }
 
-// RosterEntry records which data directory votes under a server id.
+// RosterEntry identifies the data directory that is allowed to vote under a server id.
 type RosterEntry struct {
 	Server    ServerID    `json:"server"`
-	Address   string      `json:"address"`   // the first address in its server.N line; empty if it was never a member
-	Directory DirectoryID `json:"directory"` // 0 if the server has not presented one yet
-	// Admitted is false while Directory is replacing another directory. Neither of them votes during that time.
+	Address   string      `json:"address"`   // the first address in the server's server.N line; empty if it was never a member
+	Directory DirectoryID `json:"directory"` // 0 if the server has not presented a directory id yet
+	// Admitted is false while Directory is replacing a previous directory. Neither directory may vote during that time.
 	Admitted bool `json:"admitted"`
-	// Version orders the entries for one server id. It has the epoch of the leader that wrote the entry.
+	// Version determines which of two entries for the same server id is newer. Its epoch is that of the leader that wrote the entry.
 	Version Zxid `json:"version"`
 }
 
@@ -71,7 +72,7 @@ type Credentials struct {
 	Directory DirectoryID
 	Roster    Roster // the newest roster that the server knows
 	Admitted  bool   // the directory has been admitted under this server id at some time
-	Member    bool   // the directory has belonged to an ensemble under this server id, possibly one without an id
+	Member    bool   // an ensemble member with this server id has used the directory, even if its ensemble had no ensemble id
 	Empty     bool   // the directory holds no transaction
 	Trusted   bool   // the directory may vote before it is admitted, for example because it has an "initialize" file
 }
@@ -82,7 +83,7 @@ type RosterUpdate struct {
 	Roster Roster
 }
 
-// RosterAck reports that the roster of a RosterUpdate is durable.
+// RosterAck reports that a learner has durably stored the roster from a RosterUpdate.
 type RosterAck struct {
 	Serial uint64
 }
@@ -97,7 +98,7 @@ type TreeDigest struct {
 	Sum  uint64
 }
 
-// DigestMismatch is the last message of a learner whose digest differs from the leader's.
+// DigestMismatch is the last message that a learner sends to the leader when their digests differ.
 type DigestMismatch struct {
 	Own TreeDigest
 }

@@ -21,7 +21,8 @@ func PrintableLines(text string) string {
 	return escape(text, func(r rune) bool { return r != '\n' && r != '\t' && isUnprintable(r) })
 }
 
-// OneLine makes text safe for programs that read line by line. It escapes only the characters that some of them treat as line breaks.
+// OneLine makes text safe for programs that read line by line. It escapes only the characters that such programs may treat as line
+// breaks.
 func OneLine(text string) string { return escape(text, endsLine) }
 
 // isUnprintable reports whether r is a control character, a format character or a line or paragraph separator. The two zero-width
@@ -45,7 +46,7 @@ func endsLine(r rune) bool {
 // notText represents a byte that is not valid UTF-8. Unlike utf8.RuneError, it cannot occur in valid text.
 const notText rune = -1
 
-// escape escapes the characters for which special returns true.
+// escape escapes the characters for which the `special` callback returns true.
 func escape(text string, special func(rune) bool) string {
 	i := 0
 	for i < len(text) {

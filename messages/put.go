@@ -1,7 +1,7 @@
 package messages
 
-// Made returns when the transaction was proposed, in Unix milliseconds. It returns 0 for a put, whose header holds the node's
-// timestamp.
+// Made returns the time when the transaction was proposed, in Unix milliseconds. It returns 0 for a put, because the header of a put
+// holds the node's timestamp instead.
 func (h *TxnHeader) Made() int64 {
 	if h.Op == OpPut {
 		return 0
@@ -9,8 +9,8 @@ func (h *TxnHeader) Made() int64 {
 	return h.Time
 }
 
-// PutOps returns the operations in a put's multi that affect the target node. The others create and delete a temporary child, only to
-// set the node's create count.
+// PutOps returns the operations in a put's multi that affect the target node. It omits the operations that create and delete a
+// temporary child, which serve only to set the node's create count.
 func PutOps(m *MultiTxn) []MultiOp {
 	if len(m.Ops) == 0 {
 		return nil

@@ -6,20 +6,20 @@ import (
 	"slices"
 )
 
-// An ensemble that has permanently lost a majority of its servers can continue with the survivors if an operator runs troupe recover.
-// The recovery is recorded in a znode, the recovery mark, which every server replicates with the rest of the data. A leader uses it to
-// recognize servers whose state predates the recovery.
+// An ensemble that has permanently lost a majority of its servers can continue with the survivors if an operator runs `troupe recover`.
+// The recovery is recorded in a znode called the recovery mark, which every server replicates with the rest of the data. A leader uses
+// the mark to recognize servers whose state predates the recovery.
 
 // RecoveryPath is the znode that records the last recovery. It is under ConfigPath, where only a superuser can write.
 const RecoveryPath = ConfigPath + "/recovery"
 
-// RecoveryGap is the minimum distance between the first epoch of a recovered ensemble and the highest epoch known to any survivor,
-// since the lost servers may have accepted a few more. Elections never come close to using this many epochs, so such a gap implies a
-// recovery.
+// RecoveryGap is the minimum difference between the first epoch of a recovered ensemble and the highest epoch known to any survivor.
+// The gap is needed because the lost servers may have accepted a few higher epochs. Ordinary elections never come close to using this
+// many epochs, so such a gap implies a recovery.
 const RecoveryGap = 1 << 16
 
-// RecoveryEpoch returns the lowest epoch at which an ensemble may be recovered if the survivors know epochs up to highest. Each
-// recovery adds an offset that distinguishes it from other recoveries.
+// RecoveryEpoch returns the lowest epoch that a recovered ensemble may start with, given the highest epoch known to the survivors. Each
+// recovery adds its own offset to this epoch, so that different recoveries can be distinguished.
 func RecoveryEpoch(highest uint32) uint32 { return (highest/RecoveryGap + 2) * RecoveryGap }
 
 // RecoveryMark is the data of the znode at RecoveryPath.
@@ -28,18 +28,19 @@ type RecoveryMark struct {
 	TimeMs    int64  `json:"time_ms"` // Unix milliseconds
 	Server    int    `json:"server"`  // the server whose data the ensemble continued with
 	LastEpoch uint32 `json:"last_epoch"`
-	LastZxid  Zxid   `json:"last_zxid"` // the end of that server's history
+	LastZxid  Zxid   `json:"last_zxid"` // the last zxid in that server's history
 	Survivors []int  `json:"survivors"`
-	// Lost holds the server.N lines of the members that were given up and have not returned with a new data directory.
+	// Lost holds the server.N lines of the members that the recovery removed and that have not returned with a new data directory.
 	Lost []string `json:"lost"`
-	// GivenUp holds the lines of the members that this and earlier recoveries gave up, newest first. Unlike Lost, it keeps a line when the
-	// id returns, because the new member may be a different machine.
+	// GivenUp holds the server.N lines of the members that this recovery and earlier recoveries removed, newest first. Unlike Lost, it
+	// keeps a line after a server with that id has rejoined, because the new member may be a different machine.
 	GivenUp []string `json:"given_up,omitempty"`
 	// Earlier lists the previous recoveries in this history, oldest first.
 	Earlier []RecoveryFork `json:"earlier,omitempty"`
 }
 
-// RecoveryFork is the point at which a recovery diverged from the history that the lost members may have continued.
+// RecoveryFork is the point at which the recovered ensemble's history diverged from the old history, to which the lost members may have
+// added more transactions.
 type RecoveryFork struct {
 	Epoch     uint32 `json:"epoch"` // first epoch of the recovered ensemble
 	LastEpoch uint32 `json:"last_epoch"`
@@ -54,8 +55,8 @@ func (m *RecoveryMark) Forks() []RecoveryFork {
 	return append(slices.Clone(m.Earlier), RecoveryFork{m.Epoch, m.LastEpoch, m.LastZxid})
 }
 
-// ForkedFrom returns the recovery at which this history diverged from another one, whose current epoch is current and whose last zxid
-// is last. ok is false if no recovery abandoned any of the other history's transactions.
+// ForkedFrom returns the recovery at which this history diverged from another history. The arguments are the current epoch and the last
+// zxid of the other history. ok is false if no recovery discarded any of the other history's transactions.
 func (m *RecoveryMark) ForkedFrom(current uint32, last Zxid) (f RecoveryFork, ok bool) {
 	for _, f := range m.Forks() {
 		if current >= f.Epoch || last.Epoch() >= f.Epoch {
@@ -68,7 +69,7 @@ func (m *RecoveryMark) ForkedFrom(current uint32, last Zxid) (f RecoveryFork, ok
 	return RecoveryFork{}, false
 }
 
-// Continues reports whether this history contains the recovery of another mark. Either mark may be nil.
+// Continues reports whether this mark's history includes the recovery that the other mark describes. Either mark may be nil.
 func (m *RecoveryMark) Continues(other *RecoveryMark) bool {
 	switch {
 	case other == nil:

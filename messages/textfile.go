@@ -8,10 +8,12 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Handwritten files (configuration, keys, scripts) arrive in whatever encoding an editor or shell saved them in: UTF-8, on Windows
-// often with a byte order mark, or UTF-16. Code that reads such a file passes it through one of these functions first.
+// Handwritten files (configuration, keys, scripts) have whatever encoding an editor or shell saved them in. That is usually UTF-8, but
+// on Windows it is often UTF-8 with a byte order mark, or UTF-16. Code that reads such a file passes it through one of these functions
+// first.
 
-// DecodeText returns a file's text as UTF-8 without a byte order mark. Text that IsUTF16 does not recognize is otherwise unchanged.
+// DecodeText returns a file's text as UTF-8 without a byte order mark. Unless IsUTF16 recognizes the file as UTF-16, only the byte
+// order mark is removed.
 func DecodeText(file []byte) []byte {
 	decoder := textDecoder()
 	if IsUTF16(file) && file[0] != 0xff && file[0] != 0xfe {
@@ -28,7 +30,8 @@ func DecodeText(file []byte) []byte {
 	return text
 }
 
-// IsUTF16 recognizes UTF-16 by its byte order mark or by a NUL byte in its first character, since other text contains no NUL.
+// IsUTF16 reports whether a file is UTF-16. It checks for a byte order mark, or for a NUL byte in the first character, since text in
+// other encodings contains no NUL.
 func IsUTF16(file []byte) bool {
 	if len(file) < 2 {
 		return false

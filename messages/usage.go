@@ -37,8 +37,8 @@ type openUsage struct {
 	Usage
 }
 
-// NewUsageCounter returns a counter that lists up to limit subtrees rooted at most depth levels below the first node. A depth of 0
-// means any depth.
+// NewUsageCounter returns a counter whose report lists at most `limit` subtrees. Only subtrees rooted at most `depth` levels below the
+// first node are listed. A depth of 0 means any depth.
 func NewUsageCounter(depth, limit int) *UsageCounter {
 	return &UsageCounter{depth: depth, limit: limit}
 }
@@ -59,7 +59,7 @@ func (c *UsageCounter) Add(path []byte, s *Stat) {
 // Deny records a subtree that cannot be counted.
 func (c *UsageCounter) Deny() { c.report.Denied++ }
 
-// close completes the innermost node.
+// close finishes counting the subtree of the deepest open node.
 func (c *UsageCounter) close() {
 	last := len(c.open) - 1
 	u := c.open[last]
@@ -79,8 +79,8 @@ func (c *UsageCounter) close() {
 	}
 }
 
-// keepLargest inserts u into a list of the limit largest entries, sorted in descending order, if it qualifies. Ties are sorted by path.
-// When the list is full, an earlier entry wins over a later equal one.
+// keepLargest inserts u into list if u is among the `limit` largest entries. The list is sorted in descending order, and ties are
+// sorted by path. When the list is full, a new entry does not replace an existing entry of equal size.
 func keepLargest(list []Usage, limit int, u Usage, name func() string, by func(*Usage) int64) []Usage {
 	if len(list) == limit && (limit == 0 || by(&list[limit-1]) >= by(&u)) {
 		return list

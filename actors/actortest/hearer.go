@@ -2,8 +2,8 @@ package actortest
 
 import "github.com/asynkron/protoactor-go/actor"
 
-// Hearer is a process that is called synchronously with each message sent to its address, so a test can observe what the sender did
-// before sending.
+// Hearer is an actor process that wraps a function. The function is called synchronously with each message sent to the process, so a
+// test can inspect the sender's state at the moment of sending.
 type Hearer func(msg any)
 
 // At registers h under the given name and returns its address.

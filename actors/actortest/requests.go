@@ -84,7 +84,7 @@ func (g *Requests) body(op messages.OpCode, size int) []byte {
 	panic("cannot generate a request for " + op.String())
 }
 
-// record builds the record of an operation that can be part of a multi or multiRead, or of a setACL or another read of a path.
+// record builds the request record for setACL, for a read of a path, or for any operation that can be part of a multi or multiRead.
 func (g *Requests) record(op messages.OpCode, size int) any {
 	switch op {
 	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:

@@ -10,15 +10,15 @@ import (
 // SchemeEnsemble is the name of the scheme with which a client names the ensemble that it expects to reach.
 const SchemeEnsemble = "ensemble"
 
-// ErrOtherEnsemble means that the client expects a different ensemble. The client gets no reply, because an error would be fatal to it,
-// whereas a lost connection makes it try its next server.
+// ErrOtherEnsemble means that the client expects a different ensemble. The connection is closed without a reply, because clients treat
+// an authentication error as fatal but try the next server after a lost connection.
 var ErrOtherEnsemble = errors.New("the client expects a different ensemble")
 
 // EnsembleClaim is the result of checking the ensemble name that a client sent.
 type EnsembleClaim uint8
 
-// The possible results: the client named this ensemble, it named a different one, or either the client or this server has no ensemble
-// name.
+// The possible results are: the client named this ensemble; the client named a different ensemble; or the client or this server has no
+// ensemble name.
 const (
 	EnsembleMatched EnsembleClaim = iota
 	EnsembleMismatched

@@ -25,7 +25,7 @@ func DefaultLimits() Limits {
 type LimitError struct {
 	Code  messages.ErrCode
 	What  string // the quantity that is limited, as a plural noun
-	Has   int64  // the amount that the request would have resulted in
+	Has   int64  // the amount that would have been reached if the request had been accepted
 	Limit int64
 	Key   string // the zoo.cfg key of the limit; empty if it is not configurable
 }
@@ -42,7 +42,7 @@ func (e *LimitError) Error() string {
 // Unwrap returns the error code.
 func (e *LimitError) Unwrap() error { return e.Code }
 
-// Over returns a *LimitError if has exceeds limit, and nil otherwise. A limit of 0 means no limit.
+// Over returns a *LimitError if the amount given as `has` exceeds limit, and nil otherwise. A limit of 0 means no limit.
 func Over(code messages.ErrCode, what, key string, has, limit int64) error {
 	if limit == 0 || has <= limit {
 		return nil
@@ -50,8 +50,8 @@ func Over(code messages.ErrCode, what, key string, has, limit int64) error {
 	return &LimitError{Code: code, What: what, Has: has, Limit: limit, Key: key}
 }
 
-// SetLimits replaces the default limits. If reached is not nil, it is called with the address (ip:port) of each client whose identities
-// exceed a limit, from any goroutine. Call SetLimits before the server starts.
+// SetLimits replaces the default limits. The optional callback `reached` is called, from any goroutine, with the address (ip:port) of
+// each client whose identities exceed a limit. Call SetLimits before the server starts.
 func (r *Registry) SetLimits(l Limits, reached func(client string, err error)) {
 	r.limits, r.reached = l, reached
 }

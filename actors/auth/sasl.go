@@ -21,7 +21,8 @@ type SASL struct {
 	// as is. An error rejects the client.
 	Name   func(principal string) (string, error)
 	Supers []string // names of the superusers (superUser)
-	// AnyUser is the ACL id that matches every client authenticated by this scheme (letAnySaslUserDoX). Empty disables this.
+	// AnyUser is the ACL id that matches every client authenticated by this scheme (letAnySaslUserDoX). If it is empty, there is no such
+	// id.
 	AnyUser string
 	// KeepFailed keeps a client connected, with its existing identities, after its exchange fails (allowSaslFailedClients).
 	KeepFailed bool
@@ -67,8 +68,8 @@ func (r *Registry) SASL() *SASL {
 	return s
 }
 
-// Proved returns the client's existing identities plus those of the user that its SASL exchange authenticated. It does not modify have.
-// The error wraps ErrRefused or is a *LimitError.
+// Proved returns the client's existing identities (`have`) plus the identities of the user that the SASL exchange authenticated. It
+// does not modify `have`. An error either wraps ErrRefused or is a *LimitError.
 func (r *Registry) Proved(peer Peer, have []messages.Identity, user string) ([]messages.Identity, error) {
 	proven, err := r.SASL().identities(user)
 	if err != nil {

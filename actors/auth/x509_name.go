@@ -120,7 +120,7 @@ func validType(word string) bool {
 	return len(arcs) > 1 && len(first) == 1 && first <= "2" && (first == "2" || len(arcs[1]) == 1 || len(arcs[1]) == 2 && arcs[1] < "40")
 }
 
-// skipValue skips a value and the separator after it. more reports whether there was a separator.
+// skipValue skips a value and the separator after it. The result `more` reports whether there was a separator.
 func skipValue(text string) (rest string, more, ok bool) {
 	switch {
 	case strings.HasPrefix(text, "#"):

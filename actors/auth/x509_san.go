@@ -16,7 +16,8 @@ type AlternativeName struct {
 	Group   int            // capture group of Extract that holds the id; 0 is the whole match
 }
 
-// of returns the id in cert. ok is false unless exactly one name matches and an id can be extracted from it.
+// `of` extracts the client's id from cert. ok is false unless exactly one name matches and an id can be extracted from that
+// name.
 func (a *AlternativeName) of(cert *x509.Certificate) (id string, ok bool) {
 	var found []string
 	for _, name := range alternativeNames(cert, a.Kind) {

@@ -58,7 +58,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 	}
 }
 
-// noteArrival records the current time and the time at which the current message was sent.
+// noteArrival records when the current message was sent and when it arrived.
 func (a *commitActor) noteArrival(sent int64) (now int64) {
 	now = a.env.Clock.MonoUs()
 	if a.batchStart == 0 {

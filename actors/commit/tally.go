@@ -2,8 +2,8 @@ package commit
 
 import "github.com/troupekeeper/troupe/actors/engine"
 
-// tally collects the metrics of one batch. The processor updates it as it works, and report publishes it when the batch ends. Times are
-// in monotonic microseconds.
+// tally collects the metrics of one batch. The processor updates the tally while handling the batch, and the report method publishes
+// the metrics when the batch ends. Times are in monotonic microseconds.
 type tally struct {
 	metrics *engine.Metrics
 
@@ -25,7 +25,7 @@ type tally struct {
 	writeTimes []int64
 }
 
-// since returns the time elapsed since at, or 0 if at is not set.
+// since returns the time elapsed since the timestamp `at`, or 0 if the timestamp is not set.
 func (t *tally) since(at int64) int64 {
 	if at == 0 {
 		return 0
@@ -41,7 +41,7 @@ func (t *tally) queued(q *sessionQueue, read bool) {
 	}
 }
 
-// drops records that the first request of a queue is delivered, along with the reads queued behind it.
+// `drops` updates the tally when the first request of a queue is delivered, along with the reads queued behind that request.
 func (t *tally) drops(sessions int, q *sessionQueue, reads []queuedRequest) {
 	t.outcomes++
 	t.waiting, t.lengths = append(t.waiting, int64(sessions)), append(t.lengths, int64(q.Len()))
@@ -58,7 +58,7 @@ func (t *tally) drops(sessions int, q *sessionQueue, reads []queuedRequest) {
 	}
 }
 
-// report publishes the batch's metrics and resets the tally. waiting is the number of requests that still have no outcome.
+// report publishes the batch's metrics and resets the tally. The argument is the number of requests that still have no outcome.
 func (t *tally) report(waiting int) {
 	m := t.metrics
 	m.ReadsQueued.Observe(int64(t.passed+t.released+t.reads), 1)
@@ -88,13 +88,13 @@ func emptied(list []int64) []int64 {
 	return list[:0]
 }
 
-// passes records the reads in the current message that do not have to wait.
+// `passes` counts the reads in the current message that do not have to wait.
 func (t *tally) passes(reads int) {
 	t.passed += reads
 	t.metrics.ReadCommitTime.Observe(t.since(t.sent), int64(reads))
 }
 
-// applies records the transactions in the current message. local is how many of them came from this server's clients.
+// `applies` counts the transactions in the current message. `local` is how many of them came from this server's clients.
 func (t *tally) applies(transactions, local int) {
 	t.commits += transactions
 	waited := t.since(t.sent)

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// flow pauses or resumes reading. There is no point in reading from a client whose output is backed up and whose requests the final
-// stage is therefore holding back.
+// `flow` pauses or resumes reading from the client. While a client's output is backed up, the final stage holds back that
+// client's requests, so there is no point in reading more of them.
 func (a *connActor) flow(ctx actor.Context) {
 	a.account(ctx)
 	pending := 0
@@ -36,10 +36,11 @@ func (a *connActor) flow(ctx actor.Context) {
 type budgets struct {
 	// requests is the total size of unanswered requests of at least largeRequest bytes. Above RequestBudget, reading is paused.
 	requests atomic.Int64
-	// limited is the total size of unanswered requests larger than LargeRequest. Above LargeRequests, such requests are rejected.
+	// `limited` is the total size of unanswered requests larger than the LargeRequest option. When the total would exceed the
+	// LargeRequests option, further such requests are rejected.
 	limited atomic.Int64
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
-	// closed, but never the last one.
+	// closed. At least one connection with pending output is always left open.
 	output  atomic.Int64
 	ending  atomic.Int64 // the part of output held by connections that were ordered to close
 	closing atomic.Bool  // set while a connection is running closeLargest
@@ -52,8 +53,8 @@ func budgetsOf(rt *engine.Runtime) *budgets {
 	return engine.Shared(rt, func() *budgets { return new(budgets) })
 }
 
-// account updates the connection's shares of the budgets. They stay at zero while the client keeps reading and sends only small
-// requests.
+// account updates the amounts that this connection contributes to the budgets. The amounts stay at zero while the client keeps reading
+// and sends only small requests.
 func (a *connActor) account(ctx actor.Context) {
 	if n := int64(a.core.input.bytes); n != a.large {
 		a.budgets.requests.Add(n - a.large)
@@ -80,7 +81,8 @@ func (a *connActor) account(ctx actor.Context) {
 	}
 }
 
-// leaveBudgets releases the connection's shares when it closes. The connection must already be removed from the connection table.
+// leaveBudgets subtracts a closing connection's amounts from the budgets. The connection must already be removed from the connection
+// table.
 func (a *connActor) leaveBudgets() {
 	a.budgets.requests.Add(-a.large)
 	a.budgets.limited.Add(-a.limited)
@@ -109,7 +111,7 @@ func (a *connActor) closeLargest(ctx actor.Context) {
 		over -= s.bytes
 		s.Stats.Ending.Store(s.bytes)
 		a.budgets.ending.Add(s.bytes)
-		if a.rt.Conns.PID(s.ID) == nil { // it has closed in the meantime and may have missed the Ending value
+		if a.rt.Conns.PID(s.ID) == nil { // the connection has closed in the meantime and may not have subtracted Stats.Ending
 			a.budgets.ending.Add(-s.Stats.Ending.Swap(0))
 		}
 		ctx.Send(s.PID, outputTooLarge{})

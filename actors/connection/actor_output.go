@@ -83,7 +83,8 @@ func (a *connActor) yield(ctx actor.Context) bool {
 	return a.writing
 }
 
-// stuck reports whether the client reads more slowly than the server writes, as opposed to the connection merely waiting for its turn.
+// stuck reports whether output is pending because the client reads too slowly. It returns false if the connection has only yielded to
+// other connections.
 func (a *connActor) stuck() bool { return a.writing && a.rest != nil }
 
 // restSize is how many bytes the transport writes in the background before it reports progress. The connection then tries to write

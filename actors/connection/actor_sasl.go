@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// saslStepTimeout limits one step of a SASL exchange. A session outlasts it, since the minimum session timeout is two ticks.
+// saslStepTimeout limits the duration of one step of a SASL exchange. It is shorter than the minimum session timeout of two ticks, so
+// the session does not expire during the step.
 const saslStepTimeout = 3 * time.Second
 
 // saslTimedOut signals that a step has exceeded saslStepTimeout.

@@ -18,8 +18,8 @@ type sessionlessConn struct {
 	known atomic.Bool   // set once the connection has sent a request or closed
 }
 
-// sessionlessConns tracks the sessionless connections of a listener. Above the limit, the oldest one is evicted to make room for the
-// new one. A burst of real clients still gets in, because each of them sends its request immediately.
+// sessionlessConns tracks the sessionless connections of a listener. Above the limit, the oldest connection is evicted to make room for
+// the new one. A burst of legitimate clients can still connect, because each client sends its request immediately.
 type sessionlessConns struct {
 	limit int // 0 means no limit
 	queue engine.FIFO[*sessionlessConn]
@@ -56,7 +56,8 @@ func (s *sessionlessConn) leave() {
 	}
 }
 
-// evict closes the connection if the server is waiting for the client, but not if the client is waiting for the server.
+// evict closes the connection if the server is waiting for the client to send something. The connection stays open if the client is
+// waiting for the server.
 func (a *connActor) evict() {
 	if a.core.isSessionless() && !engine.ComputesHandshake(a.transport) {
 		a.core.close("too many connections have not sent a request, and this is the oldest (maxSessionlessCnxns)", false)

@@ -7,7 +7,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// firstFrameMax is the maximum size of the first frame, in bytes. A ConnectRequest with a session password has 45 bytes.
+// firstFrameMax is the maximum size of the first frame, in bytes. For comparison, a ConnectRequest with a session password has 45
+// bytes.
 const firstFrameMax = 4 << 10
 
 // isSessionless reports whether the client has not sent a request yet.

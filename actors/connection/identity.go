@@ -13,8 +13,9 @@ import (
 // trustedTransport is an in-process transport that supplies its client's identities.
 type trustedTransport interface{ Identities() []messages.Identity }
 
-// adoptIdentities takes the client's identities from the transport, if it supplies them. Such a client does not have to authenticate.
-// It also gets a higher frame limit: a put has more fields than a create, and must be able to restore a node whose data only just fit.
+// adoptIdentities takes the client's identities from the transport, if the transport supplies them. Such a client does not have to
+// authenticate. It also gets a higher frame size limit. A put request has more fields than a create request, so under the normal limit
+// a put could not restore a node that was created with the maximum amount of data.
 func (c *Conn) adoptIdentities(t any) {
 	if v, ok := t.(trustedTransport); ok {
 		c.identities, c.opts.RequireScheme = v.Identities(), nil
@@ -22,7 +23,8 @@ func (c *Conn) adoptIdentities(t any) {
 	}
 }
 
-// allowed applies enforce.auth and sessionRequireClientSASLAuth. As in ZooKeeper, an unauthenticated client may not even ping.
+// `allowed` enforces the settings enforce.auth and sessionRequireClientSASLAuth. As in ZooKeeper, an unauthenticated client
+// may not even ping.
 func (c *Conn) allowed() bool {
 	if len(c.opts.RequireScheme) == 0 {
 		return true

@@ -5,11 +5,11 @@ import "fmt"
 // largeRequest is the size, in bytes, from which a request counts toward the budget for unanswered requests.
 const largeRequest = 16 << 10
 
-// input tracks a connection's unanswered large requests.
+// `input` keeps track of a connection's unanswered large requests.
 type input struct {
 	received, answered int64 // total number of requests received and answered
 	large              []pendingRequest
-	bytes              int // total size of the requests in large that have at least largeRequest bytes
+	bytes              int // total size of those entries of `large` that have at least largeRequest bytes
 	limited            int // total size of the requests that exceed the configured large-request threshold
 }
 
@@ -20,7 +20,7 @@ type pendingRequest struct {
 	limited bool
 }
 
-// request records a request. limited indicates that it exceeds the configured large-request threshold.
+// `request` counts a received request. `limited` is true if the request exceeds the configured large-request threshold.
 func (i *input) request(size int, limited bool) {
 	i.received++
 	if size >= largeRequest || limited {
@@ -29,7 +29,8 @@ func (i *input) request(size int, limited bool) {
 	}
 }
 
-// replies records n replies. Replies come in request order, except for pings, which make no difference here.
+// `replies` counts n replies. Replies are sent in request order. Pings are the exception, but that does not matter for this
+// count.
 func (i *input) replies(n int32) {
 	i.answered += int64(n)
 	for len(i.large) > 0 && i.large[0].number <= i.answered {

@@ -5,7 +5,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// maxCoalesce is the size, in bytes, up to which output is merged into one buffer. A larger buffer is not copied again to make it grow.
+// maxCoalesce is the size, in bytes, up to which output is merged into one buffer. A buffer above this size is not extended, because
+// growing it would copy it again.
 const maxCoalesce = 32 << 10
 
 // Output queues frames produced by the stages.
@@ -57,7 +58,7 @@ func (c *Conn) newest() Unwritten {
 	return Unwritten{frames: c.out, pieces: c.pieces, Bytes: len(c.out) + dataLength(c.pieces)}
 }
 
-// waiting returns the number of bytes to be written, and keeps returns the memory that they occupy.
+// `waiting` returns the number of bytes still to be written. The keeps method returns the memory that those bytes occupy.
 func (c *Conn) waiting() int { return c.fullBytes + len(c.out) + dataLength(c.pieces) }
 
 func (c *Conn) keeps() int { return c.fullMemory + memory(c.out, c.pieces) }
@@ -112,7 +113,8 @@ func (u *Unwritten) wrote(n int) {
 	}
 }
 
-// maxParts is the maximum number of buffers passed to one system call, counting both pieces and the frame bytes between them.
+// maxParts is the maximum number of buffers passed to one system call. Each piece counts as a buffer, and so does each run of frame
+// bytes between two pieces.
 const maxParts = 32
 
 // parts returns the next buffers to write, up to limit bytes, and their total size.
@@ -127,7 +129,8 @@ func (u *Unwritten) parts(limit int) (parts [][]byte, size int) {
 	return parts, size
 }
 
-// memory returns the number of bytes that are kept alive only by this output.
+// memory returns the number of bytes that only this output references, and that therefore cannot be garbage collected until it is
+// written.
 func memory(frames []byte, pieces []messages.Piece) int {
 	n := cap(frames)
 	for i := range pieces {

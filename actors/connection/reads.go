@@ -2,8 +2,8 @@ package connection
 
 import "github.com/troupekeeper/troupe/messages"
 
-// answerReads directly answers the reads at the start of a batch, provided that the client has no other request outstanding. It reports
-// whether that covered the whole batch. The remaining requests must go through the pipeline.
+// answerReads answers the reads at the start of a batch directly from the tree, provided that the client has no other request
+// outstanding. It reports whether the whole batch was answered. Any remaining requests must go through the pipeline.
 func (a *connActor) answerReads(batch *messages.Requests) (all bool) {
 	waits := a.core.outstanding > int64(len(batch.Items))
 	if a.links.Reads == nil || a.upToDate == nil || waits || a.writing {

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Limits on SASL authentication per connection. Kerberos needs four tokens, the longest of which carries a ticket with the client's
+// Per-connection limits on SASL authentication. Kerberos needs four tokens. The longest token carries a ticket that lists the client's
 // groups.
 const (
 	maxSASLTokens = 16

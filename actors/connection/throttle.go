@@ -2,16 +2,16 @@ package connection
 
 import "github.com/troupekeeper/troupe/actors/stage"
 
-// throttle limits the rate at which sessions are opened and reattached. Like ZooKeeper's BlueThrottle, it is a token bucket preceded by
-// random drops. Without the drops, clients that always arrive late would never get a token. The drop probability adapts to the load as
-// in Feng, Kandlur, Saha and Shin, "BLUE: A New Class of Active Queue Management Algorithms" (1999), with an empty bucket playing the
-// role of a full queue.
+// throttle limits the rate at which sessions are opened and reattached. Like ZooKeeper's BlueThrottle, it first drops some clients at
+// random and then applies a token bucket. Without the random drops, clients that always arrive after the bucket has been emptied would
+// never get a token. The drop probability adapts to the load as in Feng, Kandlur, Saha and Shin, "BLUE: A New Class of Active Queue
+// Management Algorithms" (1999). An empty bucket here corresponds to a full queue in that paper.
 type throttle struct {
 	o       stage.ConnThrottle
 	tokens  float64
 	filled  int64   // time of the last refill, in milliseconds
 	drop    float64 // drop probability
-	changed int64   // time of the last adjustment of drop, in milliseconds
+	changed int64   // time when the drop probability was last adjusted, in milliseconds
 }
 
 // newThrottle returns a throttle with a full bucket.

@@ -13,19 +13,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// FailurePolicy says what happens to items that a stage can't handle, because it has failed, is stuck, or is being
+// FailurePolicy determines what happens to items that a stage cannot handle because the stage has failed, is stuck, or is being
 // restarted.
 type FailurePolicy uint8
 
 const (
-	// Refuse answers requests and transactions with a system error (-1), and closes the connection of a reply. Sessions can
-	// still be opened and closed.
+	// Refuse fails requests and transactions with a system error (-1). If the item is a reply, the client's connection is closed. Sessions
+	// can still be opened and closed.
 	Refuse FailurePolicy = iota
-	// PassOn lets everything pass as if the stage weren't there.
+	// PassOn forwards all items as if the stage did not exist.
 	PassOn
 )
 
-// String returns the value that zoo.cfg has for it.
+// String returns the name of the policy as written in zoo.cfg.
 func (p FailurePolicy) String() string {
 	if p == PassOn {
 		return "pass"
@@ -33,17 +33,16 @@ func (p FailurePolicy) String() string {
 	return "refuse"
 }
 
-// DefaultLimit is how long a stage may keep an item, or take for one call, unless its Spec sets another limit.
+// DefaultLimit is how long a stage may hold an item or spend in one call, unless its Spec sets another limit.
 const DefaultLimit = 10 * time.Second
 
-// Stage is a custom stage. Its methods are called one at a time, and each call sees what the earlier ones have done, but
-// calls may come from different goroutines. A slow stage, or one that blocks, delays only what has to pass it: it gets a
-// goroutine of its own.
+// Stage is a custom stage. Its methods are called one at a time, possibly from different goroutines, and each call sees the effects of
+// all earlier calls. A stage that is slow or blocks is given its own goroutine, so it delays only the items that must pass through it.
 type Stage interface {
-	// Handle takes the next items in order, and returns those that go on now. It may keep some and return them from a later
-	// call (Env.Run, Env.After). Items must go on in the order in which they came, each once: at BeforeRequest and
-	// BeforePrep within a session, at BeforeReply within a connection, at the other places altogether. The batch belongs to
-	// the stage; items that it has returned don't.
+	// Handle receives the next items in order and returns the items that should continue now. It may hold some items and return them from
+	// a later call (see Env.Run and Env.After). Each item must be returned exactly once, in arrival order. The order is checked per
+	// session at BeforeRequest and BeforePrep, per connection at BeforeReply, and across all items at the other hook points. The stage
+	// owns the batch, but gives up ownership of each item that it returns.
 	Handle(batch []Item) []Item
 }
 
@@ -53,36 +52,36 @@ type StageFunc func(batch []Item) []Item
 // Handle implements Stage.
 func (f StageFunc) Handle(batch []Item) []Item { return f(batch) }
 
-// A Stage may have more methods, which are called like Handle.
+// A Stage may also implement these optional interfaces. Their methods are called under the same rules as Handle.
 type (
-	// Closer is a stage that has to clean up. Close is called when its pipeline ends, but not after a failure.
+	// Closer is a stage that needs to clean up. Close is called when the pipeline stops, but not after a failure.
 	Closer interface{ Close() }
-	// Resumer is a stage AfterCommit that knows where it has to continue: it is shown the transactions after ResumeAfter,
-	// from the log on disk if necessary. Any other stage begins with what is committed after its start, and after a failure
-	// continues behind the last transaction that it was shown.
+	// Resumer is an AfterCommit stage that keeps track of its own position. It receives the transactions after the zxid that ResumeAfter
+	// returns, from the log on disk if necessary. A stage that is not a Resumer starts with the transactions committed after it started.
+	// After a failure, such a stage continues after the last transaction that it received.
 	Resumer interface{ ResumeAfter() messages.Zxid }
-	// Gapper is a stage AfterCommit that wants to know which transactions it can't be shown, because this server got them as
-	// part of a snapshot, or has purged their log. Gap tells that those after `after` up to and including `to` are missing.
+	// Gapper is an AfterCommit stage that is notified when transactions cannot be delivered to it, because this server received them as
+	// part of a snapshot or has purged them from its log. Gap reports that the transactions in the zxid range (after, to] are missing.
 	Gapper interface{ Gap(after, to messages.Zxid) }
 )
 
 // Spec describes a custom stage.
 type Spec struct {
-	ID     string // lower case letters, digits and dashes; its keys in zoo.cfg begin with stage.<id>.
-	Help   string // one sentence
+	ID     string // lowercase letters, digits and dashes; the stage's keys in zoo.cfg start with stage.<id>.
+	Help   string // one-sentence description of the stage
 	Place  stage.Place
-	Roles  []stage.Role        // where it runs; nil: on every role that has its place
-	Class  engine.FailureClass // Rebuildable (the default): a failure restarts the stage alone. Ordered: it restarts the whole pipeline
-	Policy FailurePolicy       // the key stage.<id>.policy overrides it
-	Limit  time.Duration       // 0: DefaultLimit; the key stage.<id>.limit overrides it
+	Roles  []stage.Role        // roles in which the stage runs; nil means every role that has its hook point
+	Class  engine.FailureClass // after a failure, Rebuildable (the default) restarts only the stage; Ordered restarts the pipeline
+	Policy FailurePolicy       // can be overridden with the key stage.<id>.policy
+	Limit  time.Duration       // 0 means DefaultLimit; can be overridden with the key stage.<id>.limit
 	Keys   []Key
-	// New makes the stage, and may block. It is called again after each failure and for each new pipeline.
+	// New creates the stage and may block. It is called again after each failure and for each new pipeline.
 	New func(env *Env) (Stage, error)
 }
 
 var stageID = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
-// Check returns what is wrong with a description, or nil.
+// Check returns an error if the Spec is invalid.
 func (s *Spec) Check() error {
 	switch {
 	case !stageID.MatchString(s.ID):
@@ -104,8 +103,8 @@ func (s *Spec) Check() error {
 	return nil
 }
 
-// RunsOn tells whether the stage works on a server of that role. Only the leader, or a server that runs alone, has a prep
-// processor.
+// RunsOn reports whether the stage runs on a server with the given role. The hook points next to prep exist only on a leader or a
+// standalone server.
 func (s Spec) RunsOn(r stage.Role) bool {
 	if (s.Place == stage.BeforePrep || s.Place == stage.BeforeProposal) && r != stage.RoleStandalone && r != stage.RoleLeader {
 		return false
@@ -116,9 +115,9 @@ func (s Spec) RunsOn(r stage.Role) bool {
 	return s.Roles == nil || slices.Contains(s.Roles, r)
 }
 
-// Active is a stage with its settings, as a server runs it.
+// Active is a stage together with the settings that a server runs it with.
 type Active struct {
-	CustomStage // a Spec
+	CustomStage // an alias of Spec
 	Settings    Settings
 }
 
@@ -133,8 +132,8 @@ var registry struct {
 	stages map[string]Spec
 }
 
-// Register makes a stage known to all servers of this program. A server runs it if its key "stages" names it. Call Register
-// in an init function; it panics if the description is wrong or the ID is taken.
+// Register makes a stage available to all servers in this process. A server runs the stage if it is listed in the server's "stages"
+// setting. Call Register from an init function. It panics if the Spec is invalid or the ID is already registered.
 func Register(s Spec) {
 	if err := s.Check(); err != nil {
 		panic(err)

@@ -24,15 +24,15 @@ const (
 	BeforeRequest = stage.BeforeRequest
 	// BeforePrep receives all writes of the ensemble, on the leader or on a standalone server. The stage may reject or delay them.
 	BeforePrep = stage.BeforePrep
-	// BeforeProposal receives each transaction that prep has validated, before it is sent to any other server. It runs on the leader or on
-	// a standalone server. The stage may reject the transaction. Prep waits for the result and revalidates the writes that were batched
-	// with a rejected transaction, so the stage may receive those again with different zxids.
+	// BeforeProposal receives each transaction that prep has validated, before the transaction is sent to any other server. It runs on the
+	// leader or on a standalone server. The stage may reject the transaction. Prep waits for the result, and after a rejection it
+	// revalidates the other writes in the same batch. The stage may therefore receive those writes again, with different zxids.
 	BeforeProposal = stage.BeforeProposal
 	// AfterCommit receives each committed transaction in zxid order, after it is applied to this server's tree. The stage cannot reject
 	// it.
 	AfterCommit = stage.AfterCommit
-	// BeforeReply receives all replies of this server, with their requests, except replies to pings. The client gets its reply once the
-	// stage has returned it. Rejecting a reply closes the connection.
+	// BeforeReply receives all replies of this server except replies to pings, each together with its request. A reply is sent to the
+	// client after the stage has returned that reply. Rejecting a reply closes the connection.
 	BeforeReply = stage.BeforeReply
 )
 
@@ -49,6 +49,6 @@ const (
 const (
 	// Rebuildable stages are restarted individually after a failure.
 	Rebuildable = engine.Rebuildable
-	// Ordered stages restart the whole pipeline when they fail.
+	// When an Ordered stage fails, the whole pipeline is restarted.
 	Ordered = engine.Ordered
 )

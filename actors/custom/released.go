@@ -1,6 +1,6 @@
 package custom
 
-// CustomStage is an alias of Spec that gives the embedded field of Active its name.
+// CustomStage is an alias of Spec. It is kept so that the embedded field of Active is still named CustomStage.
 //
 // Deprecated: use Spec.
 type CustomStage = Spec

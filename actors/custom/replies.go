@@ -19,7 +19,7 @@ type Replies struct {
 	Conns *engine.ConnTable
 	Txn   *messages.Proposal // the transaction being answered, or nil
 	seen  []Item
-	facts []replySeen // storage for upcoming replies, allocated replyPiece at a time
+	facts []replySeen // preallocated storage for upcoming replies, in chunks of replyPiece elements
 	last  int         // size of the last batch
 }
 
@@ -29,7 +29,7 @@ const replyPiece = 64
 // replyHeaderSize is the size of a frame's length, xid, zxid and error code.
 const replyHeaderSize = 4 + 4 + 8 + 4
 
-// See records a reply. frame includes the length prefix.
+// See adds a reply to the collected replies. The frame must include its length prefix.
 func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	if r.Op == messages.OpPing || len(frame) < replyHeaderSize {
 		return

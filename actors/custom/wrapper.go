@@ -54,7 +54,8 @@ type entry struct {
 	key  uint64
 	at   int64 // when the stage received the item
 
-	// from and index locate the item in its original message, so that items that arrived together can be forwarded together.
+	// `from` and `index` identify the item's original message and its position in that message, so that items that arrived together can be
+	// forwarded together.
 	from  *messages.Requests
 	index int
 }
@@ -120,7 +121,7 @@ func (w *wrapper) next(now int64) []Item {
 	return batch
 }
 
-// handled processes the items that the stage returned for its batch.
+// `handled` processes the items that the stage returned from a call to Handle.
 func (w *wrapper) handled(items []Item) error {
 	w.busy = false
 	flight := w.flight
@@ -208,7 +209,7 @@ func (w *wrapper) release(items []Item) error {
 	return nil
 }
 
-// fail settles all held and waiting entries in arrival order and switches to the given state.
+// fail applies settle to all held and waiting entries, in arrival order, and switches to the given state.
 func (w *wrapper) fail(state wrapperState) {
 	w.state, w.busy = state, false
 	var all []entry
@@ -240,8 +241,8 @@ func (w *wrapper) held() (n int) {
 	return n + len(w.keyOf)
 }
 
-// oldest returns when the stage received the oldest item that it still holds or when its current call started, whichever is earlier. It
-// returns 0 if there is neither.
+// oldest returns the earlier of two times: when the stage received the oldest item that it still holds, and when its current call
+// started. It returns 0 if the stage holds no item and no call is in progress.
 func (w *wrapper) oldest() (since int64) {
 	if w.busy {
 		since = w.since
@@ -254,7 +255,7 @@ func (w *wrapper) oldest() (since int64) {
 	return since
 }
 
-// flush returns the entries that are ready to be forwarded. The caller hands the slice back with reuse.
+// flush returns the entries that are ready to be forwarded. The caller returns the slice afterward by calling reuse.
 func (w *wrapper) flush() []entry {
 	out := w.out
 	w.out = nil

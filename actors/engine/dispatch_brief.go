@@ -7,22 +7,25 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// briefDispatcher runs an actor that blocks, but usually only briefly: the one that syncs the transaction log. While its turns are
-// short, they borrow the stages' loop. Handing over to another thread and back would take longer than the disk does, and with two CPUs
-// there is little else to do in the meantime. A turn runs when the loop is otherwise idle, so that it picks up all writes that can
-// share one fsync. If a turn takes long anyway, the loop continues without it; see Lend. When turns are long on average, or the loop
-// has enough other work, the actor runs on its own loop.
+// briefDispatcher runs an actor that blocks, but usually only briefly. It is used for the actor that syncs the transaction log. A turn
+// is one run of the actor on a loop.
+//
+// While the actor's turns are short, they run on the loop that the stages share. Switching to another thread and back would take longer
+// than the fsync, and with two CPUs there is little else to do in the meantime. A turn starts when the shared loop is otherwise idle,
+// so that the turn includes all writes that can share one fsync. If a turn unexpectedly takes long, the loop continues on another
+// goroutine; see Lend. When turns are long on average, or the shared loop has enough other work, the actor runs on its own loop.
 type briefDispatcher struct {
 	shared, own *Loop
 	busy        func() bool // reports whether the shared loop has enough other work
-	turn        func()      // set by the first Schedule: a mailbox always passes the same function
+	turn        func()      // set by the first call to Schedule; a mailbox always passes the same function
 	lent        func()
 	average     atomic.Int64 // moving average of the turn duration, in nanoseconds
 	apart       bool         // the current turn runs on the actor's own loop
 }
 
 const (
-	// briefTurn is the maximum average duration for which turns borrow the loop. Other actors on the loop wait that long.
+	// briefTurn is the longest average turn duration at which turns still run on the shared loop. The other actors on that loop are
+	// blocked for the duration of each turn.
 	briefTurn = 400 * time.Microsecond
 	// briefWeight is roughly the number of turns that the average covers.
 	briefWeight = 8
@@ -38,15 +41,15 @@ func (d *briefDispatcher) Schedule(fn func()) {
 	d.resume()
 }
 
-// resume is like Schedule, for a follow-up turn in which the actor finishes work that it has started. The turn runs after any work that
-// the previous turn caused.
+// resume is like Schedule, but schedules a follow-up turn in which the actor finishes work that it has started. The follow-up turn runs
+// after all work that the previous turn queued on the loop.
 func (d *briefDispatcher) resume() {
 	if d.apart || !d.shared.postLast(d.lent) {
 		d.own.Schedule(d.turn)
 	}
 }
 
-// timed runs a turn and updates the average. Only one turn runs at a time.
+// `timed` runs a turn and updates the average duration. Only one turn runs at a time.
 func (d *briefDispatcher) timed(fn func()) {
 	began := time.Now()
 	fn()
@@ -59,8 +62,8 @@ func (d *briefDispatcher) Throughput() int { return throughput }
 
 var _ actor.Dispatcher = (*briefDispatcher)(nil)
 
-// The shared loop counts as busy, and must not wait for the disk, if more than busyOutstanding requests are unanswered, if clients are
-// pipelining requests, or if connections have directly answered more than busyReads reads since the previous turn.
+// The shared loop must not wait for the disk while it is busy. It counts as busy if more than busyOutstanding requests are unanswered,
+// if clients are pipelining requests, or if connections have directly answered more than busyReads reads since the previous turn.
 const (
 	busyOutstanding = 64
 	busyReads       = 2
@@ -77,7 +80,8 @@ func (rt *Runtime) busy() func() bool {
 	}
 }
 
-// Brief is like Pinned, for an actor that usually blocks only briefly. busy reports whether the stages' loop has enough other work.
+// Brief is like Pinned, but for an actor that usually blocks only briefly. The `busy` callback reports whether the stages' loop has
+// enough other work.
 func (l *loops) Brief(name string, busy func() bool) (actor.Dispatcher, func()) {
 	own, release := l.Pinned(name)
 	if len(l.conns) > 0 {

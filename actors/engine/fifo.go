@@ -46,8 +46,8 @@ func (q *FIFO[T]) Cut(n int) {
 	q.All = q.All[:q.head+n]
 }
 
-// BatchCap returns the capacity for a new batch: the size of the last batch, since load changes slowly, or the number of items already
-// present if that is larger. This avoids growing the slice repeatedly.
+// BatchCap returns the initial capacity for a new batch, to avoid growing the slice repeatedly. Load changes slowly, so the capacity is
+// the size of the last batch, or the number of items already present if that number is larger.
 func BatchCap(last, now int) int { return max(min(last, maxBatchCap), now) }
 
 // maxBatchCap keeps one burst from making all later batches large.

@@ -18,12 +18,14 @@ func (rt *Runtime) MovingProps(name string, producer func(*MovingDispatcher) act
 	return rt.propsWith(name, d, release, nil, func() actor.Actor { return producer(d) })
 }
 
-// socketReads is the busy-time label for the socket reads that loops do for their connections. It is not an actor.
+// socketReads is the label under which busy time is reported for the socket reads that loops perform for their connections. No actor
+// has this name.
 const socketReads = "socket-reads"
 
-// OnConnLoop moves a connection to the loop of its actor, which must use ConnProps with the same n. That loop then polls the socket
-// itself and runs all callbacks passed to Transport.Start and WriteRest. The actor calls OnConnLoop before it starts the transport. On
-// systems other than Linux, and for anything but a TCP connection, the transport is returned unchanged.
+// OnConnLoop moves a connection to the loop of the connection's actor. The actor must have been created with ConnProps and the same n.
+// That loop then polls the socket itself and runs all callbacks passed to Transport.Start and WriteRest. The actor calls OnConnLoop
+// before it starts the transport. On systems other than Linux, and for anything but a TCP connection, the transport is returned
+// unchanged.
 func (rt *Runtime) OnConnLoop(n uint64, t Transport) Transport {
 	d := rt.Dispatchers.Conn(n)
 	loop, _ := d.(*Loop)
@@ -37,9 +39,9 @@ func (rt *Runtime) OnConnLoop(n uint64, t Transport) Transport {
 	return onLoop(t, loop)
 }
 
-// AcceptOnLoop makes a connection loop poll the socket of an acceptor that has not been started. The result replaces the acceptor, and
-// the callbacks passed to its Start must not block. On systems other than Linux, and for acceptors not created by ClientSockets, it
-// returns the acceptor unchanged.
+// AcceptOnLoop makes a connection loop poll an acceptor's socket. The acceptor must not have been started yet. The caller uses the
+// returned acceptor instead, and the callbacks passed to its Start method must not block. On systems other than Linux, and for
+// acceptors not created by ClientSockets, the acceptor is returned unchanged.
 func (rt *Runtime) AcceptOnLoop(a Acceptor) Acceptor {
 	loop, _ := rt.Dispatchers.Conn(0).(*Loop)
 	return acceptOnLoop(a, loop)

@@ -10,9 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Each connection uses a file descriptor. If clients could use them all, the transaction log could not open its next file and no other
-// server could be reached. Listeners therefore leave a reserve: 64 descriptors for the client port, and half as many for the admin
-// port, so that an operator can still find out why clients are being rejected. The listener for other servers leaves no reserve.
+// Each connection uses a file descriptor. If clients could use all descriptors, the transaction log could not open its next file and no
+// other server could be reached. Listeners therefore leave some descriptors unused. The client port leaves 64. The admin port leaves
+// only 32, so that an operator can still connect and find out why clients are being rejected. The listener for other servers leaves no
+// reserve.
 
 // ErrFilesKept means that a listener closed a new connection immediately to protect the reserve of file descriptors.
 var ErrFilesKept = errors.New("the remaining file descriptors are reserved for the server's own files")
@@ -25,8 +26,8 @@ const (
 // openFilesMax caches the open file limit. It is 0 until the limit is first read.
 var openFilesMax atomic.Int64
 
-// checkFileReserve returns an error if too few descriptors remain after fd, which was just opened. The kernel assigns the lowest free
-// number, so at least fd files are open.
+// checkFileReserve returns an error if too few descriptors remain now that fd has been opened. The kernel always assigns the lowest
+// free number, so at least fd files are open.
 func checkFileReserve(fd, reserve int) error {
 	if isBelow(fd, reserve, openFilesMax.Load()) {
 		return nil
@@ -40,7 +41,7 @@ func checkFileReserve(fd, reserve int) error {
 		"maxCnxns", ErrFilesKept, fd, limit)
 }
 
-// isBelow reports whether the reserve, capped at a quarter of the limit, is still free.
+// isBelow reports whether fd is far enough below the limit to leave the reserve free. The reserve is capped at a quarter of the limit.
 func isBelow(fd, reserve int, limit int64) bool {
 	return int64(fd)+min(int64(reserve), limit/4) < limit
 }
@@ -53,8 +54,8 @@ func openFilesLimit() int64 {
 	return math.MaxInt32 // rely on the kernel to report exhaustion
 }
 
-// LeaveFiles wraps an admin listener so that it immediately closes connections that would use the reserved file descriptors. rejected
-// is called with the reason, on the accepting goroutine.
+// LeaveFiles wraps an admin listener so that it immediately closes connections that would use the reserved file descriptors. The
+// `rejected` callback is called with the error, on the accepting goroutine.
 func LeaveFiles(l net.Listener, rejected func(error)) net.Listener {
 	return &reservingListener{l, rejected}
 }

@@ -16,9 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socketAccept accepts connections without package net. A connection that is polled by its loop needs no registration with Go's poller,
-// no second file descriptor, and no system calls for its options and address. This halves the system calls for a client that connects
-// and disconnects.
+// socketAccept accepts connections without using package net. A connection that is polled by its loop needs no registration with Go's
+// poller and no second file descriptor. It also needs no system calls to set its options or read its address. This halves the number of
+// system calls for a client that connects and disconnects.
 type socketAccept struct {
 	raw  syscall.RawConn
 	try  func(listener uintptr) bool // allocated once
@@ -80,7 +80,7 @@ func clientOptions(fd int, keepAlive bool) error {
 
 func (a *socketAccept) next() (Transport, error) {
 	if err := a.raw.Read(a.try); err != nil {
-		return nil, net.ErrClosed // only Close interrupts a wait without a deadline, and package os exports no error for that
+		return nil, net.ErrClosed // there is no deadline, so the wait was interrupted by Close; package os exports no error for that case
 	}
 	if a.err != nil {
 		return nil, a.err
@@ -88,13 +88,13 @@ func (a *socketAccept) next() (Transport, error) {
 	return clientSocket(a.fd, a.from)
 }
 
-// now tries to accept a connection. Returning false makes the poller wait until one arrives.
+// `now` tries to accept a connection. Returning false makes the poller wait until a connection arrives.
 func (a *socketAccept) now(listener uintptr) bool {
 	a.fd, a.from, a.err = acceptNow(int(listener))
 	return !errors.Is(a.err, unix.EAGAIN)
 }
 
-// acceptNow accepts a pending connection. Like call, it makes a raw system call without notifying Go's scheduler.
+// acceptNow accepts a pending connection. Like the function `call`, it makes a raw system call without notifying Go's scheduler.
 func acceptNow(listener int) (fd int, from netip.AddrPort, err error) {
 	var name unix.RawSockaddrAny
 	for {
@@ -142,7 +142,8 @@ func zoneName(id uint32) string {
 	return i.Name
 }
 
-// leaveToGo converts a socket that was accepted for a loop into a transport with its own goroutine. On failure it closes the socket.
+// leaveToGo converts a socket that was meant to be polled by a loop into a transport with its own goroutine. On failure it closes the
+// socket.
 func (s *polledSocket) leaveToGo() Transport {
 	file := os.NewFile(uintptr(s.fd), "client")
 	s.fd = -1
@@ -161,8 +162,8 @@ func (s *polledSocket) leaveToGo() Transport {
 // acceptsAtOnce is the maximum number of connections that a loop accepts before it returns to other work.
 const acceptsAtOnce = 64
 
-// polledAcceptor is an Acceptor whose socket is polled by a loop. Otherwise each new client would wake a thread for the accepting
-// goroutine and then wake the loop, which costs as much as opening and closing a session.
+// polledAcceptor is an Acceptor whose socket is polled by a loop. Without it, each new client would first wake a thread for the
+// accepting goroutine and then wake the loop. Those wakeups cost as much as opening and closing a session.
 type polledAcceptor struct {
 	addr     string
 	loop     *Loop
@@ -212,14 +213,15 @@ func (a *polledAcceptor) Close() {
 	if a.fd < 0 {
 		return
 	}
-	// A child process that is being started briefly shares the socket. Shutdown ensures that this does not keep it listening.
+	// A child process briefly shares the socket while it is being started. The Shutdown call stops the socket from listening even in that
+	// case.
 	_ = unix.Shutdown(a.fd, unix.SHUT_RDWR)
 	_ = unix.Close(a.fd)
 	a.fd = -1
 	a.loop.post(func() { delete(a.loop.poll.acceptors, a.key) })
 }
 
-// watch makes the loop call ready whenever connections are pending.
+// watch makes the loop call the `ready` method whenever connections are pending.
 func (a *polledAcceptor) watch() {
 	a.mu.Lock()
 	var err error

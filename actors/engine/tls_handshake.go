@@ -21,13 +21,13 @@ type TLSPort struct {
 	AcceptPlain bool
 	// Handshakes is shared by all ports of a server.
 	Handshakes *Handshakes
-	// FirstByte is the timeout for a client's first byte. If it is 0, only the connection actor's timeout applies.
+	// FirstByte is the timeout for receiving a client's first byte. If it is 0, only the connection actor's timeout applies.
 	FirstByte time.Duration
 	// Failed is called, from any goroutine, for each failed handshake. The error is ErrNoTLS if the client does not use TLS.
 	Failed func(client string, err error)
 }
 
-// ErrHandshakes means that a handshake was aborted because too many were waiting for their clients, and this one had waited longest.
+// ErrHandshakes means that too many handshakes were waiting for their clients, so the handshake that had waited longest was aborted.
 var ErrHandshakes = errors.New("too many TLS handshakes are waiting for their clients")
 
 // ErrNoTLS means that a plaintext client connected to a TLS port.
@@ -60,11 +60,12 @@ func ComputesHandshake(t Transport) bool {
 	return ok && secure.running.Load()
 }
 
-// Handshakes limits how many TLS handshakes compute concurrently, to leave CPU time for established clients. A handshake gives up its
-// slot while it waits for its client, and resumes ahead of new handshakes, so a burst of connections does not starve handshakes in
-// progress.
+// Handshakes limits how many TLS handshakes use the CPU at the same time, to leave CPU time for established clients. A handshake gives
+// up its slot while it waits for its client. It then resumes ahead of new handshakes, so a burst of connections does not starve
+// handshakes in progress.
 //
-// It also limits how many handshakes may wait for their clients. Above that limit, the one that has waited longest is aborted.
+// Handshakes also limits how many handshakes may wait for their clients. Above that limit, the handshake that has waited longest is
+// aborted.
 type Handshakes struct {
 	maxIdle int // 0 means no limit
 
@@ -77,8 +78,8 @@ type Handshakes struct {
 	running atomic.Int64 // handshakes in progress, counted from their first byte
 }
 
-// NewHandshakes lets half of the CPUs compute handshakes, and lets up to maxIdle handshakes wait for their clients. Zero means no
-// limit.
+// NewHandshakes returns a limiter that lets handshakes use half of the CPUs, and lets up to maxIdle handshakes wait for their clients.
+// A maxIdle of zero means no limit.
 func NewHandshakes(maxIdle int) *Handshakes {
 	return &Handshakes{free: max(runtime.GOMAXPROCS(0)/2, 1), maxIdle: maxIdle, idle: list.New()}
 }
@@ -86,7 +87,8 @@ func NewHandshakes(maxIdle int) *Handshakes {
 // Running returns the number of handshakes in progress.
 func (h *Handshakes) Running() int64 { return h.running.Load() }
 
-// enter calls run as soon as a slot is free. run must not block, and a call to leave must follow.
+// enter calls the `run` callback as soon as a slot is free. The callback must not block, and the slot must later be released by calling
+// leave.
 func (h *Handshakes) enter(begun bool, run func()) {
 	h.mu.Lock()
 	if h.free == 0 {
@@ -120,7 +122,8 @@ func (h *Handshakes) leave() {
 	run()
 }
 
-// wait records that a handshake is waiting for its client. It returns the handshake to abort in its favor, or nil.
+// wait registers a handshake as waiting for its client. If that exceeds the limit, it returns the longest-waiting handshake, which the
+// caller must abort. Otherwise it returns nil.
 func (h *Handshakes) wait(t *tlsTransport) (oldest *tlsTransport) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -168,7 +171,7 @@ func (t *tlsTransport) await() {
 	<-t.more
 }
 
-// asleep is called when the handshake goroutine has gone to sleep.
+// `asleep` is called when the handshake goroutine has gone to sleep.
 func (t *tlsTransport) asleep() {
 	t.running.Store(false)
 	t.flush()
@@ -216,9 +219,9 @@ func (t *tlsTransport) unblock() {
 // the handshake, reads never block: they fail with errNothingYet, from which a tls.Conn can recover.
 type tlsWire struct {
 	in     []byte // received bytes
-	end    error  // error to return after in; nil if more may arrive
+	end    error  // error to return once `in` has been consumed; nil if more input may arrive
 	out    []byte // bytes to write
-	await  func() // blocks until in or end changes; nil after the handshake
+	await  func() // blocks until `in` or `end` changes; nil after the handshake
 	direct func(b []byte) (n int, err error)
 	remote string
 }
@@ -239,7 +242,7 @@ func (w *tlsWire) Read(b []byte) (int, error) {
 	return 0, errNothingYet
 }
 
-// Write implements net.Conn. Bytes that the socket does not accept immediately are buffered in out.
+// Write implements net.Conn. Bytes that the socket does not accept immediately are buffered in w.out.
 func (w *tlsWire) Write(b []byte) (n int, err error) {
 	if w.direct != nil && len(w.out) == 0 {
 		if n, err = w.direct(b); err != nil {
@@ -279,7 +282,8 @@ func (w *tlsWire) SetReadDeadline(time.Time) error { return nil }
 // SetWriteDeadline implements net.Conn.
 func (w *tlsWire) SetWriteDeadline(time.Time) error { return nil }
 
-// nothingYet is a temporary error. After it, a tls.Conn keeps a partially read record and continues on the next call.
+// nothingYet is a temporary error. When a read fails with it, a tls.Conn keeps the partially read record and continues on the next
+// call.
 type nothingYet struct{}
 
 var errNothingYet net.Error = nothingYet{}
@@ -296,7 +300,7 @@ func streamEnd(err error) error {
 	return err
 }
 
-// turns runs functions one at a time, on the goroutine of the first caller.
+// `turns` runs functions one at a time, on the goroutine of the first caller.
 type turns struct {
 	mu      sync.Mutex
 	waiting []func()

@@ -22,27 +22,29 @@ const (
 )
 
 // tlsTransport adds TLS to another transport. It decrypts and encrypts on the goroutine of its actor, and needs an extra goroutine only
-// for the handshake. That goroutine sleeps between handshake steps, and other goroutines access conn and wire only while it sleeps.
+// for the handshake. The handshake goroutine sleeps between handshake steps. Other goroutines access the `conn` and `wire` fields only
+// while it sleeps.
 //
-// If the actor's loop polls the socket, all methods and callbacks run on that loop. Otherwise they are serialized by turns.
+// If the actor's loop polls the socket, all methods and callbacks run on that loop. Otherwise they are serialized through the `turns`
+// field.
 type tlsTransport struct {
 	port  *TLSPort
 	inner Transport
-	loop  *Loop // if nil, turns is used
+	loop  *Loop // if nil, calls are serialized through the `turns` field
 	turns turns
 
 	phase          tlsPhase
 	received       func(chunk []byte, err error)
 	arrived        []byte        // input received since the last handshake step
 	ended          bool          // the input has ended
-	endErr         error         // why it ended; nil if the client closed its side
-	endReported    bool          // the end of input was passed to received
+	endErr         error         // why the input ended; nil if the client closed its side
+	endReported    bool          // the end of the input was reported to the `received` callback
 	running        atomic.Bool   // the handshake goroutine is running or waiting for a slot
-	idle           *list.Element // its entry in Handshakes.idle
+	idle           *list.Element // this connection's entry in Handshakes.idle
 	more           chan struct{}
 	firstByteTimer *time.Timer // closes a connection that sends nothing
 	closing        bool
-	gone           atomic.Bool // closing or ended, so a queued handshake can be skipped
+	gone           atomic.Bool // the connection is closing or its input has ended, so a queued handshake can be skipped
 	paused         bool        // paused by the actor
 	full           bool        // reading is paused because too much arrived during the handshake
 
@@ -80,7 +82,7 @@ func (t *tlsTransport) do(fn func()) {
 	fn()
 }
 
-// post is like do, but may be called from another goroutine.
+// post is like the `do` method, but may be called from another goroutine.
 func (t *tlsTransport) post(fn func()) {
 	if t.loop == nil {
 		t.turns.run(fn)
@@ -145,7 +147,7 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 		t.firstByteTimer.Stop()
 	}
 	switch {
-	case t.endReported: // the first byte has already timed out
+	case t.endReported: // the wait for the first byte has already timed out
 	case len(chunk) == 0:
 		t.reportEnd(t.endErr)
 	case chunk[0] == RecordHandshake:
@@ -185,7 +187,7 @@ func (t *tlsTransport) handshakeDone(err error) {
 	if shown := t.conn.ConnectionState().PeerCertificates; len(shown) > 0 {
 		t.peer = shown[0]
 	}
-	// All input passed on earlier has been consumed or is buffered in conn.
+	// All input given to the handshake earlier has been consumed or is buffered in t.conn.
 	t.wire.in, t.arrived = append(t.wire.in, t.arrived...), nil
 	t.unblock()
 	t.decrypt()
@@ -252,8 +254,8 @@ func (t *tlsTransport) Pause(stop bool) {
 	})
 }
 
-// TryWrite implements Transport. If the socket accepts only part of a record, the record is reported as unwritten, and WriteRest
-// remembers that it is already encrypted. This lets the writer notice a client that is not reading.
+// TryWrite implements Transport. If the socket accepts only part of a TLS record, the whole record is reported as unwritten, so that
+// the caller notices a client that is not reading. WriteRest later skips those bytes, because they are already encrypted.
 func (t *tlsTransport) TryWrite(b []byte) (n int, err error) {
 	switch {
 	case t.plain.Load():

@@ -39,7 +39,7 @@ func TestTransportWritesPartsInTurns(t *testing.T) {
 	})
 }
 
-// A writer that yields resumes only after a request that has already arrived.
+// A writer that yields resumes only after a request that has already arrived has been read.
 func TestNextTurnIsBehindOtherSockets(t *testing.T) {
 	transports(t, func(t *testing.T, c *transportTest) {
 		if c.loop.poll == nil || c.client != clientStream(c.tcp) { // during a handshake, the request does not reach the actor yet

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// sortMore makes final continue sorting children. dropOrders is sent periodically while sorted child lists exist. Both are sent by
-// timers, so that other actors can run in between.
+// sortMore makes the final stage continue sorting children. dropOrders is sent periodically while sorted child lists exist. Both
+// messages are sent by timers, so that other actors can run in between.
 type (
 	sortMore   struct{}
 	dropOrders struct{}
@@ -22,7 +22,7 @@ const (
 	dropInterval = 20 * time.Second
 )
 
-// other handles the less frequent messages: digest queries, upkeep of sorted child lists, and shutdown.
+// `other` handles the less frequent messages: digest queries, maintenance of sorted child lists, and shutdown.
 func (a *finalActor) other(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case stage.DigestQuery:
@@ -35,7 +35,8 @@ func (a *finalActor) other(ctx actor.Context) {
 			a.keepOrders(ctx)
 		}
 	case *actor.Stopping:
-		// The next role replays uncommitted transactions into this tree, without the lock, while connections may still be open.
+		// Disable direct reads. The server's next role replays uncommitted transactions into this tree without taking the lock, and
+		// connections may still be open at that time.
 		a.env.Tree.Write(func(*tree.Tree) { a.reads.close() })
 		for _, timer := range []engine.Timer{a.sorting, a.unused} {
 			if timer != nil {

@@ -7,14 +7,15 @@ import (
 )
 
 // purgeNow triggers a periodic purge. Old snapshots and logs are removed when the snapshotter starts and then every
-// autopurge.purgeInterval, or after each snapshot if there is no interval. They are removed early if they use too much of the disk.
+// autopurge.purgeInterval. If no interval is set, they are removed after each snapshot. They are also removed ahead of schedule if they
+// use too much disk space.
 
 type purgeNow struct{}
 
 // purging is the snapshotter's state for purging old files.
 type purging struct {
 	timer  engine.Timer
-	missed bool // the last purge was skipped because the files were held; retry after the next snapshot
+	missed bool // the last purge was skipped because the files were in use; retry after the next snapshot
 }
 
 func (p *purging) stop() {
@@ -23,8 +24,8 @@ func (p *purging) stop() {
 	}
 }
 
-// beginPurging purges and schedules the next purge. An observer without a log writes no snapshots, but it may receive one each time it
-// synchronizes with the leader.
+// beginPurging purges old files and schedules the next purge. Purging is needed even on an observer without a log. Such an observer
+// takes no snapshots itself, but may receive one each time it synchronizes with the leader.
 func (a *snapshotterActor) beginPurging(ctx actor.Context) {
 	o := a.env.Options
 	if o.SnapRetain == 0 || (o.PurgeInterval == 0 && !a.env.NoLog) {
@@ -37,7 +38,7 @@ func (a *snapshotterActor) beginPurging(ctx actor.Context) {
 	}
 }
 
-// purgeAfterSnapshot purges if that cannot wait for the next interval.
+// purgeAfterSnapshot purges old files after a snapshot, unless the purge can wait for the next interval.
 func (a *snapshotterActor) purgeAfterSnapshot(written string) {
 	a.env.Store.Trust(written)
 	o := a.env.Options

@@ -27,7 +27,8 @@ var (
 	errNoLog   = errors.New("an observer without a log (syncEnabled=false) does not write snapshots")
 )
 
-// take queues a request. A snapshot that is already in progress predates the request, so the next snapshot serves it.
+// take queues a request for a snapshot. A snapshot that is already in progress is older than the request, so the request waits for the
+// next snapshot.
 func (a *snapshotterActor) take(ctx actor.Context, m TakeSnapshot) {
 	if a.env.NoLog {
 		m.Done(nil, errNoLog)

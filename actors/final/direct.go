@@ -25,7 +25,7 @@ type DirectReads struct {
 	tree    *tree.Shared
 	clock   engine.Clock
 	metrics *engine.Metrics
-	// unsettled is true while the tree has changes whose watch events have not been sent. It is set under the tree's write lock.
+	// `unsettled` is true while the tree has changes whose watch events have not been sent. It is set under the tree's write lock.
 	unsettled atomic.Bool
 	closed    atomic.Bool // the tree is inconsistent, or the final stage has stopped
 	readers   sync.Pool
@@ -53,8 +53,8 @@ func newReader(core *Processor) *reader {
 	return r
 }
 
-// Answer answers as many of a connection's leading requests as it can, and returns their number and their replies. upToDate reports
-// whether the connection has processed all its messages.
+// Answer answers as many requests from the start of a connection's batch as it can. It returns how many it answered, and their replies.
+// The upToDate callback reports whether the connection has processed all its messages.
 func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n int, out messages.Output) {
 	if !direct(&items[0]) || d.closed.Load() {
 		return 0, out
@@ -76,7 +76,8 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 	return n, out
 }
 
-// answer answers requests until one has to go through the pipeline or the client has enough output to read.
+// `answer` answers requests until it reaches one that must go through the pipeline, or until enough output for the client has
+// accumulated.
 func (r *reader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
@@ -110,7 +111,7 @@ func (d *DirectReads) measure(core *Processor, n, took int64) {
 	core.measure()
 }
 
-// direct reports whether a request can be answered from the tree alone.
+// `direct` reports whether a request can be answered from the tree alone.
 func direct(r *messages.Request) bool {
 	if r.Fresh {
 		return false
@@ -124,7 +125,8 @@ func direct(r *messages.Request) bool {
 	return false
 }
 
-// watches reports whether the watch flag, which follows the path, is set. It returns true for a malformed request.
+// `watches` reports whether the watch flag, which comes after the path in the request, is set. It returns true for a
+// malformed request.
 func watches(body []byte) bool {
 	if len(body) < 4 {
 		return true

@@ -6,11 +6,11 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// shareAfter is how many contiguous bytes of output a connection must have before it references shared event frames instead of copying
-// them. Below that, sharing is not worth a system call.
+// shareAfter is the amount of contiguous output, in bytes, above which a connection references shared event frames instead of copying
+// them. With less output, the saved copying is not worth an extra system call.
 const shareAfter = 8 << 10
 
-// event queues a watch event.
+// `event` queues a watch event for a connection.
 func (f *Processor) event(c *connState, zxid int64, e messages.EventType, path string) {
 	f.touch(c)
 	f.metrics.WatchBytes.Add(int64(len(path)))
@@ -88,7 +88,8 @@ const eventSize = 4 + 16 + 4 + 4 + 4
 // last returns the frame of the last event.
 func (s *events) last() []byte { return s.frames[s.start:] }
 
-// extend grows p to include the last event if p ends directly before it, and reports whether it did.
+// extend grows the piece p to include the last event, provided that p ends exactly where that event starts. It reports whether p was
+// extended.
 func (s *events) extend(p *messages.Piece) bool {
 	first := cap(s.frames) - cap(p.Data) // offset of the piece, if it points into s.frames
 	if first < 0 || first+len(p.Data) != s.start || &p.Data[0] != &s.frames[first] {

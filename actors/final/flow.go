@@ -4,32 +4,33 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A client may request more than it reads, or so much at once that other clients would have to wait. The final stage therefore answers
-// a connection only up to its window. Further requests are held until the connection has written its output (messages.OutputWritten),
-// and other clients are served in the meantime.
+// A client may request data faster than it reads the replies, or request so much at once that other clients would have to wait. The
+// final stage therefore limits the output in flight for each connection to a window. Further requests are held until the connection has
+// written its output (messages.OutputWritten), and other clients are served in the meantime.
 //
-// Held requests are answered in session order, so they must not see a later write of the same client. That write's transaction cannot
-// wait, so all held requests of the client are answered before it is applied. All clients share the overdraft for this, and a client
-// that needs more is disconnected.
+// Held requests are answered in session order, so they must not see a later write by the same client. The transaction of that write
+// cannot be delayed, so all held requests of the client are answered before the transaction is applied, even if that exceeds the
+// window. The excess is charged to an allowance that all clients share, called the overdraft. A client that needs more than the
+// remaining overdraft is disconnected.
 const (
 	// window is the maximum output in flight per connection, in cost units.
 	window = 1 << 20
-	// overdraft is how much may be answered beyond the windows, between two idle moments, because writes of the same clients cannot wait.
-	// It corresponds to about 30 milliseconds of copying.
+	// overdraft is the total cost by which all connections together may exceed their windows because their clients' writes cannot wait. It
+	// is renewed whenever the final stage is idle, and corresponds to about 30 milliseconds of copying.
 	overdraft = 64 << 20
 )
 
 // The cost of a reply is its size in bytes, plus a charge for work and memory that its size does not reflect.
 const (
-	lentShare = 4  // referenced bytes cost 1/lentShare of copied bytes
+	lentShare = 4  // a referenced byte costs 1/lentShare as much as a copied byte
 	nodeCost  = 16 // per node visited
 	pathCost  = 64 // per path assembled
 )
 
 // flow is the flow-control state of one connection's output.
 type flow struct {
-	cost    int                 // cost of the replies in flight, as far as final knows
-	awaited int                 // the part of cost that the awaited OutputWritten covers; 0 if none is awaited
+	cost    int                 // cost of the replies in flight, as far as the final stage knows
+	awaited int                 // cost that the next OutputWritten message will acknowledge; 0 if no such message is expected
 	held    []messages.Delivery // requests waiting for the window, in order
 }
 
@@ -42,8 +43,8 @@ func (f *Processor) spend(c *connState, cost int) {
 	f.cost += cost
 }
 
-// report reports whether the connection should acknowledge this output once it is written. The acknowledgment is requested before the
-// window is full, so that a fast reader never waits.
+// `report` decides whether the connection should acknowledge this output after writing it. The acknowledgment is requested
+// before the window is full, so that a client that reads quickly never has to wait.
 func (w *flow) report() bool {
 	if w.awaited > 0 || w.cost < window/2 {
 		return false
@@ -52,7 +53,7 @@ func (w *flow) report() bool {
 	return true
 }
 
-// written records that the connection has acknowledged the awaited output.
+// `written` is called when the connection confirms that it has written the pending output.
 func (w *flow) written() { w.cost, w.awaited = w.cost-w.awaited, 0 }
 
 func (f *Processor) hold(c *connState, d *messages.Delivery) {
@@ -71,7 +72,8 @@ func (f *Processor) nextHeld(c *connState) *messages.Delivery {
 	return d
 }
 
-// holdBack holds a request without a transaction if its connection's window is full, and reports whether it did. Pings are never held.
+// holdBack holds a request that has no transaction if the connection's window is full, and reports whether the request was held. Pings
+// are never held.
 func (f *Processor) holdBack(c *connState, d *messages.Delivery) bool {
 	if !c.flow.full() || d.Request.Op == messages.OpPing {
 		return false
@@ -109,7 +111,7 @@ func (f *Processor) catchUp(c *connState) {
 	}
 }
 
-// Rested resets the overdraft. It is called when final is idle, which means that no client is waiting.
+// Rested resets the overdraft. It is called when the final stage is idle, which means that no client is waiting.
 func (f *Processor) Rested() { f.overdrawn = 0 }
 
 // serve answers a request that has no transaction.

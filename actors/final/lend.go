@@ -10,11 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// lendAbove is the size from which a reply references data instead of copying it. Below it, copying costs no more than the extra system
-// call.
+// lendAbove is the data size from which a reply references the data instead of copying it. For smaller data, copying costs no more than
+// the extra system call that a reference needs.
 const lendAbove = 64 << 10
 
-// data appends a node's data and stat to the current reply.
+// `data` appends a node's data and stat to the current reply.
 func (f *Processor) data(c *connState, path []byte, n tree.Node) {
 	stat, data := n.Stat(), n.Data()
 	count(&f.nsReads, path, len(data)+jute.StatSize)
@@ -22,7 +22,7 @@ func (f *Processor) data(c *connState, path []byte, n tree.Node) {
 	c.pending.Frames = jute.AppendStat(c.pending.Frames, &stat)
 }
 
-// value appends data, which is the node's data or nil, to the current reply and reserves space for a stat after it.
+// `value` appends the node's data, or nil, to the current reply and reserves space for a stat after it.
 func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 	if len(data) >= lendAbove {
 		if lent, ok := n.LendData(); ok {
@@ -37,7 +37,7 @@ func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 // usualName estimates the encoded size of a child name in a list. Names of sequential nodes end with ten digits.
 const usualName = 24
 
-// children appends a node's list of children to the current reply. Clients that request the same long list share one copy.
+// `children` appends a node's list of children to the current reply. Clients that request the same long list share one copy.
 func (f *Processor) children(c *connState, path []byte, n tree.Node) {
 	lengths := 4 + 4*n.NumChildren() // the metric counts the names' bytes without their length prefixes
 	if n.NumChildren()*usualName < lendAbove {
@@ -54,7 +54,7 @@ func (f *Processor) children(c *connState, path []byte, n tree.Node) {
 	}
 	f.lend(c, list, own)
 	count(&f.nsReads, path, len(list)-lengths+jute.StatSize)
-	// Charge for a new list even if it was cached, so that flow control does not depend on the garbage collector.
+	// Charge the cost of building the list even if it was cached, so that flow control does not depend on the garbage collector.
 	f.spend(c, len(list))
 }
 
@@ -64,7 +64,8 @@ func encodeChildren(dst []byte, n tree.Node) []byte {
 	return dst
 }
 
-// lists caches the most recent long child lists for as long as a reply references them. It holds only weak pointers.
+// `lists` caches the most recent long child lists. It holds only weak pointers, so a list stays cached only while a reply
+// references it.
 type lists struct {
 	recent [8]list
 	next   int

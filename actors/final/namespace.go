@@ -5,8 +5,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// namespaces counts the bytes read or written per namespace, which is the first element of the path. Clients tend to repeat requests,
-// so runs of equal values are batched and the summary of the last namespace is cached.
+// `namespaces` counts the bytes read or written per namespace. A namespace is the first element of a path. Clients tend to
+// repeat requests, so runs of equal values are batched and the summary of the last namespace is cached.
 type namespaces struct {
 	set   *engine.SummarySet
 	known map[string]*engine.Summary
@@ -16,10 +16,10 @@ type namespaces struct {
 	times int64 // number of consecutive requests with that size
 }
 
-// knownNamespaces limits the number of cached summaries, so that those of deleted nodes do not stay forever.
+// knownNamespaces limits the number of cached summaries, so that the summaries of deleted nodes are not kept forever.
 const knownNamespaces = 1024
 
-// count records a request for a path. The root has no namespace.
+// `count` adds a request to the totals for its path's namespace. The root has no namespace.
 func count[P string | []byte](s *namespaces, path P, bytes int) {
 	if len(path) < 2 {
 		return
@@ -55,7 +55,7 @@ func (s *namespaces) flush() {
 	}
 }
 
-// written counts the bytes that a transaction wrote.
+// `written` counts the bytes that a transaction wrote.
 func (s *namespaces) written(body messages.TxnBody) {
 	switch b := body.(type) {
 	case *messages.CreateTxn:

@@ -2,19 +2,20 @@ package final
 
 import "time"
 
-// The snapshotter works for workTime microseconds, then pauses for a multiple of that time to leave the CPU and the disk to requests.
-// With two CPUs, longer work periods show up in write latency.
+// The snapshotter works for workTime microseconds, then pauses for a multiple of that time to leave the CPU and the disk to client
+// requests. On a machine with two CPUs, longer work periods noticeably increase write latency.
 const (
 	workTime = 500
-	// The pause multipliers: when a caller is waiting for the snapshot or the log grows too fast, normally, and while the disk is slow.
+	// The length of a pause, as a multiple of the time worked. restUrgent applies when a caller is waiting for the snapshot or the log
+	// grows too fast, restSlowDisk applies while the disk is slow, and restNormal applies otherwise.
 	restUrgent, restNormal, restSlowDisk = 3, 12, 48
-	// maxRest limits a pause, in microseconds, so that a disk stall does not cause a much longer one. A snapshot of a million nodes pauses
-	// about 1,000 times.
+	// maxRest is the maximum length of a pause, in microseconds. Without it, a disk stall during a work period would be followed by a
+	// pause many times as long. A snapshot of a million nodes pauses about 1,000 times.
 	maxRest = 100_000
 )
 
-// The disk counts as slow when recent log fsyncs take, on average, more than twice as long as without a snapshot and more than
-// slowFsync microseconds.
+// The disk counts as slow when the average duration of recent log fsyncs exceeds max(2*baseline, slowFsync) microseconds. The baseline
+// is the average while no snapshot is being written.
 const (
 	slowFsync             = 2000
 	minRecentFsyncs       = 8  // fsyncs needed to assess the disk
@@ -33,16 +34,17 @@ func (f fsyncs) since(earlier fsyncs) fsyncs {
 	return fsyncs{f.time - earlier.time, f.count - earlier.count}
 }
 
-// pace decides how long the snapshotter pauses, so that it uses only the disk bandwidth that requests leave. It speeds up once the log
-// has grown by half the size of the snapshot, because recovery after a crash has to replay that log.
+// pace decides how long the snapshotter pauses, so that snapshots use only the disk bandwidth that requests do not need. The
+// snapshotter speeds up once the log has grown by half the size of the snapshot, because recovery after a crash has to replay that log.
 type pace struct {
 	baseline int64  // fsync duration without a snapshot, in microseconds; 0 if unknown
-	last     fsyncs // reading at the last assessment
+	last     fsyncs // fsync counters at the last assessment
 	rests    int    // pauses since the last assessment
 	slow     bool
 }
 
-// begin is called at the start of each snapshot. Since the previous snapshot, this server has used the disk only for the log.
+// begin is called at the start of each snapshot. The fsyncs since the previous snapshot provide the baseline, because during that time
+// this server used the disk only for the log.
 func (p *pace) begin(now fsyncs) {
 	if idle := now.since(p.last); idle.count >= minBaselineFsyncs {
 		p.baseline = idle.time / idle.count

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestPace follows one snapshot, which yields to a log that is waiting for the disk, but not forever.
+// TestPace simulates one snapshot. The snapshot slows down while log fsyncs are slow, but does not stay slow forever.
 func TestPace(t *testing.T) {
 	var disk fsyncs
 	sync := func(count, each int64) { disk.count, disk.time = disk.count+count, disk.time+count*each }

@@ -10,8 +10,8 @@ import (
 )
 
 // Pages of children are sorted by name, but the tree stores children unsorted. A node's children are therefore sorted when a client
-// requests a page: immediately for a small node, and for a large node in steps (Sort) between which other requests are served. The
-// sorted order of a large node is kept for as long as pages are being requested.
+// requests a page. A few children are sorted immediately. Many children are sorted in steps (see Sort), and other requests are served
+// between the steps. In that case the sorted order is cached for as long as pages are being requested.
 const (
 	defaultPageSize = 200
 	maxPageSize     = 1000 // maximum children per page
@@ -49,7 +49,7 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	stat := n.Stat()
 	p.dst = jute.AppendInt(jute.AppendStat(c.pending.Frames, &stat), int32(order.Len()))
 	at := len(p.dst)
-	p.dst = append(p.dst, make([]byte, 12)...) // first, matching and the child count, filled in at the end
+	p.dst = append(p.dst, make([]byte, 12)...) // reserve space for First, Matching and the child count, which are filled in at the end
 	switch {
 	case done:
 		p.sorted(order)
@@ -143,7 +143,7 @@ func (p *page) sorted(order *tree.ChildOrder) {
 	})
 }
 
-// unsorted appends children in the order in which the tree stores them.
+// `unsorted` appends children in the order in which the tree stores them.
 func (p *page) unsorted(n tree.Node) {
 	visited := 0
 	n.Children(func(child tree.Node) bool {
@@ -166,7 +166,7 @@ func (p *page) add(name []byte, child tree.Node) {
 	p.dst = jute.AppendChildEntry(p.dst, name, false, child.Owner(), &stat)
 }
 
-// afterPrefix returns the smallest string greater than all strings with the prefix, or "" if there is none.
+// afterPrefix returns the smallest string that sorts after every string with the given prefix, or "" if there is no such string.
 func afterPrefix(prefix string) string {
 	for i := len(prefix) - 1; i >= 0; i-- {
 		if prefix[i] < 0xff {

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// A walk step blocks all other requests, so it is kept to about 0.2 milliseconds. It ends when one of these budgets is used up.
+// A walk step blocks all other requests, so it is limited to about 0.2 milliseconds. A step ends when one of these budgets is used up.
 const (
 	walkNodes  = 500       // nodes visited
 	walkSearch = 256 << 10 // bytes of node data searched
@@ -22,8 +22,8 @@ const (
 	maxWalks = 16
 	// maxUsages is the maximum number of subtrees in one list of a usage report.
 	maxUsages = 1000
-	// Longer patterns and names are not matched on the server, because the time grows with the product of their lengths. Clients filter
-	// the results themselves.
+	// The server does not match patterns or names that exceed these lengths, because the matching time grows with the product of the two
+	// lengths. It returns such nodes unfiltered, and the client filters them.
 	maxPatternLen, maxMatchedNameLen = 256, 4096
 )
 
@@ -189,7 +189,8 @@ func (s *walkStep) fitsName(path []byte) bool {
 	return pattern.Name == "" || len(pattern.Name) > maxPatternLen || len(name) > maxMatchedNameLen || pattern.FitsName(string(name))
 }
 
-// fitsValue searches the node's data as far as this step's budget allows. known is false if part of the data remains to be searched.
+// fitsValue searches the node's data as far as this step's budget allows. The result `known` is false if part of the data remains to be
+// searched.
 func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
 	if s.searchNode != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore can change a node's data but keep an old zxid
 		s.searched, s.searchNode, s.version = 0, n, n.Mzxid()

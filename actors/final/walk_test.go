@@ -84,7 +84,7 @@ func (k *kit) step(q *jute.WalkRequest) jute.WalkReply {
 	return reply
 }
 
-// walkAll walks a whole subtree and calls between after each step, which may modify the tree.
+// walkAll walks a whole subtree. After each step it calls the `between` callback, which may modify the tree.
 func (k *kit) walkAll(q jute.WalkRequest, between func(jute.WalkReply)) (nodes []jute.WalkEntry, last jute.WalkReply) {
 	k.Helper()
 	for seen := int64(0); ; seen = last.Seen {

@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Removing the many watches of a closed connection does not block other clients until it is finished.
+// Other clients are still served while the many watches of a closed connection are being removed.
 func TestWatchesOfWhoHasLeftGoInSteps(t *testing.T) {
 	k := newKit(t)
 	k.create("/a", "", messages.PermAll)

@@ -5,24 +5,25 @@ import (
 	"github.com/troupekeeper/troupe/persistence/watch"
 )
 
-// Admin queries about watches, answered by the final stage. Unlike a messages.WatchQuery that returns a list, their cost does not grow
-// with the total number of watches.
+// These are admin queries about watches, which the final stage answers. Their cost does not grow with the total number of watches,
+// unlike the cost of a messages.WatchQuery that returns a list.
 type (
 	// WatchesByConn requests the number of paths that each connection watches. The response is a *ConnWatches.
 	WatchesByConn struct{}
-	// WatchesOfConn requests a connection's watches, newest first. It skips Skip paths and returns at most Most. The response is a
-	// *WatchList.
+	// WatchesOfConn requests a connection's watches, newest first. The Skip field is the number of paths to skip, and the Most field is
+	// the maximum number to return. The response is a *WatchList.
 	WatchesOfConn struct {
 		Conn       messages.ConnID
 		Skip, Most int
 	}
-	// WatchesBelow counts the watches on a path and its descendants, scanning only a portion of all watched paths per query. From is 0 at
-	// first, then the Next of the previous response. The response is a *WatchCount.
+	// WatchesBelow counts the watches on a path and its descendants. Each query scans only a portion of all watched paths. Set From to 0
+	// in the first query, and to the Next field of the previous response after that. The response is a *WatchCount.
 	WatchesBelow struct {
 		Path string
 		From int
 	}
-	// WatchesOfPath requests up to Most of the watches that changes to a path would trigger. The response is a *WatchList.
+	// WatchesOfPath requests the watches that changes to a path would trigger. The Most field is the maximum number to return. The
+	// response is a *WatchList.
 	WatchesOfPath struct {
 		Path string
 		Most int
@@ -82,7 +83,7 @@ func (q WatchesOfPath) answer(f *Processor) any {
 	return a
 }
 
-// pathsAtOnce is the number of watched paths scanned per query, during which client requests wait.
+// pathsAtOnce is the number of watched paths scanned per query. Client requests wait during the scan.
 const pathsAtOnce = 5000
 
 func (q WatchesBelow) answer(f *Processor) any {

@@ -14,18 +14,18 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// prepActor is the mailbox of the Processor.
+// prepActor is the actor that drives the Processor.
 type prepActor struct {
 	env         *stage.Env
 	core        *Processor
-	warned      map[string]int64     // when a soft quota was last logged, wall clock in milliseconds
-	held        bool                 // leadership is being transferred: requests are postponed
-	postponed   []*messages.Requests // until that is over, or more of what is proposed has been applied
-	rejection   error                // why the last change of members was rejected
+	warned      map[string]int64     // when each exceeded soft quota was last logged, in Unix milliseconds
+	held        bool                 // leadership is being transferred, so requests are postponed
+	postponed   []*messages.Requests // requests waiting for the transfer to end or for more proposals to be applied
+	rejection   error                // why the last reconfiguration was rejected
 	readmission readmission
 }
 
-// NewStage makes the prep stage: the Processor with its mailbox.
+// NewStage returns the actor of the prep stage.
 func NewStage(env *stage.Env) actor.Actor {
 	plain := newPrepActor(env)
 	a, receive := actor.Actor(plain), plain.handle
@@ -118,7 +118,8 @@ func (a *prepActor) flush(ctx actor.Context) {
 	}
 }
 
-// stamp notes when proposals go on, so that the log knows how long they have waited; 0: there are none.
+// stamp sets the send time of the proposals in the outbox, so that the sync stage can measure their queueing time. It returns that
+// time, or 0 if the outbox has no proposals.
 func stamp(out messages.Outbox, clock func() int64) (now int64) {
 	for i := range out {
 		if m, ok := out[i].Msg.(*messages.Proposals); ok {
@@ -129,7 +130,7 @@ func stamp(out messages.Outbox, clock func() int64) (now int64) {
 	return now
 }
 
-// postpones tells whether requests have to wait.
+// `postpones` reports whether requests must wait.
 func (a *prepActor) postpones() bool { return a.held || a.core.Crowded() }
 
 func (a *prepActor) requests(m *messages.Requests) {
@@ -144,7 +145,7 @@ func (a *prepActor) requests(m *messages.Requests) {
 	a.env.DoneWith(m)
 }
 
-// queued notes how many requests came together, and how long ago.
+// `queued` records the size of a batch and how long the batch was queued.
 func (a *prepActor) queued(m *messages.Requests) {
 	n := int64(len(m.Items))
 	a.env.Metrics.PrepQueue.Observe(n, 1)
@@ -153,7 +154,7 @@ func (a *prepActor) queued(m *messages.Requests) {
 	}
 }
 
-// release validates what was postponed, as far as it need not wait any more.
+// release validates the postponed requests that no longer have to wait.
 func (a *prepActor) release() {
 	if len(a.postponed) == 0 || a.postpones() {
 		return
@@ -179,7 +180,8 @@ func (a *prepActor) validate(items []messages.Request) (taken int) {
 	return taken
 }
 
-// applied notes what the tree has, and goes on with the ends of sessions that have waited for it.
+// `applied` handles the notice that the tree has applied more transactions. It also continues closing the sessions that were
+// waiting for those transactions.
 func (a *prepActor) applied(m *messages.Applied) {
 	a.env.Metrics.OutstandingRemoved.Add(int64(a.core.Applied(m.Zxid)))
 	if !a.held {
@@ -206,9 +208,10 @@ func (a *prepActor) findEndings() {
 	}
 }
 
-// writeMembers makes the tree say who the members are, so that clients can read it. It is a transaction like any other, so
-// every server has it at the same zxid. Where reconfiguration is disabled the text is that of the configuration files. Where it isn't,
-// members get a version of this epoch, unless the tree says nothing yet and they have one from the name of their file.
+// writeMembers stores the membership in the tree, so that clients can read it. It uses an ordinary transaction, so every server applies
+// the change at the same zxid. If reconfiguration is disabled, the stored text is the membership from the configuration files. If it is
+// enabled, the membership gets a new version in the current epoch. The exception is a membership that already has a version from the
+// name of its file: it keeps that version if the tree has no membership yet.
 func (a *prepActor) writeMembers() {
 	members := a.env.Ensemble.Members
 	if a.core.ensemble == nil {
@@ -226,7 +229,7 @@ func (a *prepActor) writeMembers() {
 	a.validate([]messages.Request{r})
 }
 
-// membersInTree is what the tree says of the members; "": nothing.
+// membersInTree returns the membership text stored in the tree, or "" if there is none.
 func (a *prepActor) membersInTree() (text string) {
 	a.env.Tree.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(messages.ConfigPath); ok {
@@ -236,7 +239,7 @@ func (a *prepActor) membersInTree() (text string) {
 	return text
 }
 
-// next is where proposals go: to the leader's proposal stage, or on a server that runs alone to the log.
+// next returns the destination of proposals: the proposal stage on a leader, or the sync stage on a standalone server.
 func (a *prepActor) next() *actor.PID {
 	if a.env.Proposal != nil {
 		return a.env.Proposal
@@ -258,7 +261,7 @@ func (a *prepActor) diskSpace(m *messages.DiskSpace) {
 	a.env.Log.Info().Msg("disk space for the transaction log is available again; accepting writes")
 }
 
-// quotaPauseMs is the least time between two log lines about the same soft quota.
+// quotaLogIntervalMs is the minimum time between two log messages about the same soft quota.
 const quotaPauseMs = 60_000
 
 func (a *prepActor) overQuota(root, what string, used, limit int64) {

@@ -12,9 +12,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// fence keeps clients out after a restore while a member may still be serving a session from the replaced state. That session's locks
-// no longer exist here, so a new session could acquire them. The fence sits in front of prep on any leader whose tree has a session
-// delay. It is lifted once every member has synchronized with this leader, or when the delay has passed. See cluster/DESIGN.md.
+// fence keeps clients out after a restore, for as long as some member may still be serving a session from before the restore. The locks
+// of such a session do not exist in the restored state, so a new session could acquire the same locks. The fence sits in front of prep
+// on any leader whose tree specifies a delay for new sessions. It is lifted once every member has synchronized with this leader, or
+// when the delay has passed. See cluster/DESIGN.md.
 type fence struct {
 	env     *stage.Env
 	next    func(ctx actor.Context, msg any)
@@ -74,7 +75,8 @@ func (f *fence) Receive(ctx actor.Context) {
 	f.next(ctx, msg)
 }
 
-// filter forwards the servers' own requests, rejects new sessions, whose clients will retry, and parks all other requests.
+// filter forwards requests that servers issued themselves. It rejects requests for new sessions, because those clients will retry. All
+// other requests are held until the fence is lifted.
 func (f *fence) filter(m *messages.Requests) *messages.Requests {
 	out := &messages.Requests{Sent: m.Sent}
 	for i := range m.Items {

@@ -9,13 +9,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// speculatingActor drives a Processor whose transactions are passed to custom stages before they are proposed; see speculation.go.
-// Messages that arrive while it waits for the stages are handled afterward, in order.
+// speculatingActor drives a Processor whose transactions are passed to custom stages before they are proposed. Validating a batch and
+// waiting for the custom stages to accept it is called a speculation; see speculation.go. Messages that arrive during a speculation are
+// handled afterward, in order.
 type speculatingActor struct {
 	*prepActor
 	waiting    []any // messages that arrived during a speculation
 	round      int   // sequence number of the current speculation
-	unanswered int   // its transactions that the stages have not answered yet
+	unanswered int   // transactions of the current speculation that the stages have not answered yet
 	items      []messages.Request
 	requestOf  []int // for each transaction, the index of its request in items
 	rejected   map[int]messages.ErrCode
@@ -23,7 +24,7 @@ type speculatingActor struct {
 	changes    int // number of changes in the overlay before the batch
 }
 
-// maxSpeculation is the number of requests at which a speculation stops taking more batches.
+// maxSpeculation limits the size of a speculation. No more batches are added once it has this many requests.
 const maxSpeculation = 1024
 
 // Receive implements actor.Actor.

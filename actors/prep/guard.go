@@ -2,9 +2,9 @@ package prep
 
 import "github.com/troupekeeper/troupe/messages/jute"
 
-// guardedVersion converts the optional guard after a request into an expected version. It returns -1 (any version) if the node matches
-// the guard, and otherwise a version that the node does not have. The request then fails at the same point as with a wrong version,
-// after the session and ACL checks.
+// guardedVersion converts the optional guard at the end of a request into an expected version. It returns -1 (any version) if the node
+// matches the guard. Otherwise it returns a version that the node does not have. A request with a mismatched guard therefore fails in
+// the normal version check, after the session and ACL checks.
 func (p *Processor) guardedVersion(d *jute.Decoder, path string, version int32) int32 {
 	g, guarded := jute.DecodeGuard(d, version)
 	if !guarded {

@@ -30,7 +30,8 @@ func TestGuardedDelete(t *testing.T) {
 	}
 }
 
-// A put gives a recreated node counters above those of the deleted node, whether or not the delete has been applied.
+// When a put recreates a node, the node's counters are higher than those of the deleted node, whether or not the delete has been
+// applied.
 func TestPutContinuesAboveADeletedNode(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		d := newKit(t, stage.PrepOptions{})

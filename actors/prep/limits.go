@@ -9,11 +9,11 @@ import (
 )
 
 // A short request can produce a long transaction: an "auth" entry in an ACL expands to all of the client's identities, and closing a
-// session lists all its ephemerals. Every transaction that prep accepts is logged, sent to all servers and read back by them, so prep
-// is where sizes are limited.
+// session lists all its ephemerals. Every transaction that prep accepts must be logged, sent to all servers and read back by them, so
+// prep enforces the size limits.
 
-// maxUnapplied is the maximum size, in bytes, of transactions that are proposed but not applied. Further requests wait in front of
-// prep, so that short requests that become long transactions cannot fill the memory or the links to other servers.
+// maxUnapplied is the maximum total size, in bytes, of transactions that are proposed but not applied. Above it, prep postpones further
+// requests. Otherwise short requests that expand into long transactions could exhaust memory or overload the links to other servers.
 const maxUnapplied = 64 << 20
 
 // Crowded reports whether requests must wait until more of the proposed transactions have been applied.
@@ -46,7 +46,7 @@ func (f *inFlight) applied(zxid messages.Zxid) {
 	}
 }
 
-// withdraw takes back the transactions that were added but not sent.
+// withdraw subtracts the transactions that were added but not sent.
 func (f *inFlight) withdraw() { f.bytes, f.unsent = f.bytes-f.unsent, 0 }
 
 // OnLimit sets a callback for requests that are rejected because they exceed a limit. err names the limit.
@@ -60,8 +60,8 @@ func (p *Processor) checkLength(r *messages.Request, what string, bytes int) mes
 	return messages.ErrOK
 }
 
-// maxExtraACLBytes is how far the ACLs in a transaction may exceed twice the size of its request. A multi may create thousands of
-// nodes.
+// maxExtraACLBytes limits the ACLs in a transaction to a total of 2*(request size) + maxExtraACLBytes. The limit per ACL is not enough,
+// because one multi may create thousands of nodes, each with its own ACL.
 const maxExtraACLBytes = 1 << 20
 
 // fixACL wraps auth.Registry.FixACL. It returns an error code for the client and limits the total size of all ACLs in a request.

@@ -8,10 +8,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// sessionOwners maps each session to its owner, the server that its client is connected to. Only a leader's prep keeps this map; it is
-// nil on a standalone server. A write from any other server was sent on a connection that the client has abandoned. It is rejected,
-// because it must not take effect after replies that the client has received since. A local session needs no entry, because only one
-// server knows it.
+// sessionOwners maps each session to its owner, which is the server that the session's client is connected to. Only a leader's prep
+// keeps this map; it is nil on a standalone server. A write from any other server was sent on a connection that the client has
+// abandoned. Such a write is rejected, because it must not take effect after later requests that have already been answered. A local
+// session needs no entry, because only one server knows about it.
 type sessionOwners map[messages.SessionID]messages.ServerID
 
 // check returns ErrSessionMoved unless the request comes from its session's owner. After a leader change, the session's first request
@@ -31,7 +31,7 @@ func (o sessionOwners) check(r *messages.Request) messages.ErrCode {
 	return messages.ErrOK
 }
 
-// move records that a client has reattached its session at another server.
+// move changes a session's owner after its client has reattached to another server.
 func (o sessionOwners) move(m *messages.SessionOwnership) {
 	if o != nil {
 		o[m.Session] = m.Server
@@ -40,7 +40,7 @@ func (o sessionOwners) move(m *messages.SessionOwnership) {
 
 func (o sessionOwners) forget(id messages.SessionID) { delete(o, id) }
 
-// list returns all owners, for the successor in a leadership transfer. self is this server's id, which the map stores as 0.
+// list returns all owners, for the new leader in a leadership transfer. `self` is this server's id, which the map stores as 0.
 func (o sessionOwners) list(self messages.ServerID) []messages.SessionOwnership {
 	list := make([]messages.SessionOwnership, 0, len(o))
 	for _, id := range slices.Sorted(maps.Keys(o)) {
@@ -49,7 +49,7 @@ func (o sessionOwners) list(self messages.ServerID) []messages.SessionOwnership 
 	return list
 }
 
-// inherit adds the owners from the previous leader's list. self is this server's id.
+// inherit adds the owners from the previous leader's list. `self` is this server's id.
 func (o sessionOwners) inherit(list []messages.SessionOwnership, self messages.ServerID) {
 	for _, m := range list {
 		if m.Server == self {

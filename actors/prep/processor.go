@@ -25,9 +25,9 @@ type Processor struct {
 	// State of the request that is being validated.
 	zxid    messages.Zxid
 	now     int64
-	time    int64 // timestamp of its transaction; equals now, except for a put
-	granted int   // bytes of the ACLs in its transaction so far
-	ends    bool  // it closes a session that needs more transactions; a later one answers it
+	time    int64 // timestamp of the request's transaction; the current time, except for a put
+	granted int   // total bytes of the ACLs in the request's transaction so far
+	ends    bool  // the request closes a session in several transactions, and a later transaction answers it
 
 	proposals      []messages.Proposal
 	lastBatch      int                          // size of the last batch, used to size the next one
@@ -45,7 +45,8 @@ type Processor struct {
 	timeClose      func() (ended func())                // measures how long closing a session takes; may be nil
 }
 
-// New returns the processor for a server whose tree is at zxid last. overQuota, if not nil, is called when a soft quota is exceeded.
+// New returns the processor for a server whose tree has applied all transactions up to the given zxid. overQuota, if not nil, is called
+// when a soft quota is exceeded.
 func New(o stage.PrepOptions, reg *auth.Registry, last messages.Zxid, overQuota func(root, what string, used, limit int64)) *Processor {
 	return &Processor{opts: o, auth: reg, pending: newPending(), last: last, epoch: last.Epoch(), overQuota: overQuota}
 }
@@ -71,7 +72,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 	return taken
 }
 
-// Applied trims the overlay after the tree has applied all transactions up to zxid.
+// Applied removes the changes up to zxid from the overlay of pending changes, after the tree has applied them.
 func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 	p.inFlight.applied(zxid)
 	if e := p.ensemble; e != nil && e.changing <= zxid {
@@ -83,8 +84,8 @@ func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 // DiskFull sets whether the log's disk is full.
 func (p *Processor) DiskFull(full bool) { p.full = full }
 
-// Flush returns the results since the last call. Rejected writes come first, because the commit processor must know about them before a
-// later write of the same session can be committed.
+// Flush returns the results since the last call. Rejected writes come first, because the commit processor must learn of a rejection
+// before a later write of the same session can be committed.
 func (p *Processor) Flush() messages.Outbox {
 	var out messages.Outbox
 	if len(p.rejected) > 0 {
@@ -110,7 +111,7 @@ func (p *Processor) Flush() messages.Outbox {
 	return out
 }
 
-// Outstanding returns the number of changes in the overlay that are waiting to be applied.
+// Outstanding returns the number of pending changes, which are proposed but not yet applied.
 func (p *Processor) Outstanding() int { return p.pending.queue.Len() }
 
 // next returns the zxid of the next proposal. When the counter is exhausted it starts a new epoch, so that the counter never overflows
@@ -179,8 +180,8 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 	p.rejectedRemote = append(p.rejectedRemote, messages.RemoteCompletions{Server: r.Origin, Items: []messages.Completion{rejection}})
 }
 
-// sync forwards a sync or a linearizable read in its position among the writes. A read does not have to see transactions that are only
-// proposed, so it does not wait for them.
+// sync forwards a sync or a linearizable read, keeping its position among the writes. A read does not need to see uncommitted
+// transactions, so it does not wait for them.
 func (p *Processor) sync(r *messages.Request) {
 	if code := p.owners.check(r); code != messages.ErrOK {
 		p.reject(r, code, nil)
@@ -193,8 +194,8 @@ func (p *Processor) sync(r *messages.Request) {
 	p.syncs = append(p.syncs, request)
 }
 
-// admit runs the checks that precede validation. On a full disk it returns NotReadOnly, the only error code that means that the server
-// serves only reads. Closing a session is always allowed, because it frees space.
+// admit runs the checks that precede validation. On a full disk it returns NotReadOnly, because that is the only error code that tells
+// a client that the server is read-only. Closing a session is always allowed, because it frees space.
 func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 	if code := p.owners.check(r); code != messages.ErrOK {
 		return code
@@ -205,7 +206,7 @@ func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 	return p.checkLength(r, "bytes in the request", len(r.Body))
 }
 
-// decide dispatches to the handler of the operation. results is set only for a failed multi.
+// decide calls the handler for the request's operation. `results` is set only for a failed multi.
 func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results []messages.ErrCode, code messages.ErrCode) {
 	d := jute.NewFrozenDecoder(r.Body)
 	switch r.Op {
@@ -269,8 +270,8 @@ func ifDecoded(d *jute.Decoder, validate func() (messages.TxnBody, messages.ErrC
 // fromServer reports whether the server itself issued the request. Such requests skip the session and ACL checks.
 func fromServer(r *messages.Request) bool { return r.Conn == 0 && r.Session == 0 }
 
-// checkSession returns an error code if the session may not write. Local sessions pass, because only their own server knows whether
-// they are alive.
+// checkSession returns an error code if the session may not write. Local sessions are always accepted, because only their own server
+// knows whether they are alive.
 func (p *Processor) checkSession(r *messages.Request) messages.ErrCode {
 	if fromServer(r) || r.Local {
 		return messages.ErrOK
@@ -278,8 +279,9 @@ func (p *Processor) checkSession(r *messages.Request) messages.ErrCode {
 	return p.pending.checkSession(r.Session)
 }
 
-// checkOwner checks the session of a create. A local session cannot own a node, because no other server knows it. The error code is the
-// same inside a multi, where a ZooKeeper follower would return "session expired" even though the session is alive.
+// checkOwner checks the session of a create. A local session cannot own a node, because no other server knows about the session. The
+// same error code is returned for a create inside a multi. This differs from ZooKeeper, where a follower returns "session expired" for
+// such a multi even though the session is alive.
 func (p *Processor) checkOwner(r *messages.Request, op messages.OpCode, flags int32) messages.ErrCode {
 	if r.Local && stage.MakesEphemeral(op, flags) {
 		return messages.ErrEphemeralOnLocalSession

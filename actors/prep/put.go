@@ -12,17 +12,17 @@ import (
 )
 
 // A put sets a whole node: data, ACL, counters and timestamps. It is expressed with the existing transaction types, so that members of
-// any release can apply it. A create or setData takes its timestamp from the transaction header, versions are carried by SetDataTxn and
-// SetACLTxn, and a create carries its parent's create count. Creating and deleting a temporary child within a multi therefore sets a
-// node's own count.
+// any release can apply it. A create or setData takes its timestamp from the transaction header, and SetDataTxn and SetACLTxn carry the
+// versions. A create carries the create count of the parent, which is the number of children ever created under it. To set a node's own
+// create count, a put therefore creates and deletes a temporary child within a multi.
 //
 // A node that was modified after its creation has two timestamps and needs two transactions. They are proposed together, and the second
 // one answers the request. If the leader fails between them, the node's mtime equals its ctime until the put is repeated.
 //
-// Counters never decrease: a put raises them above those of the node that it replaces and of all nodes previously deleted at its path.
-// Otherwise a client's stale version could match again, and a sequence number could be issued twice.
+// Counters never decrease. A put raises them above the counters of the node that it replaces, and of all nodes previously deleted at
+// the same path. Otherwise a client's stale version could match again, and a sequence number could be issued twice.
 
-// put validates a put. If it needs two transactions, put proposes the first and returns the second.
+// `put` validates a put request. If the request needs two transactions, the method proposes the first and returns the second.
 func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBody, messages.ErrCode) {
 	if q.Mode == jute.PutCreates && q.Path == messages.RootPath && q.Creates == 0 {
 		return nil, messages.ErrNodeExists // clients use this probe to detect the server release
@@ -49,15 +49,15 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 	return p.putNew(r, q, &node, seen.Max(node.counters()))
 }
 
-// raise raises the counters of a put to at least those of floor.
+// raise increases each counter in a put request to at least the corresponding value in floor.
 func raise(q *jute.PutRequest, floor tree.Counters) {
 	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion, Creates: q.Creates})
 	q.Version, q.Aversion, q.Creates = c.Version, c.Aversion, c.Creates
 }
 
-// countsChild returns a parent's create count after a put of a child; parent already includes the child. Not counting a child lowers
-// the parent's cversion. That is harmless only while the session is filling a parent that it put itself, at a path where no node was
-// deleted before.
+// countsChild returns a parent's create count after a child has been added by a put. The `parent` record already includes the child.
+// The request can ask to leave the count unchanged (Counted), but that lowers the parent's cversion. This is safe only if the same
+// session created the parent with a put, and no node was previously deleted at the parent's path.
 func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path string, parent *record) int32 {
 	first, ok := p.firstPuts[r.Session]
 	if !ok {
@@ -92,7 +92,8 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	return messages.ErrOK
 }
 
-// putNew creates the node, replacing an existing childless node if there is one. seen holds the highest counters seen at its path.
+// putNew creates the node, replacing an existing childless node if there is one. `seen` holds the highest counters of any node at that
+// path.
 func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record, seen tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	parentPath := messages.ParentPath(q.Path)
 	parent, ok := p.pending.get(parentPath)
@@ -122,7 +123,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if q.Aversion != 0 {
 		ops = append(ops, &messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion})
 	}
-	if q.Version != 0 { // in the first transaction, so that the node never shows version 0
+	if q.Version != 0 { // set the version in the first transaction, so that clients never see version 0
 		ops = append(ops, &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version})
 	}
 	first := putBody(ops)
@@ -147,7 +148,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}, messages.ErrOK
 }
 
-// putCreates raises a node's create count. buried holds the highest counters of the nodes deleted at its path.
+// putCreates raises a node's create count. `buried` holds the highest counters of the nodes previously deleted at its path.
 func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	raise(q, buried.Above(node.children))
 	if q.Creates <= node.creates {
@@ -160,7 +161,7 @@ func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Cou
 	return body, messages.ErrOK
 }
 
-// putChange modifies an existing node in place. buried holds the highest counters of the nodes deleted at its path.
+// putChange modifies an existing node in place. `buried` holds the highest counters of the nodes previously deleted at its path.
 func (p *Processor) putChange(
 	r *messages.Request, q *jute.PutRequest, node *record, buried tree.Counters,
 ) (messages.TxnBody, messages.ErrCode) {
@@ -185,8 +186,8 @@ func (p *Processor) putChange(
 	return body, messages.ErrOK
 }
 
-// putTime returns the mtime for a put node. A TTL node that has already expired would be deleted immediately, so it gets the current
-// time and lives for another full TTL.
+// putTime returns the mtime for the node that a put writes. A TTL node that has already expired would be deleted immediately, so it
+// gets the current time and lives for another full TTL.
 func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 	if ttl := owner.TTL(); ttl > 0 && p.now-mtime >= ttl {
 		return p.now
@@ -194,8 +195,8 @@ func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 	return mtime
 }
 
-// appendCreates appends operations that raise the node's create count from now to q.Creates, by creating and deleting a temporary
-// child.
+// appendCreates appends operations that raise the node's create count from its current value (`now`) to q.Creates, by creating and
+// deleting a temporary child.
 func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, now int32) []messages.TxnBody {
 	if q.Creates <= now {
 		return ops

@@ -9,23 +9,24 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// When an ensemble has lost its quorum and is recovered with troupe recover, the lost servers are removed from the membership. One that
-// returns with an empty data directory copies the data, and the leader readmits it, because its membership was never given to another
-// server.
+// When an ensemble has lost its quorum and is recovered with `troupe recover`, the lost servers are removed from the membership. If a
+// lost server returns with an empty data directory, it copies the ensemble's data, and the leader adds it back as a member. This is
+// possible because no other server has taken its place in the membership.
 
 // readmission is prep's state for readmitting lost members.
 type readmission struct {
-	mark *messages.RecoveryMark // as stored in the tree
+	mark *messages.RecoveryMark // the recovery mark as stored in the tree
 	lost []lostMember           // servers listed in the mark that are not members
 	next int64                  // when a rejected reconfiguration may be retried, in Unix milliseconds
 }
 
 type lostMember struct {
-	line string // its line in the mark
+	line string // the server's server.N line in the recovery mark
 	messages.Member
 }
 
-// readmitBackoff is the delay before a rejected readmission is retried, in milliseconds. Without it, each batch of writes would retry.
+// readmitBackoff is the delay before a rejected readmission is retried, in milliseconds. Without the delay, every batch of writes would
+// trigger a retry.
 const readmitBackoff = 10_000
 
 // findLost reads from the recovery mark which members were lost.
@@ -36,7 +37,7 @@ func (a *prepActor) findLost() {
 	r := &a.readmission
 	a.env.Tree.Read(func(t *tree.Tree) {
 		if n, ok := t.LookupString(messages.RecoveryPath); ok {
-			r.mark, _ = messages.ParseRecoveryMark(n.Data()) // the peer has already reported an unreadable mark
+			r.mark, _ = messages.ParseRecoveryMark(n.Data()) // the peer actor has already reported the error if the mark is unreadable
 		}
 	})
 	if r.mark == nil {
@@ -49,8 +50,8 @@ func (a *prepActor) findLost() {
 	}
 }
 
-// readmit adds one lost server that is following again back to the membership, or removes one that is already back from the recovery
-// mark.
+// readmit handles one lost server per call. If the server is following the leader again, it is added back to the membership. If it is
+// already a member again, it is removed from the recovery mark.
 func (a *prepActor) readmit() {
 	r, e := &a.readmission, a.core.ensemble
 	if len(r.lost) == 0 || a.held || e.changing != 0 {

@@ -15,16 +15,17 @@ func (p *Processor) createSession(r *messages.Request, timeout int32, password [
 // maxCloseBytes is the default for the maximum size of the paths in one CloseSessionTxn.
 const maxCloseBytes = 8 << 20
 
-// ending is a closed session that has more ephemerals than fit into one transaction. The first transaction closes the session, so that
-// its client cannot reattach to a partly deleted session. Further transactions delete the remaining ephemerals, each after the previous
-// one has been applied. All of them are CloseSessionTxn, which deletes the listed paths even if the session no longer exists.
+// An ending is a closed session that has more ephemerals than fit into one transaction. The first transaction closes the session, so
+// that its client cannot reattach to a partly deleted session. Further transactions delete the remaining ephemerals. Each is proposed
+// after the previous transaction has been applied. All these transactions are of type CloseSessionTxn, which deletes the listed paths
+// even if the session no longer exists.
 type ending struct {
 	messages.Request               // answered by the last transaction
 	latest           messages.Zxid // zxid of the latest transaction
 }
 
-// closeSession lists the ephemerals to delete with the session, including those that are only proposed. All later writes of the session
-// are rejected, so no ephemeral can be created after the list is built.
+// closeSession lists the ephemerals to delete with the session, including ephemerals whose creation is proposed but not yet applied.
+// All later writes of the session are rejected, so no ephemeral can be created after the list is built.
 func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, messages.ErrCode) {
 	if code := p.pending.checkSession(r.Session); code != messages.ErrOK {
 		return nil, code
@@ -36,7 +37,7 @@ func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, message
 	if count, bytes := p.pending.ephemeralUse(r.Session); bytes+messages.PathSize*count <= int64(p.maxCloseBytes()) {
 		paths = p.pending.ephemerals(r.Session)
 	} else {
-		paths, _ = p.pending.someEphemerals(r.Session, p.maxCloseBytes()) // proposed ones are applied before the next part
+		paths, _ = p.pending.someEphemerals(r.Session, p.maxCloseBytes()) // pending ephemerals are applied before the next transaction is built
 		p.endings = append(p.endings, ending{
 			Request: messages.Request{Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: r.Op, Origin: r.Origin}, latest: p.zxid,
 		})
@@ -60,8 +61,8 @@ func (p *Processor) maxCloseBytes() int {
 	return min(cmp.Or(p.opts.MaxEnded, maxCloseBytes), p.opts.TxnLimit()-messages.TxnSize(&messages.CloseSessionTxn{}))
 }
 
-// FindEndings finds the sessions that a previous leader, or this server before it restarted, closed without deleting all their
-// ephemerals. It returns their number.
+// FindEndings finds sessions that are closed but still have ephemerals, and returns their number. Such sessions are left behind by a
+// previous leader, or by this server before a restart.
 func (p *Processor) FindEndings(t *tree.Tree) int {
 	for _, id := range t.EphemeralOwners() {
 		if _, open := t.Session(id); !open {
@@ -71,8 +72,9 @@ func (p *Processor) FindEndings(t *tree.Tree) int {
 	return len(p.endings)
 }
 
-// EndSessions proposes the next transaction of the oldest unfinished session close, if the previous one has been applied. nowMs is the
-// time in Unix milliseconds. t must not change during the call. Call it whenever more transactions have been applied.
+// EndSessions continues closing the oldest session that still has ephemerals to delete. It proposes that session's next transaction if
+// the previous transaction has been applied. nowMs is the time in Unix milliseconds. t must not change during the call. Call
+// EndSessions whenever more transactions have been applied.
 func (p *Processor) EndSessions(t *tree.Tree, nowMs int64) {
 	if len(p.endings) == 0 || p.endings[0].latest > t.LastZxid() {
 		return

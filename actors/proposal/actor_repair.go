@@ -15,19 +15,22 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// The sync stage repairs the state on disk when recovery from it would no longer yield the state in memory. This happens when files are
-// deleted or replaced, or when the disk is full for so long that the stage discards transactions that other servers have committed.
+// The sync stage repairs the state on disk when a recovery from disk would no longer reproduce the state in memory. This happens when
+// files are deleted or replaced. It also happens when the disk is full for so long that the stage discards transactions that other
+// servers have committed.
 //
-// During a repair, nothing is appended or acknowledged. The snapshotter writes the tree, which contains only committed transactions,
-// and the log continues after that snapshot with the transactions that the tree did not have yet. Reads are not affected.
+// During a repair, nothing is appended or acknowledged. The snapshotter writes a snapshot of the tree, which contains only committed
+// transactions. The log then continues after that snapshot, with the transactions that the tree had not applied yet. Reads are not
+// affected.
 
 const (
-	// maxHeldBytes limits the memory of transactions waiting for the log. Above it, those already applied to the tree are discarded.
+	// maxHeldBytes limits the memory used by transactions that are waiting to be logged. Above the limit, the transactions that are
+	// already applied to the tree are discarded.
 	maxHeldBytes = 16 << 20
 	// heldOverhead estimates the bytes that a decoded transaction takes in addition to its encoding.
 	heldOverhead = 256
-	// fullCheckUs is the minimum interval, in microseconds, between batches that check all required files and not only the current
-	// segment.
+	// fullCheckUs is the minimum interval, in microseconds, between checks of all files required for recovery. Batches in between check
+	// only the current log segment.
 	fullCheckUs = 1000
 )
 
@@ -37,7 +40,7 @@ type repair struct {
 
 	needed   bool
 	running  bool                  // the snapshot is being written
-	slow     bool                  // the repair has failed or takes long, and writes are rejected meanwhile
+	slow     bool                  // the repair has failed or is taking long, so writes are rejected until it completes
 	shortage *persistence.Shortage // delays the next attempt; nil for no delay
 	lastErr  string                // the last error, so that it is logged only once
 	covered  messages.Zxid         // last zxid in the snapshot of the last repair
@@ -66,7 +69,7 @@ func (r *repair) remember(items []messages.Proposal, applied messages.Zxid) {
 	}
 }
 
-// after returns the transactions that follow a zxid.
+// `after` returns the transactions with a higher zxid than the given one.
 func after(items []messages.Proposal, zxid messages.Zxid) []messages.Proposal {
 	for len(items) > 0 && items[0].Header.Zxid <= zxid {
 		items = items[1:]
@@ -81,12 +84,13 @@ func heldSize(items []messages.Proposal) (bytes int) {
 	return bytes
 }
 
-// hold keeps transactions that cannot be appended now. The leader's prep limits the size of the uncommitted ones.
+// hold keeps transactions in memory while they cannot be appended to the log. The leader's prep limits the total size of the
+// uncommitted transactions among them.
 func (a *syncActor) hold(items []messages.Proposal) {
 	r := &a.repair
 	a.waiting = append(a.waiting, items...)
 	r.heldBytes += heldSize(items)
-	fits := r.heldBytes <= maxHeldBytes && len(a.waiting) <= a.env.Options.SnapCount // beyond that a snapshot is due anyway
+	fits := r.heldBytes <= maxHeldBytes && len(a.waiting) <= a.env.Options.SnapCount // above SnapCount, a snapshot is due anyway
 	// A snapshot in progress may be older than the tree, in which case all held transactions are needed.
 	if fits || r.running && r.heldBytes <= 8*maxHeldBytes {
 		return
@@ -112,7 +116,7 @@ func (a *syncActor) batchLost(ctx actor.Context) bool {
 	return a.noticeLoss(ctx)
 }
 
-// noticeLoss reports whether files are lost, and then starts the repair.
+// noticeLoss reports whether required files have been lost, and starts a repair if so.
 func (a *syncActor) noticeLoss(ctx actor.Context) bool {
 	if a.env.NoLog {
 		return false
@@ -128,14 +132,14 @@ func (a *syncActor) noticeLoss(ctx actor.Context) bool {
 	return true
 }
 
-// logFailed stops the server, unless lost files explain the error.
+// logFailed stops the server, unless the error was caused by lost files.
 func (a *syncActor) logFailed(ctx actor.Context, err error) {
 	if !a.repair.guard.LogFailed() || !a.noticeLoss(ctx) {
 		a.fatal(err)
 	}
 }
 
-// beginRepair starts an attempt, unless one is in progress or would fail like the last one.
+// beginRepair starts a repair attempt, unless an attempt is in progress or a new attempt would fail for the same reason as the last.
 func (a *syncActor) beginRepair(ctx actor.Context) {
 	r := &a.repair
 	if r.running || r.shortage != nil && !r.shortage.Over(a.env.Clock.MonoUs()) {

@@ -28,8 +28,8 @@ type (
 // checkInterval is the interval between checkDisk messages.
 const checkInterval = time.Second
 
-// headroomLow is the reserved log space, in bytes, below which writes are rejected. It must hold all writes accepted up to that point,
-// plus the closing of all sessions.
+// headroomLow is a threshold in bytes: writes are rejected when the space reserved for the log drops below it. The remaining space must
+// be enough for all writes accepted so far, plus the transactions that close all sessions.
 const headroomLow = 24 << 20
 
 // syncActor writes the transaction log. It can run on its own goroutine, because disk I/O blocks. The transactions that arrive while it
@@ -44,7 +44,7 @@ type syncActor struct {
 	timer    engine.Timer
 	stopped  bool
 	repair   repair
-	relieved bool // this server follows in memory only, and disk space has become available
+	relieved bool // this server has been following the leader without logging, and disk space is now available
 
 	arrivals []arrival // arrival times of the transactions in the batch
 	delay    delay
@@ -65,12 +65,12 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		a.checkAfter(ctx, 0) // the disk may already be full
-		a.markDurable(ctx)   // a learner has just logged its leader's history
+		a.markDurable(ctx)   // on a learner, the log has just received the leader's history
 	case *messages.Proposals:
 		a.received(m.Items)
 		a.write(ctx, m)
 		if len(a.waiting) > 0 && a.decidesWrites() {
-			a.full = false // notify prep again: if it knew, it would have rejected these
+			a.full = false // notify prep again: it would have rejected these writes if it knew that the disk is full
 		}
 		if a.delay.full(len(a.batch), a.sinceSync) {
 			a.sync(ctx)
@@ -100,7 +100,7 @@ func (a *syncActor) Receive(ctx actor.Context) {
 	}
 }
 
-// received records the age of the leader's proposals when they reach a follower.
+// `received` records the age of the leader's proposals when they reach a follower.
 func (a *syncActor) received(items []messages.Proposal) {
 	if a.env.Role != stage.RoleFollower {
 		return
@@ -109,7 +109,7 @@ func (a *syncActor) received(items []messages.Proposal) {
 	a.env.Metrics.ProposalLatency.ObserveAges(a.env.Clock.WallMs(), len(items), func(i int) int64 { return items[i].Header.Made() })
 }
 
-// arrival records how many transactions were sent to this stage and when, in monotonic microseconds.
+// An arrival holds the number of transactions in one message to this stage, and the message's send time in monotonic microseconds.
 type arrival struct{ sent, count int64 }
 
 // write appends transactions to the log and records how long they were queued.
@@ -138,7 +138,8 @@ func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 		if err == nil {
 			continue
 		}
-		// A log that is out of space is still intact, and the transaction is not acknowledged yet. It waits, along with all later ones.
+		// A log that is out of space is still intact, and the transaction is not acknowledged yet. This transaction and all later ones wait
+		// for space.
 		if noSpace := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles); !noSpace || errors.Is(err, txnlog.ErrFailed) {
 			if a.logFailed(ctx, fmt.Errorf("failed to append transaction %v to the log: %w", items[i].Header.Zxid, err)); a.stopped {
 				return
@@ -163,7 +164,7 @@ func (a *syncActor) retry(ctx actor.Context) {
 	a.append(ctx, items)
 }
 
-// check runs every second, even on an idle server.
+// check performs the periodic check of files and free space. It runs every second, even on an idle server.
 func (a *syncActor) check(ctx actor.Context) {
 	if a.stopped {
 		return
@@ -236,7 +237,8 @@ func (a *syncActor) sync(ctx actor.Context) {
 	ctx.Send(ctx.Self(), batchEnded{})
 }
 
-// measure records the metrics of a durable batch. Everything queued joins the next fsync, so the queue length equals the batch size.
+// measure records the metrics of a durable batch. Every queued transaction is included in the next fsync, so the queue length equals
+// the batch size.
 func (a *syncActor) measure() {
 	m, n := a.env.Metrics, int64(len(a.batch))
 	m.SyncBatch.Observe(n, 1)
@@ -247,8 +249,9 @@ func (a *syncActor) measure() {
 	a.arrivals = a.arrivals[:0]
 }
 
-// markDurable records in the log that its last batch is durable, unless the next batch is about to do so. Otherwise, after a crash,
-// damage to that batch would be mistaken for an unacknowledged partial write and truncated.
+// markDurable writes a marker to the log that shows that the last batch is durable. It is skipped if the next batch is about to be
+// written, which has the same effect. Without the marker, recovery after a crash would mistake corruption in the last batch for an
+// unacknowledged partial write, and would truncate the batch.
 func (a *syncActor) markDurable(ctx actor.Context) {
 	if a.stopped || len(a.batch) > 0 || a.repair.needed {
 		return
@@ -258,8 +261,8 @@ func (a *syncActor) markDurable(ctx actor.Context) {
 	}
 }
 
-// quiesce replies once everything is on disk. It does not reply while transactions wait for space or for a repair, so the leadership
-// transfer times out.
+// quiesce replies once everything is on disk. It does not reply while transactions wait for space or for a repair. In that case the
+// leadership transfer times out.
 func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
 	a.sync(ctx)
 	if !a.stopped && len(a.waiting) == 0 && !a.repair.needed {
@@ -267,7 +270,8 @@ func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
 	}
 }
 
-// pass reports the durable batch. On a standalone server this commits it. An observer does not acknowledge.
+// `pass` reports that the batch is durable. On a standalone server, this commits the batch. An observer sends no
+// acknowledgment.
 func (a *syncActor) pass(ctx actor.Context) {
 	switch {
 	case a.env.Role == stage.RoleLeader, a.env.Role == stage.RoleFollower:
@@ -280,7 +284,8 @@ func (a *syncActor) pass(ctx actor.Context) {
 	}
 }
 
-// roll starts a new segment if there is space for one. Skipping it is harmless: a new segment only lets purging remove more.
+// roll starts a new log segment if there is space for one. Skipping the new segment is harmless: its only benefit is that more of the
+// log can be purged later.
 func (a *syncActor) roll(ctx actor.Context) {
 	if a.stopped || a.repair.needed || a.noticeLoss(ctx) {
 		return
@@ -295,11 +300,12 @@ func (a *syncActor) roll(ctx actor.Context) {
 	}
 }
 
-// reportSpace notifies the actor that rejects writes when the log is about to run out of space, and when space is available again.
+// reportSpace notifies the actor returned by writesRejecter when the log is about to run out of space, and again when space is
+// available.
 func (a *syncActor) reportSpace(ctx actor.Context) {
 	room, err := a.log.Headroom()
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
-	if shortage := a.env.Recovery.Full; shortage != nil { // this server follows in memory only
+	if shortage := a.env.Recovery.Full; shortage != nil { // this server is following the leader without logging
 		a.relieved = a.relieved || shortage.Over(a.env.Clock.MonoUs())
 		full = !a.relieved
 	} else if a.repair.needed {
@@ -313,11 +319,11 @@ func (a *syncActor) reportSpace(ctx actor.Context) {
 		}
 	}
 	if full || a.full || a.env.Recovery.Full != nil {
-		// While the disk is full, each check repeats this, because the first message may have been sent before prep existed.
+		// While the disk is full, each check sends the notification again, because the first one may have been sent before prep existed.
 		a.full = full
 		ctx.Send(a.writesRejecter(), &messages.DiskSpace{Full: full, Free: room})
 		if a.env.Role == stage.RoleLeader {
-			ctx.Send(a.env.Member, &messages.DiskSpace{Full: full, Free: room}) // a successor may have free space
+			ctx.Send(a.env.Member, &messages.DiskSpace{Full: full, Free: room}) // another member may have enough free space to take over as leader
 		}
 	}
 }
@@ -335,8 +341,8 @@ func (a *syncActor) writesRejecter() *actor.PID {
 	return a.env.Member
 }
 
-// NoRoom reports whether a log has too little space to accept writes. Prep must know this before the first write arrives, because a
-// write that it accepts waits for space, and so do the rejections of all later writes.
+// NoRoom reports whether a log has too little space to accept writes. Prep must know this before the first write arrives. If prep
+// accepted a write, that write would wait for space, and the rejections of all later writes would wait behind it.
 func NoRoom(log *txnlog.Log) bool {
 	room, err := log.Headroom()
 	return err != nil && room < headroomLow

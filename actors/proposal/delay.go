@@ -2,11 +2,11 @@ package proposal
 
 import "github.com/troupekeeper/troupe/actors/stage"
 
-// delay decides how long a batch waits for more transactions to share its fsync, in addition to those that arrived during the last
-// fsync.
+// `delay` decides how long a batch waits for more transactions to share its fsync. Transactions that arrived during the previous
+// fsync are always part of the batch.
 type delay struct{ o stage.FlushOptions }
 
-// full reports whether a batch must be synced without even waiting for the rest of the mailbox.
+// full reports whether a batch must be synced immediately, without first handling the remaining messages in the mailbox.
 func (d delay) full(batch int, sinceLast func() int64) bool {
 	return (d.o.Batch > 0 && batch >= d.o.Batch) || (d.o.Delay > 0 && sinceLast() >= d.o.Delay.Microseconds())
 }

@@ -22,9 +22,10 @@ type requestActor struct {
 	stall    engine.Timer // timer for the next check for stale requests; nil if none is scheduled
 }
 
-// persistent is the state that outlives a pipeline and is passed on to the next one.
+// `persistent` holds the state that outlives a pipeline and is passed on to the next pipeline.
 type persistent struct {
-	// nextSession is the next session id. Ids are derived from the time, but the clock may stand still or be set back.
+	// nextSession is the next session id. It is carried over because ids are derived from the time, and the clock may stand still or be
+	// set back.
 	nextSession atomic.Int64
 	lastRequest atomic.Uint64 // the last request id assigned
 	locals      *localSessions
@@ -95,8 +96,8 @@ func (a *requestActor) openLocally() {
 	locals.Begin()
 }
 
-// firstRequest continues the request ids of the previous pipeline. A new process starts at a random number, because the leader may
-// still hold proposals from the previous process, whose ids must not be reused.
+// firstRequest returns the request id to start from, which continues the sequence of the previous pipeline. A new process starts at a
+// random number, because the leader may still hold proposals from the previous process, and their request ids must not be reused.
 func (a *requestActor) firstRequest() messages.RequestID {
 	if next := a.kept.lastRequest.Load(); next != 0 {
 		return messages.RequestID(next)
@@ -124,7 +125,8 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.flush(ctx)
 		a.core.Hold()
 	case stage.Relink:
-		// All requests read so far must reach the commit processor before it resubmits the waiting ones to the new leader.
+		// All requests read so far must reach the commit processor before the commit processor resubmits its waiting requests to the new
+		// leader.
 		a.flush(ctx)
 		a.env.Relink(m)
 		a.core.Resubmit()
@@ -170,7 +172,7 @@ func (a *requestActor) flush(ctx actor.Context) {
 	a.core.Sent(out)
 }
 
-// stamp records when requests are sent, so that the next stages can measure their queueing time.
+// stamp sets the send time of the requests in the outbox, so that the next stages can measure their queueing time.
 func stamp(out messages.Outbox, now int64) {
 	for i := range out {
 		if m, ok := out[i].Msg.(*messages.Requests); ok {

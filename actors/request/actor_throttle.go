@@ -9,10 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// checkStale is sent periodically while requests are waiting in front of a full pipeline.
+// checkStale is sent periodically while requests are waiting to enter a full pipeline.
 type checkStale struct{}
 
-// throttled handles the messages that only a server with a request throttle receives.
+// `throttled` handles the messages that are sent only if the request throttle is enabled.
 func (a *requestActor) throttled(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case stage.Delivered:
@@ -49,7 +49,7 @@ func (a *requestActor) connClosed(m *messages.ConnClosed) {
 	a.throttle.ConnClosed(m, a.env.Clock.MonoUs())
 }
 
-// stalled schedules a check, so that stale requests are found even if no request completes.
+// `stalled` schedules a check for stale requests, so that they are found even if no request completes.
 func (a *requestActor) stalled(ctx actor.Context) {
 	t := a.throttle
 	if t == nil || a.stall != nil || t.waiting.Len() == 0 || !t.opts.DropStale || !t.opts.StaleLatency || t.opts.StallTime <= 0 {

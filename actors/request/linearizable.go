@@ -5,9 +5,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A linearizable read sees every write that any server acknowledged before the read arrived. A server's own state may be stale, even on
-// a leader, because another leader may have been elected without its knowledge. Like a sync, such a read therefore waits until a quorum
-// has confirmed the leader, and for all transactions committed by then.
+// A linearizable read sees every write that any server acknowledged before the read arrived. A server's own state may be stale. That is
+// true even on a leader, because another leader may have been elected without its knowledge. Like a sync, a linearizable read therefore
+// waits until a quorum has confirmed the leader, and until all transactions committed by then have been applied.
 
 // needsConfirmation reports whether a request is a read that must wait for the leader to be confirmed. This is never needed on a
 // standalone server.
@@ -16,8 +16,8 @@ func (p *Processor) needsConfirmation(r *messages.Request) bool {
 }
 
 // confirmLeader forwards a linearizable read and asks the leader to confirm its leadership. Later reads in the same batch share that
-// confirmation, because they had already arrived when it was requested. Reads in a later batch need a new one. The body of the read is
-// not sent to the leader.
+// confirmation, because they had already arrived when the confirmation was requested. Reads in a later batch need a new confirmation.
+// The body of the read is not sent to the leader.
 func (p *Processor) confirmLeader(r *messages.Request) {
 	p.lastRequest++
 	r.Ticket = p.lastRequest

@@ -11,10 +11,10 @@ import (
 )
 
 // throttle limits the number of requests between the request processor and the final stage. Excess requests from all connections wait
-// here in arrival order. Without it, every connection may have requests in the pipeline, however many connections there are.
+// here in arrival order. Without the throttle, the number of requests in the pipeline grows with the number of connections.
 //
-// Pings, handshakes and the requests of custom stages bypass the throttle; a stage that is holding requests may be waiting for one of
-// its own. A closeSession request is never dropped.
+// Pings, handshakes and requests submitted by custom stages bypass the throttle. A custom stage may be holding client requests until
+// one of its own requests completes, so its own requests must not wait. A closeSession request is never dropped.
 type throttle struct {
 	p         *Processor
 	opts      stage.ThrottleOptions
@@ -69,14 +69,15 @@ func (t *throttle) Requests(items []messages.Request, now int64) {
 	}
 }
 
-// Delivered records that n requests have reached the final stage and admits as many waiting ones. Requests admitted by an earlier
-// pipeline cannot raise the capacity above the limit.
+// Delivered is called when n requests have reached the final stage, and admits up to n waiting requests. The count may include requests
+// that an earlier pipeline admitted, but the capacity never rises above the limit.
 func (t *throttle) Delivered(n int, now int64) {
 	t.delivered = min(t.delivered+int64(n), t.p.passed)
 	t.release(now)
 }
 
-// ConnClosed handles a closed connection. If its waiting requests are still to be executed, the notice is queued after them.
+// ConnClosed handles a closed connection. If the connection's waiting requests will still be executed, the ConnClosed message is queued
+// after them.
 func (t *throttle) ConnClosed(m *messages.ConnClosed, now int64) {
 	if len(t.byConn[m.Conn]) > 0 {
 		if !t.opts.DropStale || !t.opts.StaleConnection {
@@ -112,7 +113,7 @@ func (t *throttle) release(now int64) {
 	}
 }
 
-// pass sends requests into the pipeline. since is when they started to wait.
+// `pass` sends requests into the pipeline. `since` is the time when they started to wait.
 func (t *throttle) pass(items []messages.Request, since, now int64) {
 	if len(items) == 0 {
 		return
@@ -129,8 +130,8 @@ func (t *throttle) pass(items []messages.Request, since, now int64) {
 	t.p.Requests(items)
 }
 
-// rejected replaces requests that have waited too long with rejections. Pings and requests that close the connection are left
-// unchanged.
+// `rejected` replaces requests that have waited too long with rejections. Pings and requests that close the connection are
+// left unchanged.
 func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	items = slices.Clone(items)
 	for i := range items {
@@ -143,7 +144,7 @@ func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	return items
 }
 
-// late reports whether a request is stale because it is older than its session timeout.
+// `late` reports whether a request is stale because it is older than its session timeout.
 func (t *throttle) late(r *messages.Request, now int64) bool {
 	if !t.opts.StaleLatency || r.Op == messages.OpCloseSession {
 		return false
@@ -152,14 +153,14 @@ func (t *throttle) late(r *messages.Request, now int64) bool {
 	return timeout > 0 && now-r.Received > timeout
 }
 
-// ended reports whether a connection's waiting requests are stale because the connection has closed.
+// `ended` reports whether a connection's waiting requests are stale because the connection has closed.
 func (t *throttle) ended(conn messages.ConnID) bool {
 	own := t.byConn[conn]
 	return t.opts.StaleConnection && len(own) > 0 && own[len(own)-1].Value.(*waitingRequests).ended != nil
 }
 
-// closeLate drops a connection's waiting requests and closes it. It also detaches the session from the connection, because requests
-// that arrive later must not be executed without the dropped ones.
+// closeLate drops a connection's waiting requests and closes the connection. It also detaches the session from the connection, because
+// later requests must not be executed once earlier requests have been dropped.
 func (t *throttle) closeLate(w *waitingRequests) {
 	conn, session := w.conn, w.items[0].Session
 	t.drop(conn, errStale)
@@ -191,7 +192,7 @@ func (t *throttle) add(w *waitingRequests) {
 	t.byConn[w.conn] = append(t.byConn[w.conn], t.waiting.PushBack(w))
 }
 
-// remove removes the oldest waiting entry, which is also the oldest of its connection.
+// remove removes the oldest waiting entry from the shared queue and from the list of its connection, where it is also the oldest entry.
 func (t *throttle) remove(e *list.Element) {
 	w := t.waiting.Remove(e).(*waitingRequests)
 	if own := t.byConn[w.conn]; len(own) > 1 {

@@ -39,7 +39,8 @@ func (w *window) ask(conn messages.ConnID, first int32, ops ...messages.OpCode) 
 	w.Requests(items, w.now)
 }
 
-// passed checks the requests sent to the commit processor, written as "connection.xid" with a trailing ! if rejected.
+// `passed` checks which requests were sent to the commit processor. Each is written as "connection.xid", followed by ! if it
+// was rejected.
 func (w *window) passed(want ...string) {
 	w.t.Helper()
 	var got []string

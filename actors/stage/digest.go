@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// DigestQuery asks the commit processor for the digest of the tree after all transactions that it received earlier. The final processor
-// sends a Digest to To.
+// DigestQuery asks for the digest of the tree after all transactions that the commit processor received before this query. The final
+// stage sends the resulting Digest to the address in the To field.
 type DigestQuery struct{ To *actor.PID }
 
 // Digest is the tree's ReplicatedDigest at a zxid.

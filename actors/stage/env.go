@@ -34,18 +34,19 @@ type Env struct {
 	Tree *tree.Shared
 	// Store holds the transaction log and the snapshots on disk.
 	Store *persistence.Store
-	// Recovery is the state that this generation started from. Its log belongs to the sync stage. It is nil on a read-only server.
+	// Recovery is the state that this generation of the pipeline started from. Only the sync stage uses its log. Recovery is nil on a
+	// read-only server.
 	Recovery *persistence.Recovered
 	// NoLog is true on an observer that keeps no log (syncEnabled=false), and false in all other roles.
 	NoLog bool
-	// DiskFull is true if the log had no space when this generation started.
+	// DiskFull is true if the log had no space when this generation of the pipeline started.
 	DiskFull bool
 	// ZooKeeper is set while this server follows a ZooKeeper ensemble, until the first Relink.
 	ZooKeeper *ZooKeeper
-	// Log adds the stage's name to each line.
+	// Log is a logger that adds the stage's name to each line.
 	Log zerolog.Logger
 
-	// ShowsReplies is set by the final stage in its own Env to route its messages to connections through the BeforeReply stages.
+	// ShowsReplies routes messages for connections through the BeforeReply stages. The final stage sets it in its own Env.
 	ShowsReplies bool
 }
 
@@ -114,7 +115,7 @@ func (env *Env) address(slot messages.Slot, next *actor.PID, msg any) *actor.PID
 	return nil
 }
 
-// applied returns the actor to notify of applied transactions: prep if it runs on this server, otherwise nil.
+// `applied` returns the actor to notify of applied transactions: prep if it runs on this server, otherwise nil.
 func (env *Env) applied() *actor.PID {
 	if env.Role == RoleStandalone || env.Role == RoleLeader {
 		return env.Writes

@@ -6,18 +6,18 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// CustomLinks holds the addresses of the custom stages' wrappers, in order, for each hook point. The last wrapper is followed by the
-// next built-in stage: the request processor for BeforeRequest, prep for BeforePrep and BeforeProposal, and nil for BeforeReply, where
-// the connections come next.
+// CustomLinks holds the addresses of the custom stages' wrappers, in order, for each hook point. Except for AfterCommit, each list ends
+// with the address of the next built-in stage: the request processor for BeforeRequest, and prep for BeforePrep and BeforeProposal. The
+// list for BeforeReply ends with nil, because replies then go to their connections.
 type CustomLinks struct {
 	BeforeRequest  []*actor.PID
 	BeforePrep     []*actor.PID
-	BeforeProposal []*actor.PID // prep sends transactions to the first and gets them back from the last
+	BeforeProposal []*actor.PID // prep sends transactions to the first wrapper and gets them back from the last
 	AfterCommit    []*actor.PID
 	BeforeReply    []*actor.PID
 }
 
-// RemotePrefix is the prefix of the remote address of a custom stage that submits its own requests.
+// RemotePrefix starts the string that is used as the client address when a custom stage submits its own requests.
 const RemotePrefix = "stage:"
 
 // Entry returns where a connection sends its requests: the first BeforeRequest stage if there is one, otherwise the request processor.
@@ -28,21 +28,21 @@ func (l *Links) Entry() *actor.PID {
 	return l.Request
 }
 
-// Links holds the addresses of a stage's neighbors. An address is a name, so it is known before its actor is spawned. Links are valid
-// for one generation of the pipeline, or until the next Relink.
+// Links holds the addresses of a stage's neighbors. An actor's address is derived from its name, so the address is known before the
+// actor is spawned. Links are valid for one generation of the pipeline, or until the next Relink.
 type Links struct {
 	// Request is the request processor, in every role.
 	Request *actor.PID
-	// Writes is the destination of writes. On a leader or standalone server it is prep or the first BeforePrep stage. On a follower or
-	// observer it is the link to the leader. It is nil on a read-only server.
+	// Writes is the actor that write requests are sent to. On a leader or standalone server it is prep or the first BeforePrep stage. On a
+	// follower or observer it is the link to the leader. It is nil on a read-only server.
 	Writes *actor.PID
 	// Proposal is a leader's proposal stage. It is nil in all other roles.
 	Proposal *actor.PID
-	// Sync writes the transaction log. It is nil on a read-only server.
+	// Sync is the stage that writes the transaction log. It is nil on a read-only server.
 	Sync *actor.PID
 	// Commit is the commit processor, in every role.
 	Commit *actor.PID
-	// Final applies transactions and replies to clients, in every role.
+	// Final is the stage that applies transactions and replies to clients, in every role.
 	Final *actor.PID
 	// Sessions is the session tracker. On a leader or standalone server it expires sessions, on a follower or observer it reports touches
 	// to the leader, and on a read-only server it tracks local sessions.
@@ -56,9 +56,9 @@ type Links struct {
 	Leader *actor.PID
 	// Member is this server's own leader or learner actor. It is nil on a standalone or read-only server.
 	Member *actor.PID
-	// Commands answers four-letter words. It lives as long as the server.
+	// Commands is the actor that answers four-letter words. It lives as long as the server.
 	Commands *actor.PID
-	// Reads answers reads that can bypass the pipeline. It is nil if no read may bypass it.
+	// Reads is used to answer reads that can bypass the pipeline. It is nil if all reads must go through the pipeline.
 	Reads Reads
 	// Custom holds the wrappers of the custom stages. It is nil if no custom stage is configured.
 	Custom *CustomLinks
@@ -67,17 +67,18 @@ type Links struct {
 	LastZxid func() messages.Zxid
 }
 
-// Reads answers reads on the goroutine of the requesting connection.
+// Reads is the interface for answering read requests on the goroutine of the requesting connection.
 type Reads interface {
-	// Answer answers as many of a connection's leading requests as it can, and returns their number and their replies. All earlier
-	// requests of the connection must have been answered. upToDate reports whether the connection has processed all its messages.
+	// Answer answers as many requests from the start of a connection's batch as it can. It returns how many it answered, and their
+	// replies. All earlier requests of the connection must have been answered. The upToDate callback reports whether the connection has
+	// processed all its messages.
 	Answer(items []messages.Request, upToDate func() bool) (n int, out messages.Output)
 }
 
 // Touches returns the session tracker to notify of active clients.
 func (l *Links) Touches() *actor.PID {
 	if l.LocalSessions != nil {
-		return l.LocalSessions // it forwards the touches of global sessions
+		return l.LocalSessions // the local tracker forwards the touches of global sessions
 	}
 	return l.Sessions
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ChangeMembers asks a leader's prep for a reconfiguration on behalf of the server itself, so no ACL is checked. Prep calls Done, which
-// must not block, with either the version that the new membership will have once committed, or an error.
+// ChangeMembers asks a leader's prep for a reconfiguration on behalf of the server itself, so no ACL is checked. Prep calls Done with
+// either an error or the version that the new membership will have once it is committed. Done must not block.
 type ChangeMembers struct {
 	Change messages.MembershipChange
 	Done   func(version messages.Zxid, err error)

@@ -1,8 +1,8 @@
 package stage
 
-// EarlyBatch is the number of writes at which the stages before the log forward a batch without waiting for their mailbox to drain.
-// Otherwise, under load, all writes would travel as one batch, leaving the stages idle during its fsync and the disk idle while they
-// work.
+// EarlyBatch is the batch size, in writes, at which the stages before the log forward a batch without waiting for their mailbox to
+// drain. Otherwise, under load, all writes would travel as one batch. The stages would then be idle during the fsync, and the disk
+// would be idle while the stages process the batch.
 const EarlyBatch = 64
 
 // ReportLocalSessions asks the request processor to report all local sessions to their tracker.
@@ -18,6 +18,6 @@ type Resubmit struct{}
 // Resubmitted notifies the request processor that the waiting requests have been sent to the new leader.
 type Resubmitted struct{}
 
-// Delivered reports to the request processor how many of its requests have reached the final stage. Final sends it only if
+// Delivered reports to the request processor how many of its requests have reached the final stage. The final stage sends it only if
 // ThrottleOptions sets a limit.
 type Delivered struct{ Requests int }

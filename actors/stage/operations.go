@@ -29,9 +29,9 @@ func MakesEphemeral(op messages.OpCode, flags int32) bool {
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
-// NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper goes by the flag if it requests a
-// container or a TTL node; otherwise the opcode determines whether the result includes a Stat. NameCreates returns false if a record
-// without a TTL has a TTL flag, which makes the whole multi malformed.
+// NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper uses the flag to decide whether to
+// create a container or a TTL node. For other nodes, the opcode determines whether the result includes a Stat. NameCreates returns
+// false if a record has a TTL flag but no TTL field, which makes the whole multi malformed.
 func NameCreates(ops []jute.MultiOp) bool {
 	for i := range ops {
 		q, ok := ops[i].Record.(jute.CreateRequest)
@@ -69,7 +69,7 @@ func Rejected(r *messages.Request, code messages.ErrCode) messages.Request {
 	return rejected
 }
 
-// RejectedAs decodes a placeholder created by Rejected into the error code and the original request.
+// RejectedAs decodes a placeholder that the Rejected function created, and returns the error code and the original request.
 func RejectedAs(r *messages.Request) (code messages.ErrCode, was messages.Request) {
 	d := jute.NewDecoder(r.Body)
 	was = *r
@@ -78,8 +78,8 @@ func RejectedAs(r *messages.Request) (code messages.ErrCode, was messages.Reques
 	return code, was
 }
 
-// QuorumCheck returns the request that is sent to the leader for a new local session. It is a linearizable read, which a leader of any
-// release completes once a quorum has confirmed its leadership.
+// QuorumCheck returns the request that is sent to the leader before a new local session is granted. The request is a linearizable read,
+// because a leader of any release completes such a read once a quorum has confirmed its leadership.
 func QuorumCheck(r *messages.Request) messages.Request {
 	return messages.Request{Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpExists, Local: true, Fresh: true}
 }

@@ -37,7 +37,8 @@ type Options struct {
 type Passwords string
 
 const (
-	// PasswordsAuto means PasswordsZooKeeper if the server's data came from ZooKeeper, and PasswordsRandom otherwise. So does "".
+	// PasswordsAuto means PasswordsZooKeeper if the server's data came from ZooKeeper, and PasswordsRandom otherwise. The empty string has
+	// the same meaning.
 	PasswordsAuto Passwords = "auto"
 	// PasswordsRandom generates unpredictable passwords, which ZooKeeper would not accept.
 	PasswordsRandom Passwords = "random"
@@ -63,7 +64,7 @@ func DefaultOptions() Options {
 // the previous fsync share the next.
 type FlushOptions struct {
 	Delay time.Duration // maximum time between fsyncs while transactions are pending (flushDelay); 0 disables the delay
-	Idle  time.Duration // time without a new transaction that ends the delay (maxWriteQueuePollTime)
+	Idle  time.Duration // the delay ends if no new transaction arrives for this long (maxWriteQueuePollTime)
 	Batch int           // batch size that ends the delay (maxBatchSize); 0 means no limit
 }
 
@@ -78,8 +79,8 @@ type ConnOptions struct {
 	// PendingOutput is the number of unwritten bytes at which a connection stops reading, so that a client that does not read its replies
 	// cannot fill the server's memory.
 	PendingOutput int
-	// OutputLimit is the number of unwritten bytes above which a connection is closed. Watch events need no request, so they keep
-	// accumulating for a client that has stopped reading.
+	// OutputLimit is the number of unwritten bytes above which a connection is closed. PendingOutput alone is not enough, because watch
+	// events keep accumulating for a client that has stopped reading, even if it sends no requests.
 	OutputLimit int
 	// OutputBudget is the memory, in bytes, that the pending output of all connections may use (maxUnreadBytes). Above it, the connections
 	// that hold the most are closed.
@@ -88,17 +89,17 @@ type ConnOptions struct {
 	// such requests stop reading.
 	RequestBudget int64
 	// LargeRequest is the size in bytes above which a request counts as large (largeRequestThreshold); 0 disables the check. LargeRequests
-	// limits the total size of unanswered large requests across all connections (largeRequestMaxBytes). A connection whose request would
-	// exceed it is closed.
+	// limits the total size of unanswered large requests across all connections (largeRequestMaxBytes). A connection is closed if its
+	// request would exceed that total.
 	LargeRequest  int
 	LargeRequests int64
 	Throttle      ConnThrottle
 	// MaxWatches is the maximum number of watches per connection (maxWatchesPerConnection). Zero means no limit.
 	MaxWatches int
-	// Words lists the known four-letter words. A false value means that the word is disabled, so the connection does not wait for its
-	// argument.
+	// Words lists the known four-letter words. A false value means that the word is disabled, so the connection does not wait for the
+	// word's argument.
 	Words map[string]bool
-	// RejectReason, if not empty, explains why sessions cannot be opened at the moment. Four-letter words are answered either way.
+	// RejectReason, if not empty, explains why sessions cannot be opened at the moment. Four-letter words are still answered.
 	RejectReason      string
 	ReadOnly          bool // only clients that accept a read-only server get a session
 	LinearizableReads bool // all reads are linearizable (reads.linearizable)
@@ -115,11 +116,11 @@ type ConnThrottle struct {
 	FillTime   time.Duration // refill interval
 	Opened     int           // cost of opening a session, in tokens
 	Reattached int           // cost of reattaching a session, in tokens
-	// FreezeTime is the interval between adjustments of the probability of dropping a client at random. A negative value disables random
-	// drops.
+	// FreezeTime is the interval between adjustments of the drop probability, which is the probability of rejecting a client at random. A
+	// negative value disables random drops.
 	FreezeTime    time.Duration
-	DropIncrease  float64 // added to that probability when the bucket is empty
-	DropDecrease  float64 // subtracted when at most DecreaseRatio of the tokens are missing
+	DropIncrease  float64 // added to the drop probability when the bucket is empty
+	DropDecrease  float64 // subtracted from it when the fraction of missing tokens is at most DecreaseRatio
 	DecreaseRatio float64
 }
 
@@ -140,7 +141,7 @@ func DefaultConnOptions() ConnOptions {
 	}
 }
 
-// ThrottleOptions limits the number of requests in the pipeline. Excess requests wait in front of it, in arrival order.
+// ThrottleOptions limits the number of requests in the pipeline. Excess requests wait to enter the pipeline, in arrival order.
 type ThrottleOptions struct {
 	MaxRequests int // limit for this server's clients (request_throttle_max_requests); 0 disables the throttle
 	// DropStale drops stale waiting requests and closes their connection (request_throttle_drop_stale). The next two fields define which
@@ -151,8 +152,8 @@ type ThrottleOptions struct {
 	// StallTime is the interval between checks for stale requests while the pipeline is full and makes no progress
 	// (request_throttle_stall_time). Zero disables these checks.
 	StallTime time.Duration
-	// OpWait is how long a request may wait and still be executed (throttled_op_wait_time). Requests that wait longer fail with
-	// messages.ErrThrottledOp. Zero means no limit.
+	// OpWait is the maximum time that a request may wait to enter the pipeline (throttled_op_wait_time). Requests that wait longer fail
+	// with messages.ErrThrottledOp. Zero means no limit.
 	OpWait time.Duration
 }
 

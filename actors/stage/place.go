@@ -7,7 +7,8 @@ type Custom interface {
 	StageID() string // unique within a server
 	StagePlace() Place
 	RunsOn(r Role) bool // reports whether the stage runs in this role
-	// Wrapper returns the constructor of the actor between the pipeline and the stage. index is the stage's position at its hook point.
+	// Wrapper returns the constructor of the actor that sits between the pipeline and the stage. `index` is the stage's position among the
+	// stages at its hook point.
 	Wrapper(index int) func(env *Env) actor.Actor
 }
 

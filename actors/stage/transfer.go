@@ -12,7 +12,7 @@ type HoldPrep struct{}
 // ReleasePrep makes prep resume, starting with the postponed requests.
 type ReleasePrep struct{}
 
-// PrepHeld reaches the leader actor after all results that prep produced before it was held.
+// PrepHeld confirms HoldPrep. It reaches the leader actor after all results that prep produced before it was held.
 type PrepHeld struct {
 	Owners []messages.SessionOwnership // the server that each session's client is connected to, sorted by session
 }
@@ -20,10 +20,11 @@ type PrepHeld struct {
 // HoldWrites makes the request processor send writes to the commit processor only.
 type HoldWrites struct{}
 
-// Quiesce asks the sync stage, and the commit and final stages, to send Quiet to To once they have finished all earlier work.
+// Quiesce asks the sync stage, or the commit and final stages, to finish all earlier work and then send Quiet to the address in the To
+// field.
 type Quiesce struct{ To *actor.PID }
 
-// Quiet answers Quiesce. Stage is NameSync or NameFinal.
+// Quiet is the response to Quiesce. Stage is NameSync or NameFinal.
 type Quiet struct{ Stage string }
 
 // Relink gives a stage or a connection its new neighbors and the server's new role.
@@ -33,7 +34,7 @@ type Relink struct {
 	Epoch uint32
 }
 
-// Relink updates env for the new role. It clears ZooKeeper, because the new leader is a member of this server's own ensemble.
+// Relink updates env for the new role. It clears env.ZooKeeper, because the new leader is a member of this server's own ensemble.
 func (env *Env) Relink(m Relink) {
 	env.Links, env.Role, env.Epoch, env.ZooKeeper = m.Links, m.Role, m.Epoch, nil
 }

@@ -2,7 +2,8 @@ package stage
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Validation travels from prep through the BeforeProposal stages and back to prep. It returns in parts if a stage delays some items.
+// Validation is a message that carries transactions from prep through the BeforeProposal stages and back to prep. If a stage delays
+// some items, prep gets them back in several messages.
 type Validation struct {
 	Round int // the speculation round that prep is waiting for
 	Items []ValidationItem

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A frozen decoder returns a large value as a slice of the request, unless that would keep much other memory alive. All other values
-// are copied.
+// A frozen decoder returns a large value as a slice of the request, unless the slice would keep a lot of unrelated memory alive. All
+// other values are copied.
 func TestFrozenDecoderCopiesNoLargeValue(t *testing.T) {
 	large, small := bytes.Repeat([]byte("x"), keepChunk), []byte("small")
 	for _, c := range []struct {

@@ -3,14 +3,15 @@ package jute
 import "github.com/troupekeeper/troupe/messages"
 
 // Guard is a Troupe extension for a delete, setData or setACL outside a multi. It is a stricter condition than a version, because it
-// also detects a node that was deleted and recreated. It follows a record whose version is GuardedVersion, so a leader that does not
-// support guards rejects the request. If the node does not match, the error is ErrBadVersion.
+// also detects a node that was deleted and recreated. The guard is appended to a request whose version field is GuardedVersion, so a
+// leader that does not support guards sees a wrong version and rejects the request. If the node does not match the guard, the error is
+// ErrBadVersion.
 type Guard struct {
 	Czxid                      messages.Zxid
 	Version, Aversion, Creates int32 // -1 matches any value
 }
 
-// GuardedVersion is the version value that announces a Guard after the request.
+// GuardedVersion is the value of a request's version field that indicates that a Guard follows the request.
 const GuardedVersion = -2
 
 // guardSize is the length of a Guard in bytes.

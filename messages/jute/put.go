@@ -8,16 +8,18 @@ type PutMode int32
 // The put modes. A put fails if the node is not in the state that its mode expects.
 const (
 	PutNew     PutMode = 0 // the node does not exist and is created
-	PutChange  PutMode = 1 // the node exists and keeps its creation, type and children; its create count can only rise
+	PutChange  PutMode = 1 // the node exists and keeps its creation time, type and children; its create count can only rise
 	PutReplace PutMode = 2 // the node exists without children and is atomically deleted and recreated
 	// PutCreates raises the create count of an existing node and changes nothing else. It fails with ErrNodeExists if the count is already
-	// high enough. For the root with a count of 0, it does so for any caller, whereas earlier releases return a different error.
+	// high enough. A request for the root with a count of 0 fails with ErrNodeExists regardless of the caller's permissions. Earlier
+	// releases return a different error, so clients can use that request to detect the release.
 	PutCreates PutMode = 3
 )
 
 // PutRequest writes a node with the counters and timestamps that it had at another time or in another ensemble. It is a Troupe
 // extension for the superuser and administrators. The zxids in the node's Stat are new, so that reconnecting clients notice the change.
-// The counters are minimums: the leader raises them above those of the existing node and of nodes previously deleted at the path.
+// The counters in the request are minimums: the leader raises them above the counters of the existing node and of nodes previously
+// deleted at the path.
 //
 // A put becomes one or two transactions of the ordinary types, with the node's timestamps in their headers.
 type PutRequest struct {
@@ -31,9 +33,9 @@ type PutRequest struct {
 	Version      int32 // data version
 	Aversion     int32 // ACL version
 	Creates      int32 // number of children ever created, which is also the next sequence number
-	// Counted indicates that the parent's create count already includes this node, because the parent was put with its original count.
-	// Otherwise the count rises by one, as with any create. Because Counted lowers the parent's cversion, the leader honors it only for a
-	// parent that the same session has put at a path where no node was deleted before.
+	// Counted indicates that the parent's create count already includes this node, because an earlier put gave the parent its original
+	// count. Otherwise the count rises by one, as with any create. Setting Counted lowers the parent's cversion. The leader therefore
+	// honors it only if the same session created the parent with a put, and no node was previously deleted at the parent's path.
 	Counted bool
 }
 

@@ -8,10 +8,11 @@ import "github.com/troupekeeper/troupe/messages"
 type ChildrenPageRequest struct {
 	Path   string
 	Prefix string // only names with this prefix
-	After  string // only names after this one
-	Before string // only the last names before this one
+	After  string // only names that sort after this name
+	Before string // only the names that sort immediately before this name
 	Limit  int32
-	// Now requests unsorted children while the server is still sorting. Without it, the page is empty until sorting has finished.
+	// If Now is set, the server returns unsorted children while it is still sorting. Otherwise the page is empty until sorting has
+	// finished.
 	Now bool
 }
 
@@ -69,8 +70,8 @@ type WalkRequest struct {
 	Find   messages.Find
 	Data   bool // include node data
 	ACL    bool
-	// Usage counts the nodes instead of returning them. The reply to the last step lists up to Most subtrees that are rooted at most Depth
-	// levels below the first node.
+	// If Usage is set, the nodes are counted instead of returned, and the reply to the last step lists subtrees. The Most field limits the
+	// number of subtrees, and the Depth field limits how many levels below the first node their roots may be.
 	Usage       bool
 	Depth, Most int32
 }

@@ -30,7 +30,7 @@ const (
 	codeStr32   = 0xdb
 	codeArray16 = 0xdc
 	codeArray32 = 0xdd
-	minNegative = 0xe0 // encodes -32; the range ends at 0xff, which is -1
+	minNegative = 0xe0 // encodes -32; the codes from here to 0xff encode -32 to -1
 )
 
 // Buffer is a byte slice to which msgpack values are appended. As with append, the caller must use the buffer that a method returns.

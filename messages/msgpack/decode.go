@@ -11,8 +11,8 @@ import (
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 )
 
-// decoder uses the library to read primitive values but assembles them itself. On its own, the library would allocate a list of
-// whatever length the input claims, silently truncate integers, and accept floats, maps and nil where they are not valid.
+// decoder uses the library to read primitive values, but builds structs and lists itself. The library's own decoding would allocate a
+// list of whatever length the input claims, silently truncate integers, and accept floats, maps and nil where they are not valid.
 type decoder struct {
 	*msgpack.Decoder
 	in *bytes.Reader
@@ -23,8 +23,8 @@ var decoders = sync.Pool{New: func() any {
 	return &decoder{Decoder: msgpack.NewDecoder(in), in: in}
 }}
 
-// Decode decodes the output of Append into the struct that v points to, which must be zero. The result shares no memory with data, and
-// all of data must be consumed. After an error, the contents of the struct are undefined.
+// Decode decodes the output of Append into the struct that v points to. The struct must be zero initially, and data must have no
+// trailing bytes. The result shares no memory with data. After an error, the contents of the struct are undefined.
 func Decode(data []byte, v any) error {
 	p := reflect.ValueOf(v).Elem()
 	d := decoders.Get().(*decoder)

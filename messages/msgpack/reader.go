@@ -8,8 +8,9 @@ import (
 	"math"
 )
 
-// Reader reads msgpack values from a record. The first error is sticky, and all later reads return zero values, so it is enough to call
-// End after the last value. Lengths are also zero after an error, so they are safe to allocate with.
+// Reader reads msgpack values from a record. The first error is sticky, and all later reads return zero values, so it is enough to
+// check for errors by calling End after the last value. Lengths are also zero after an error, so they can safely be used to allocate
+// memory.
 type Reader struct {
 	left []byte
 	size int // size of the whole record
@@ -38,7 +39,7 @@ func (r *Reader) End() error {
 	return r.err
 }
 
-// Array reads the header of an array that must have exactly want values.
+// Array reads the header of an array, and fails unless the array has exactly `want` values.
 func (r *Reader) Array(want int) {
 	if n := r.arrayLen(); n != uint64(want) && r.err == nil {
 		r.Fail(fmt.Errorf("array has %d elements, expected %d, before byte %d", n, want, r.offset()))
@@ -79,7 +80,7 @@ func (r *Reader) Nil() bool {
 	return true
 }
 
-// Passes reports whether the next bytes equal encoding, and skips them if so.
+// Passes reports whether the next bytes equal the given encoding, and skips them if so.
 func (r *Reader) Passes(encoding []byte) bool {
 	if !bytes.HasPrefix(r.left, encoding) {
 		return false
@@ -184,8 +185,8 @@ func (r *Reader) Bin() []byte {
 	}
 }
 
-// code consumes the type code of the next value. At the end of the record it returns an invalid code and leaves the error to wrong,
-// which keeps code small enough to be inlined.
+// `code` consumes the type code of the next value. At the end of the record it returns an invalid code without recording an
+// error. The `wrong` method records the error later, which keeps this method small enough to be inlined.
 func (r *Reader) code() byte {
 	if len(r.left) == 0 {
 		return codeUnused
@@ -233,7 +234,7 @@ func (r *Reader) short(n uint64) {
 	}
 }
 
-// wrong records an error for the unexpected type code c, which code has just returned.
+// `wrong` records an error for the unexpected type code c, which has just been read.
 func (r *Reader) wrong(c byte, want string) {
 	switch {
 	case r.err != nil:

@@ -88,7 +88,7 @@ func goldenMessage(typ reflect.Type, variant int) any {
 type filler struct {
 	variant int
 	state   uint64
-	long    bool // the next list is longer than the shortest header allows
+	long    bool // the next list is too long for the shortest array header
 }
 
 func (f *filler) next(n int) int {

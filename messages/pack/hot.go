@@ -9,8 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/messages/msgpack"
 )
 
-// hotList returns the list that a message consists of, as a *[]messages.Request or *[]messages.Proposal, or nil for any other message.
-// Every write travels between servers in such lists, so they have handwritten encoders and decoders.
+// hotList returns the list in a message that consists of only a list of requests or proposals, as a *[]messages.Request or
+// *[]messages.Proposal. It returns nil for any other message. Every write travels between servers in such lists, so the lists have
+// handwritten encoders and decoders.
 func hotList(msg any) any {
 	switch m := msg.(type) {
 	case *messages.Requests:

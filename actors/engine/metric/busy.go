@@ -14,13 +14,13 @@ type BusyTimes struct {
 	all map[string]*BusyTime
 }
 
-// BusyTime is how long the actors of one kind have occupied their loops, in microseconds. It covers whole turns, including any time
-// that a turn spends waiting, for example for the disk.
+// BusyTime is how long the actors of one kind have occupied their loops, in microseconds. It covers whole turns (runs of an actor on
+// its loop), including any time that a turn spends waiting, for example for the disk.
 type BusyTime struct {
 	Counter
 	Loop  string       // the loop they run on: LoopStages, LoopConnections or LoopOwn
 	clock func() int64 // monotonic microseconds
-	each  uint32       // one in this many turns is measured
+	each  uint32       // sampling rate: one in this many turns is measured
 	draws atomic.Uint32
 	loops map[any]struct{}
 }
@@ -32,12 +32,12 @@ const (
 	LoopOwn         = "own" // each actor of the kind has its own loop
 )
 
-// busySample is the sampling rate for short turns: only one in this many is measured, because reading the clock would be a significant
-// part of the turn. Actors that may block have long turns, all of which are measured.
+// busySample is the sampling rate for short turns. Only one in busySample turns is measured, because reading the clock would take a
+// significant part of a turn. Actors that may block have long turns, so all their turns are measured.
 const busySample = 32
 
-// Of returns the BusyTime of a kind of actor, creating it if necessary. loop identifies the loop that this actor runs on, and sort is
-// its type. If all is true, every turn is measured. clock returns monotonic microseconds.
+// Of returns the BusyTime of a kind of actor, creating it if necessary. `loop` identifies the loop that this actor runs on, and `sort`
+// is the value for BusyTime.Loop. If `all` is true, every turn is measured. `clock` returns monotonic microseconds.
 func (b *BusyTimes) Of(kind, sort string, loop any, all bool, clock func() int64) *BusyTime {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -79,7 +79,8 @@ func (b *BusyTimes) Each() iter.Seq2[string, *BusyTime] {
 	}
 }
 
-// draw chooses which of the next turns to measure. Multiples of the golden ratio are spread evenly and need no random source.
+// draw chooses which of the next turns to measure. It uses multiples of the golden ratio, which are spread evenly, so no random source
+// is needed.
 func (t *BusyTime) draw() uint32 { return t.draws.Add(1) * 0x9e3779b9 >> 16 % t.each }
 
 // Ended finishes a turn that was started with BusyMeter.Begin.
@@ -89,8 +90,9 @@ func (t *BusyTime) Ended(began int64) {
 	}
 }
 
-// BusyMeter samples an actor's turns at varying offsets. Every turn is therefore equally likely to be measured, even if two kinds of
-// turn alternate or an actor has only a few. Over many turns, the sum approximates the true total.
+// BusyMeter measures a sample of an actor's turns, and varies which turn it picks from each group of turns. Every turn is therefore
+// equally likely to be measured, even if two kinds of turn alternate or the actor has only a few turns. Over many turns, the sum
+// approximates the true total.
 type BusyMeter struct {
 	Kind           *BusyTime // nil disables measuring
 	turn, measured uint32

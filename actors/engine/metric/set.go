@@ -13,7 +13,8 @@ type SummarySet struct {
 	all map[string]*Summary
 }
 
-// A set has at most maxKeys keys, because each uses memory here and in Prometheus. All further keys are merged into otherKeys.
+// A set has at most maxKeys keys, because each key uses memory in this process and in Prometheus. All further keys are merged into
+// otherKeys.
 const (
 	maxKeys   = 256
 	otherKeys = "(others)"

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// Summary tracks the minimum, maximum, sum, count and percentiles of observed values. Observing takes no lock, only a few atomic
-// additions. These are rarely contended, because each summary is fed by one actor.
+// Summary tracks the minimum, maximum, sum, count and percentiles of observed values. Recording a value takes a few atomic additions
+// and no lock. The additions are rarely contended, because each summary is updated by one actor.
 type Summary struct{ state atomic.Pointer[summaryState] }
 
 // SummaryValues is the state of a Summary at one moment.
@@ -27,8 +27,8 @@ const (
 	bucketCount = exactValues + 30*powerParts
 )
 
-// summaryState is allocated on the first observation. Values go into the current one of two periods. When a new period starts, the
-// older period is added to earlier and then reused.
+// summaryState is allocated on the first observation. It keeps two periods, and new values go into the current period. When a new
+// period starts, the counts of the older period are added to the `earlier` field, and its storage is reused.
 type summaryState struct {
 	min, max, sum, count atomic.Int64
 	current              atomic.Uint32
@@ -90,7 +90,7 @@ func (s *summaryState) total(low, high, sum, n int64) {
 	s.count.Add(n)
 }
 
-// Share records n integers that add up to total and are as equal as possible.
+// Share divides total as evenly as possible into n integers and records each of them.
 func (s *Summary) Share(total, n int64) {
 	if n > 0 {
 		s.Observe(total/n, n-total%n)
@@ -116,8 +116,9 @@ func (s *Summary) ObserveAll(values []int64) {
 	state.total(low, high, sum, int64(len(values)))
 }
 
-// ObserveAges records the ages of n transactions, in milliseconds. made returns a transaction's creation time in Unix milliseconds, or
-// 0 if it has none. The times may come from another server's clock, so times in the future are skipped, as in ZooKeeper.
+// ObserveAges records the ages of n transactions, in milliseconds. The `made` callback returns a transaction's creation time in Unix
+// milliseconds, or 0 if it has none. The times may come from another server's clock, so times in the future are skipped, as in
+// ZooKeeper.
 func (s *Summary) ObserveAges(nowMs int64, n int, made func(i int) int64) {
 	for i := 0; i < n; {
 		at, same := made(i), int64(0) // transactions in a batch often have the same timestamp
@@ -145,7 +146,8 @@ func (s *Summary) Mark() (m Mark) {
 	return m
 }
 
-// Since summarizes the values observed after a mark, or after a later Reset. Min and Max have the same precision as the percentiles.
+// Since summarizes the values observed after the mark m. If Reset was called after m, it summarizes the values since the Reset. Min and
+// Max have the same precision as the percentiles.
 func (s *Summary) Since(m Mark) SummaryValues {
 	now := s.Mark()
 	if now.count < m.count {
@@ -202,7 +204,7 @@ func (s *Summary) read(all bool) SummaryValues {
 	return v
 }
 
-// buckets sums the two periods and, if all is true, the earlier values.
+// buckets returns the combined bucket counts of the two periods. If `all` is true, it includes the values from earlier periods.
 func (s *summaryState) buckets(all bool) (counts []uint64, n uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,7 +15,7 @@ type ring struct {
 	notes [ringSize]note
 }
 
-// note records that the stage finished all transactions up to last at the given time, in monotonic microseconds.
+// A note holds the zxid of the last transaction in a batch, and the time when the stage finished that batch, in monotonic microseconds.
 type note struct{ last, at atomic.Int64 }
 
 // add records a batch, unless it ends with the same transaction as the previous one.
@@ -30,8 +30,9 @@ func (r *ring) add(last messages.Zxid, at int64) {
 	r.count.Store(n + 1)
 }
 
-// find returns when the batch containing z was finished, or 0 if it is unfinished or no longer in the ring. Zxids increase and most
-// lookups are for recent batches, so find searches backward in doubling steps and then bisects the last step.
+// find returns the time when the batch containing z was finished, or 0 if the batch is unfinished or no longer in the ring. Zxids
+// increase and most lookups are for recent batches, so find searches backward in doubling steps and then does a binary search within
+// the last step.
 func (r *ring) find(z messages.Zxid) int64 {
 	n := r.count.Load()
 	oldest := uint64(0)
@@ -42,7 +43,7 @@ func (r *ring) find(z messages.Zxid) int64 {
 	if n == oldest || !has(n-1) {
 		return 0
 	}
-	found, low := n-1, oldest // note found covers z; notes below low do not, or are no longer in the ring
+	found, low := n-1, oldest // the note at index `found` covers z; notes below `low` do not, or are no longer in the ring
 	for step := uint64(1); found >= oldest+step; step *= 2 {
 		if !has(found - step) {
 			low = found - step + 1

@@ -10,7 +10,8 @@ import (
 // SlowestKept is the number of slowest writes kept per period.
 const SlowestKept = 20
 
-// slowest keeps the slowest writes of two periods. Only writes that qualify for the list take the lock.
+// `slowest` keeps the slowest writes of the current and the previous period. Its lock is taken only for writes that qualify for
+// the list.
 type slowest struct {
 	above atomic.Int64 // latency that a write must exceed to qualify, in microseconds; 0 until the list is full
 

@@ -10,8 +10,8 @@ import (
 // Timeline holds the timing notes of one server. The zero value is ready to use and allocates its memory when the first batch is
 // recorded.
 type Timeline struct {
-	// Parts summarizes the duration of each phase, in microseconds. It receives one value per batch that final applies, taken from the
-	// slowest write of this server's clients in that batch.
+	// Parts summarizes the duration of each phase, in microseconds. It receives one value for each batch that the final stage applies. The
+	// value comes from the batch's slowest write by a client of this server.
 	Parts [Parts]metric.Summary
 
 	notes   atomic.Pointer[notes]
@@ -23,9 +23,9 @@ type Timeline struct {
 type notes struct {
 	stages *[stages]ring // allocated separately: it has no pointers, so the garbage collector skips it
 	writes [writesSize]write
-	next   uint64 // next position in writes; used only by final
-	// awaited holds, by connection number, the write whose reply the connection is about to send. Another connection that maps to the same
-	// slot may overwrite it, in which case the breakdown of the earlier write is lost.
+	next   uint64 // next position in `writes`; used only by the final stage
+	// `awaited` is indexed by connection number and holds the write whose reply that connection is about to send. Another connection that
+	// maps to the same slot may overwrite the entry, in which case the breakdown of the earlier write is lost.
 	awaited [awaitedSize]atomic.Pointer[write]
 }
 
@@ -42,7 +42,7 @@ type write struct {
 	path                                       atomic.Pointer[string] // nil if the write was not slow enough to be listed
 }
 
-// applying describes the batch that final is applying.
+// `applying` describes the batch that the final stage is applying.
 type applying struct {
 	write *write // nil if the batch has no write from a client of this server
 	txn   messages.TxnBody
@@ -57,7 +57,7 @@ func (t *Timeline) memory() *notes {
 	return t.notes.Load()
 }
 
-// Note records that a stage finished a batch at the given time, in monotonic microseconds.
+// Note is called when a stage has finished a batch. It records the given time, which is in monotonic microseconds.
 func (t *Timeline) Note(s Stage, batch []messages.Proposal, at int64) {
 	if len(batch) > 0 && at != 0 {
 		t.memory().stages[s].add(batch[len(batch)-1].Header.Zxid, at)
@@ -70,7 +70,7 @@ func (t *Timeline) Synced(batch []messages.Proposal, began, ended int64) {
 	t.Note(Durable, batch, ended)
 }
 
-// Apply is called by final before it applies a batch. Applied is called afterward.
+// Apply is called by the final stage before it applies a batch. Applied is called afterward.
 func (t *Timeline) Apply(batch []messages.Delivery) {
 	t.now = applying{}
 	var slow *messages.Delivery
@@ -107,8 +107,8 @@ func (t *Timeline) Apply(batch []messages.Delivery) {
 	t.now.write, t.now.txn = w, slow.Proposal.Body
 }
 
-// Applied records that the batch has been applied to the tree. clock returns monotonic microseconds and is called only if the batch had
-// a transaction.
+// Applied is called after the batch has been applied to the tree. `clock` returns monotonic microseconds and is called only if the
+// batch had a transaction.
 func (t *Timeline) Applied(clock func() int64) {
 	if t.now.last == 0 {
 		return
@@ -146,7 +146,7 @@ func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64
 	}
 }
 
-// way assembles the latency breakdown of a write. ok is false if final is reusing the entry for another write.
+// `way` assembles the latency breakdown of a write. ok is false if the final stage is reusing the entry for another write.
 func (n *notes) way(w *write) (way Way, ok bool) {
 	zxid := w.zxid.Load()
 	way = Way{
@@ -166,7 +166,8 @@ func (n *notes) points(z messages.Zxid) (at [stages]int64) {
 	return at
 }
 
-// Ways returns the latency breakdowns of the given transactions, in the same order. It omits transactions whose notes are gone.
+// Ways returns the latency breakdowns of the given transactions, in the same order. It omits transactions whose notes have been
+// overwritten.
 func (t *Timeline) Ways(zxids []messages.Zxid) (ways []Way) {
 	n := t.notes.Load()
 	if n == nil {

@@ -9,12 +9,12 @@ type Stage int
 
 // The stages that record their batches, in the order in which a write passes them.
 const (
-	Validated Stage = iota // prep has turned it into a transaction; only on a leader or standalone server
-	Proposed               // it was sent to this server's log
-	Syncing                // the fsync that includes it has started
+	Validated Stage = iota // prep has turned the write into a transaction; only on a leader or standalone server
+	Proposed               // the transaction was sent to this server's log
+	Syncing                // the fsync that includes the transaction has started
 	Durable                // that fsync has finished
-	Committed              // the commit processor knows that a quorum has it
-	Applied                // it is applied to the tree
+	Committed              // the commit processor knows that a quorum has logged the transaction
+	Applied                // the transaction is applied to the tree
 	stages
 )
 
@@ -25,9 +25,9 @@ type Part int
 const (
 	Prep    Part = iota // from reading the request until prep has validated it or, on a learner, until the proposal arrives
 	Propose             // until the transaction is sent to the log
-	Log                 // until its fsync starts; covers the write to the file and the previous fsync
+	Log                 // until its fsync starts; includes writing to the file and waiting for the previous fsync
 	Fsync               // until that fsync has finished
-	Commit              // until a quorum has it, and this server's commit processor knows
+	Commit              // until this server's commit processor learns that a quorum has logged the transaction
 	Apply               // until it is applied to the tree
 	Reply               // until the reply is handed to the socket
 	Parts
@@ -43,21 +43,22 @@ type Way struct {
 	Zxid    messages.Zxid
 	Session messages.SessionID
 	Op      messages.OpCode
-	Path    string // empty if the write has no path or it is unknown
+	Path    string // empty if the write has no path or the path is unknown
 	Time    int64  // when the transaction was created, in Unix milliseconds
-	Whole   bool   // true if it spans from reading the request to the reply; otherwise only the recorded stages
+	Whole   bool   // true if the breakdown spans from reading the request to replying; false if it covers only the recorded stages
 	Total   int64
 	Parts   [Parts]int64
 }
 
-// fill computes the phases between reading the request (received) and sending the reply (replied). Either may be 0 if unknown. A point
-// that is unknown, or that was passed later than the following point, gets the time of the following point.
+// fill computes the phases between the time the request was read (`received`) and the time the reply was sent (`replied`). Either time
+// may be 0 if unknown. If the time of an intermediate point is unknown, or is later than the time of the next point, the time of the
+// next point is used instead.
 func (w *Way) fill(received int64, at [stages]int64, replied int64) {
 	var points [Parts + 1]int64
 	points[0], points[Parts] = received, replied
 	for i, t := range at {
 		if t != 0 {
-			points[i+1] = max(t, received) // the note may be for an earlier, lost transaction of another leader
+			points[i+1] = max(t, received) // the note may belong to an earlier transaction of another leader that was never committed
 		}
 	}
 	next := int64(0)

@@ -76,7 +76,8 @@ type parser struct {
 
 func (p *parser) next() { p.token = p.scan.next() }
 
-// fail records the first error. If there was an unterminated quote, it reports that instead, because that is the likelier cause.
+// fail records the first error. If the scanner has seen an unterminated quote, that is reported instead, because it is the more likely
+// cause.
 func (p *parser) fail(line int, format string, args ...any) {
 	switch {
 	case p.err != nil:
@@ -96,12 +97,12 @@ func (p *parser) expected(what string) {
 		text += fmt.Sprintf(", found %q", p.token.text)
 	case tokenNumber:
 		text += `, found a number: put text that starts with a digit in "quotes"`
-	case tokenText, tokenBroken: // never quoted, because it may be a password
+	case tokenText, tokenBroken: // never included in the error, because the text may be a password
 	}
 	p.fail(p.token.line, "%s", text)
 }
 
-// word consumes a name or a quoted string.
+// `word` consumes a name or a quoted string.
 func (p *parser) word(what string) (s string) {
 	switch {
 	case p.token.kind == tokenBroken:

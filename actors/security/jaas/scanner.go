@@ -88,7 +88,7 @@ func (s *scanner) skip() {
 	}
 }
 
-// advanceTo moves to offset at and counts the lines passed. A line ends in \n, \r\n or \r.
+// advanceTo moves to the given offset and counts the lines on the way. A line ends in \n, \r\n or \r.
 func (s *scanner) advanceTo(at int) {
 	for ; s.at < at; s.at++ {
 		if c := s.text[s.at]; c == '\n' || c == '\r' && s.peek(1) != '\n' {
@@ -114,7 +114,7 @@ func isWord(c byte) bool {
 // escapes maps the letters that have a special meaning after a backslash. Any other escaped character stands for itself.
 var escapes = map[byte]byte{'a': '\a', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t', 'v': '\v'}
 
-// quoted reads a string up to its closing quote. As in Java, the end of the line also closes it.
+// `quoted` reads a string up to its closing quote. As in Java, the end of the line also ends the string.
 func (s *scanner) quoted() string {
 	var out strings.Builder
 	for s.at < len(s.text) {

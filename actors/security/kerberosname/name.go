@@ -12,8 +12,8 @@ func Validate(name string) error {
 	return err
 }
 
-// parse splits a principal into components in the order in which rules number them, so the realm comes first. A name without a realm is
-// always a single component, so that user names from other mechanisms pass unchanged.
+// parse splits a principal into components, in the order that rules use ($0, $1, ...), so the realm comes first. A name without a realm
+// is always a single component, so that user names from other mechanisms are left unchanged.
 func parse(name string) ([]string, error) {
 	before, realm, found := strings.Cut(name, "@")
 	if !found {
@@ -69,7 +69,8 @@ func (m *Mapper) User(principal string) (string, error) {
 	return user, nil
 }
 
-// short applies the first matching rule. It returns false if no rule matches or if the result is not a short name.
+// `short` returns the short name produced by the first matching rule. It returns false if no rule matches or if the result is
+// not a short name.
 func (m *Mapper) short(parts []string) (string, bool) {
 	for _, r := range m.rules {
 		if short, fits := r.apply(parts, m.options.DefaultRealm); fits {

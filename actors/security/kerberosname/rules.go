@@ -16,11 +16,12 @@ type rule struct {
 	match    *regexp.Regexp // must match the entire formatted name; nil matches anything
 	from     *regexp.Regexp // nil if there is no substitution
 	to       string         // replacement in the syntax of regexp.Expand
-	all      bool           // replace every match of from, not only the first
+	all      bool           // replace every match of `from`, not only the first
 	lower    bool
 }
 
-// reference matches a reference to a principal's component in a format. $0 is the realm.
+// `reference` matches a placeholder such as $1 in a rule's format, which stands for a component of the principal. $0 is the
+// realm.
 var reference = regexp.MustCompile(`\$\d*`)
 
 // parseRules parses a sequence of rules, optionally separated by whitespace.
@@ -104,8 +105,8 @@ func compile(expression string) (*regexp.Regexp, error) {
 	return compiled, nil
 }
 
-// replacement converts a Java replacement string to Go's syntax. In Java, a group reference such as $1 takes as many digits as still
-// form a valid group number, and a backslash escapes the next character.
+// replacement converts a Java replacement string to Go's syntax. In Java, a group reference such as $1 consists of the longest run of
+// digits that is a valid group number, and a backslash escapes the next character.
 func replacement(java string, groups int) (string, error) {
 	var b strings.Builder
 	literal := func(c byte) {

@@ -22,10 +22,11 @@ type Options struct {
 	// Property resolves Java system properties for ${name} in the file. If it is nil, SystemProperty is used.
 	Property func(name string) (string, bool)
 	Service  digestmd5.Service // DIGEST-MD5 service; the zero value means digestmd5.Clients
-	// SuperPassword, if not empty, overrides the file's password for a server's user super.
+	// SuperPassword, if not empty, overrides the file's password for the user "super" on a server.
 	SuperPassword string
-	// Changed is called after each change of the file, from any goroutine. Its argument is nil if new exchanges use the new contents, or
-	// else the reason why the previous contents stay in use. If Changed is nil, the file is read only once.
+	// Changed is called after each change of the file, from any goroutine. Its argument is nil if the file was reloaded, so that new
+	// exchanges use the new contents. Otherwise it is the reload error, and the previous contents stay in use. If Changed is nil, the file
+	// is read only once.
 	Changed  func(error)
 	Kerberos Kerberos
 }
@@ -87,7 +88,8 @@ func (o *Options) service() digestmd5.Service {
 	return o.Service
 }
 
-// file returns the path of the JAAS file. As in Java, Path may be a path or a file URL, and may start with "=" to exclude other files.
+// `file` returns the path of the JAAS file. As in Java, Path may be a path or a file URL, and may start with "=", which tells
+// Java to ignore other JAAS files.
 func (o *Options) file() string {
 	path := strings.TrimPrefix(o.Path, "=")
 	if rest, ok := strings.CutPrefix(path, "file:"); ok {

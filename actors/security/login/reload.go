@@ -40,7 +40,7 @@ func (o *Options) read() ([]byte, error) {
 	return text, nil
 }
 
-// reloading is a mechanism that follows the current contents of the JAAS file.
+// `reloading` is a mechanism that reloads the JAAS file when the file changes.
 type reloading struct {
 	o        Options
 	from     mechanismFactory
@@ -74,7 +74,7 @@ func (r *reloading) reload() {
 	defer func() { r.lastRead.Store(time.Now().UnixNano()) }()
 	text, err := r.o.read() // text is nil on error
 	if bytes.Equal(text, r.text) {
-		return // also if the file is still missing, so each error is reported once
+		return // also returns if the file is still missing, so that each error is reported only once
 	}
 	r.text = text
 	if err == nil {

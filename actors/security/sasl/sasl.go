@@ -17,8 +17,9 @@ type Mechanism interface {
 
 // Exchange is one side of an authentication in progress.
 type Exchange interface {
-	// Step processes the peer's token and returns the reply. A client's first step has no token. A nil reply is the null token, which must
-	// also be sent unless a client's exchange is done. done reports that this side expects no more tokens.
+	// Step processes the peer's token and returns the reply. A client's first step has no token. A nil reply stands for the null token.
+	// The caller must send a null token like any other, except on a client whose exchange is done. The result `done` reports that this
+	// side expects no more tokens.
 	Step(token []byte) (reply []byte, done bool, err error)
 	// User returns the authenticated peer once the exchange is done. On a client it returns the client's own name.
 	User() string

@@ -12,8 +12,8 @@ type Expiry struct {
 	Ends time.Time
 }
 
-// Expires returns the expiry times of the files in use, earliest first. For a keystore with several keys it uses the preferred key, for
-// a truststore the CA that expires last, and for CRLs the newest one of each CA.
+// Expires returns the expiry times of the files in use, earliest first. For a keystore with several keys, it reports the preferred key.
+// For a truststore, it reports the CA that expires last. For CRLs, it reports the newest CRL of each CA.
 func (s *Source) Expires() (all []Expiry) {
 	if keys := s.keys(); len(keys) > 0 {
 		all = append(all, Expiry{ErrKey, s.o.Key.String(), keys[0].Leaf.NotAfter})

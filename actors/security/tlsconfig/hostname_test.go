@@ -43,7 +43,7 @@ func TestServerHostnameVerification(t *testing.T) {
 }
 
 func TestClientHostnameVerification(t *testing.T) {
-	// same name: a client offers only certificates from CAs that the server lists
+	// both CAs have the same name, because a client offers only certificates from CAs that the server lists
 	ours, theirs := newIssuer(t, "authority"), newIssuer(t, "authority")
 	key, trust := ours.store("server", "127.0.0.1"), ours.trust()
 	need, want := tls.RequireAndVerifyClientCert, tls.VerifyClientCertIfGiven

@@ -11,14 +11,15 @@ import (
 
 // This file translates the Java names that ZooKeeper's configuration uses for TLS versions and cipher suites.
 
-// javaVersions lists all protocol versions that Java knows. Like Java, this package disables the old ones regardless of the
+// javaVersions lists all protocol versions that Java knows. Like Java, this package disables the old versions regardless of the
 // configuration.
 var javaVersions = map[string]uint16{
 	"TLSv1.3": tls.VersionTLS13, "TLSv1.2": tls.VersionTLS12, "TLSv1.1": 0, "TLSv1": 0, "SSLv3": 0, "SSLv2Hello": 0,
 }
 
-// Versions returns the lowest and highest TLS version that ssl.protocol and ssl.enabledProtocols select. A non-empty list takes
-// precedence. Otherwise the range is TLSv1.2 up to protocol, where "" and "TLS" mean the highest supported version.
+// Versions returns the lowest and highest TLS version that ssl.protocol and ssl.enabledProtocols select. If ssl.enabledProtocols is not
+// empty, it takes precedence. Otherwise the range is from TLSv1.2 to ssl.protocol, where "" and "TLS" mean the highest supported
+// version.
 func Versions(protocol string, enabled []string) (oldest, newest uint16, err error) {
 	if len(enabled) == 0 {
 		if protocol == "" || protocol == "TLS" {
@@ -51,8 +52,8 @@ func Versions(protocol string, enabled []string) (oldest, newest uint16, err err
 // brokenCiphers matches the suites that Java disables regardless of the configuration.
 var brokenCiphers = regexp.MustCompile(`_(3DES|RC4|NULL|anon|EXPORT)_`)
 
-// javaSuite matches suite names that Java knows even if Go does not implement them. A list may contain them along with supported
-// suites.
+// javaSuite matches the names of suites that Java knows, including suites that Go does not implement. A configured list may contain
+// such suites in addition to supported ones.
 var javaSuite = regexp.MustCompile(`^(TLS|SSL)_(DHE?|ECDHE?|RSA|KRB5|PSK)(_(RSA|DSS|ECDSA|anon|EXPORT))*_WITH_` +
 	`(AES_(128|256)_(CBC|GCM|CCM)|CHACHA20_POLY1305|3DES_EDE_CBC|DES40?_CBC|RC4_(40|128)|NULL)_(SHA|SHA256|SHA384|MD5)$` +
 	`|^TLS_EMPTY_RENEGOTIATION_INFO_SCSV$`)

@@ -11,8 +11,8 @@ import (
 type Options struct {
 	// Key is the keystore with this side's certificate chain and private key. It is optional for a client.
 	Key Store
-	// Trust is the truststore with the CAs that must have issued the peer's certificate, or with the peer certificates themselves. If it
-	// is not set, a client trusts the system's CAs.
+	// Trust is the truststore. It contains the CAs that may issue the peer's certificate, or the peer certificates themselves. If it is
+	// not set, a client trusts the system's CAs.
 	Trust Store
 	// MinVersion and MaxVersion limit the TLS version. Zero means TLS 1.2 and the highest supported version, respectively.
 	MinVersion, MaxVersion uint16
@@ -23,25 +23,27 @@ type Options struct {
 	ClientAuth tls.ClientAuthType
 	// SkipHostname disables a client's host name verification.
 	SkipHostname bool
-	// CheckClient requires a client's certificate, if it presents one, to match the source of the connection: its address, one of the
-	// hosts that Known returns or, with ReverseLookup, the reverse DNS name of the address. Known must be safe for concurrent use.
+	// CheckClient requires a client's certificate, if the client presents one, to match where the connection comes from. The certificate
+	// must name the client's address, one of the hosts that Known returns, or (if ReverseLookup is set) the reverse DNS name of the
+	// address. Known must be safe for concurrent use.
 	CheckClient   bool
 	Known         func() []string
 	ReverseLookup bool
-	// CRL and OCSP reject the peer if its certificate or an intermediate certificate is revoked or cannot be checked. CRL uses the
-	// certificates' distribution points. OCSP uses their OCSP responders and falls back to CRLs.
+	// CRL and OCSP enable online revocation checks. A peer is rejected if its certificate or an intermediate certificate is revoked or
+	// cannot be checked. The CRL option uses the certificates' distribution points. The OCSP option uses their OCSP responders and falls
+	// back to CRLs.
 	CRL, OCSP bool
 	// CRLFile is a CRL file or a directory of CRL files. Certificates that these CRLs cover are not checked online. The files are always
 	// reloaded when they change.
 	CRLFile string
-	// Reload makes new connections use the keystore and truststore as changed on disk.
+	// Reload enables reloading the keystore and truststore when they change on disk. New connections use the new contents.
 	Reload bool
 	// Reloaded, if set, is called once for each change of a reloaded file, from any goroutine. Its argument is nil on success. On error,
 	// the previous contents stay in use.
 	Reloaded func(error)
 }
 
-// These errors identify the file that is at fault. Errors of New wrap one of them.
+// These errors identify which file caused a failure. An error returned by New wraps one of them.
 var (
 	ErrKey   = errors.New("keystore")
 	ErrTrust = errors.New("truststore")

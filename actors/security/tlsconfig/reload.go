@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// settled is the age from which a file's modification time reliably reveals a later change. Some file systems have a resolution of two
-// seconds.
+// `settled` is how old a file's modification time must be before it can be relied on to detect the next change. On some file systems,
+// timestamps have a resolution of two seconds.
 const settled = 2 * time.Second
 
-// files reads files and records their state, so that changes can be detected from size, modification time and inode alone.
+// `files` reads files and remembers their state, so that changes can be detected from size, modification time and inode alone.
 type files map[string]fileState
 
 type fileState struct {
@@ -41,7 +41,7 @@ func (f files) read(path string) ([]byte, error) {
 	return text, nil
 }
 
-// readNames lists a directory. It skips hidden files, which mounted volumes use for their own bookkeeping.
+// readNames lists a directory. It skips hidden files, because mounted volumes use them for their own bookkeeping.
 func readNames(dir string) (names []byte, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -70,7 +70,7 @@ func (f files) changed() bool {
 	return false
 }
 
-// watched is a value that is built from files and rebuilt when they change.
+// `watched` holds a value that is built from files and rebuilt when the files change.
 type watched[T any] struct {
 	make     func(files) (T, error)
 	reload   bool        // whether to check for changes

@@ -16,7 +16,8 @@ type Source struct {
 	o     Options
 	key   *watched[[]tls.Certificate]
 	trust *watched[authorities]
-	// lists holds the local CRLs. revoked checks certificates against them and online; it is nil if revocation checking is disabled.
+	// `lists` holds the local CRLs. `revoked` checks certificates against the local CRLs and online, and is nil if revocation checking is
+	// disabled.
 	lists   *watched[[]*revocation.List]
 	revoked *revocation.Checker
 	lookup  func(ctx context.Context, address string) ([]string, error)
@@ -106,8 +107,8 @@ func (s *Source) ClientContext(ctx context.Context, host string) *tls.Config {
 		}
 		return new(tls.Certificate), nil
 	}
-	// crypto/tls cannot skip only the host name check, and does not match a host name that appears only in the subject. Its verification
-	// is therefore disabled, and VerifyConnection performs all checks.
+	// crypto/tls cannot skip only the host name check, and does not match a host name that appears only in the subject. The built-in
+	// verification is therefore disabled, and VerifyConnection performs all checks.
 	c.InsecureSkipVerify = true
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		chains, err := s.checkServer(state, host)

@@ -120,7 +120,7 @@ func (s Store) readKeys(f files) ([]tls.Certificate, error) {
 	return nil, fmt.Errorf("%w: %s: the file contains no private key", ErrKey, s)
 }
 
-// errNothingTrusted reports a keystore that is configured as a truststore.
+// errNothingTrusted is returned when a keystore is configured as a truststore by mistake.
 var errNothingTrusted = errors.New("the file contains no trusted certificates, only those of its own private keys: add CA certificates " +
 	"with keytool -importcert")
 

@@ -2,7 +2,8 @@ package tlsconfig
 
 import "sync"
 
-// Uses tracks all of a server's TLS sources by purpose. The zero value and a nil pointer are empty. It is safe for concurrent use.
+// Uses tracks all of a server's TLS sources by purpose. Both the zero value and a nil pointer represent an empty set. It is safe for
+// concurrent use.
 type Uses struct {
 	mu   sync.Mutex
 	list []use

@@ -91,8 +91,8 @@ func TestClientAnswersRecordedServers(t *testing.T) {
 	}
 }
 
-// exchange authenticates a client with the given credentials to a server whose user ann has the password "right". change may modify the
-// client's response.
+// exchange authenticates a client with the given credentials to a server whose user "ann" has the password "right". The `change`
+// callback may modify the client's response.
 func exchange(t *testing.T, user, password string, change func(string) string) (serverErr, clientErr error) {
 	t.Helper()
 	server := start(t, NewServer(Clients, func(user string) (string, bool) { return "right", user == "ann" }))

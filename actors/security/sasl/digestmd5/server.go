@@ -23,7 +23,8 @@ type Server struct {
 	nonce         func() string
 }
 
-// NewServer creates the server side of the mechanism. password looks up a user's password and must be safe for concurrent use.
+// NewServer creates the server side of the mechanism. The `password` callback looks up a user's password and must be safe for
+// concurrent use.
 func NewServer(service Service, password func(user string) (password string, known bool)) *Server {
 	return &Server{service: service, password: password, dummyPassword: newNonce(), nonce: newNonce}
 }

@@ -155,7 +155,7 @@ func (r *request) context() *securityContext {
 		c.key = r.authenticator.SubKey
 	}
 	if !r.mutual {
-		// Without an AP-REP to carry the server's initial sequence number, both sides start from the client's.
+		// No AP-REP is sent, so the server cannot announce its initial sequence number. Both sides use the client's sequence number instead.
 		c.sequence = uint64(uint32(r.authenticator.SeqNumber))
 	}
 	return c

@@ -27,8 +27,8 @@ type ClientOptions struct {
 	Keytab    string // path of the keytab; empty means that the credential cache is used
 	Cache     string // credential cache; empty means $KRB5CCNAME, or else /tmp/krb5cc_UID
 	Server    string // server principal, with _HOST for the dialed host; empty means zookeeper/_HOST
-	// ExactHost uses the host name as dialed. Otherwise the server's canonical DNS name is used; with dns_canonicalize_hostname=false in
-	// krb5.conf, that happens only if the server was dialed by IP address.
+	// ExactHost makes the client use the host name exactly as dialed. If it is false, the client looks up the server's canonical DNS name.
+	// With dns_canonicalize_hostname=false in krb5.conf, that lookup is done only if the server was dialed by IP address.
 	ExactHost bool
 }
 
@@ -112,7 +112,7 @@ func (e *clientExchange) Step(token []byte) (reply []byte, done bool, err error)
 	return reply, done, nil
 }
 
-// begin sends the AP-REQ. Its errors are local: the client could not obtain a ticket.
+// begin sends the AP-REQ. An error means that the client could not obtain a ticket; it does not come from the server.
 func (e *clientExchange) begin() ([]byte, bool, error) {
 	e.server = e.client.server
 	if service, found := strings.CutSuffix(e.server, "/"+anyHost); found {
@@ -185,7 +185,7 @@ func (e *clientExchange) verifyAPRep(token []byte) ([]byte, bool, error) {
 	return []byte{}, false, nil
 }
 
-// offer answers the server's offer of security layers by choosing none.
+// `offer` handles the server's offer of security layers, and replies that no layer is to be used.
 func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 	layers, err := e.context.unwrapLayers(token)
 	if err != nil {
@@ -199,7 +199,7 @@ func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 	return choice, false, err
 }
 
-// end consumes the null token with which the server confirms success.
+// `end` consumes the null token with which the server confirms success.
 func (e *clientExchange) end(token []byte) ([]byte, bool, error) {
 	if len(token) > 0 {
 		return nil, false, errors.New("unexpected token after the end of the exchange")

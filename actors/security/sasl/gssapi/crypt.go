@@ -10,8 +10,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 )
 
-// encryptions lists the supported encryption types with their krb5.conf names and key sizes in bytes. Older types are insecure and use
-// a different token format for security layers.
+// encryptions lists the supported encryption types with their krb5.conf names and key sizes in bytes. Older types are not supported,
+// because they are insecure and use a different token format for security layers.
 var encryptions = map[int32]struct {
 	name string
 	key  int

@@ -79,7 +79,7 @@ func writeKeytab(t testing.TB, path string, keys ...fileKey) {
 	}
 }
 
-// issue creates a ticket as a KDC with the service's key would. change may corrupt it.
+// issue creates a ticket for the service's key, as a KDC would. The `change` callback may corrupt the ticket.
 func issue(t testing.TB, client, service string, k fileKey, change func(*messages.EncTicketPart)) *ticket {
 	t.Helper()
 	owner, target := named(client), named(service)

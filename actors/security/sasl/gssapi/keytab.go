@@ -89,8 +89,8 @@ func parsePrincipal(text, defaultRealm string) (principal, error) {
 
 func (p principal) String() string { return p.name.PrincipalNameString() + "@" + p.realm }
 
-// plain reports whether String identifies the principal unambiguously and fits on one line. That is not the case if a component
-// contains a separator or an unprintable character.
+// `plain` reports whether the result of String identifies the principal unambiguously and fits on one line. It returns false
+// if a component contains a separator or an unprintable character.
 func (p principal) plain() bool {
 	odd := func(part string) bool {
 		return part == "" || strings.ContainsFunc(part, func(c rune) bool { return c == '/' || c == '@' || !unicode.IsPrint(c) })
@@ -107,8 +107,9 @@ type versionedKey struct {
 // anyEncryption makes keysOf return keys of every encryption type.
 const anyEncryption = 0
 
-// keysOf returns a principal's candidate keys for a ticket, the most likely first: the ticket's key version, then the newest. Keytabs
-// created on Windows often have a different version than the tickets.
+// keysOf returns a principal's keys that might decrypt a ticket. The key with the ticket's key version comes first, followed by the
+// other keys from newest to oldest. The other keys are included because keytabs created on Windows often have a different key version
+// than the tickets.
 func keysOf(keys *keytab.Keytab, who principal, encryption int32, version int) (found []versionedKey, err error) {
 	var others []string
 	for _, entry := range keys.Entries {

@@ -71,7 +71,7 @@ func (c *Conf) DefaultRealm() string { return c.values.LibDefaults.DefaultRealm 
 // Keytab returns the path of the default keytab.
 func (c *Conf) Keytab() string { return c.values.LibDefaults.DefaultKeytabName }
 
-// File returns the paths from which the configuration was to be read.
+// File returns the paths that were searched for the configuration.
 func (c *Conf) File() string { return c.file }
 
 // chooseEncryptions makes the client request only session keys of the types that this package supports. It also adds the SHA-2 types,
@@ -155,8 +155,8 @@ func includedFiles(dir string) (files []string, err error) {
 	return files, nil
 }
 
-// text returns a single file in which each section occurs once. In Kerberos the first assignment wins, but in the library the last one
-// does, so the lines are reversed.
+// `text` returns the merged configuration, in which each section occurs once. If a setting is assigned several times, Kerberos
+// uses the first value but the library uses the last, so the lines are written in reverse order.
 func (s confSections) text() string {
 	var b strings.Builder
 	for _, section := range []string{"libdefaults", "realms", "domain_realm"} {
@@ -170,7 +170,7 @@ func (s confSections) text() string {
 	return b.String()
 }
 
-// outermost removes the nested settings for individual realms or programs, which the library rejects.
+// outermost removes the nested settings for individual realms or programs, because the library rejects them.
 func outermost(lines []string) (kept []string) {
 	depth := 0
 	for _, line := range lines {

@@ -12,11 +12,11 @@ type replayCache struct {
 	life time.Duration // length of the window in which an authenticator is accepted
 
 	mu       sync.Mutex
-	now, old map[[sha256.Size]byte]struct{} // old is dropped as a whole; entries last one to two times life
-	since    time.Time                      // when now was created
+	now, old map[[sha256.Size]byte]struct{} // two generations; `old` is dropped as a whole, so an entry is kept for life to 2*life
+	since    time.Time                      // when the `now` map was created
 }
 
-// first records an encrypted authenticator and reports whether it has not been seen before.
+// `first` adds an encrypted authenticator to the cache and reports whether it is new.
 func (r *replayCache) first(authenticator []byte, at time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

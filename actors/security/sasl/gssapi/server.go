@@ -101,8 +101,8 @@ func (e *serverExchange) over([]byte) ([]byte, bool, error) {
 	return nil, false, errors.New("the SASL exchange is already complete")
 }
 
-// ticket verifies the AP-REQ. As in Java, it replies with an AP-REP if the client requested mutual authentication, and otherwise
-// immediately with the offer of security layers.
+// `ticket` verifies the AP-REQ. As in Java, it replies with an AP-REP if the client requested mutual authentication. Otherwise
+// it replies directly with the offer of security layers.
 func (e *serverExchange) ticket(token []byte) ([]byte, bool, error) {
 	kind, message, err := unframe(token)
 	if err == nil && kind != tokenAPReq {
@@ -134,8 +134,8 @@ func (e *serverExchange) offer(token []byte) ([]byte, bool, error) {
 	return offer, false, err
 }
 
-// choice completes the exchange with the null token that Java's client waits for. As in ZooKeeper, the authorization identity that may
-// follow the client's choice is ignored.
+// `choice` handles the client's choice of security layer, and completes the exchange with the null token that Java's client
+// waits for. As in ZooKeeper, the optional authorization identity after the choice is ignored.
 func (e *serverExchange) choice(token []byte) ([]byte, bool, error) {
 	layers, err := e.context.unwrapLayers(token)
 	if err == nil && layers != noLayer[0] {

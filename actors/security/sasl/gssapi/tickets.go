@@ -25,8 +25,8 @@ type ticket struct {
 // minTicketLifetime is the remaining lifetime that a ticket needs so that it does not expire in transit.
 const minTicketLifetime = time.Minute
 
-// tickets obtains tickets and caches them until they expire. It is safe for concurrent use; only one goroutine at a time contacts the
-// KDC.
+// `tickets` obtains Kerberos tickets and caches them until they expire. It is safe for concurrent use; only one goroutine at a
+// time contacts the KDC.
 type tickets struct {
 	conf  *config.Config
 	file  string    // path of conf, used in error messages
@@ -67,8 +67,8 @@ func newTickets(options ClientOptions) (*tickets, error) {
 	return t, nil
 }
 
-// get returns a ticket for a service in the given realm. An empty realm means the one that krb5.conf assigns to the service's host, or
-// else the client's realm.
+// get returns a ticket for a service in the given realm. If realm is empty, it uses the realm that krb5.conf assigns to the service's
+// host, or the client's realm if there is no such assignment.
 func (t *tickets) get(service, realm string) (found *ticket, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -117,7 +117,7 @@ func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, erro
 	return t.request(kdc, grant, principal{service, realm})
 }
 
-// tgsPrincipal returns the ticket-granting service of realm for users of the realm home.
+// tgsPrincipal returns the principal of the ticket-granting service of `realm`, for users whose own realm is `home`.
 func tgsPrincipal(realm, home string) principal {
 	return principal{types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: []string{"krbtgt", realm}}, home}
 }
@@ -155,7 +155,7 @@ func (t *tickets) login(kdc *client.Client, owner principal) (*ticket, error) {
 	return t.keep(service, &ticket{owner, reply.Ticket, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}), nil
 }
 
-// request obtains a service ticket from the KDC, using the TGT grant.
+// `request` obtains a service ticket from the KDC. `grant` is the TGT to use.
 func (t *tickets) request(kdc *client.Client, grant *ticket, service principal) (*ticket, error) {
 	if found := t.cached(grant.client, service); found != nil {
 		return found, nil

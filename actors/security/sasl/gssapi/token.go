@@ -22,7 +22,7 @@ const (
 	tokenError tokenKind = 0x0300
 )
 
-// maxToken is far larger than any ticket, even one with Active Directory's group list.
+// maxToken is the maximum token size in bytes. It is far larger than any ticket, even a ticket with Active Directory's group list.
 const maxToken = 1 << 17
 
 // mechanism is the DER-encoded object identifier of Kerberos 5 (RFC 1964, 1).
@@ -59,7 +59,8 @@ type securityContext struct {
 
 const flagAcceptorSubkey = 4
 
-// noLayer both offers and chooses "no security layer". It consists of a bit mask and the maximum message size (RFC 4752, 3.1).
+// noLayer is the message for "no security layer". The server sends it as its offer, and the client as its choice. It consists of a bit
+// mask and the maximum message size (RFC 4752, 3.1).
 var noLayer = []byte{1, 0, 0, 0}
 
 // wrap signs a message.
@@ -89,7 +90,7 @@ func (c *securityContext) unwrap(signed []byte) ([]byte, error) {
 	if signed[2]&gssapi.MICTokenFlagSealed != 0 {
 		return nil, errors.New("unexpected encrypted token: expected a signed one")
 	}
-	// Windows places the checksum before the message and declares that as a right rotation (RRC).
+	// Windows places the checksum before the message, and indicates this with the token's right rotation count (RRC).
 	signed = slices.Clone(signed)
 	if body := signed[gssapi.HdrLen:]; len(body) > 0 {
 		by := int(binary.BigEndian.Uint16(signed[6:])) % len(body)

@@ -37,7 +37,7 @@ func New(t testing.TB, name string) *Authority {
 	return a
 }
 
-// Under creates an intermediate CA whose certificate is issued by a.
+// Under creates an intermediate CA whose certificate is issued by this CA.
 func (a *Authority) Under(template *x509.Certificate) *Authority {
 	a.t.Helper()
 	all := authority(template.Subject.CommonName)

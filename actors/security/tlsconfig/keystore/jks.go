@@ -16,7 +16,7 @@ var jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 
 // parseJKS parses the JKS format, which was keytool's default before Java 9.
 func parseJKS(file []byte, password string) (c Contents, err error) {
-	// The library widens each byte of the password to a Java char.
+	// The library converts each byte of the password to one Java char, so the password must be encoded as Latin-1.
 	secret, err := charmap.ISO8859_1.NewEncoder().Bytes([]byte(password))
 	if err != nil {
 		return c, errors.New("JKS passwords with characters outside Latin-1 are not supported: change the password with keytool -storepasswd")

@@ -228,7 +228,7 @@ func deriveKey(digest func() hash.Hash, password, salt []byte, iterations int, p
 	}
 }
 
-// fill repeats b up to the next multiple of the block size. Empty input stays empty.
+// fill repeats the bytes of b until the length is a multiple of the block size. Empty input stays empty.
 func fill(b []byte, block int) []byte {
 	size := (len(b) + block - 1) / block * block
 	full := make([]byte, 0, size+len(b))
@@ -268,7 +268,7 @@ func (m *macData) check(data []byte, password string) (secret, error) {
 	}
 	sum, err := m.sum(data, s)
 	if err == nil && password == "" && subtle.ConstantTimeCompare(sum, m.Mac.Digest) == 0 {
-		s.wide = nil // some programs encode an empty password as zero bytes
+		s.wide = nil // some programs encode an empty password without the terminating zero
 		sum, err = m.sum(data, s)
 	}
 	if err != nil {

@@ -106,7 +106,7 @@ func decryptKey(der []byte, password string) (crypto.PrivateKey, error) {
 	return parsePlainKey(plain, password)
 }
 
-// parsePlainKey parses a decrypted key. One in 256 wrong passwords produces valid padding, so invalid DER is reported as a wrong
+// parsePlainKey parses a decrypted key. One in 256 wrong passwords passes the padding check, so invalid DER is also reported as a wrong
 // password.
 func parsePlainKey(plain []byte, password string) (crypto.PrivateKey, error) {
 	var whole asn1.RawValue

@@ -183,8 +183,8 @@ func (b *bags) addKey(key crypto.PrivateKey, err error) {
 	b.keys = append(b.keys, key)
 }
 
-// contents pairs keys with certificates. Java trusts only the certificates that are marked as trusted. openssl marks none, so a file
-// without keys is treated as a truststore.
+// contents pairs keys with certificates and determines the trusted certificates. Java trusts only the certificates that are marked as
+// trusted. openssl never sets that mark, so if a file has no marks and no keys, all its certificates are trusted.
 func (b *bags) contents() Contents {
 	c := Contents{Trusted: b.trusted, Skipped: b.skipped}
 	if len(b.trusted) == 0 && len(b.keys) == 0 && b.skipped == nil {

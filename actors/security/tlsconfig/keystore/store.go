@@ -94,7 +94,8 @@ func pair(key crypto.PrivateKey, certs []*x509.Certificate) (tls.Certificate, er
 	return tls.Certificate{}, errors.New("the private key does not match any certificate in the file")
 }
 
-// withChain builds a certificate's chain from the issuers in certs. A cross-signed issuer appears once for each of its certificates.
+// withChain builds a certificate's chain from the issuers in certs. If an issuer is cross-signed and has several certificates, the
+// chain includes all of them.
 func withChain(key crypto.PrivateKey, leaf *x509.Certificate, certs []*x509.Certificate) tls.Certificate {
 	chain := []*x509.Certificate{leaf}
 	for i := 0; i < len(chain); i++ {

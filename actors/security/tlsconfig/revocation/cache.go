@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	maxAge        = time.Hour        // age at which an entry is refreshed; the old one is used meanwhile
-	retryAfter    = 10 * time.Second // delay after a failed fetch
+	maxAge        = time.Hour        // age at which an entry is refreshed; the old value is used during the refresh
+	retryAfter    = 10 * time.Second // delay before retrying a failed fetch
 	fetchTimeout  = 15 * time.Second // limit for one fetch, as in Java
-	handshakeWait = 3 * time.Second  // how long a handshake waits; a late result serves the next one
+	handshakeWait = 3 * time.Second  // how long a handshake waits for a fetch; a late result is cached for the next handshake
 )
 
 var errFetchTimeout = errors.New("timed out waiting for the response; the next connection attempt will use it if it arrives")

@@ -40,9 +40,9 @@ func New(o Options) *Checker {
 	return &Checker{o: o, lists: newCache[*List](maxLists, o.Now), responders: newResponders(o.Now)}
 }
 
-// Check accepts a certificate if at least one of its chains contains no revoked certificate. Each chain must be verified and lead from
-// the certificate to a trusted CA, which is not itself checked. The local CRLs are consulted first, and certificates that they do not
-// cover are checked online.
+// Check accepts a certificate if at least one of its chains contains no revoked certificate. Each chain must already be verified and
+// must lead from the certificate to a trusted CA. The trusted CA itself is not checked. The local CRLs are consulted first, and
+// certificates that they do not cover are checked online.
 func (c *Checker) Check(ctx context.Context, chains [][]*x509.Certificate, local []*List) (err error) {
 	for _, chain := range chains {
 		if err = c.checkChain(ctx, chain, local); err == nil {
@@ -83,7 +83,7 @@ func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, 
 	return fmt.Errorf("%w: %w", ErrUnknown, why)
 }
 
-// checkLists checks a certificate against the CRLs at its distribution points. before is the reason why the OCSP check failed.
+// checkLists checks a certificate against the CRLs at its distribution points. `before` is the error from the preceding OCSP check.
 func (c *Checker) checkLists(ctx context.Context, cert, issuer *x509.Certificate, before error) error {
 	why := errors.New("it has no CRL distribution point")
 	for _, at := range cert.CRLDistributionPoints {

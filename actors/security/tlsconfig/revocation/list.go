@@ -125,7 +125,8 @@ func (l *List) Authority() string { return string(l.signed.Body.Issuer.FullBytes
 // Until returns the CRL's nextUpdate time, or the zero time if it has none.
 func (l *List) Until() time.Time { return l.signed.Body.NextUpdate }
 
-// covers returns nil if the CRL is valid and determines the status of c. Otherwise it returns the reason why not.
+// `covers` returns nil if the CRL is valid and applies to the certificate c. Otherwise it returns an error that explains why
+// the CRL cannot be used.
 func (l *List) covers(c, issuer *x509.Certificate, now time.Time) error {
 	switch {
 	case !l.isFrom(c) || l.scope.Indirect:
@@ -152,8 +153,8 @@ func (l *List) covers(c, issuer *x509.Certificate, now time.Time) error {
 
 func (l *List) has(c *x509.Certificate) bool { return l.revoked[c.SerialNumber.String()] }
 
-// matches reports whether the CRL's distribution point is one that the certificate names. A CA that partitions its certificates among
-// several CRLs signs all of them with one key, so an attacker on the network could otherwise substitute the wrong CRL.
+// matches reports whether the certificate lists the CRL's distribution point. A CA that partitions its certificates among several CRLs
+// signs all those CRLs with the same key. Without this check, an attacker on the network could substitute the wrong CRL.
 func (p pointName) matches(c *x509.Certificate) bool {
 	if len(p.Full)+len(p.Relative) == 0 {
 		return true

@@ -18,7 +18,7 @@ const (
 	maxClockSkew       = 15 * time.Minute // how far a responder's clock may be ahead, as in Java
 )
 
-// responders queries the OCSP responders that certificates name (RFC 6960).
+// `responders` queries the OCSP responders that are listed in certificates (RFC 6960).
 type responders struct {
 	now     func() time.Time
 	answers *cache[bool]
@@ -75,7 +75,7 @@ func (r *responders) read(answer []byte, cert, issuer *x509.Certificate) (revoke
 }
 
 // checkSigner accepts a response signed by the CA itself or by a responder that the CA has certified for OCSP signing. If the response
-// includes a certificate, the library has already verified the signature against it.
+// includes a certificate, the library has already verified the signature against that certificate.
 func checkSigner(a *ocsp.Response, issuer *x509.Certificate, now time.Time) error {
 	by := a.Certificate
 	switch {
