@@ -21,7 +21,7 @@ func (p *Proposal) Membership() (m Membership, ok bool, err error) {
 		return Membership{}, false, nil
 	}
 	if m, err = ParseMembership(string(body.Data)); err == nil && m.Version != p.Header.Zxid {
-		err = fmt.Errorf("the membership has the mismatched version %x", uint64(m.Version))
+		err = fmt.Errorf("the membership version %x does not match the transaction's zxid", uint64(m.Version))
 	}
 	if err != nil {
 		return Membership{}, true, fmt.Errorf("invalid reconfiguration transaction %v: %w", p.Header.Zxid, err)

@@ -60,7 +60,7 @@ func (s *sessionlessConn) leave() {
 // waiting for the server.
 func (a *connActor) evict() {
 	if a.core.isSessionless() && !engine.ComputesHandshake(a.transport) {
-		a.core.close("too many connections have not sent a request, and this is the oldest (maxSessionlessCnxns)", false)
+		a.core.close("too many connections have not sent a request yet, so the oldest of them is closed (maxSessionlessCnxns)", false)
 		a.rt.Metrics.SessionlessExpired.Inc()
 	}
 }

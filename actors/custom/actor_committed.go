@@ -176,7 +176,7 @@ func (p *tapPlace) history(ctx actor.Context, m *tapHistory) {
 func (p *tapPlace) gap(to messages.Zxid, err error) {
 	after := p.shown
 	p.a.env.Log.Warn().Err(err).Stringer("after", after).Stringer("to", to).
-		Msg("the stage misses transactions that this server cannot read from its log")
+		Msg("skipping transactions that this server cannot read from its log; the stage will not receive them")
 	p.shown = to
 	p.a.core.take(entry{msg: tapGap{after, to}})
 	if g, ok := p.a.runner.stage.(Gapper); ok {

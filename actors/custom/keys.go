@@ -37,7 +37,8 @@ type Key struct {
 
 func (k *Key) check() error {
 	if k.Name == "" || strings.ContainsAny(k.Name, ".= ") || k.Name == policyKey.Name || k.Name == limitKey.Name {
-		return fmt.Errorf("invalid key name %q: it must not be empty, contain a dot, = or space, or be %s or %s, which every stage already has",
+		return fmt.Errorf("invalid key name %q: it must not be empty or contain a dot, an equals sign or a space, and the names %s and %s are "+
+			"reserved",
 			k.Name, policyKey.Name, limitKey.Name)
 	}
 	if _, err := k.parse(k.Default); err != nil {

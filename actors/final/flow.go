@@ -101,7 +101,7 @@ func (f *Processor) catchUp(c *connState) {
 		if f.overdrawn > overdraft {
 			c.closed = true
 			f.out = f.out.To(messages.SlotConn, &messages.CloseConn{
-				Conn: c.id, Reason: "the client reads too slowly: replies to the requests that precede its write use too much memory",
+				Conn: c.id, Reason: "the client reads too slowly: the unread replies to its requests before a write use too much memory",
 			})
 			return
 		}

@@ -61,7 +61,7 @@ func parseRule(text string) (r rule, rest string, err error) {
 	r.format = format
 	for _, part := range reference.FindAllString(format, -1) {
 		if n, err := strconv.Atoi(part[1:]); err != nil || n > r.parts {
-			return r, "", fmt.Errorf("invalid reference %s in format %q: allowed are $0 (the realm) to $%d", part, format, r.parts)
+			return r, "", fmt.Errorf("invalid reference %s in format %q: use $0 (the realm) to $%d", part, format, r.parts)
 		}
 	}
 	if after, found := strings.CutPrefix(rest, "("); found {

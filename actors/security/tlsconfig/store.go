@@ -121,8 +121,8 @@ func (s Store) readKeys(f files) ([]tls.Certificate, error) {
 }
 
 // errNothingTrusted is returned when a keystore is configured as a truststore by mistake.
-var errNothingTrusted = errors.New("the file contains no trusted certificates, only those of its own private keys: add CA certificates " +
-	"with keytool -importcert")
+var errNothingTrusted = errors.New("the file contains no trusted certificates, only private keys with their own certificates: add CA " +
+	"certificates with keytool -importcert")
 
 // authorities holds the trusted CAs.
 type authorities struct {

@@ -192,7 +192,7 @@ func (e *clientExchange) offer(token []byte) ([]byte, bool, error) {
 		return nil, false, err
 	}
 	if layers&noLayer[0] == 0 {
-		return nil, false, errors.New("a SASL security layer is required, but none is supported")
+		return nil, false, errors.New("the server requires a SASL security layer, which this client does not support")
 	}
 	choice, err := e.context.wrap(noLayer)
 	e.next = e.end

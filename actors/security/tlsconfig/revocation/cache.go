@@ -14,7 +14,8 @@ const (
 	handshakeWait = 3 * time.Second  // how long a handshake waits for a fetch; a late result is cached for the next handshake
 )
 
-var errFetchTimeout = errors.New("timed out waiting for the response; the next connection attempt will use it if it arrives")
+var errFetchTimeout = errors.New("timed out waiting for the response; if the response arrives later, the next connection attempt will " +
+	"use it")
 
 // cache stores fetched results by key. At most one goroutine at a time fetches each key.
 type cache[T any] struct {
