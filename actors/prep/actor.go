@@ -262,11 +262,11 @@ func (a *prepActor) diskSpace(m *messages.DiskSpace) {
 }
 
 // quotaLogIntervalMs is the minimum time between two log messages about the same soft quota.
-const quotaPauseMs = 60_000
+const quotaLogIntervalMs = 60_000
 
 func (a *prepActor) overQuota(root, what string, used, limit int64) {
 	key, now := root+" "+what, a.env.Clock.WallMs()
-	if last, ok := a.warned[key]; ok && now-last < quotaPauseMs && now >= last {
+	if last, ok := a.warned[key]; ok && now-last < quotaLogIntervalMs && now >= last {
 		return
 	}
 	a.warned[key] = now
