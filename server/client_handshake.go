@@ -25,7 +25,7 @@ func (s *Server) handshakeFailed(client string, err error) {
 		Msg("client TLS handshake failed: " + text)
 }
 
-// describeHandshakeError explains why a handshake failed. reason is a stable key for the cause, used to rate-limit the log.
+// describeHandshakeError explains why a handshake failed. The result reason is a stable key for the cause, used to rate-limit the log.
 func describeHandshakeError(err error) (reason, text string) {
 	var unknown x509.UnknownAuthorityError
 	var remote *net.OpError // a TLS alert from the client

@@ -87,7 +87,7 @@ func (p *clientPort) Move(address string) error {
 	return nil
 }
 
-// activate makes an acceptor the current one, and starts it if the port has been started.
+// activate makes next the current acceptor, and starts it if the port has been started.
 func (p *clientPort) activate(next engine.Acceptor) {
 	if p.current = next; p.accepted == nil {
 		return

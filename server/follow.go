@@ -24,8 +24,8 @@ type following struct {
 	active  bool           // this server has not taken over yet
 }
 
-// asMember reports whether this server runs as an ensemble member. A standalone server does so while it follows ZooKeeper and until its
-// next restart, so that its clients stay connected during the takeover.
+// asMember reports whether this server runs as an ensemble member. A standalone server that follows ZooKeeper also runs as a member,
+// and continues to do so until its next restart, so that its clients stay connected during the takeover.
 func (s *Server) asMember() bool { return s.config.Ensemble.Distributed() || s.following.active }
 
 // openFollowing prepares the connections to the ZooKeeper servers. They use the same settings as connections between members, except

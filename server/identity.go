@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// identifyStandalone gives a standalone server its ensemble id, which marks its backups. The id is not confirmed, so the server can
-// still become a member of any ensemble. If it is that ensemble's first leader, the ensemble keeps the id.
+// identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
+// the server can still become a member of any ensemble. If the server becomes that ensemble's first leader, the ensemble adopts the id.
 func (s *Server) identifyStandalone() error {
 	identity := s.store.Identity()
 	if s.asMember() || identity.Roster.Ensemble != 0 {

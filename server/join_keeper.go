@@ -39,7 +39,7 @@ func (s *Server) startMembership() error {
 		stop = k.Reconciler().Start(s.runtime)
 	}
 	s.stopReconciler = func() {
-		stop() // first, or it might request readmission after this server leaves
+		stop() // stop the reconciler first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
 			s.leaveVote(h)
 		}
@@ -47,9 +47,9 @@ func (s *Server) startMembership() error {
 	return nil
 }
 
-// ownMember returns this server's membership entry. It prefers the stored membership to the configuration, whose address for this
-// server may be unusable for the others. A removed server takes its address from the former members. known is false if no entry is
-// found.
+// ownMember returns this server's membership entry. It prefers the stored membership to the configuration, because the other members
+// may be unable to reach the configured address. A removed server takes its address from the list of former members. The result known
+// is false if no entry is found.
 func (s *Server) ownMember() (m messages.Member, known bool) {
 	id := messages.ServerID(s.config.Ensemble.MyID)
 	kept, _, err := s.store.Membership()
@@ -70,7 +70,7 @@ func (s *Server) ownMember() (m messages.Member, known bool) {
 	return m, known
 }
 
-// leaveTimeout is how long a stopping server waits until it can stop without breaking the quorum.
+// leaveTimeout limits how long a server waits at shutdown for the point at which it can stop without breaking the quorum.
 const leaveTimeout = 5 * time.Second
 
 // leaveVote removes this server from the ensemble if the others would have no quorum without it.

@@ -20,7 +20,7 @@ func (s *Server) serveJoinProbes(reason func() string) (stop func()) {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(c.Address, strconv.Itoa(c.Port)))
 	if err != nil {
-		return func() {} // a member also runs without this port, and logs a warning then
+		return func() {} // not fatal: a member also runs without this port, and only logs a warning
 	}
 	lives := map[string]bool{"/livez": true, "/" + strings.Trim(c.CommandURL, "/") + "/ruok": true}
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

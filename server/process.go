@@ -13,11 +13,12 @@ import (
 	"github.com/troupekeeper/troupe/server/restart"
 )
 
-// startAbortTimeout is how long a stop waits for a start that is in progress.
+// startAbortTimeout is how long shutdown waits for a startup that is still in progress.
 const startAbortTimeout = 2 * time.Second
 
 // Serve runs a server as a dedicated process, as Main and troupe serve do. It opens the configured log, which replaces o.Log, handles
-// signals and tunes the Go runtime. Once the server has started, started may print information for the user to out.
+// signals and tunes the Go runtime. Once the server has started, Serve calls the started callback, which may print information for the
+// user.
 //
 // Serve returns nil after SIGTERM or SIGINT, and otherwise the reason why the server failed to start or cannot continue. If an operator
 // requests a restart (POST /restart), the process re-executes the binary at its original path and Serve does not return.
@@ -43,7 +44,7 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	}
 	stop := processSignals(log)
 	defer func() {
-		if log.close() == nil { // otherwise stdout may share the hung reader, so do not wait again
+		if log.close() == nil { // if the log is hung, stdout may have the same reader, so do not wait a second time
 			output.Stdout().Flush(logPatience)
 		}
 	}()

@@ -16,8 +16,8 @@ import (
 // processSignals handles the signals of a dedicated server process. It keeps handling them until the process exits, so that a late
 // signal cannot change the exit code:
 //
-//   - SIGTERM or SIGINT closes stop. Another SIGTERM is ignored, because a service manager and a wrapper may both send one. Another
-//     SIGINT comes from an impatient user, so the process exits immediately with code 1.
+//   - SIGTERM or SIGINT closes the returned channel. A second SIGTERM is ignored, because a service manager and a wrapper may both send
+//     one. A second SIGINT comes from an impatient user, so the process exits immediately with code 1.
 //   - SIGHUP reopens the log file. It never stops the server, even if it comes from a closed terminal.
 //   - SIGQUIT prints the stacks of all goroutines to standard error.
 func processSignals(log *logOutput) (stop <-chan struct{}) {

@@ -20,7 +20,8 @@ const (
 	applyInterval = time.Millisecond
 )
 
-// unconfirmedText starts the text of an unconfirmedError. Other members match it, because a call returns errors as text.
+// unconfirmedText is the prefix of an unconfirmedError's message. Other members match this prefix, because calls between members return
+// errors as text.
 const unconfirmedText = "no quorum has confirmed that the backup would contain every acknowledged write"
 
 // unconfirmedError reports that a leader could not prove that it is still the leader.
@@ -36,7 +37,7 @@ func (e unconfirmedError) Error() string { return e.text }
 // Is makes the error match ErrNoLeader.
 func (unconfirmedError) Is(target error) bool { return target == ErrNoLeader }
 
-// typed restores the type of an unconfirmedError that came from another member.
+// typed converts an error that another member sent as text back into an unconfirmedError, if it was one.
 func typed(err error) error {
 	if strings.Contains(err.Error(), unconfirmedText) {
 		return unconfirmedError{err.Error()}
@@ -83,8 +84,9 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 	})
 }
 
-// confirmEarlierRelease runs the quorum round that a leader of an earlier release omits. If this server has followed that leader since
-// view was taken and a sync succeeds now, the leader had not been deposed when it wrote the snapshot.
+// confirmEarlierRelease runs the quorum round that a leader of an earlier release omits. If this server has followed that leader
+// without interruption since the view was obtained, and a sync succeeds now, then the leader had not been deposed when it wrote the
+// snapshot.
 func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) error {
 	if s.o.Sync == nil {
 		return unconfirmed("the leader runs an earlier release")

@@ -2,8 +2,8 @@
 // snapshot at one exact zxid, just like its periodic snapshots and without blocking clients, and sends the file after a header that
 // describes its contents. Package persistence/backup defines the file format.
 //
-// A quorum confirms the leader first, so that a backup contains every write that was acknowledged before it started. The only exception
-// is TakeIncomplete, which marks its file.
+// The leader first confirms its leadership with a quorum, so that a backup contains every write that was acknowledged before the backup
+// started. The only exception is TakeIncomplete, which marks its backup as possibly incomplete.
 //
 // The package also saves backups on a schedule and records the server's timelines.
 package backup

@@ -11,8 +11,8 @@ import (
 )
 
 // TakeIncomplete returns a backup of the data on this server's disk, marked as possibly incomplete. It needs neither a leader nor a
-// pipeline. The end of the log is included, because any transaction there may have been acknowledged. The backup is built in memory,
-// so that a full or failing disk is only read.
+// pipeline. The log is replayed to its very end, because any transaction in it may have been acknowledged. The backup is built in
+// memory, so that nothing is written to a disk that may be full or failing.
 func (s *Service) TakeIncomplete() (*Stream, error) {
 	if s.o.Store == nil {
 		return nil, errors.New("this server has no data directory to back up")

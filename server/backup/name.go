@@ -21,7 +21,8 @@ func FileName(i file.Info) string {
 // scheduledPrefix is the name prefix of scheduled backups. The schedule never removes other files.
 const scheduledPrefix = "scheduled-"
 
-// scheduledName includes the ensemble id, or else the directory id: two ensembles may save the same zxid in the same second.
+// scheduledName returns the file name of a scheduled backup. The name includes the ensemble id (or the data directory's id if there is
+// none), because two ensembles may save the same zxid in the same second.
 func scheduledName(i file.Info, store *persistence.Store) string {
 	owner := i.Ensemble.String()
 	if i.Ensemble == 0 {

@@ -135,8 +135,8 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// list selects this ensemble's files in the directory and records the time of the newest backup. The returned Upto is unlimited while
-// the server is not serving.
+// list selects this ensemble's files in the directory and records the time of the newest backup. While the server is not serving, the
+// Upto field of the returned Place is lineage.Unlimited.
 func (s *Schedule) list() (archive.Place, *lineage.History, error) {
 	p := archive.Place{FS: s.o.FS, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
 	if view := s.service.o.View(); view != nil {
@@ -202,8 +202,8 @@ func scheduled(files []lineage.Backup) (own []lineage.Backup) {
 	return own
 }
 
-// prune removes old backups and the archived log segments that only they need. It runs after a new backup has been saved, and always
-// keeps that one.
+// prune removes old backups and the archived log segments that no remaining backup needs. It runs after a new backup has been saved,
+// and always keeps the new backup.
 func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
 	if len(own) == 0 {
 		return nil

@@ -29,7 +29,7 @@ func (s *Service) snapshot(ctx context.Context) (*final.TakenSnapshot, file.Info
 	if err := s.confirm(ctx, view); err != nil {
 		return nil, file.Info{}, err
 	}
-	timelines, err := s.recordTimelines(view, nil) // first, because the snapshot may purge the files that they are derived from
+	timelines, err := s.recordTimelines(view, nil) // before the snapshot, which may purge the files that the timelines are derived from
 	if err != nil {
 		return nil, file.Info{}, err
 	}
@@ -67,7 +67,7 @@ func (s *Service) describe(summary tree.Summary, atMs int64, state *tree.Shared,
 	return info
 }
 
-// await returns the value from result, unless ctx is canceled or the view's pipeline stops first.
+// await returns the value received from the result channel, unless ctx is canceled or the view's pipeline stops first.
 func await[T any](ctx context.Context, s *Service, view *actors.View, result <-chan T) (value T, err error) {
 	for err == nil {
 		check := make(chan struct{})

@@ -26,8 +26,8 @@ const (
 )
 
 // TrackTimelines keeps the timelines in the data directory up to date until stop is called. A timeline can start only during a role
-// change, so they are recorded once per role. A member fetches them from its leader, because its own files do not show a restore that
-// it missed.
+// change, so the timelines are recorded once per role. A member fetches them from its leader, because the member's own files do not
+// show restores that happened while it was away.
 func (s *Service) TrackTimelines(rt *engine.Runtime) (stop func()) {
 	recorded := -1 // the pipeline generation that was recorded last
 	return periodic.Start(rt, periodic.Options{Name: "timelines", Interval: trackInterval, Run: func(ctx context.Context) {
@@ -93,6 +93,6 @@ func (s *Service) recordTimelines(view *actors.View, fromLeader []file.Timeline)
 	if err != nil {
 		return nil, err
 	}
-	_ = h.Save() // a full disk must not fail the caller; the next call derives them again
+	_ = h.Save() // a full disk must not fail the caller; the next call derives the timelines again
 	return h.Timelines, nil
 }

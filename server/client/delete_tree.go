@@ -25,7 +25,7 @@ const (
 	// batchBytes keeps a batch of long paths below the servers' default request size limit of 1 MiB.
 	batchBytes = 512 << 10
 	// batchesAhead and nodesAhead limit the batches and nodes in flight, although a single batch may exceed nodesAhead. Other clients'
-	// requests wait for all of them, about 10 microseconds per node.
+	// requests must wait for all deletions in flight, which take about 10 microseconds per node.
 	batchesAhead = 16
 	nodesAhead   = 300
 	// deleteRounds is the maximum number of passes that DeleteTree makes to catch nodes created during the deletion.
@@ -105,7 +105,7 @@ func (d *treeDeletion) visit(ctx context.Context, path string) {
 	d.open = append(d.open, path)
 }
 
-// leave deletes the open nodes that are not ancestors of next.
+// leave deletes the nodes in d.open that are not ancestors of the path next.
 func (d *treeDeletion) leave(ctx context.Context, next string) {
 	for len(d.open) > 0 && d.failed == nil {
 		last := d.open[len(d.open)-1]
@@ -148,8 +148,8 @@ func (d *treeDeletion) send(ctx context.Context) {
 	d.batch = deleteBatch{}
 }
 
-// finish waits for the oldest batch. If a single node made it fail, the nodes are deleted one by one. Later batches that contain a
-// parent of one of these nodes will have failed as well.
+// finish waits for the reply to the oldest batch. If the batch failed because of a single node, its nodes are deleted one by one. Later
+// batches that contain a parent of one of these nodes will have failed as well.
 func (d *treeDeletion) finish(ctx context.Context) {
 	b := d.sent[0]
 	d.sent, d.ahead = d.sent[1:], d.ahead-len(b.paths)
@@ -176,8 +176,7 @@ func (d *treeDeletion) finish(ctx context.Context) {
 	}
 }
 
-// oneByOne deletes each of the paths that still exists. unsure means that a batch may already have deleted them, but its reply was
-// lost.
+// oneByOne deletes each of the paths that still exists. If unsure is true, a batch whose reply was lost may already have deleted them.
 func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool) {
 	calls := make([]*Call, len(paths))
 	for i, path := range paths {

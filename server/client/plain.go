@@ -12,8 +12,8 @@ import (
 const (
 	// maxLossRetries is the maximum number of consecutive retries of a request after a connection loss.
 	maxLossRetries = 3
-	// maxRoundRetries is the maximum number of consecutive retries while no server accepts the session, as during a leader election. With
-	// the backoff between rounds, this amounts to about ten seconds.
+	// maxRoundRetries is the maximum number of consecutive retries while no server accepts the session, as during a leader election. Each
+	// round tries all servers. With the backoff between rounds, the retries take about ten seconds in total.
 	maxRoundRetries = 15
 )
 

@@ -12,7 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// maxSASLSteps ends an exchange that a server would otherwise continue forever. Kerberos, the longest, takes four steps.
+// maxSASLSteps limits the steps of an exchange, so that a server cannot prolong it forever. Kerberos, which needs the most, takes four
+// steps.
 const maxSASLSteps = 16
 
 // tokenRecord is the body of a SASL request.
@@ -62,7 +63,7 @@ type saslClient struct {
 	exchange  sasl.Exchange
 }
 
-// send sends a token and returns the server's, which is nil for a null token.
+// send sends a token and returns the server's token, or nil if the server sent a null token.
 func (x *saslClient) send(xid int32, token []byte) ([]byte, error) {
 	h := jute.RequestHeader{Xid: xid, Op: messages.OpSASL}
 	if _, err := x.conn.Write(appendRequest(nil, h, tokenRecord(token))); err != nil {
@@ -116,8 +117,8 @@ func (x *saslClient) step(ctx context.Context, token []byte) (saslStep, error) {
 	return s, x.explain(ctx, err)
 }
 
-// runCancelable runs f, which may block on another service such as a KDC. If ctx is done first, it returns and abandons f and its
-// exchange.
+// runCancelable runs f, which may block on another service such as a KDC. If ctx is done first, runCancelable returns without waiting
+// for f, and the SASL exchange is abandoned.
 func runCancelable[T any](ctx context.Context, m sasl.Mechanism, f func() (T, error)) (T, error) {
 	if !m.Slow() {
 		return f()

@@ -13,7 +13,7 @@ import (
 )
 
 // unusable is the error for a server that responds but is incompatible with the client's settings, so retrying does not help. Connect
-// fails if all servers in a round are unusable.
+// fails if it has tried all servers and every one is unusable.
 type unusable struct {
 	server string
 	err    error
@@ -98,7 +98,7 @@ func explainAlert(addr string, err error) error {
 	return &unusable{addr, fmt.Errorf("the server aborted the TLS handshake: %w", alert.Err)}
 }
 
-// earlyEnd is the error for a connection that the server closed without answering its first bytes.
+// earlyEnd is the error for a connection that the server closed without answering the client's first bytes.
 type earlyEnd struct {
 	server string
 	err    error
@@ -117,8 +117,8 @@ func hungUp(err error) bool {
 const probeTimeout = 2 * time.Second
 
 // otherProtocol probes a server that closed the connection, to detect a TLS client on a plaintext port or the reverse. It returns nil
-// if that is not the cause. The probe is needed because both kinds of port close connections that they cannot parse, just as a server
-// without a leader does.
+// if there is no such mismatch. The probe is needed because a closed connection is ambiguous: both kinds of port close connections that
+// they cannot parse, and a server without a leader closes connections too.
 func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

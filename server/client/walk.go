@@ -109,8 +109,8 @@ func (t *visitedSet) first(path string) bool {
 // errPlain means that the server does not support walks.
 var errPlain = errors.New("the server does not support this operation")
 
-// maxRestarts is the number of restarts after which a walk falls back to standard requests. Restarts occur when the session has more
-// walks than the server keeps.
+// maxRestarts is the number of restarts after which a walk falls back to standard requests. A walk restarts when the session has more
+// concurrent walks than the server keeps state for.
 const maxRestarts = 10
 
 // steps sends the requests of a walk, keeping one in flight ahead of the caller, and calls f with each reply. restarted is true for the

@@ -21,7 +21,7 @@ type candidate struct {
 // keptPlaces is the number of entries kept per candidate. It is enough to determine who holds a lock.
 const keptPlaces = 8
 
-// candidates returns the possible lock queues, longest first. all reports whether every ephemeral was scanned.
+// candidates returns the possible lock queues, longest first. The result all is true if every ephemeral was scanned.
 func candidates(shared *tree.Shared) (list []*candidate, all bool) {
 	byPath := map[string]*candidate{}
 	scanned := 0

@@ -64,8 +64,8 @@ type Client struct {
 	Ephemerals int    `json:"ephemerals"`
 }
 
-// Rates holds a connection's current per-second rates. They are measured since the previous query, or since it connected if there was
-// none.
+// Rates holds a connection's current per-second rates. They are measured since the previous query or, if there was none, since the
+// client connected.
 type Rates struct {
 	OverMs    int64   `json:"over_ms"` // length of the measurement window
 	Requests  float64 `json:"requests"`
@@ -99,7 +99,7 @@ func (e IncompleteError) Error() string {
 	return strings.Join(all, "; ")
 }
 
-// missingOf returns the members that an IncompleteError lists. Any other error is returned as other.
+// missingOf returns the members that an IncompleteError lists. Any other kind of error is returned as the second result.
 func missingOf(err error) (missing []Missing, other error) {
 	var e IncompleteError
 	if errors.As(err, &e) {

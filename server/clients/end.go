@@ -32,7 +32,7 @@ type Legacy struct {
 	Missing    []Missing `json:"missing"`
 }
 
-// Pass is a lock, or a similar recipe, that would pass to other sessions.
+// Pass describes a lock, or a similar recipe, that other sessions would acquire if a session ended.
 type Pass struct {
 	Path   string  `json:"path"`
 	Recipe string  `json:"recipe"`
@@ -120,8 +120,8 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 	}
 }
 
-// requestClose sends the request that the leader's session tracker sends when a session expires. It takes the normal write path from
-// any member, so leaders of all releases understand it. The leader drops it if the session has already ended.
+// requestClose sends the request that the leader's session tracker sends when a session expires. The request follows the normal write
+// path from any member, so leaders of all releases understand it. The leader drops the request if the session has already ended.
 func (s *Service) requestClose(session messages.SessionID) {
 	if v := s.o.View(); v != nil && v.Writes != nil {
 		end := messages.Request{Session: session, Op: messages.OpCloseSession}

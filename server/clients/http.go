@@ -82,8 +82,8 @@ func (s *Service) AnswerWatchers(ctx context.Context, v url.Values) (any, error)
 	return Watching{Watchers: list, Total: total, Missing: missing}, err
 }
 
-// AnswerSession describes the session in the id parameter: its client, ephemerals and watches. The paths and watches parameters are the
-// numbers of ephemerals and watches to skip.
+// AnswerSession describes the session in the id parameter: its client, ephemerals and watches. The parameters "paths" and "watches" are
+// the numbers of ephemerals and watches to skip.
 func (s *Service) AnswerSession(ctx context.Context, v url.Values) (any, error) {
 	id, err := sessionOf(v)
 	if err != nil {

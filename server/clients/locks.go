@@ -24,7 +24,8 @@ type Line struct {
 	Path   string `json:"path"`
 	Recipe string `json:"recipe"` // one of the Recipe constants
 	Length int    `json:"length"`
-	// Places holds the first entries. In a list of queues it holds only the current holders, or else the first entries.
+	// Places holds the first entries of the queue. In a list of queues it contains only the current lock holders, or the first entries if
+	// there are no holders.
 	Places []Place `json:"places"`
 	// OldestMs is the creation time of the oldest entry in Unix milliseconds, or 0 if there is none.
 	OldestMs int64     `json:"oldest_ms"`
@@ -103,8 +104,8 @@ func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 	return l.Missing
 }
 
-// Line returns the queue of a node, in order. who holds the caller's identities. A caller without read permission on the node sees only
-// the ephemeral children, which the admin port reveals to everyone anyway.
+// Line returns the queue of a node, in order. The argument who lists the caller's identities. A caller without read permission on the
+// node sees only the ephemeral children, which the admin port reveals to everyone anyway.
 func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) (*Line, error) {
 	l, err := s.lineOf(at, who)
 	if err != nil {
@@ -156,8 +157,8 @@ func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
 	return l, nil
 }
 
-// placesOf lists the sequential children of a node, including persistent ones only if persistent is set. whole reports whether all
-// children were scanned.
+// placesOf lists the sequential children of a node. Persistent children are included only if the argument persistent is true. The
+// result whole is true if all children were scanned.
 func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 	places = []Place{}
 	scanned := 0

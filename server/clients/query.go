@@ -15,8 +15,8 @@ import (
 const (
 	defaultRows = 200
 	maxRows     = 1000
-	// maxGroups is the maximum number of groups that a member sends. Beyond that, the totals of groups that are small on every member may
-	// be too low.
+	// maxGroups is the maximum number of groups that a member sends. A member with more groups omits the smallest, so the totals of small
+	// groups may be too low.
 	maxGroups = 5000
 )
 

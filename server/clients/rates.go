@@ -29,7 +29,7 @@ type sampler struct {
 	newer *sample
 }
 
-// next records the current sample and returns an earlier one to compare it with, or nil if none has a suitable age.
+// next records the current sample and returns an earlier sample to compare it with, or nil if no sample has a suitable age.
 func (s *sampler) next(now *sample) *sample {
 	s.mu.Lock()
 	defer s.mu.Unlock()

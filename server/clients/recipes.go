@@ -50,8 +50,8 @@ func splitSequence(name string) (stem string, sequence int64, ok bool) {
 	return name[:at], sequence, true
 }
 
-// marks are the strings that client recipes put before the sequence number. All leases of a semaphore are held; waiting clients are in
-// a separate queue.
+// marks are the strings that client recipes put before the sequence number. Every lease node of a semaphore counts as held, because
+// waiting clients are in a separate queue.
 var marks = []struct {
 	recipe string
 	shares bool
@@ -88,8 +88,8 @@ func markOf(stem string) (recipe string, shares bool) {
 	return "", false
 }
 
-// line sorts places, infers their recipe and marks the holders. acquiring is the session that is in the process of acquiring a
-// semaphore lease; its newest lease is not held yet.
+// line sorts the entries, infers their recipe and marks the holders. The argument acquiring is the session that is in the process of
+// acquiring a semaphore lease; that session's newest lease is not held yet.
 func line(places []Place, acquiring ID) (recipe string) {
 	slices.SortFunc(places, func(a, b Place) int { return cmp.Or(cmp.Compare(a.Sequence, b.Sequence), cmp.Compare(a.Name, b.Name)) })
 	found := map[string]bool{}

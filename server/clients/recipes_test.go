@@ -64,7 +64,7 @@ func parse(text string) (places []Place) {
 	return places
 }
 
-// TestSuccessors checks that a session that ends passes on the locks that only it held.
+// TestSuccessors checks that when a session ends, waiting sessions acquire the locks for which it was the only holder.
 func TestSuccessors(t *testing.T) {
 	for _, test := range []struct{ places, successors string }{
 		{"lock-0000000001:1 lock-0000000002:2 lock-0000000003:3", "lock-0000000002"},

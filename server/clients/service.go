@@ -29,7 +29,7 @@ const (
 const (
 	// callTimeout is how long the members may take to respond. It is short because a user is waiting.
 	callTimeout = 2 * time.Second
-	// stageTimeout is the part of callTimeout that a stage of the member's own pipeline may take.
+	// stageTimeout limits the wait for a stage of the member's own pipeline. This time counts toward callTimeout.
 	stageTimeout = time.Second
 )
 

@@ -16,7 +16,7 @@ type exempt struct {
 // mustDiffer covers the nodes that each service maintains for itself.
 var mustDiffer = []exempt{
 	{pathNames(messages.ConfigPath), Everything, true}, // lists the service's own members; absent in 3.4
-	{pathNames(messages.SystemPath), Cversion, false},  // includes the config node in its count
+	{pathNames(messages.SystemPath), Cversion, false},  // its cversion counts the config node
 	{append(pathNames(messages.QuotaPath), "**", messages.QuotaStatNode), Data, false},
 }
 

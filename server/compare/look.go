@@ -31,7 +31,7 @@ type Counts struct {
 	Unreadable  int64          `json:"unreadable"`
 	Differences int64          `json:"differences"`    // total over all nodes
 	Differ      map[What]int64 `json:"differ"`         // number of differing nodes per field
-	HiddenACLs  int64          `json:"passwordHidden"` // nodes whose ACL password hashes one side hides
+	HiddenACLs  int64          `json:"passwordHidden"` // nodes for which one side hides the password hashes in the ACL
 	OnlyA       int64          `json:"onlyA"`          // nodes that exist only in A, excluding their descendants
 	OnlyB       int64          `json:"onlyB"`
 }

@@ -5,7 +5,7 @@ import "time"
 const (
 	// bytesOfNode is the amount of data that counts as one more node, because a few large nodes also cause load.
 	bytesOfNode = 16 << 10
-	// burst is the interval whose requests may be sent together, so that timers need not be exact.
+	// burst is the length of time for which requests may be sent in a single burst, so that timers need not be exact.
 	burst = 20 * time.Millisecond
 )
 

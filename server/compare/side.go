@@ -19,7 +19,7 @@ const sessionTimeout = 30 * time.Second
 // maxReplyBytes is the largest reply accepted. It holds the names of about ten million children.
 const maxReplyBytes = 1 << 30
 
-// syncInterval is the minimum time between syncs on one side. Re-reads come in groups, which can share a sync.
+// syncInterval is the minimum time between syncs on one side. Nodes tend to be re-read in groups, and each group can share one sync.
 const syncInterval = defaultRecheckDelay / 4
 
 // nodeCountTimeout is how long a server may take to report its node count. Without the count, progress is estimated from the nodes seen

@@ -17,8 +17,8 @@ const (
 	sharedHead = 15   // bytes shown before the first difference
 )
 
-// Value represents a node's data. It holds short data in full, and otherwise a prefix, the length and a hash. Two Values are equal if
-// their data is equal.
+// Value represents a node's data. Short data is stored in full; for long data, only a prefix, the length and a hash are stored. Two
+// Values are equal if their data is equal.
 type Value struct {
 	null bool // null data, which differs from empty data
 	size int
@@ -42,7 +42,7 @@ func (v Value) trimCommonPrefix(other Value) Value {
 	for same < min(len(v.head), len(other.head)) && v.head[same] == other.head[same] {
 		same++
 	}
-	if same <= shownRunes/2 || same == valueHead { // in the second case only the hashes show the difference
+	if same <= shownRunes/2 || same == valueHead { // if the stored prefixes are identical, only the hashes show the difference
 		return v
 	}
 	for v.skip = same - sharedHead; v.skip > 0 && !utf8.RuneStart(v.head[v.skip]); {

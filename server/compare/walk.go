@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	// maxAttempts is how often a node that keeps changing is read before it is reported as Changing.
+	// maxAttempts is the number of times that a node that keeps changing is read before it is reported as Changing.
 	maxAttempts = 5
 	// maxRetries is the maximum number of nodes waiting to be re-read. At the limit, no new nodes are read.
 	maxRetries = 10_000
-	// maxHeldNames limits the child names held for nodes that are listed concurrently. A node with more children is listed on its own.
+	// maxHeldNames limits the total number of child names in memory for nodes that are listed concurrently. A node with more children than
+	// this is never listed concurrently with another.
 	maxHeldNames = 2_000
 )
 
@@ -85,7 +86,7 @@ type Walk struct {
 	exempt []exempt
 
 	dirs     []dir      // a stack; the last element is processed next
-	ordered  int        // length of the prefix of dirs that is in stack order; the rest were appended since, in processing order
+	ordered  int        // dirs[:ordered] is in stack order; later elements were appended since, in the order in which they must be processed
 	open     []*listing // also a stack
 	held     int        // number of names in open and in-flight listings
 	urgent   []*Task
@@ -113,7 +114,8 @@ func (w *Walk) Finished() bool {
 	return len(w.dirs)+len(w.open)+len(w.urgent)+len(w.retries)+len(w.inFlight) == 0
 }
 
-// Next returns the next task. If there is none, wait is the time until one is due, or 0 if a result must arrive first.
+// Next returns the next task. If there is none, the result wait is the time until a task is due, or 0 if the walk must first receive
+// the result of a task in flight.
 func (w *Walk) Next(now time.Time) (t *Task, wait time.Duration) {
 	t, wait = w.next(now)
 	if t != nil {

@@ -45,8 +45,8 @@ func Identities(list []string) []messages.Identity {
 	return ids
 }
 
-// applyAdminAccess decides whether authentication is required and validates the role lists. An identity that no user can have would
-// lock out the user it was meant for.
+// applyAdminAccess decides whether authentication is required and validates the role lists. A malformed identity is an error, because
+// it would match no user and so lock out the intended one.
 func (l *loader) applyAdminAccess() {
 	a := &l.cfg.AdminAccess
 	named := false

@@ -1,7 +1,7 @@
 // Package config loads the configuration of one server. It merges zoo.cfg, the dynamic configuration file, environment variables and
 // command-line flags into a Config with typed, resolved fields.
 //
-// Load returns either a Config or an Error that lists every invalid value with its source. Findings that do not prevent startup are
+// Load returns either a Config or an Error that lists every invalid value with its source. Problems that do not prevent startup are
 // returned as warnings. MembershipFiles works in the other direction: it updates the configuration files when the ensemble's membership
 // changes.
 //

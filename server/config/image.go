@@ -77,8 +77,8 @@ func variableMap(env []string) map[string]string {
 	return found
 }
 
-// officialDefaults are the environment variables that the official image sets itself. With these values they identify the image and do
-// not reflect a choice by the user.
+// officialDefaults are the environment variables that the official image sets itself. A variable that still has this value identifies
+// the image and is not treated as a choice made by the user.
 var officialDefaults = map[string]string{
 	"ZOO_DATA_DIR": "/data", "ZOO_DATA_LOG_DIR": "/datalog", "ZOO_LOG_DIR": "/logs", "ZOO_CONF_DIR": "/conf",
 	"ZOO_TICK_TIME": "2000", "ZOO_INIT_LIMIT": "5", "ZOO_SYNC_LIMIT": "2", "ZOO_MAX_CLIENT_CNXNS": "60",
@@ -148,9 +148,9 @@ func (l *loader) remarkVolumes() {
 	}
 }
 
-// addZoo applies the ZOO_* environment variables. If the configuration file is the image's own, only the variables that ZooKeeper's
-// scripts pass to the server apply. With any other file, all variables apply and override the file, except those that the official
-// image sets itself.
+// addZoo applies the ZOO_* environment variables. If the configuration file is in the image's default location, only the variables that
+// ZooKeeper's scripts pass to the server apply. With any other file, all variables apply and override the file, except those that the
+// official image sets itself.
 func (l *loader) addZoo() {
 	var applied []sourceEntry
 	var ignored []sourcePlace
@@ -204,8 +204,8 @@ type imageVariable struct {
 	keys []string
 	on   string // for a boolean: the keys' value when it is on (1, yes or true)
 	off  string // the keys' value when it is off; empty leaves them unset
-	with string // boolean variable that must be on for this one to apply
-	why  string // reason why the variable has no effect, if it has none
+	with string // boolean variable that must be on for this variable to apply
+	why  string // if the variable has no effect, the reason
 }
 
 const (

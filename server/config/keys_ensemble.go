@@ -112,7 +112,7 @@ var ensembleTimingGroup = &keyGroup{
 	},
 }
 
-// quorumTLSGroup is how servers of an ensemble prove to each other who they are.
+// quorumTLSGroup holds the keys for encryption and mutual authentication between the servers of an ensemble.
 var quorumTLSGroup = &keyGroup{
 	title: "Quorum TLS (between servers)",
 	intro: "Keystores and truststores are reloaded when the files change, so renewing a certificate needs no restart. If a changed file is " +
@@ -182,5 +182,5 @@ var quorumTLSGroup = &keyGroup{
 	},
 }
 
-// storeTypes are ZooKeeper's kinds of files for keys. BCFKS is refused, with the way to make another kind of it.
+// storeTypes are the keystore formats that ZooKeeper accepts. BCFKS is rejected with an error that explains how to convert the file.
 var storeTypes = []string{"", "PEM", "JKS", "PKCS12", "BCFKS"}

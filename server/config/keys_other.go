@@ -1,6 +1,6 @@
 package config
 
-// Why a key has no effect. Keys with the same reason share one warning, so a reason must hold for each by itself.
+// Reasons why a key has no effect. Keys with the same reason share one warning, so each reason must be true for every key that uses it.
 const (
 	noMaster = "observers always connect directly to the leader"
 
@@ -16,8 +16,8 @@ const (
 	alwaysDone = "Troupe always does this"
 )
 
-// laterGroup holds what ZooKeeper has and this version has not, where a user would rely on it. A key leaves this group when it
-// is built.
+// laterGroup holds the keys of ZooKeeper features that users might rely on but that Troupe does not implement. When a feature is
+// implemented, its keys move to another group.
 var laterGroup = &keyGroup{
 	title: "Unsupported ZooKeeper settings",
 	intro: "These keys are parsed and validated but have no effect. A value that requests the feature causes a warning at startup.",
@@ -38,7 +38,7 @@ var laterGroup = &keyGroup{
 	},
 }
 
-// noUseGroup holds keys about what does not exist here: threads, caches and buffers of the Java server.
+// noUseGroup holds the keys for parts of the Java server that Troupe does not have, such as thread pools, caches and buffers.
 var noUseGroup = &keyGroup{
 	title: "Ignored JVM and ZooKeeper tuning settings",
 	intro: "These keys tune internals of ZooKeeper's Java server that Troupe does not have. Each description gives the meaning in " +

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// ZooKeeper parses most keys leniently. A boolean is compared with one word, and any other text means the opposite. An invalid number
-// leaves the default in place, and a number that is too small is raised. The rules in this file give each value the meaning that it has
-// in ZooKeeper, so that no value disables a security feature here unless it also does so there.
+// ZooKeeper parses most keys leniently. It compares a boolean value with a single word such as "true", and any other text means the
+// opposite. An invalid number leaves the default in place, and a number that is too small is raised to the minimum. The rules in this
+// file give each value the meaning that it has in ZooKeeper, so that no value disables a security feature in Troupe unless it also does
+// so in ZooKeeper.
 
 // switchWord is the word that ZooKeeper compares a boolean value with.
 type switchWord struct {
@@ -53,8 +54,8 @@ func wordSet(text string) map[string]bool {
 func (k *keyRow) strict() bool { return k.own || strictKeys[k.name] }
 
 // normalize rewrites a value so that it has the same meaning as in ZooKeeper. It also returns a warning if that meaning is surprising.
-// An invalid value is returned unchanged, for set to reject, if ZooKeeper would reject it or if it comes from a source that only Troupe
-// has.
+// If the value is invalid, and either ZooKeeper would reject it or it comes from a Troupe-specific source such as a flag, normalize
+// returns it unchanged, and the set method rejects it later.
 func (k *keyRow) normalize(written string, from originKind, withFile bool) (value, remark string) {
 	lenient := !k.strict() && from <= originZoo
 	switch k.kind {
@@ -97,7 +98,7 @@ func (k *keyRow) switchWord() switchWord {
 	return onlyTrue
 }
 
-// normalizeSwitch implements normalize for boolean keys. ours is true if the value comes from a source that only Troupe has.
+// normalizeSwitch implements normalize for boolean keys. The argument ours is true if the value comes from a Troupe-specific source.
 func (k *keyRow) normalizeSwitch(written string, lenient, ours bool) (value, remark string) {
 	word, said := k.switchWord(), strings.ToLower(written)
 	seems, known := map[string]bool{

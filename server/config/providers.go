@@ -41,8 +41,8 @@ func (c *Config) hasProvider(class string) bool {
 	return false
 }
 
-// AsksForEnsembles reports whether the ensemble authentication scheme is enabled, with which a client names the ensemble that it
-// expects.
+// AsksForEnsembles reports whether the "ensemble" authentication scheme is enabled. A client uses that scheme to name the ensemble that
+// it expects to reach.
 func (c *Config) AsksForEnsembles() bool {
 	return len(c.Access.EnsembleNames) > 0 || c.hasProvider(ensembleProvider)
 }

@@ -94,9 +94,9 @@ func (t QuorumTLS) shared() TLS {
 	}
 }
 
-// Source loads the keystore and truststore for connections between servers. It returns nil if TLS is not used. hosts returns the host
-// names of all members, against which certificates are verified. reloaded is called when files are reloaded; see tlsconfig.Options. An
-// error names the key of the unusable file.
+// Source loads the keystore and truststore for connections between servers. It returns nil if TLS is not used. The hosts function
+// returns the host names of all members, against which certificates are verified. The reloaded callback is called when files are
+// reloaded; see tlsconfig.Options. An error names the key of the unusable file.
 func (t QuorumTLS) Source(hosts func() []string, reloaded func(error)) (*tlsconfig.Source, error) {
 	if !t.used() {
 		return nil, nil
@@ -137,8 +137,8 @@ func storeKey(err error) (key, remedy string) {
 	return store + ".location", remedy
 }
 
-// Network returns the transport to the other servers: TLS if it is configured, otherwise TCP. hosts returns the host names of all
-// members, against which certificates are verified. An error names the key of the unusable file.
+// Network returns the transport to the other servers: TLS if it is configured, otherwise TCP. The hosts function returns the host names
+// of all members, against which certificates are verified. An error names the key of the unusable file.
 func (t QuorumTLS) Network(hosts func() []string) (link.Network, error) {
 	source, err := t.Source(hosts, nil)
 	if err != nil {

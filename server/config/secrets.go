@@ -13,8 +13,8 @@ const hidden = "***"
 // isSecret reports whether the key's value must be redacted.
 func (k *keyRow) isSecret(written string) bool { return k.secret || secretName.MatchString(written) }
 
-// hides reports whether the value of a key, given as written, must be redacted. Unknown keys are matched against more patterns than
-// known ones.
+// hides reports whether the value of a key must be redacted. The argument is the key as the user spelled it. Unknown keys are matched
+// against more patterns than known keys.
 func hides(written string) bool {
 	if key, _ := lookupKey(written); key != nil && !key.family {
 		return key.isSecret(written)
@@ -35,8 +35,8 @@ var (
 	// secretSet matches an assignment to a secret name anywhere in a text, such as a comment, a -D option or a JAAS line.
 	secretSet = regexp.MustCompile(`(?i)(` + nameChars + `(?:(?:` + secretWords + `)` + nameChars + `|(?:` + secretEnds + `))` +
 		`["']?\s*[=:]\s*)\S.*`)
-	// secretAfterSpace matches a secret name followed by whitespace and a value. In prose it may redact harmless text, which is the safer
-	// error.
+	// secretAfterSpace matches a secret name followed by whitespace and a value. In prose it may redact harmless text, which is safer than
+	// missing a secret.
 	secretAfterSpace = regexp.MustCompile(`(?i)(` + nameChars + `(?:password|passwd|passphrase|superdigest|addauth)` + nameChars +
 		`["']?\s+)\S.*`)
 	// secretURL matches the password in a URL.

@@ -43,8 +43,8 @@ func (c *Config) MetricsShare() bool {
 
 const metricsSSL = "metricsProvider.ssl."
 
-// AdminTLSSource loads the keystore and truststore for the admin port, which are the quorum TLS files. reloaded is called when they are
-// reloaded. An error names the key, the file and the remedy.
+// AdminTLSSource loads the keystore and truststore for the admin port, which are the quorum TLS files. The reloaded callback is called
+// when the files are reloaded. An error names the key, the file and the remedy.
 func (c *Config) AdminTLSSource(reloaded func(error)) (*tlsconfig.Source, error) {
 	q, a := c.QuorumTLS, c.AdminAccess
 	t := q.shared()
@@ -67,8 +67,8 @@ func (c *Config) MetricsTLSSource(reloaded func(error)) (*tlsconfig.Source, erro
 	return c.serverSource(&c.MetricsTLS, metricsSSL, tlsconfig.Options{Reloaded: reloaded})
 }
 
-// serverSource loads the files of t. more supplies the options that t lacks. Client certificates are accepted only from explicitly
-// configured CAs, because the system's CAs would let anyone obtain any name.
+// serverSource loads the files of t. The argument more supplies the options that t lacks. Client certificates are accepted only from
+// explicitly configured CAs, because trusting the system's CAs would let outsiders obtain certificates that the server accepts.
 func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*tlsconfig.Source, error) {
 	own := *t
 	if t.TrustStore == "" {
@@ -125,8 +125,8 @@ func (l *loader) validateAdminTLS() {
 	}
 }
 
-// reportUnsatisfied reports a key that requests something that cannot be provided. It is an error if a port would be left open, and a
-// warning otherwise.
+// reportUnsatisfied reports a key that requests a protection that cannot be provided. That is an error if a port would be left
+// unprotected, and a warning otherwise.
 func (l *loader) reportUnsatisfied(key string, asks, open bool, text string) {
 	switch {
 	case asks && open:

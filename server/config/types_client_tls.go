@@ -83,8 +83,8 @@ func (t *TLS) Options() (o tlsconfig.Options, key string, err error) {
 	return o, "clientAuth", err
 }
 
-// Source loads the keystore and truststore. The functions in more set options that TLS does not cover. On error, key names the invalid
-// key, including prefix.
+// Source loads the keystore and truststore. The optional functions set options that the TLS struct does not cover. On error, the result
+// key names the invalid key, including its prefix.
 func (t *TLS) Source(prefix string, more ...func(*tlsconfig.Options)) (s *tlsconfig.Source, key string, err error) {
 	o, key, err := t.Options()
 	if err != nil {
@@ -94,7 +94,7 @@ func (t *TLS) Source(prefix string, more ...func(*tlsconfig.Options)) (s *tlscon
 		set(&o)
 	}
 	s, err = tlsconfig.New(o)
-	key = "ciphersuites" // default: the suites do not fit the TLS versions
+	key = "ciphersuites" // unless identified below, the error means that the suites do not fit the TLS versions
 	for sign, of := range map[error]string{
 		tlsconfig.ErrKey: "keyStore.location", tlsconfig.ErrTrust: "trustStore.location", tlsconfig.ErrCRL: "crl.location",
 	} {
@@ -128,8 +128,8 @@ func (c *Config) UsesClientTLS() bool {
 	return c.Client.SecurePort != noPort || c.Client.PortUnification
 }
 
-// ClientTLSSource loads the keystore and truststore for the client ports. reloaded is called when they are reloaded. An error names the
-// key, the file and the remedy.
+// ClientTLSSource loads the keystore and truststore for the client ports. The reloaded callback is called when the files are reloaded.
+// An error names the key, the file and the remedy.
 func (c *Config) ClientTLSSource(reloaded func(error)) (*tlsconfig.Source, error) {
 	k := c.ClientCerts
 	s, key, err := c.ClientTLS.Source(clientSSL, func(o *tlsconfig.Options) {
@@ -223,7 +223,7 @@ func (l *loader) validateClientTLS() {
 }
 
 // validateWithoutCertificate handles a configuration that requests TLS without a keystore. As in ZooKeeper, the server continues
-// without TLS if it has a plaintext port. why names the key that requested TLS.
+// without TLS if it has a plaintext port. The argument why names the key that requested TLS.
 func (l *loader) validateWithoutCertificate(why string) {
 	text := "must be set with " + why + ": a keystore with this server's certificate and private key"
 	if l.cfg.Client.Port == noPort {

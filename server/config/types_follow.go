@@ -18,7 +18,7 @@ type Follow struct {
 // ZooKeeper ensemble.
 const observerIDOffset = 100
 
-// maxObserverID is the highest server id for which session ids, which start with the server id, are positive.
+// maxObserverID is the highest server id that yields positive session ids. The top byte of a session id is the server id.
 const maxObserverID = 127
 
 // applyFollow validates the addresses and derives the observer id if none is set.

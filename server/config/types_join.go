@@ -35,9 +35,10 @@ func (c *Config) Pending() bool {
 // Joining reports whether this server has joined, or will join, its ensemble by contacting a member.
 func (c *Config) Joining() bool { return len(c.Join.Hosts) > 0 || c.Join.Joined }
 
-// KeepsPlace reports whether this server rejoins the ensemble if it was removed while unreachable, and whether it wants to vote. A
-// server rejoins if it originally joined, or if automatic removal is enabled; otherwise the ensemble would shrink with every outage. By
-// then the configuration file, which tracks the membership, may no longer list this server.
+// KeepsPlace reports whether this server rejoins the ensemble if it was removed while unreachable, and whether it rejoins as a voter. A
+// server rejoins if it originally became a member through the join setting, or if automatic removal is enabled. Without rejoining, the
+// ensemble would shrink with every outage. After a removal, the configuration file may no longer list this server, because the file
+// tracks the membership.
 func (c *Config) KeepsPlace() (keeps, votes bool) {
 	e, j := &c.Ensemble, &c.Join
 	if c.Joining() {
@@ -65,10 +66,10 @@ func (c *Config) AsMember(id messages.ServerID, m messages.Membership) *Config {
 	return &next
 }
 
-// joinedIntro is the first line of the joined file.
+// joinedIntro is the first line of the file at JoinedPath.
 const joinedIntro = "# The ensemble that this server has joined. The folder troupe beside this file has the members of today.\n"
 
-// JoinedText returns the contents of the joined file.
+// JoinedText returns the contents of the file at JoinedPath.
 func JoinedText(m messages.Membership, observer bool) string {
 	role := messages.Participant
 	if observer {
@@ -77,7 +78,8 @@ func JoinedText(m messages.Membership, observer bool) string {
 	return joinedIntro + "peerType=" + role.String() + "\n" + m.String() + "\n"
 }
 
-// expectComment precedes bootstrapExpect in the file. It is a comment because the previous release rejects unknown keys there.
+// expectComment precedes the bootstrapExpect value in the file at JoinedPath. The value is stored as a comment because the previous
+// release rejects unknown keys in that file.
 const expectComment = "# bootstrapExpect="
 
 // Text returns JoinedText plus bootstrapExpect, so that the value still limits automatic removal after a restart without the key.
@@ -89,7 +91,7 @@ func (j *Join) Text(m messages.Membership) string {
 	return text
 }
 
-// storedExpect returns the bootstrapExpect value in the joined file, or 0 if there is none.
+// storedExpect returns the bootstrapExpect value in the file at JoinedPath, or 0 if there is none.
 func storedExpect(text string) int {
 	_, rest, _ := strings.Cut(text, expectComment)
 	value, _, _ := strings.Cut(rest, "\n")
@@ -97,7 +99,7 @@ func storedExpect(text string) int {
 	return n
 }
 
-// AsJoined is like AsMember but takes the membership and settings from the text of the joined file.
+// AsJoined is like AsMember but takes the membership and settings from the text of the file at JoinedPath.
 func (c *Config) AsJoined(id messages.ServerID, text string) (*Config, error) {
 	m, observer, err := ParseJoined(text)
 	if err != nil {
@@ -109,7 +111,7 @@ func (c *Config) AsJoined(id messages.ServerID, text string) (*Config, error) {
 	return next, nil
 }
 
-// ParseJoined parses the contents of the joined file.
+// ParseJoined parses the contents of the file at JoinedPath.
 func ParseJoined(text string) (m messages.Membership, observer bool, err error) {
 	var lines []string
 	for line := range strings.Lines(text) {
@@ -222,8 +224,8 @@ func (l *loader) applyJoin() {
 	l.applyPod()
 }
 
-// checkListedBootstrap compares bootstrapExpect with the server.N lines. A server with data has bootstrapped already, and its ensemble may
-// have shrunk since.
+// checkListedBootstrap compares bootstrapExpect with the server.N lines. A server that has data is not checked, because it has already
+// bootstrapped and its ensemble may have shrunk since.
 func (l *loader) checkListedBootstrap() {
 	c := l.cfg
 	voters := len(c.Ensemble.Membership.Voters())
@@ -244,7 +246,7 @@ func (l *loader) applyPod() {
 	}
 }
 
-// readJoined loads the membership from the joined file of an earlier start.
+// readJoined loads the membership from the file that an earlier start wrote at JoinedPath.
 func (l *loader) readJoined() {
 	c := l.cfg
 	path := c.JoinedPath()

@@ -26,9 +26,9 @@ type QuorumSASL struct {
 	Password        string // password of User
 }
 
-// QuorumLogin creates the SASL mechanisms for authentication between servers. It returns nil if quorum SASL is disabled. hosts returns
-// the host names of all members, and changed is passed to login.Options. An error names the key and the problem in the JAAS
-// configuration.
+// QuorumLogin creates the SASL mechanisms for authentication between servers. It returns nil if quorum SASL is disabled. The hosts
+// function returns the host names of all members, and the changed callback is passed to login.Options. An error names the key and the
+// problem in the JAAS configuration.
 func (c *Config) QuorumLogin(hosts func() []string, changed func(error)) (*link.SASL, error) {
 	q := &c.QuorumSASL
 	if !q.Enabled {
@@ -83,8 +83,8 @@ func (c *Config) quorumOptions(section string, changed func(error)) login.Option
 	return o
 }
 
-// admitPrincipal accepts only principals of the form service/host@REALM whose host is a member's, because any user may have a principal
-// in the realm.
+// admitPrincipal accepts only principals of the form service/host@REALM whose host belongs to a member. The realm alone is not enough,
+// because ordinary users also have principals in it.
 func (c *Config) admitPrincipal(principal string, hosts []string) error {
 	name, _, _ := strings.Cut(principal, "@")
 	_, host, _ := strings.Cut(name, "/")
@@ -97,8 +97,8 @@ func (c *Config) admitPrincipal(principal string, hosts []string) error {
 	return nil
 }
 
-// validateQuorumSASL checks that the settings let the servers connect to each other. An inconsistent setting is only a warning if
-// authentication is not required, or if certificates already keep other hosts out.
+// validateQuorumSASL checks that the settings let the servers connect to each other. An inconsistent setting is an error, but it is
+// reduced to a warning if authentication is not required or if certificates already keep other hosts out.
 func (l *loader) validateQuorumSASL() {
 	q := &l.cfg.QuorumSASL
 	key, text := q.findConflict(l.cfg.SASL.LoginFile != "")

@@ -43,7 +43,7 @@ func (c *Config) SASLScheme(changed func(error)) (*auth.SASL, error) {
 	}, nil
 }
 
-// ClientLogin creates the SASL mechanism that verifies clients, or returns nil if none is configured. changed is passed to
+// ClientLogin creates the SASL mechanism that verifies clients, or returns nil if none is configured. The changed callback is passed to
 // login.Options.
 func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 	s := &c.SASL
@@ -85,8 +85,8 @@ func (c *Config) loginOptions(section string) login.Options {
 // namesSASL reports whether an authProvider.* key enables the sasl scheme.
 func (c *Config) namesSASL() bool { return c.hasProvider(saslProvider) }
 
-// RequiredSchemes returns the schemes of which every client must have authenticated with at least one, or nil if authentication is
-// optional.
+// RequiredSchemes returns the schemes that satisfy the authentication requirement: every client must authenticate with at least one of
+// them. It returns nil if authentication is optional.
 func (a *Access) RequiredSchemes() []string {
 	switch {
 	case a.RequireClientSASL:

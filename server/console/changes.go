@@ -89,7 +89,7 @@ func (s *Service) watchBelow(ctx context.Context, path string, caller access.Cal
 	return c, seen, nil
 }
 
-// streamChanges writes a line whenever there are new events. Events that the reader is too slow for are dropped.
+// streamChanges writes a line whenever there are new events. If the reader cannot keep up, events are dropped.
 func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen *eventBuffer, c *client.Client) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	known := authorCache{}

@@ -137,7 +137,8 @@ func (f *search) add(n *client.Walked) error {
 	return f.send(false)
 }
 
-// send flushes the buffered results and the progress to the page. Unless now is set, it does so at most once per findEvery.
+// send flushes the buffered results and the progress to the page. Unless the argument now is true, it flushes at most once per
+// findEvery.
 func (f *search) send(now bool) error {
 	at := time.Now()
 	if !now && at.Sub(f.sent) < findEvery {

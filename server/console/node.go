@@ -40,8 +40,8 @@ type Node struct {
 	Made int32   `json:"made"`          // children ever created, which is the next sequence number; -1 if unknown
 	Most int64   `json:"most"`          // maximum size of the value in bytes
 	Self string  `json:"self"`          // the console's own session
-	// Later is the number of transactions since the one that wrote the value, which bounds the log search for its author. It is -1 if the
-	// value was written in an earlier epoch.
+	// Later is the number of transactions since the value was written. It bounds the search of the log for the value's author. It is -1 if
+	// the value was written in an earlier epoch.
 	Later int64 `json:"later"`
 }
 
@@ -87,7 +87,7 @@ func (r *Request) users() []string {
 	return list
 }
 
-// node returns a node's value, Stat and ACL: GET /console/api/node?path=/app&whole=true. Without whole, a long value is truncated.
+// node returns a node's value, Stat and ACL: GET /console/api/node?path=/app&whole=true. Without whole=true, a long value is truncated.
 func (s *Service) node(r *Request) (any, error) {
 	path, err := pathOf(r.Request)
 	if err != nil {

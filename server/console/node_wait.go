@@ -81,8 +81,8 @@ func (w *watches) event(e client.Event) {
 	}
 }
 
-// exists returns a node's Stat and sets a watch. changed is closed when the node may have changed. The caller must call leave when it
-// stops waiting.
+// exists returns a node's Stat and sets a watch. The returned channel is closed when the node may have changed. The caller must call
+// the returned leave function when it stops waiting.
 func (w *watches) exists(
 	ctx context.Context, c *client.Client, path string,
 ) (changed <-chan struct{}, leave func(), stat messages.Stat, err error) {

@@ -21,8 +21,8 @@ type Work struct {
 	Fail   *Failure `json:"failure,omitempty"`
 }
 
-// work is like answer, for long-running requests: the response is a stream of JSON lines. The request's context is canceled when the
-// page disconnects or aborts the request.
+// work is like Service.answer, but for long-running requests: the response is a stream of JSON lines. The request's context is canceled
+// when the page disconnects or aborts the request.
 func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		q := &Request{r, access.CallerOf(r.Context()), s}
@@ -62,7 +62,7 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 	}
 }
 
-// changing adds the write permission check to a handler for work, as change does for answer.
+// changing wraps a handler for Service.work with the write permission check, as Service.change does for ordinary handlers.
 func (s *Service) changing(f func(*Request, func(int)) (any, error)) func(*Request, func(int)) (any, error) {
 	return func(r *Request, progress func(int)) (any, error) {
 		if err := r.mayChange(); err != nil {

@@ -53,7 +53,7 @@ func (s *Service) answer(f func(*Request) (any, error)) http.HandlerFunc {
 // writeHeader indicates that the user has enabled writing. Pages from other origins cannot send it.
 const writeHeader = "X-Troupe-Write"
 
-// change is like answer, for requests that modify data.
+// change is like Service.answer, but for requests that modify data.
 func (s *Service) change(f func(*Request) (any, error)) http.HandlerFunc {
 	return s.answer(func(r *Request) (any, error) {
 		if err := r.mayChange(); err != nil {

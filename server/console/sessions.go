@@ -24,8 +24,8 @@ const (
 // errNotServing reports that the server cannot handle client requests.
 var errNotServing = errors.New("this server is not serving clients: check the overview, or use another member")
 
-// connect opens a session for caller. An admin port without access control must not bypass the authentication that the client port
-// requires.
+// connect opens a session for caller. If the client port requires authentication, so does connect, so that an admin port without access
+// control cannot be used to bypass that requirement.
 func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error) {
 	required := s.env.Config.Access.RequiredSchemes()
 	proved := func(id messages.Identity) bool { return slices.Contains(required, id.Scheme) }
@@ -62,7 +62,7 @@ func (s *sessions) of(ctx context.Context, caller access.Caller) (*client.Client
 	return c, err
 }
 
-// watcher is like of, and also returns the session's watches.
+// watcher is like sessions.of, but also returns the session's watches.
 func (s *sessions) watcher(ctx context.Context, caller access.Caller) (*client.Client, *watches, error) {
 	key := keyOf(caller)
 	u, err := s.find(key)

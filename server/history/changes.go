@@ -51,7 +51,7 @@ type Changes struct {
 	Path    string   `json:"path"`
 	Changes []Change `json:"changes"` // newest first
 	More    bool     `json:"more"`    // older changes exist
-	// Reach is the zxid at which the log starts. For earlier changes, only the last value is known.
+	// Reach is the zxid at which the log starts. For the time before that zxid, only the node's last value is known.
 	Reach   string   `json:"reaches_zxid"`
 	ReachMs int64    `json:"reaches_time_ms"`
 	Notes   []string `json:"notes,omitempty"`
@@ -128,8 +128,8 @@ func (l *lister) txn(t *txn) error {
 	})
 }
 
-// noteGap adds a note about missing transactions. Transactions before the oldest log, and those about to be written to the log, do not
-// count as missing.
+// noteGap adds a note about missing transactions. Transactions that precede the oldest log, or that have not been written to the log
+// yet, do not count as missing.
 func (l *lister) noteGap(g gap) {
 	if l.first != 0 && g.upto < l.Upto {
 		l.notes = append(l.notes, g.String()+": their changes are not listed")
@@ -248,7 +248,8 @@ func eachChange(t *txn, emit func(c Change, data []byte) error) error {
 	return emitOne(c, t.Body, emit)
 }
 
-// putOps returns the operations of a put that carry the node's data. Its deletes and ACL changes are only steps of the put.
+// putOps returns the operations of a put that carry the node's data. The put's deletes and ACL changes are omitted, because they are
+// only intermediate steps.
 func putOps(m *messages.MultiTxn) []messages.MultiOp {
 	return slices.DeleteFunc(messages.PutOps(m), func(op messages.MultiOp) bool {
 		return op.Op == messages.OpDelete || op.Op == messages.OpSetACL
@@ -289,7 +290,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, err
 	}
 	var data []byte
-	var missing *gap // the last gap before at
+	var missing *gap // the last gap before the requested zxid
 	known, exists := false, false
 	take := func(f lineage.Base) error {
 		nodes, err := r.snapshotNodes(f, path, false)
@@ -322,7 +323,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 			})
 		},
 	})
-	if err == nil && !known { // unchanged since the start of the log, so any snapshot with an old enough version of the node has the value
+	if err == nil && !known { // the log has no change to the node, so any snapshot with an old enough version of it has the value
 		data, known, err = r.unchangedValue(path, at, missing)
 		exists = known
 	}
@@ -339,7 +340,8 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 	return data, nil
 }
 
-// unchangedValue looks for a snapshot whose node was last changed at or before a zxid. Snapshots before a gap are outdated.
+// unchangedValue looks for a snapshot in which the node was last changed at or before the given zxid. Snapshots from before a gap in
+// the log are skipped, because they may be outdated.
 func (r *reader) unchangedValue(path string, at messages.Zxid, missing *gap) (data []byte, found bool, err error) {
 	for _, f := range r.line.Bases {
 		if missing != nil && f.Zxid <= missing.after {

@@ -35,8 +35,9 @@ const MostBytes = 512 << 20
 // deletes a subtree node by node, children first, while other clients may keep working.
 const maxDeleteGapMs = 60_000
 
-// Find reconstructs the subtree at path as it was right after the transaction at or, if at is 0, before its most recent deletion. The
-// deletion of a subtree includes the descendants that the same session deleted immediately before the node itself.
+// Find reconstructs the subtree at path as it was right after the given zxid. If the zxid is 0, Find returns the subtree as it was
+// before its most recent deletion. That deletion includes the descendants that the same session deleted immediately before the node
+// itself.
 func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtree, error) {
 	r, err := s.open(ctx)
 	if err != nil {

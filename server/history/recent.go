@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// Recent calls emit for every change in this server's log from the first transaction following after, up to s.Upto. It starts reading
-// at the segment that contains that transaction, so it is meant for recent transactions. The log may briefly lag behind s.Upto.
+// Recent calls emit for every change in this server's log with a zxid in the range (after, s.Upto]. It starts reading at the segment
+// that contains the first such transaction, and is meant for recent transactions. The log may briefly lag behind s.Upto.
 func Recent(ctx context.Context, s Source, after messages.Zxid, emit func(Change)) error {
 	defer s.Store.Hold()()
 	own := s.Store.Dir()

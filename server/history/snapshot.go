@@ -25,8 +25,9 @@ type Node struct {
 	Creates           int32 // number of children ever created
 }
 
-// snapshotNodes reads the node at path from a snapshot and, if below is true, its descendants. It reads the file twice. The first pass
-// identifies the relevant records, because a record refers to its parent by slot number and parents may come after their children.
+// snapshotNodes reads the node at path from a snapshot and, if the argument below is true, its descendants. It reads the file twice.
+// The first pass identifies the relevant records, because a record refers to its parent by slot number and parents may come after their
+// children.
 func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node, error) {
 	s := &selection{names: strings.Split(strings.Trim(path, "/"), "/"), below: below, named: map[uint32]string{}}
 	if path == messages.RootPath {

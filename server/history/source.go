@@ -20,7 +20,8 @@ type Source struct {
 	Upto  messages.Zxid // the last transaction that the server has applied
 	// Archive is a directory of backups and archived logs (see package server/backup/archive), or "" if there is none.
 	Archive string
-	// Tree is the server's current state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
+	// Tree is the server's current state; only its ancestors are used. If Tree is nil, the newest branch of history in the files is
+	// followed.
 	Tree *tree.Shared
 }
 
@@ -53,8 +54,8 @@ type txn struct {
 	Seen int64
 }
 
-// visitor receives all transactions after a zxid. It also receives each snapshot that holds state which the logs lack, before the
-// transactions that follow it: the oldest snapshot, and those installed by a leader or a restore.
+// visitor receives all transactions after a zxid. It also receives the snapshots that hold state which is not in the logs: the oldest
+// snapshot, and snapshots installed by a leader or a restore. Each snapshot is delivered before the transactions that follow it.
 type visitor struct {
 	after    messages.Zxid
 	snapshot func(b lineage.Base, first bool) error
@@ -138,8 +139,8 @@ func notDone(err error) error {
 	return err
 }
 
-// pace yields the disk and CPU to the server by pausing for as long as the preceding read took. A pause is capped at maxPause, because
-// reading is already slow on a busy machine.
+// pace leaves disk and CPU time for the server by pausing for as long as the preceding read took. A pause is capped at maxPause,
+// because reading is already slow on a busy machine.
 type pace struct {
 	bytes int
 	began time.Time

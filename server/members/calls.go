@@ -72,7 +72,8 @@ func New(o Options) *Calls {
 	return c
 }
 
-// Connect sets the actor that exchanges calls with other members. It is the actor of package call, configured with Accept.
+// Connect sets the actor that exchanges calls with other members. This must be the actor from package call, configured to pass incoming
+// calls to Calls.Accept.
 func (c *Calls) Connect(root *actor.RootContext, pid *actor.PID) {
 	c.root = root
 	c.actor.Store(pid)
@@ -137,8 +138,8 @@ func (c *Calls) members() messages.Membership {
 	return c.o.Members()
 }
 
-// Call calls a member, which may be this server. arguments are encoded as JSON, and body is read to its end and sent; both may be nil.
-// The caller must close the response. Reading it fails if the member's response is missing or incomplete, with an error that names the
+// Call calls a member, which may be this server. It encodes the arguments as JSON and sends the entire body; both may be nil. The
+// caller must close the response. If the member's response is missing or incomplete, reading it fails with an error that names the
 // member. The call is canceled when ctx is done.
 func (c *Calls) Call(ctx context.Context, to messages.ServerID, name string, arguments any, body io.Reader) (io.ReadCloser, error) {
 	m, known := c.members().Member(to)
@@ -221,7 +222,7 @@ func (a *localResponse) Close() error {
 	return a.PipeReader.Close()
 }
 
-// Accept handles a call from another member. The actor of package call calls it.
+// Accept handles an incoming call from another member. It is invoked by the actor from package call.
 func (c *Calls) Accept(from messages.ServerID, m *messages.Call) call.Party {
 	s := newStream(c.ctx, fmt.Sprintf("server %d", from))
 	go func() { s.finish(c.handle(s.ctx, m.Name, &Request{From: from, Arguments: m.Arguments, Body: s}, s)) }()

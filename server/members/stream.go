@@ -47,7 +47,7 @@ func newStream(ctx context.Context, peer string) *stream {
 	return s
 }
 
-// Begun implements call.Party, like Part, Credit and Ended.
+// Begun implements call.Party, as do the methods Part, Credit and Ended.
 func (s *stream) Begun(v call.Voice) {
 	s.voice = v
 	close(s.begun)
@@ -76,11 +76,11 @@ func (s *stream) Credit(parts uint32) {
 	}
 }
 
-// earlierReleases are substrings of the errors with which releases without calls refuse a call link. They cover a link to a member, a
-// link to an unknown server, and a link from a server that has no id yet.
+// earlierReleases are substrings of the errors that releases without support for calls send when they refuse a call link. The three
+// cases are a link to a member, a link to an unknown server, and a link from a server that has no id yet.
 var earlierReleases = []string{"unknown purpose", "looks for server 0,", "a server without an id"}
 
-// Ended ends writing, and ends reading once the parts already received have been read.
+// Ended is called when the call ends. Further writes fail, and reads fail once the parts already received have been read.
 func (s *stream) Ended(reason string) {
 	if slices.ContainsFunc(earlierReleases, func(text string) bool { return strings.Contains(reason, text) }) {
 		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))

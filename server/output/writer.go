@@ -99,7 +99,7 @@ func (w *Writer) wakeUp() {
 	}
 }
 
-// Flush waits up to timeout until all earlier lines are written or lost, and reports whether they are.
+// Flush waits up to timeout until all earlier lines have been written or dropped, and reports whether that happened in time.
 func (w *Writer) Flush(timeout time.Duration) bool {
 	w.mu.Lock()
 	if !w.busy && !w.hasWork() {
@@ -211,7 +211,7 @@ func (w *Writer) reportLost(report func(int, error) []byte) bool {
 	return true
 }
 
-// write writes p. It starts a new line first if a full disk truncated the previous one.
+// write writes p. If a full disk truncated the previous line, it first writes a newline.
 func (w *Writer) write(p []byte) (n int, err error) {
 	if w.torn {
 		if _, err := w.writeAll([]byte("\n")); err != nil {
@@ -237,7 +237,7 @@ func (w *Writer) writeAll(p []byte) (written int, err error) {
 	}
 }
 
-// wholeLines returns the length of the leading complete lines that fit into limit bytes, but at least one line.
+// wholeLines returns the total length of the leading complete lines that fit into limit bytes. It always includes the first line.
 func wholeLines(lines []byte, limit int) int {
 	if len(lines) <= limit {
 		return len(lines)

@@ -38,9 +38,9 @@ var ErrNotInBackup = errors.New("the backup has no such node")
 
 // RestoreSubtree makes a subtree match a backup. It adds missing nodes, gives differing nodes the backup's data, ACL and timestamps,
 // and deletes nodes that are not in the backup. Ephemeral nodes, sessions and /zookeeper are kept. The backup tree must not be modified
-// during the call. progress may be nil; it is called frequently.
+// during the call. The progress callback may be nil; it is called frequently.
 //
-// The counters of each written node continue above any value that clients can have seen at its path. A node that was deleted and
+// The counters of each written node are set higher than any value that clients can have seen at its path. A node that was deleted and
 // recreated since the backup gets its old creation time if it has no children.
 func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tree, progress func(Difference)) (Difference, error) {
 	total := newCounter(path)
@@ -278,7 +278,7 @@ func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
 	if err != nil {
 		return err
 	}
-	if now.exists && !r.guards { // the leader does not notice writes between the lookup and the put
+	if now.exists && !r.guards { // a leader without guards does not notice writes between the lookup and the put
 		now.deletedCounters = now.deletedCounters.Max(countersOf(&now.Node).Plus(tree.UnknownWrites))
 	}
 	k := changed

@@ -161,7 +161,7 @@ func countersOf(n *history.Node) tree.Counters {
 	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
 }
 
-// reserve returns the amount to add to the counters that a node had at the zxid source; see tree.Tree.Reserve.
+// reserve returns the safety margin to add to the counters that a node had at the given zxid; see tree.Tree.Reserve.
 func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (reserve int32, err error) {
 	err = t.Read(func(t *tree.Tree) { reserve = t.Reserve(source, now.exists && now.Czxid == then.Czxid) })
 	return reserve, err

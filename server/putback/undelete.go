@@ -32,8 +32,9 @@ const maxExamples = 10
 // ErrParentMissing indicates that the parent of the node to restore does not exist.
 var ErrParentMissing = errors.New("the parent node does not exist")
 
-// Undelete restores the missing nodes of a subtree at the path as. Counters continue above the nodes' former values. A node that
-// already exists keeps its data, but its sequence numbers continue after those of the deleted node. progress may be nil.
+// Undelete restores the missing nodes of a subtree. The argument as is the destination path. Counters are set higher than the nodes'
+// former values. A node that already exists keeps its data, but its sequence numbers continue after those of the deleted node. The
+// progress callback may be nil.
 func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryRun bool, progress func(Undeleted)) (Undeleted, error) {
 	u := &undeletion{Target: t, Subtree: s, as: as, left: make([]int, 0, len(s.Nodes)), progress: progress}
 	u.result = Undeleted{Nodes: len(s.Nodes), Examples: []string{}}

@@ -17,7 +17,7 @@ type Restarter struct {
 	requested chan struct{}
 }
 
-// restartDelay gives the response time to reach the client that requested the restart.
+// restartDelay postpones the restart so that the HTTP response can reach the client that requested it.
 const restartDelay = 100 * time.Millisecond
 
 // New records the binary's path as it was invoked, without resolving symbolic links, because a link may point to another version by the
@@ -77,8 +77,8 @@ func (r *Restarter) Ask() error {
 // Program returns the path of the binary that a restart executes.
 func (r *Restarter) Program() string { return r.program }
 
-// Replace re-executes the process and returns only on failure. If the new file cannot be executed on Linux, Replace calls report with
-// the error and re-executes the old binary, which the kernel keeps while it is running.
+// Replace re-executes the process and returns only on failure. On Linux, if the new file cannot be executed, Replace passes the error
+// to the report callback and re-executes the old binary, which the kernel keeps available while the process is running.
 func (r *Restarter) Replace(report func(error)) error {
 	err := syscall.Exec(r.program, os.Args, os.Environ())
 	err = fmt.Errorf("restart as %s: %w", r.program, err)

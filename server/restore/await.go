@@ -13,8 +13,8 @@ import (
 const (
 	// reportInterval is the time between progress reports while new sessions are refused.
 	reportInterval = time.Second
-	// electionAllowance is the extra time, beyond the session delay, that a restore waits for a session. Each new leader restarts the
-	// delay.
+	// electionAllowance is how much longer than sessionDelay a restore waits for a new session. The allowance is needed because the delay
+	// starts over with each new leader.
 	electionAllowance = time.Minute
 )
 
@@ -26,7 +26,8 @@ func (s *Service) sessionDelay() (delay time.Duration) {
 	return delay
 }
 
-// awaitSessions waits until the restored ensemble serves a new session. That session also ends the delay for later leaders.
+// awaitSessions waits until the restored ensemble serves a new session. Once that session exists, later leaders no longer delay new
+// sessions either.
 func (s *Service) awaitSessions(ctx context.Context, emit func(*Report)) error {
 	began, delay := s.o.Clock.MonoUs(), s.sessionDelay()
 	for timeout := reportInterval; ; {
@@ -46,8 +47,8 @@ func (s *Service) awaitSessions(ctx context.Context, emit func(*Report)) error {
 
 var errNoSession = errors.New("the ensemble does not accept new sessions yet")
 
-// trySession opens a session and sends a request through the leader, because opening a local session does not involve the leader. A
-// failure takes the whole timeout, so that callers can retry immediately.
+// trySession opens a session and sends a request through the leader, because opening a local session does not involve the leader. On
+// failure it returns only after the whole timeout, so callers need no backoff of their own.
 func (s *Service) trySession(ctx context.Context, timeout time.Duration) error {
 	if s.o.Connect == nil {
 		return nil

@@ -25,14 +25,15 @@ type done struct {
 	sum       uint64 // hash of the file
 	at        int64  // monotonic microseconds
 	outcome   Outcome
-	requested map[messages.ServerID]bool // the servers that have received a request for it
+	requested map[messages.ServerID]bool // the servers that have received a request for this restore
 }
 
-// dedupWindow is how long identical restore requests that a script sends to each server count as one restore.
+// dedupWindow is the period in which identical restore requests to different servers count as one restore. Scripts often send the same
+// request to each server.
 const dedupWindow = 10 * time.Minute
 
-// unknownEpochs is the assumed maximum number of elections in a backup's source ensemble since the backup. It applies if this ensemble
-// was bootstrapped from that backup.
+// unknownEpochs is added to a backup's epoch if this ensemble was bootstrapped from that backup. The ensemble that made the backup may
+// have kept running, and is assumed to have held at most this many elections since.
 const unknownEpochs = 10_000
 
 // spareBytes is the disk space that must remain free after everything that a restore writes.

@@ -44,7 +44,7 @@ const maxSubtrees = 20
 // maxCountedPaths limits the number of paths for which changes are counted separately.
 const maxCountedPaths = 1000
 
-// visitsPerLock is the number of nodes visited while the live tree's writer is blocked.
+// visitsPerLock is the number of nodes visited per read lock on the live tree. Writes wait while the lock is held.
 const visitsPerLock = 256
 
 // compare returns the differences between the live tree and a backup. Writes continue during the comparison.

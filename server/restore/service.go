@@ -26,8 +26,8 @@ import (
 // Names of the calls between members.
 const (
 	callRestore = "restore"
-	// callSupersede is callRestore under a name that earlier releases do not know. They must not handle it, because their restores move
-	// counters backward.
+	// callSupersede is the same call as callRestore, under a name that earlier releases do not know. A leader of an earlier release must
+	// not perform the restore, because it would move counters backward.
 	callSupersede = "supersede"
 	callRestored  = "restored"
 )

@@ -38,7 +38,8 @@ func NewAuditTrail(active []custom.Active, log zerolog.Logger, clock engine.Cloc
 	return nil
 }
 
-// Started records that the server has started or failed to start. The user is the account that runs the server.
+// Started writes an audit log entry when the server has started or failed to start. The entry's user is the account that runs the
+// server.
 func (t *AuditTrail) Started(failed bool) {
 	if t == nil {
 		return
@@ -49,8 +50,8 @@ func (t *AuditTrail) Started(failed bool) {
 	t.server("serverStart", outcome(failed))
 }
 
-// Stopping records that a started server has been asked to stop. The result is "invoked", because the outcome cannot be written
-// afterward.
+// Stopping writes an audit log entry when a running server is asked to stop. The entry's result is "invoked", because the outcome
+// cannot be written afterward.
 func (t *AuditTrail) Stopping() {
 	if t == nil {
 		return
@@ -64,7 +65,7 @@ func (t *AuditTrail) Stopping() {
 	}
 }
 
-// Server records an operation that the server itself performed or attempted.
+// Server writes an audit log entry for an operation that the server itself performed or attempted.
 func (t *AuditTrail) Server(operation string, failed bool) {
 	if t != nil {
 		t.server(operation, outcome(failed))
@@ -82,7 +83,7 @@ func outcome(failed bool) string {
 	return "success"
 }
 
-// Operator records an operation that a user without a client session performed or was denied.
+// Operator writes an audit log entry for an operation that was performed by, or denied to, a user without a client session.
 func (t *AuditTrail) Operator(ids []messages.Identity, address, operation string, failed bool) {
 	if t != nil {
 		t.write(fmt.Sprintf("user=%s\tip=%s\toperation=%s\tresult=%s", users(ids), messages.Printable(address), operation, outcome(failed)))

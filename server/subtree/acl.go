@@ -31,14 +31,14 @@ type Rights struct {
 	paths []string
 }
 
-// CompareACL lists all nodes of a subtree before SetACL changes any, because the new ACL may forbid listing their children. each is
-// called for every node that has a different ACL, and may be nil.
+// CompareACL lists all nodes of a subtree before SetACL changes any, because the new ACL may forbid listing their children. The
+// optional callback each is called for every node that has a different ACL.
 func CompareACL(ctx context.Context, p Place, acl []messages.ACL, each func(path string, has []messages.ACL) error) (*Rights, error) {
 	r := &Rights{Path: p.Path}
 	denied := p.Denied
 	p.Denied = func(path string) {
 		r.Denied++
-		r.paths = append(r.paths, path) // the admin permission does not require the read permission
+		r.paths = append(r.paths, path) // a user may be allowed to set the ACL of a node without being allowed to read it
 		if denied != nil {
 			denied(path)
 		}
@@ -65,7 +65,7 @@ func (r *Rights) SetACL(ctx context.Context, c *client.Client, acl []messages.AC
 	w := writer{c: c}
 	for i, path := range r.paths {
 		s := &write{path: path, op: messages.OpSetACL, record: &jute.SetACLRequest{Path: c.ServerPath(path), ACL: acl, Version: o.Version}}
-		var stat messages.Stat // filled in by settled if the reply was lost
+		var stat messages.Stat // filled in by s.settled if the reply was lost
 		s.settled = func(ctx context.Context) bool {
 			got, now, err := c.ACL(ctx, path)
 			stat = now

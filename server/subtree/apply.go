@@ -15,8 +15,8 @@ type ApplyOptions struct {
 	Overwrite bool // nodes that differ get the source's data and ACL; their versions keep increasing
 	Delete    bool // nodes that are not in the source are deleted
 	Move      bool // Plan.DeleteMoved will follow, so the identity of each source node is recorded
-	// Left is called with the reason for each node that should have been changed but was not, because another client changed it since
-	// Compare or a permission is missing. It may be nil.
+	// Left is called, with the error, for each node that could not be changed, either because another client changed it after Compare or
+	// because a permission is missing. It may be nil.
 	Left func(path string, err error)
 	// Progress is called after each node. It may be nil.
 	Progress func(Applied)
@@ -46,12 +46,12 @@ type applier struct {
 	w      writer
 	result Applied
 	guards bool // see supportsGuards
-	// missing is the amount by which a node's count of created children lags behind the source's, keyed by relative path.
+	// missing maps a node's relative path to the difference between its count of created children at the source and at the destination.
 	missing map[string]int32
 }
 
-// Apply adds the missing nodes, and changes and deletes existing ones as the options specify, provided that they are still as Compare
-// saw them. To resume after an interruption, call Compare again; identical nodes are skipped.
+// Apply adds the missing nodes. Depending on the options, it also changes and deletes existing nodes, but only those that have not
+// changed since Compare. To resume after an interruption, call Compare again; identical nodes are skipped.
 func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 	a := &applier{Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int32{}}
 	if p.Masked > 0 {
@@ -138,8 +138,9 @@ func (a *applier) add(n *Node, path string) *write {
 	return r
 }
 
-// isCounted reports whether the parent's count of created children already includes the node. A parent written by a put has the
-// source's count. A parent that another client created keeps counting.
+// isCounted reports whether the parent's count of created children already includes the node. That is the case if the parent was
+// written by a put, which copies the count from the source. If another client created the parent, its count increases with each new
+// child.
 func (a *applier) isCounted(n *Node) bool {
 	if n.Path == "" {
 		return false

@@ -45,8 +45,8 @@ type existing struct {
 	czxid             messages.Zxid
 	ephemeral         bool
 	masked            bool // the ACL was returned without password hashes
-	stays             bool // it is in the source, or is an ancestor of an ephemeral node
-	whole             bool // it was created as a copy of the source node, including the count of created children
+	stays             bool // the node is in the source, or is an ancestor of an ephemeral node
+	whole             bool // the node was created as a copy of the source node, including the count of created children
 }
 
 // ChangeKind is the action to take on a node.
@@ -76,8 +76,8 @@ var (
 	ErrParentMissing = errors.New("the parent node does not exist")
 )
 
-// Compare determines what Apply would do at the destination. each is called for every node that is missing or different there, or that
-// is not in the source; it may be nil. Memory use grows with the number of nodes already at the destination.
+// Compare determines what Apply would do at the destination. The optional callback each is called for every node that is missing or
+// different at the destination, or that is not in the source. Memory use grows with the number of nodes already at the destination.
 func Compare(ctx context.Context, source Source, to Place, each func(Change) error) (*Plan, error) {
 	p := &Plan{Path: to.Path, source: source, to: to, now: map[string]*existing{}}
 	if each == nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// keepsCounters reports whether nodes can be created with counters and timestamps. It probes with a put of the root, which has no
-// effect because the root exists; the error shows whether the user is permitted to put. ZooKeeper does not know the request and closes
-// the connection.
+// keepsCounters reports whether nodes can be created with explicit counters and timestamps. It probes by sending a put request for the
+// root, which has no effect because the root exists. The error code shows whether the user may send put requests. ZooKeeper does not
+// know the request and closes the connection.
 func keepsCounters(ctx context.Context, c *client.Client) (bool, error) {
 	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath}).Wait(ctx)
 	switch {
@@ -43,9 +43,9 @@ const (
 	raiseBatch = 250
 )
 
-// raiseCreates advances a node's count of created children, so that the next sequential child gets a name that was never used. This
-// works on every server for any user who may create and delete children. A child that is created and deleted within one transaction is
-// counted but never visible.
+// raiseCreates advances a node's count of created children, so that the next sequential child gets a name that was never used. It
+// creates and deletes children within one transaction, so they are counted but never visible. This works on every server for any user
+// who may create and delete children.
 func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) error {
 	if by > maxRaise {
 		return fmt.Errorf("%w, by %d", ErrCounter, by)

@@ -18,8 +18,8 @@ type Exported struct {
 	Masked int64 `json:"masked"`
 }
 
-// Export writes a subtree as JSON lines that a File can read. A node that changes during the export is written as it is when it is
-// visited.
+// Export writes a subtree as JSON lines that a File can read. If a node changes during the export, the file has the state that the node
+// had when it was read.
 func Export(ctx context.Context, p Place, w io.Writer) (Exported, error) {
 	r := Exported{Path: p.Path}
 	if _, err := p.Client.Exists(ctx, p.Path); err != nil { // also updates the client's last zxid

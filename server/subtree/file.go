@@ -54,8 +54,8 @@ var (
 // maxLineBytes exceeds the length of any line whose data a server would accept.
 const maxLineBytes = 128 << 20
 
-// OpenFile reads a whole export and validates it. open returns the text from the beginning, and is called again for each later use.
-// name appears in errors.
+// OpenFile reads a whole export and validates it. The open function must return a reader positioned at the start of the text; it is
+// called again each time the File is read. The name appears in errors.
 func OpenFile(ctx context.Context, name string, open func() (io.ReadCloser, error)) (*File, error) {
 	f := &File{name: name, open: open}
 	return f, f.check(ctx)
@@ -135,8 +135,8 @@ func (f *File) sort(ctx context.Context) error {
 	return err
 }
 
-// Whole checks that the export was able to read all nodes and that the file has as many as its last line specifies. The check fails if
-// lines were added or removed by hand, which matters only if nodes that are not in the file will be deleted.
+// Whole checks that the export was able to read all nodes and that the file has as many nodes as its last line specifies. The check
+// fails if lines were added or removed by hand. It is needed only before deleting nodes that are not in the file.
 func (f *File) Whole() error {
 	if f.Denied > 0 {
 		return f.fail(0, fmt.Errorf("%w: %d nodes and their descendants are missing", ErrPart, f.Denied))
@@ -163,7 +163,7 @@ func (f *File) Nodes(ctx context.Context, visit func(*Node) error) error {
 	if f.nodes != nil {
 		return nil
 	}
-	var failed error // error from visit, which is not about a line of the file
+	var failed error // error from the visit callback, which is not about a line of the file
 	err := f.lines(ctx, func(_ int, l *anyLine) error {
 		if l.Path == nil {
 			return nil

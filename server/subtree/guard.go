@@ -33,7 +33,8 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	return false, awaitServer(ctx, c)
 }
 
-// deleteSame deletes a node only if it matches a guard; otherwise done receives ErrBadVersion. guards is the result of supportsGuards.
+// deleteSame deletes a node only if it matches a guard; otherwise the done callback receives ErrBadVersion. The argument guards is the
+// result of supportsGuards.
 func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {
 	if !guards {
 		if err := w.flush(ctx); err != nil {
@@ -48,9 +49,9 @@ func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guar
 	})
 }
 
-// deletePinned is a guarded delete for ZooKeeper and earlier releases. An ephemeral child pins the node while it is compared, and one multi
-// deletes both: if the child still exists, the node has not been replaced. A node that cannot get a child (it is ephemeral, or its ACL or a
-// quota forbids it) is compared immediately before the delete.
+// deletePinned emulates a guarded delete on ZooKeeper and earlier releases. It creates an ephemeral child (the pin), compares the node,
+// and then deletes the pin and the node in one multi. If the pin still exists at that point, the node has not been replaced. If the pin
+// cannot be created (the node is ephemeral, or its ACL or a quota forbids it), the node is only compared immediately before the delete.
 func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Guard) error {
 	session, _ := c.Session()
 	pin := messages.JoinPath(path, fmt.Sprintf("troupe-deleting-%v", session))

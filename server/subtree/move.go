@@ -16,8 +16,8 @@ import (
 // ErrWithin reports an attempt to copy a subtree into itself.
 var ErrWithin = errors.New("cannot copy a subtree into itself")
 
-// CheckApart verifies that the destination is not inside the source, where the copy would recurse forever. It also detects two clients
-// that are connected to the same ensemble.
+// CheckApart verifies that the destination is not inside the source, which would make the copy recurse forever. The check also works if
+// the two places use different clients that are connected to the same ensemble.
 func CheckApart(ctx context.Context, from, to Place) error {
 	a, b := from.Client.ServerPath(from.Path), to.Client.ServerPath(to.Path)
 	if !messages.HasPathPrefix(b, a) {
@@ -60,7 +60,7 @@ type Deletion struct {
 	Deleted int64
 }
 
-// ErrConsumed reports a node that was deleted at the source after it was copied, so that the copy would bring it back.
+// ErrConsumed reports a node that was deleted at the source after it was copied, so that it now exists only in the copy.
 var ErrConsumed = errors.New("another client deleted it after it was copied, and the copy still has it")
 
 // original is a source node that has been copied.
@@ -78,8 +78,9 @@ func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Dele
 	return r.run(ctx, to)
 }
 
-// DeleteMoved is like DeleteCopied, for use after an Apply with the Move option. Each node must be exactly the one that Apply read. For
-// each node that is not, it calls changed with ErrSinceChanged or ErrConsumed, and it then returns an error.
+// DeleteMoved is like DeleteCopied, for use after an Apply with the Move option. Each source node must be unchanged since Apply read
+// it. For each node that has changed, DeleteMoved passes ErrSinceChanged or ErrConsumed to the changed callback, and finally returns an
+// error.
 func (p *Plan) DeleteMoved(
 	ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion),
 ) (Deletion, error) {

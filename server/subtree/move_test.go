@@ -110,8 +110,8 @@ func TestMoveWithoutTarget(t *testing.T) {
 	same(t, describe(t, c, "/app", true), want)
 }
 
-// TestLostConnections breaks the connection while a subtree is copied and while it is deleted. Requests that follow the lost ones fail
-// only because they arrive too early, and must be retried.
+// TestLostConnections breaks the connection while a subtree is copied and while it is deleted. Later requests that depend on the lost
+// ones fail, and must be retried.
 func TestLostConnections(t *testing.T) {
 	e := start(t)
 	line := newProxy(t, e.Address(1))

@@ -16,8 +16,8 @@ type Node struct {
 	Path string // relative to the top, such as "a/b"; "" is the top itself
 	Data []byte // nil is distinct from empty data
 	ACL  []messages.ACL
-	// Owner is the session of an ephemeral node, or marks a container or TTL node. Servers other than Troupe do not reveal those two
-	// types.
+	// Owner is the session of an ephemeral node, or marks a container or TTL node. Only Troupe servers report whether a node is a
+	// container or TTL node.
 	Owner        messages.Owner
 	Creates      int32 // number of children ever created, which is the next sequence number
 	Version      int32 // data version
@@ -122,8 +122,7 @@ func relative(top, path string) string {
 // parentOf returns the relative path of a node's parent. The node must not be the top.
 func parentOf(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
-// creates returns the number of children that a node has ever had. The cversion that servers report is twice that number minus the
-// number of current children.
+// creates returns the number of children that a node has ever had. Servers report cversion = 2*creates - numChildren.
 func creates(s *messages.Stat) int32 { return int32(uint32(s.Cversion+s.NumChildren) / 2) }
 
 // digest is a hash of a node's data or ACL, used to compare nodes.

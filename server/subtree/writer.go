@@ -23,8 +23,8 @@ type write struct {
 	op     messages.OpCode
 	record client.Record
 	bytes  int // size of the data
-	// settled reports whether the node is in the state that the write would leave, because a write whose reply was lost may have been
-	// executed. It also completes a write that a failed leader left half done.
+	// settled reports whether the node is already in the state that the write would produce. It is needed because a write whose reply was
+	// lost may have been executed. It also completes a write that a failed leader left half done.
 	settled func(context.Context) bool
 	// done is called with the result. If it returns an error, the whole operation stops.
 	done func(error) error
@@ -36,7 +36,7 @@ type writer struct {
 	c      *client.Client
 	sent   []*write
 	bytes  int
-	broken bool // an in-flight request was lost or throttled and is being resent, so later ones may have arrived too early
+	broken bool // a request was lost or throttled and is being resent, so later requests that depend on it may have failed
 }
 
 func (w *writer) send(ctx context.Context, r *write) error {
@@ -65,8 +65,8 @@ func (w *writer) flush(ctx context.Context) error {
 // drainTimeout is how long to wait for the replies to in-flight requests when the operation stops early.
 const drainTimeout = 3 * time.Second
 
-// end flushes the writer after the last request or after an error, which it returns. Requests that are already in flight are still
-// executed, so they are counted.
+// end flushes the writer after the last request or after an error, and returns that error. The server still executes requests that are
+// already in flight, so their results are counted.
 func (w *writer) end(ctx context.Context, err error) error {
 	if err == nil {
 		err = w.flush(ctx)
@@ -96,7 +96,7 @@ func (w *writer) take(ctx context.Context) error {
 	w.bytes -= r.bytes
 	lost := errors.Is(err, client.ErrConnectionLoss) || errors.Is(err, messages.ErrThrottledOp)
 	w.broken = w.broken || lost
-	// its parent may not exist yet, or its children may still exist
+	// A request may have overtaken one that it depends on: the node's parent may not exist yet, or its children may still exist.
 	early := errors.Is(err, messages.ErrNoNode) || errors.Is(err, messages.ErrNotEmpty)
 	if lost || w.broken && early {
 		err = w.resend(ctx, r)
@@ -107,7 +107,7 @@ func (w *writer) take(ctx context.Context) error {
 	return r.done(err)
 }
 
-// maxResends is how often a request is resent if the connection keeps breaking.
+// maxResends is the maximum number of times that a request is resent if the connection keeps breaking.
 const maxResends = 5
 
 // resend repeats a request that may already have been executed.

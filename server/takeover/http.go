@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// actTimeout is how long the ensemble may take to serve writes. The step continues even if the caller disconnects.
+// actTimeout limits the wait for the ensemble to start serving writes. The step continues even if the caller disconnects.
 const actTimeout = 30 * time.Second
 
 // The parameters of POST /takeover.
@@ -24,8 +24,8 @@ const (
 
 const standaloneText = "this server is standalone: only ensemble members can follow ZooKeeper"
 
-// Look returns the handler that reports the members' progress. write sends a JSON response. A nil Service represents a standalone
-// server.
+// Look returns the handler that reports the members' progress. The write function sends a JSON response. A nil Service represents a
+// standalone server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
@@ -36,7 +36,7 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 	}
 }
 
-// Act returns the handler that performs a step. done is called with the outcome of StepFinish, for the audit log.
+// Act returns the handler that performs a step. The done callback receives the outcome of StepFinish, for the audit log.
 func (s *Service) Act(
 	write func(w http.ResponseWriter, status int, answer any), done func(r *http.Request, failed bool),
 ) http.HandlerFunc {

@@ -39,7 +39,7 @@ type Following struct {
 	Epoch    uint32          `json:"epoch"`    // epoch of that leader, or of the last one
 	Zxid     Zxid            `json:"zxid"`     // the last transaction that the server has
 	Proposed Zxid            `json:"proposed"` // the last transaction that the leader had proposed at its last ping
-	Behind   int             `json:"behind"`   // number of those transactions that the server lacks
+	Behind   int             `json:"behind"`   // number of proposed transactions that the server lacks
 	Quiet    int             `json:"quiet"`    // pings from the leader since the last transaction
 	Waiting  int             `json:"waiting"`  // writes from this server's clients that await ZooKeeper's reply
 	Members  string          `json:"members"`  // ZooKeeper's own configuration (3.5 and later); "" if unknown
@@ -135,8 +135,8 @@ func (r *Report) Begun() bool {
 	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.State != nil && m.State.TakenOver() })
 }
 
-// Ended returns ZooKeeper's last zxid, as recorded by members or as the point at which they took over. ok is false if no member knows
-// it.
+// Ended returns ZooKeeper's last zxid: either the zxid that members recorded for the takeover, or the zxid at which they took over. The
+// result ok is false if no member knows it.
 func (r *Report) Ended() (at Zxid, ok bool) {
 	for _, m := range r.Members {
 		if m.State == nil {
@@ -176,8 +176,8 @@ func (r *Report) Beyond(zxid Zxid) *Member {
 	return &r.Members[i]
 }
 
-// Successor returns the member that should lead: the voter with the highest id among those with ZooKeeper's complete history, which an
-// election would also choose. It returns 0 if there is none.
+// Successor returns the member that should become the leader: the voter with the highest id among those with ZooKeeper's complete
+// history. An election would choose the same member. Successor returns 0 if there is no such voter.
 func (r *Report) Successor(zxid Zxid) (to messages.ServerID) {
 	rule, err := r.Rule()
 	if err != nil {

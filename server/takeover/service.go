@@ -51,8 +51,8 @@ type Options struct {
 	Client     func() string // returns this server's client address, as host:port
 	// TakeOver makes this server stop following. It is nil if the server is not configured to follow ZooKeeper.
 	TakeOver func(zookeeper.TakeOver)
-	// Inherit records, on a server that was never configured to follow, that its ensemble has taken over. If it is nil, nothing is
-	// recorded.
+	// Inherit is called on a server that was never configured to follow ZooKeeper, to record that its ensemble has taken over. If it is
+	// nil, nothing is recorded.
 	Inherit func(zookeeper.TakeOver)
 	// Write performs a write as a client of this server, to verify that the ensemble is serving.
 	Write   func(ctx context.Context) error
@@ -203,8 +203,8 @@ func (s *Service) noteEnd(at messages.Zxid) error {
 
 func (s *Service) now() time.Time { return time.UnixMilli(s.o.Runtime.Clock.WallMs()) }
 
-// end returns the recorded last zxid of ZooKeeper. The record is discarded once more transactions arrive or ZooKeeper's leader outlives
-// endedTTL.
+// end returns the recorded last zxid of ZooKeeper. The record is discarded if more transactions arrive, or if this server still follows
+// ZooKeeper's leader after endedTTL.
 func (s *Service) end(f *zookeeper.Status) messages.Zxid {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -256,9 +256,10 @@ func (s *Service) joinOthers(ctx context.Context) {
 	_ = s.execute(ctx, order{Zxid: at}) // the next round checks whether this succeeded
 }
 
-// inherit records, on a member that joined later, that its ensemble has taken over. Without that record, the member would stop serving
-// when it meets one that was down during the takeover and still follows, because that looks like a mixed configuration. It queries the
-// members once per epoch, and in every round while it is stopped.
+// inherit runs on a member that joined after the takeover, and records that the ensemble has taken over. The record matters when this
+// member meets another that was down during the takeover and still follows ZooKeeper. Without the record, that would look like an
+// inconsistent configuration, and this member would stop serving. inherit queries the other members once per epoch, and on every run
+// while this member has stopped serving.
 func (s *Service) inherit(ctx context.Context) {
 	now := s.o.Status()
 	stopped := now.Following != nil && now.Following.Phase == zookeeper.PhaseStopped

@@ -32,7 +32,8 @@ func (s *Service) Report(ctx context.Context) *Report {
 	return r
 }
 
-// clientOf returns the client address of a member whose server line has none. The member may listen on a wildcard address.
+// clientOf returns the client address of a member whose server.N line has none. The address that the member reports may be a wildcard
+// address.
 func clientOf(s *State, line messages.Member) string {
 	host, port, err := net.SplitHostPort(s.Client)
 	if ip := net.ParseIP(host); err == nil && len(line.Addresses) > 0 && (host == "" || ip != nil && ip.IsUnspecified()) {
@@ -67,8 +68,8 @@ func reasons(answers []members.Answer[bool]) (text string) {
 // leaderPollInterval is the time between checks for the new leader.
 const leaderPollInterval = 20 * time.Millisecond
 
-// TakeOver makes all members that have reached ZooKeeper's last zxid, at, stop following, and returns once their ensemble has committed
-// a write. It is safe to repeat, because members that have taken over stay that way.
+// TakeOver orders every member that has reached the given zxid (ZooKeeper's last) to stop following ZooKeeper. It returns once the
+// ensemble has committed a write. It is safe to repeat, because a takeover is permanent.
 func (s *Service) TakeOver(ctx context.Context, at Zxid) (*Report, error) {
 	r := s.Report(ctx)
 	if r.Leader() == 0 {

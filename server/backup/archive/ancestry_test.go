@@ -72,7 +72,7 @@ func (m *member) source() history.Source {
 	return history.Source{FS: p.FS, Store: p.Store, Upto: p.Upto, Archive: p.Backups, Tree: p.Tree}
 }
 
-// expect checks which of the nodes /a to /z existed at a time. If want starts with "!", the rest is the expected error text.
+// expect checks which of the nodes /a to /z existed at the given time. If want starts with "!", the rest is the expected error text.
 func (m *member) expect(at int, want string) {
 	m.t.Helper()
 	s, err := TreeAt(m.t.Context(), m.place(), When{Time: second(at)}, nil)
@@ -93,7 +93,8 @@ func (m *member) expect(at int, want string) {
 	}
 }
 
-// Another ensemble's files have the same zxids, with or without an id. They are neither replayed nor removed.
+// Another ensemble's files may have the same zxids as ours, whether or not they carry an ensemble id. They are neither replayed nor
+// removed.
 func TestEnsemblesShareADirectory(t *testing.T) {
 	for _, otherID := range []messages.EnsembleID{0, 0xb} {
 		fsys := disktest.New(t, backups)
@@ -117,7 +118,7 @@ func TestEnsemblesShareADirectory(t *testing.T) {
 	}
 }
 
-// The lost majority had committed and archived more than the survivor has.
+// The members that were lost in a disaster had committed and archived more transactions than the surviving member has.
 func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	fsys := disktest.New(t, backups)
 	survivor, lost := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)
@@ -143,7 +144,8 @@ func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	}
 }
 
-// A deposed leader keeps its uncommitted proposals when it catches up by a snapshot. They are neither archived nor replayed.
+// A deposed leader keeps its uncommitted proposals in its log when it catches up from a snapshot. These proposals are neither archived
+// nor replayed.
 func TestUncommittedTailIsNotReplayed(t *testing.T) {
 	fsys := disktest.New(t, backups)
 	deposed, leader := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)

@@ -28,7 +28,7 @@ type moment struct {
 	digest uint64
 }
 
-// past holds servers with a shared history and records their tree after each transaction.
+// past holds servers that share a history, and records the state of the tree after each transaction.
 type past struct {
 	t       *testing.T
 	fs      disk.FS
@@ -149,8 +149,8 @@ func TestTreeAtEachTransaction(t *testing.T) {
 	}
 }
 
-// TestLeadersShareADirectory lets two servers lead in turn. Each archives only what the other has not, and every state remains
-// available.
+// TestLeadersShareADirectory makes two servers take turns as the leader. Each archives only the segments that the other has not
+// archived, and every state remains available.
 func TestLeadersShareADirectory(t *testing.T) {
 	p := newPast(t, 2)
 	copiers := [2]Copier{}

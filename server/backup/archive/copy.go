@@ -17,9 +17,9 @@ type Copier struct {
 	cache lineage.Cache
 }
 
-// Copy copies the finished log segments of p.Store that extend beyond after, the zxid of the oldest backup, and returns how many it
-// copied. It starts where the copies made by earlier leaders end. It copies only segments whose transactions are all committed, so the
-// archive never contains a transaction that did not become part of the history.
+// Copy archives the finished log segments of p.Store that contain zxids greater than the argument after, which is the zxid of the
+// oldest backup. It returns the number of segments copied. It starts where the copies made by earlier leaders end. It copies only
+// segments whose transactions are all committed, so the archive never contains a transaction that did not become part of the history.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	defer p.Store.Hold()()
 	h, err := p.open(&c.cache)

@@ -18,7 +18,8 @@ type Place struct {
 	Backups string             // backup directory; "" if there is none
 	Store   *persistence.Store // if nil, Backups must not be shared by several ensembles
 	Upto    messages.Zxid      // the last transaction that Store's server has applied; later log entries are ignored
-	// Tree is the server's current state, which selects the line of ancestry. If it is nil, the newest line in the files is followed.
+	// Tree is the server's current state; only its ancestors are used. If Tree is nil, the newest branch of history in the files is
+	// followed.
 	Tree *tree.Shared
 }
 

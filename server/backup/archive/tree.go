@@ -48,7 +48,7 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	}
 }
 
-// If the log lags behind the tree, it is read up to logAttempts times before its tail counts as missing.
+// If the log lags behind the tree, the log is read up to logAttempts times before its last transactions are reported as missing.
 const (
 	logAttempts      = 5
 	logRetryInterval = 100 * time.Millisecond
@@ -75,7 +75,7 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	return s, nil
 }
 
-// build reconstructs the tree after a transaction, starting from the newest intact snapshot or backup that is not later than it.
+// build reconstructs the tree as of zxid, starting from the newest intact snapshot or backup at or before that zxid.
 func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(persistence.Progress)) (*State, error) {
 	if err := w.line.Abandoned(zxid); err != nil {
 		return nil, fmt.Errorf("%w; a backup of that branch can be restored by name", err)
@@ -89,7 +89,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 		t, bad := w.place.load(b, progress)
 		if errors.Is(bad, disk.ErrDamaged) {
 			err = bad
-			continue // an older base plus the log yields the same state
+			continue // an older snapshot or backup plus the log yields the same state
 		}
 		if bad != nil {
 			return nil, bad

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// walker iterates over the transactions and restores of one line of ancestry.
+// walker iterates over the transactions and restores on one branch of history.
 type walker struct {
 	place Place
 	line  *lineage.History
@@ -43,7 +43,7 @@ func (s *step) zxid() messages.Zxid {
 // gapError reports that transactions after a zxid are missing although later ones exist.
 type gapError struct {
 	after, next messages.Zxid
-	reason      error // why a log that should contain them cannot be read; may be nil
+	reason      error // why a log that should contain the transactions cannot be read; may be nil
 }
 
 // Error implements error.
@@ -91,11 +91,12 @@ func (w *walker) next() (*step, error) {
 	return nil, io.EOF
 }
 
-// maxClockSkew is how far the clocks of two leaders may differ before a time is searched for in the wrong part of the history.
+// maxClockSkew is the largest tolerated difference between the clocks of two leaders. With a larger difference, a search by time may
+// look in the wrong part of the history.
 const maxClockSkew = 10 * time.Minute
 
-// find returns the last transaction at a time, which is the one before the first transaction with a later timestamp. newest reports
-// that there is no later transaction.
+// find returns the zxid that was current at the given time: the transaction just before the first one with a later timestamp. The
+// result newest is true if there is no later transaction.
 func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
 	for i := range w.line.Bases {
@@ -128,7 +129,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 	}
 }
 
-// beyond returns the first snapshot or backup after zxid that is not later than at, or nil.
+// beyond returns the first snapshot or backup that has a higher zxid and was taken no later than the given time, or nil.
 func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
 	for i := range w.line.Bases {
 		if b := &w.line.Bases[i]; b.Zxid > zxid && !b.Time.After(at) {

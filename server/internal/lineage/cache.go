@@ -86,7 +86,7 @@ func readBackup(fsys disk.FS, file string) (Backup, error) {
 	return Backup{file, r.Info(), r.Directory()}, nil
 }
 
-// listSegments returns the segments in a directory whose headers can be read. A Cursor notices the others as a gap.
+// listSegments returns the segments in a directory whose headers can be read. A Cursor treats an unreadable segment as a gap.
 func (c *Cache) listSegments(fsys disk.FS, dir string) ([]*Segment, error) {
 	files, err := txnlog.ListSegments(fsys, dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

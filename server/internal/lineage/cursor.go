@@ -87,8 +87,8 @@ func (c *Cursor) enter(l *Log) (rec txnlog.Record, err error) {
 	return rec, err
 }
 
-// Resume returns the first zxid after the position at which there is a base, or after which a log continues. It returns false if
-// nothing later is known.
+// Resume returns the first zxid after the cursor's position from which reading can continue, because a snapshot or backup exists at
+// that zxid or a log continues after it. It returns false if nothing later is known.
 func (c *Cursor) Resume() (messages.Zxid, bool) {
 	next := Unlimited
 	for _, b := range c.h.Bases {

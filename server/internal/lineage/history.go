@@ -14,7 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Unlimited is the Upto of a caller that does not know the present state.
+// Unlimited is the value of Options.Upto for a caller that does not know the present state.
 const Unlimited = ^messages.Zxid(0)
 
 // Options specify where the files are, and which state they must lead to.
@@ -23,14 +23,14 @@ type Options struct {
 	Store *persistence.Store // if nil, only Dir is used, which then must not be shared by several ensembles
 	Dir   string             // the backup directory; empty if there is none
 	Upto  messages.Zxid      // the last transaction that the server has applied; ignored without a Store
-	// Tree is the present state, which names the last recovery. If it is nil, the newest recovery in the files is assumed.
+	// Tree is the present state, which records the last disaster recovery. If Tree is nil, the newest recovery in the files is assumed.
 	Tree *tree.Shared
 	// FromLeader holds the timelines known to the leader. They take precedence over this server's files.
 	FromLeader []backup.Timeline
 	Cache      *Cache // may be nil
 }
 
-// History is the line of ancestry of a state, with the files that are on it.
+// History holds the timelines that lead to a state, and the files that belong to them.
 type History struct {
 	Timelines []backup.Timeline // oldest first, without the initial one
 	Backups   []Backup          // sorted by zxid
@@ -46,15 +46,15 @@ type History struct {
 	ownCopy  string        // the directory for copies of Own
 }
 
-// Base is a complete state on disk.
+// Base is a complete state on disk: a snapshot or a backup.
 type Base struct {
 	Path   string
 	Zxid   messages.Zxid
-	Time   time.Time // no transaction in it is later, assuming that the servers' clocks agree
+	Time   time.Time // upper bound on the times of its transactions, assuming that the servers' clocks agree
 	Backup bool      // false for one of the server's snapshots
 }
 
-// Open scans the files. A caller that reads them afterward must hold the Store, so that they are not purged.
+// Open scans the files. A caller that reads them afterward must call Store.Hold, so that they are not purged.
 func Open(o Options) (*History, error) {
 	if o.Cache == nil {
 		o.Cache = &Cache{}
@@ -108,7 +108,7 @@ func (h *History) openStore() error {
 		}
 	}
 	h.Own = &Log{Dir: dir.LogDir, Directory: messages.DirectoryID(dir.DatabaseID), fs: h.o.FS, limit: Unlimited}
-	h.Own.Segments, err = new(Cache).listSegments(h.o.FS, dir.LogDir) // truncation changes these, so they are not cached
+	h.Own.Segments, err = new(Cache).listSegments(h.o.FS, dir.LogDir) // not cached, because truncation changes these files
 	return err
 }
 
@@ -133,7 +133,7 @@ func (h *History) Contains(zxid messages.Zxid) bool {
 	return zxid >= h.floor && zxid <= h.o.Upto && h.Abandoned(zxid) == nil
 }
 
-// Abandoned returns an error if a recovery has abandoned the zxid, and nil otherwise.
+// Abandoned returns an error if the zxid is on a branch that a disaster recovery abandoned, and nil otherwise.
 func (h *History) Abandoned(zxid messages.Zxid) error {
 	for _, t := range h.Timelines {
 		if isRecovery(t) && t.Fork < zxid && zxid < t.Start {

@@ -25,7 +25,8 @@ type Segment struct {
 	Path  string
 	First messages.Zxid
 
-	prev, chain      messages.Zxid // from the header: the state before First, and the last record of the preceding file
+	// from the header: the zxid of the state before First, and the zxid of the last record in the preceding file
+	prev, chain      messages.Zxid
 	last             messages.Zxid // cached for a log's newest file
 	compared, shared bool          // the result of endsInOwnLog
 }
@@ -33,7 +34,8 @@ type Segment struct {
 // span is the range of zxids (after, upto].
 type span struct{ after, upto messages.Zxid }
 
-// Last returns the last zxid of segment i, or a later one if the next segment is missing. It is 0 if the file cannot be read.
+// Last returns the last zxid of segment i. If the next segment is missing, the result may be higher than that. It is 0 if the file
+// cannot be read.
 func (l *Log) Last(i int) messages.Zxid {
 	if i+1 < len(l.Segments) {
 		return l.Segments[i+1].chain
@@ -58,8 +60,8 @@ func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
 }
 
 // findUnconfirmed finds the records that may never have been committed. A member that catches up from a snapshot can keep its old log,
-// including the proposals at its end. These records count as committed only if a later state of the same epoch is known to be
-// committed. Records of earlier epochs were committed before that epoch started.
+// including the uncommitted proposals at the end. Records in the last epoch of that log count as committed only if a later state of the
+// same epoch is known to be committed. Records of earlier epochs were committed before the last epoch started.
 func (h *History) findUnconfirmed(l *Log) {
 	jump := func(from, to messages.Zxid) {
 		confirmed := messages.MakeZxid(from.Epoch(), 0)
@@ -84,7 +86,7 @@ func (h *History) findUnconfirmed(l *Log) {
 			jump(s.chain, s.prev)
 		}
 	}
-	// Until a record is logged after the snapshot, no segment header shows the jump.
+	// Until a record is logged after the snapshot, no segment header shows that the zxids jumped.
 	if n := len(l.Segments); l == h.Own && n > 0 && len(h.Bases) > 0 {
 		newest := h.Bases[len(h.Bases)-1].Zxid
 		if (isRestore(newest) || newest.Epoch() > l.Segments[n-1].First.Epoch()) && l.Last(n-1) < newest {

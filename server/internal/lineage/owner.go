@@ -76,8 +76,8 @@ func (h *History) Save() error {
 	return replaceLabel(h.o.FS, h.o.Store.Dir().EpochDir, h.saved, label{h.ensemble, h.Own.Directory, h.Timelines})
 }
 
-// Claim labels this ensemble's archived logs, and returns the directory for copies of the server's own log. The labels keep the proof
-// of ownership after a member has been replaced.
+// Claim labels this ensemble's archived logs, and returns the directory for copies of the server's own log. The labels prove which
+// ensemble a log belongs to, even after the member that wrote it has been replaced.
 func (h *History) Claim() (string, error) {
 	var own label
 	for _, l := range h.Archived {
@@ -168,9 +168,13 @@ func soleEnsemble(dir string, backups []Backup, logs []*Log) (messages.EnsembleI
 	return ids[len(ids)-1], nil
 }
 
-// directories returns the data directories whose files provably belong to this ensemble even without an ensemble id. These are the
-// server's own, those of admitted members, and those whose archived log is labeled with our id or ends with a record of the server's
-// own log. A label of another ensemble overrides all of these.
+// directories returns the data directories whose files provably belong to this ensemble, even if the files have no ensemble id:
+//
+//   - the server's own directory;
+//   - the directories of admitted members;
+//   - directories whose archived log is labeled with this ensemble's id, or ends with a record that is also in the server's own log.
+//
+// A directory that is labeled with another ensemble's id is always excluded.
 func (h *History) directories(logs []*Log) map[messages.DirectoryID]bool {
 	ours := map[messages.DirectoryID]bool{}
 	if h.o.Store != nil {

@@ -10,12 +10,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Zxids only increase along a line of ancestry, and within an epoch a zxid identifies one transaction. A branch therefore arises only
-// at a recovery: the lost members may have committed, archived and backed up transactions between the fork and the recovery's epoch.
-// The present tree records the last recovery, and each earlier one is the newest that precedes the fork of the next.
+// Zxids only increase along a line of ancestry, and within an epoch a zxid identifies one transaction. History can therefore branch
+// only at a disaster recovery. The fork is the zxid from which the ensemble was recovered. The lost members may have committed,
+// archived and backed up transactions between the fork and the epoch that the recovery started. The present tree records the last
+// recovery. Going backward, the recovery before any given one is the newest recovery that precedes its fork.
 //
 // Timelines come from labels and backup headers where these exist. Otherwise they are derived from snapshots and logs, because earlier
-// releases recovered and restored without recording them.
+// releases did not record timelines when they recovered or restored.
 
 func isRestore(zxid messages.Zxid) bool { return persistence.IsRestore(zxid) }
 
@@ -57,7 +58,8 @@ func (h *History) findTimelines() error {
 	if unexplained == 0 {
 		return nil
 	}
-	// Only a recovery or a restore raises the epoch that far. If it was a recovery whose fork is lost, any older file may be abandoned.
+	// Only a recovery or a restore raises the epoch by RecoveryGap. If it was a recovery and its fork is unknown, any older file may be on
+	// an abandoned branch.
 	floor := messages.MakeZxid(unexplained.Epoch()-messages.RecoveryGap+1, 0)
 	if !slices.ContainsFunc(h.Timelines, func(t backup.Timeline) bool {
 		return t.Start <= unexplained && (t.Start >= floor || t.Start.Epoch() == 0)
@@ -67,8 +69,8 @@ func (h *History) findTimelines() error {
 	return nil
 }
 
-// findRecoveries adds the recoveries to Timelines. It returns the newest fork whose epoch is too high for the recovery that precedes
-// it, or 0.
+// findRecoveries adds the recoveries to Timelines. It returns the newest fork whose epoch is at least RecoveryGap higher than the epoch
+// of the preceding known recovery, or 0 if there is no such fork.
 func (h *History) findRecoveries(recorded []backup.Timeline) (unexplained messages.Zxid, err error) {
 	at := min(h.o.Upto, h.newestKnown(recorded))
 	if h.o.Tree != nil {
@@ -144,7 +146,8 @@ func (h *History) loggedRecoveries(upto messages.Zxid) (found []backup.Timeline)
 	return found
 }
 
-// recoveries reads the marks in (after, upto]. A recovery writes its mark as the second transaction of its epoch.
+// recoveries reads the recovery marks in the zxid range (after, upto]. A recovery writes its mark as the second transaction of its
+// epoch.
 func (l *Log) recoveries(after, upto messages.Zxid) (found []backup.Timeline) {
 	r, err := l.open(after)
 	if err != nil {
@@ -183,7 +186,8 @@ func markIn(txn []byte) *messages.RecoveryMark {
 	return mark
 }
 
-// sharedUpto returns the last zxid that a file with these timelines shares with this server's ancestry, as far as the timelines show.
+// sharedUpto returns the last zxid that is an ancestor of both this server's state and a file with the given timelines, judging by the
+// timelines alone.
 func (h *History) sharedUpto(timelines []backup.Timeline) messages.Zxid {
 	for _, t := range timelines {
 		ours := lastRecovery(h.Timelines, t.Start).Start

@@ -19,10 +19,10 @@ type Options struct {
 	Name string
 	// Interval is the time between the end of one run and the start of the next.
 	Interval time.Duration
-	// Immediately starts the first run without waiting for Interval.
+	// If Immediately is set, the first run starts without waiting for Interval.
 	Immediately bool
-	// Run does the work once. Runs never overlap, and Stop cancels ctx. State that Run keeps survives a panic, so it must release
-	// its locks with defer.
+	// Run does the work once. Runs never overlap, and Stop cancels ctx. The task continues with the same state after a panic, so Run must
+	// release its locks with defer.
 	Run func(ctx context.Context)
 }
 
@@ -74,7 +74,7 @@ func (t *Task) Stop() {
 	t.rt.System.Root.Stop(t.pid)
 }
 
-// schedule replaces the timer of the next run. A stopped task gets none.
+// schedule replaces the timer of the next run. If the task has stopped, it sets no new timer.
 func (t *Task) schedule(self *actor.PID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
