@@ -35,7 +35,7 @@ func describeHandshakeError(err error) (reason, text string) {
 		return "plaintext", "the client does not use TLS, which secureClientPort requires: connect it to clientPort, enable TLS in the client, " +
 			"or set client.portUnification=true to accept both protocols on clientPort"
 	case errors.Is(err, engine.ErrHandshakes):
-		return "too many", message + " (netty.server.outstandingHandshake.limit); closed the one that had waited longest"
+		return "too many", message + " (netty.server.outstandingHandshake.limit); closed the connection that had waited longest"
 	case has("didn't provide a certificate"):
 		return "no certificate", "the client presented no certificate, which ssl.clientAuth=need requires: give the client a key store, or set " +
 			"ssl.clientAuth=want or none"

@@ -11,26 +11,32 @@ const helpIntro = `Configuration keys
 
 The configuration file (zoo.cfg) uses Java properties syntax: one key=value per line, # starts a
 comment, and a trailing backslash continues the line. An unknown key causes a warning. An invalid
-value prevents startup, unless ZooKeeper also tolerates it.
+value prevents startup, except where ZooKeeper also tolerates that value.
 
 If no file is given, the server reads $ZOO_CONF_DIR/zoo.cfg (or $ZOOCFGDIR/$ZOOCFG) or /conf/zoo.cfg,
-if one of them exists.
+if one of them exists. A few keys have a different default when there is no configuration file.
 
-Sources, from lowest to highest precedence: the default, TROUPE_DEFAULTS, -Dkey=value in
-SERVER_JVMFLAGS or JVMFLAGS (also when set by a java.env file next to the configuration file), the
-configuration file, the environment variable ZOO_<NAME>, the environment variable TROUPE_<NAME>, and
-the command-line flag. <NAME> is shown in brackets after each key; the underscores inside it are
-optional. ZOO_SERVERS, ZOO_CFG_EXTRA and TROUPE_DEFAULTS hold several key=value pairs separated by
-spaces. Every ZooKeeper key may also be written with the prefix "zookeeper.".
+A key can be set in several places. From lowest to highest precedence, they are:
 
-As in ZooKeeper's container images, ZOO_* variables are ignored when a configuration file is found in
-one of the locations above, and the myid file overrides ZOO_MY_ID. The variable names of the Bitnami
-image are also supported.
+1. The built-in default.
+2. The environment variable TROUPE_DEFAULTS.
+3. A -Dkey=value option in SERVER_JVMFLAGS or JVMFLAGS. These variables may also be set in a java.env
+   file next to the configuration file.
+4. The configuration file.
+5. The environment variable ZOO_<NAME>.
+6. The environment variable TROUPE_<NAME>.
+7. A command-line flag.
+
+<NAME> is shown in brackets after the description of each key; the underscores inside it are optional.
+ZOO_SERVERS, ZOO_CFG_EXTRA and TROUPE_DEFAULTS hold several key=value pairs separated by spaces. Every
+ZooKeeper key may also be written with the prefix "zookeeper.".
+
+As in ZooKeeper's container images, ZOO_* variables are ignored when the server finds a configuration
+file at one of the default paths above, and the myid file overrides ZOO_MY_ID. The variable names of
+the Bitnami image are also supported.
 
 Values are interpreted as ZooKeeper interprets them: only "yes" turns skipACL on, and only "no" turns
 forceSync off. The server logs a warning at startup when the result may be unexpected.
-
-"With file" marks the default that applies when the server is started with a configuration file.
 `
 
 // helpWidth is where lines of the help are broken.
@@ -56,7 +62,11 @@ func WriteHelp(w io.Writer) error {
 }
 
 func (k *keyRow) writeHelp(out *bufio.Writer) {
-	line := fmt.Sprintf("  %-40s %-24s %s", k.helpName(), k.helpRange(), k.helpDefault())
+	const columns = "  %-40s %-24s %s"
+	line := fmt.Sprintf(columns, k.helpName(), k.helpRange(), k.helpDefault())
+	if k.differs { // the default with a configuration file goes on a second line
+		line = strings.Replace(line, "; ", ";\n"+fmt.Sprintf(columns, "", "", ""), 1)
+	}
 	out.WriteString(strings.TrimRight(line, " ") + "\n")
 	writeWrapped(out, k.helpText(), "      ")
 }
@@ -117,11 +127,11 @@ func (k *keyRow) helpDefault() string {
 		return "default: " + k.derived
 	}
 	if k.differs {
-		file := show(k.fallbackFile)
+		file := show(k.fallbackFile) + " with a configuration file"
 		if k.derived != "" {
 			file = k.derived
 		}
-		return fmt.Sprintf("default %s (with file: %s)", show(k.fallback), file)
+		return fmt.Sprintf("default %s without a configuration file; %s", show(k.fallback), file)
 	}
 	return "default " + show(k.fallback)
 }

@@ -13,10 +13,11 @@ var adminGroup = &keyGroup{
 		keyList("admin.allowedHosts", "", func(c *Config) any { return &c.Admin.AllowedHosts },
 			"Additional host names to accept in the HTTP Host header, separated by commas, for example the name of a proxy. By default, HTTP "+
 				"ports that listen on loopback accept only localhost, and a console without authentication accepts only IP addresses, localhost and "+
-				"the machine's own name. * accepts any name, which lets web pages read the responses through DNS rebinding.").ours(),
+				"the machine's own name. The value * accepts any name, which allows malicious web pages to read the responses through DNS "+
+				"rebinding.").ours(),
 		keyBool("IPAuthenticationProvider.usexforwardedfor", "false", func(c *Config) any { return &c.AdminAccess.ForwardedFor },
-			"Uses the last address in the X-Forwarded-For header as the client address of HTTP requests. Enable it only behind a proxy that sets "+
-				"the header and that clients cannot bypass."),
+			"Uses the last address in the X-Forwarded-For header as the client address of HTTP requests. Enable it only if all requests pass "+
+				"through a proxy that sets this header."),
 		keyBool("admin.auth", "false", func(c *Config) any { return &c.AdminAccess.Required },
 			"Requires a user name and password, or a client certificate, for all HTTP requests except health probes. The superuser and users with "+
 				"all permissions in the ACL of / have full access. Other users get their roles from admin.viewers, admin.operators and "+
@@ -37,7 +38,7 @@ var adminGroup = &keyGroup{
 		keyBool("admin.enableMetrics", "true", func(c *Config) any { return &c.Admin.Metrics },
 			"Serves Prometheus metrics at /metrics on the admin port.").ours(),
 		keyList("4lw.commands.whitelist", "srvr", func(c *Config) any { return &c.Admin.FourLetterWhitelist },
-			"Four-letter words that the server answers in addition to srvr, separated by commas. * enables all of them. Setting "+
+			"Four-letter words that the server answers in addition to srvr, separated by commas. The value * enables all of them. Setting "+
 				"readonlymode.enabled also enables isro."),
 		keyText("metricsProvider.className", "", func(c *Config) any { return &c.Metrics.ClassName },
 			"Set to prometheus, or to the class name of ZooKeeper's PrometheusMetricsProvider, to serve /metrics on a separate metrics port. If "+
@@ -58,8 +59,8 @@ var loggingGroup = &keyGroup{
 			func(c *Config) any { return &c.Logging.Level }, "Minimum severity of the messages that are logged.").ours(),
 		keyWord("log.format", "auto", []string{"auto", "console", "json"},
 			func(c *Config) any { return &c.Logging.Format },
-			"Log format: console is human-readable text, json is one JSON object per line, and auto uses console on a terminal and json "+
-				"otherwise.").ours(),
+			"Log format: `console` is human-readable text, `json` is one JSON object per line, and `auto` selects `console` on a terminal and "+
+				"`json` otherwise.").ours(),
 		keyText("log.file", "", func(c *Config) any { return &c.Logging.File },
 			"File to append log messages to. If empty, the server logs to standard error.").ours().ofFile(),
 	},

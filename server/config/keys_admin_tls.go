@@ -17,8 +17,8 @@ var adminTLSGroup = &keyGroup{
 		keyBool("admin.needClientAuth", "false", func(c *Config) any { return &c.AdminTLS.NeedClient },
 			"Requires clients of the admin port to present a certificate issued by a CA in ssl.quorum.trustStore.location.").protects(),
 		keyPort("metricsProvider.httpsPort", "", 0, func(c *Config) any { return &c.AdminTLS.MetricsPort },
-			"Metrics port for HTTPS. When it is set, the plain HTTP port is opened only if metricsProvider.httpPort is set explicitly. Both may "+
-				"be the same port."),
+			"Metrics port for HTTPS. When it is set, the plain HTTP port is opened only if metricsProvider.httpPort is set explicitly. HTTP and "+
+				"HTTPS may use the same port."),
 		keyBool("metricsProvider.ssl.need.client.auth", "true", func(c *Config) any { return &c.AdminTLS.MetricsNeedClient },
 			"Requires clients of the HTTPS metrics port to present a certificate issued by a CA in "+
 				"metricsProvider.ssl.trustStore.location.").protects(),

@@ -2,8 +2,8 @@ package config
 
 var backupGroup = &keyGroup{
 	title: "Backup and restore",
-	intro: "The leader saves scheduled backups and copies its transaction log files, so that `troupe backup restore` can restore any point " +
-		"in time.",
+	intro: "The leader saves scheduled backups and archives its transaction log files, so that `troupe backup restore` can restore any " +
+		"point in time.",
 	keys: []*keyRow{
 		keyText("backup.dir", "", func(c *Config) any { return &c.Backup.Dir },
 			"Directory for scheduled backups. Put it on a different disk or machine than dataDir. All members may share one directory. If empty, "+

@@ -8,10 +8,11 @@ var clientGroup = &keyGroup{
 		"clientPortAddress and clientPort.",
 	keys: []*keyRow{
 		keyPort("clientPort", "2181", 0, func(c *Config) any { return &c.Client.Port },
-			"Port for plaintext client connections. 0 picks a free port.").inFile("").env("PORT_NUMBER").means("required"),
+			"Port for plaintext client connections. 0 picks a free port.").inFile("").env("PORT_NUMBER").
+			means("a configuration file must set a client port"),
 		keyText("clientPortAddress", "127.0.0.1", func(c *Config) any { return &c.Client.Address },
 			"Address or host name that the client port listens on. Empty or 0.0.0.0 means all interfaces.").inFile("").
-			means("all interfaces"),
+			means("all interfaces with a configuration file"),
 		keyCount("clientPortListenBacklog", "-1", -1, func(c *Config) any { return &c.Client.ListenBacklog },
 			"Listen backlog of the client port: the maximum number of connections waiting to be accepted. -1 uses the system "+
 				"default.").means("the system default").below(1, "-1"),
@@ -20,14 +21,14 @@ var clientGroup = &keyGroup{
 		keyCount("maxCnxns", "0", 0, func(c *Config) any { return &c.Client.MaxTotal },
 			"Maximum total number of client connections to this server. 0 means unlimited.").below(0, "0"),
 		keyCount("maxSessionlessCnxns", "10000", 0, func(c *Config) any { return &c.Client.MaxSessionless },
-			"Maximum number of connections that have not yet requested a session. At the limit, each new connection closes the one that has "+
-				"waited longest. 0 means unlimited.").ours(),
+			"Maximum number of connections that have not yet requested a session. At the limit, the server closes the oldest such connection "+
+				"whenever a new one arrives. 0 means unlimited.").ours(),
 		keyMeasure("nio.sessionlessCnxnTimeout", "10000", unitMillis, 1,
 			func(c *Config) any { return &c.Client.SessionlessTimeout },
 			"Time in milliseconds after which a connection that has not established a session is closed.").also("sessionlessCnxnTimeout"),
 		keyBool("clientTcpKeepAlive", "false", func(c *Config) any { return &c.Client.TCPKeepAlive },
-			"Enables TCP keep-alive on client connections. It is on unless explicitly set to false, in which case dead clients are detected only "+
-				"by session expiry.").means("on"),
+			"Enables TCP keep-alive on client connections. If it is explicitly set to false, dead clients are detected only by session "+
+				"expiry.").means("true"),
 	},
 }
 
@@ -43,9 +44,10 @@ var sessionGroup = &keyGroup{
 		keyMeasure("maxSessionTimeout", "-1", unitMillis, -1, func(c *Config) any { return &c.Session.MaxTimeout },
 			"Maximum session timeout in milliseconds. A client that requests more gets this value. -1 means 20 ticks.").means("20 ticks"),
 		keyWord("session.passwords", "auto", []string{"auto", "random", "zookeeper"}, func(c *Config) any { return &c.Session.Passwords },
-			"How the passwords of new sessions are generated. With random, they cannot be predicted. With zookeeper, they are derived from the "+
-				"session id as in ZooKeeper, so sessions survive a migration to ZooKeeper (`troupe export`), but anyone who knows a session id can "+
-				"take over that session. With auto, the server uses zookeeper if its data was imported from ZooKeeper, and random otherwise.").ours(),
+			"How the passwords of new sessions are generated. With `random`, they cannot be predicted. With `zookeeper`, they are derived from "+
+				"the session id as in ZooKeeper, so sessions survive a migration to ZooKeeper (`troupe export`), but anyone who knows a session id "+
+				"can take over that session. `auto` selects `zookeeper` if the server's data was imported from ZooKeeper, and `random` "+
+				"otherwise.").ours(),
 	},
 }
 
@@ -55,25 +57,26 @@ var limitsGroup = &keyGroup{
 		"running out of memory.",
 	keys: []*keyRow{
 		keyMeasure("jute.maxbuffer", "1048575", unitBytes, 1, func(c *Config) any { return &c.Limits.FrameMax },
-			"Maximum size of a request in bytes. A larger request closes its connection. Clients have a separate limit with the same name."),
+			"Maximum size of a request in bytes. The server closes a connection that sends a larger request. Clients have a separate limit with "+
+				"the same name."),
 		keyMeasure("jute.maxbuffer.extrasize", "0", unitBytes, 0, func(c *Config) any { return &c.Limits.FrameExtra },
 			"In ZooKeeper, the bytes allowed on top of jute.maxbuffer for records on disk and between "+
 				"servers.").means("jute.maxbuffer").below(0, "1024").
 			without("records on disk and between servers may be up to 240 MiB, regardless of jute.maxbuffer"),
 		keyCount("globalOutstandingLimit", "1000", 1, func(c *Config) any { return &c.Limits.OutstandingRequests },
-			"Maximum number of outstanding requests in the server. Above it, the server stops reading from connections that have requests in "+
-				"flight.").raise(1, "1"),
+			"Maximum number of outstanding requests in the server. Above this limit, the server stops reading from connections that have requests "+
+				"in flight.").raise(1, "1"),
 		keyMeasure("largeRequestMaxBytes", "104857600", unitBytes, 1,
 			func(c *Config) any { return &c.Limits.LargeRequestMaxBytes },
-			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). A request that would exceed it closes its "+
-				"connection.").raise(1, "104857600"),
+			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). If a request would exceed this limit, the "+
+				"server closes its connection.").raise(1, "104857600"),
 		keyMeasure("largeRequestThreshold", "-1", unitBytes, -1, func(c *Config) any { return &c.Limits.LargeRequestMin },
 			"Size in bytes above which a request counts toward largeRequestMaxBytes. -1 disables the limit on large requests.").raise(1, "-1"),
 		keyCount("maxWatchesPerConnection", "1000000", 0, func(c *Config) any { return &c.Limits.WatchesPerConnection },
-			"Maximum number of watches per connection. A watch counts once more for every 256 bytes of its path. 0 means unlimited.").ours(),
+			"Maximum number of watches per connection. Every 256 bytes of a watch's path count as one additional watch. 0 means unlimited.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
-			"Maximum total size in bytes of the output that is buffered for clients that are not reading it, across all connections. Above it, "+
-				"the connections with the most buffered output are closed.").
+			"Maximum total size in bytes of the output that is buffered for slow clients, across all connections. Above this limit, the "+
+				"connections with the most buffered output are closed.").
 			upTo(math.MaxInt64).ours(),
 		keyCount("maxEphemeralsPerSession", "1000000", 0, func(c *Config) any { return &c.Limits.EphemeralsPerSession },
 			"Maximum number of ephemeral nodes per session. 0 means unlimited.").ours(),
@@ -87,7 +90,8 @@ var limitsGroup = &keyGroup{
 			"Maximum total size in bytes of one connection's identities, which are sent to the leader with every write. 0 means "+
 				"unlimited.").upTo(math.MaxInt64).ours(),
 		keyCount("maxAclEntries", "1000", 0, func(c *Config) any { return &c.Limits.ACLEntries },
-			"Maximum number of entries in a node's ACL. An auth entry counts once for each identity of the client. 0 means unlimited.").ours(),
+			"Maximum number of entries in a node's ACL. An entry with the `auth` scheme counts once for each identity of the client. 0 means "+
+				"unlimited.").ours(),
 		keyMeasure("maxAclBytes", "65536", unitBytes, 0, func(c *Config) any { return &c.Limits.ACLBytes },
 			"Maximum total size in bytes of the schemes and ids in a node's ACL. 0 means unlimited.").upTo(math.MaxInt64).ours(),
 		keyCount("request_throttle_max_requests", "0", 0, func(c *Config) any { return &c.Limits.ThrottleMaxRequests },
@@ -126,8 +130,8 @@ var limitsGroup = &keyGroup{
 			"Amount by which the connection throttle lowers its drop probability (see "+
 				"connection_throttle_decrease_ratio).").also("connectionDropDecrease"),
 		keyFloat("connection_throttle_decrease_ratio", "0", func(c *Config) any { return &c.Throttle.DecreaseRatio },
-			"Fraction of the token bucket that must be full before the connection throttle lowers its drop "+
-				"probability.").also("connectionDecreaseRatio"),
+			"The connection throttle lowers its drop probability only when the token bucket is filled to at least this fraction of its "+
+				"size.").also("connectionDecreaseRatio"),
 		keyBool("connection_throttle_weight_enabled", "false", func(c *Config) any { return &c.Throttle.Weighted },
 			"Charges each connection a number of tokens that depends on the kind of session, instead of one token. The "+
 				"connection_throttle_*_session_weight keys set the amounts."),
@@ -147,14 +151,14 @@ var accessGroup = &keyGroup{
 	title: "Authentication and ACLs",
 	keys: []*keyRow{
 		keyBool("skipACL", "no", func(c *Config) any { return &c.Access.SkipACL },
-			"Disables all ACL checks, which gives every client full access. Only the value yes turns it on.").turnedBy(onlyYes),
+			"Disables all ACL checks, which gives every client full access. Only the value `yes` has this effect.").turnedBy(onlyYes),
 		keyText("DigestAuthenticationProvider.superDigest", "", func(c *Config) any { return &c.Access.SuperDigest },
 			"Digest credentials of the superuser, who bypasses all ACLs, in the form super:<base64 hash>. If empty, there is no digest "+
 				"superuser.").hidden(),
 		keyBool("DigestAuthenticationProvider.enabled", "true", func(c *Config) any { return &c.Access.DigestEnabled },
 			"Enables the digest authentication scheme (user name and password)."),
 		keyList("ensembleAuthName", "", func(c *Config) any { return &c.Access.EnsembleNames },
-			"Names of this ensemble for the ensemble authentication scheme, separated by commas. A client that requests a different name is "+
+			"Names of this ensemble for the `ensemble` authentication scheme, separated by commas. A client that requests a different name is "+
 				"disconnected and tries its next server."),
 		keyWord("DigestAuthenticationProvider.digestAlg", "SHA1", []string{"SHA1", "SHA-1", "SHA-256", "SHA256", "SHA-512", "SHA512"},
 			func(c *Config) any { return &c.Access.DigestAlgorithm }, "Hash algorithm for digest identities. It must be the same on all members."),

@@ -4,27 +4,27 @@ import "slices"
 
 var clientTLSGroup = &keyGroup{
 	title: "Client TLS",
-	intro: "Clients can connect over TLS on a separate port or on clientPort. All limits apply to both ports together.",
+	intro: "Clients can connect over TLS on a separate port or on clientPort. Connection limits count the connections on both ports together.",
 	keys: slices.Concat([]*keyRow{
 		keyPort("secureClientPort", "", 0, func(c *Config) any { return &c.Client.SecurePort },
-			"Port for TLS client connections. 0 picks a free port. It may be the only client port."),
+			"Port for TLS client connections. 0 picks a free port. If it is set, clientPort may be omitted."),
 		keyText("secureClientPortAddress", "", func(c *Config) any { return &c.Client.SecureAddress },
 			"Address or host name that secureClientPort listens on. Empty or 0.0.0.0 means all interfaces.").means("all interfaces"),
 		keyBool("client.portUnification", "false", func(c *Config) any { return &c.Client.PortUnification },
 			"Accepts TLS as well as plaintext connections on clientPort. The protocol is detected from the first bytes of each connection."),
 	}, tlsKeys(clientSSL, func(c *Config) *TLS { return &c.ClientTLS }), []*keyRow{
 		keyMeasure("ssl.handshakeDetectionTimeoutMillis", "5000", unitMillis, 1, func(c *Config) any { return &c.Client.FirstByte },
-			"Time in milliseconds that a new connection to a TLS-enabled client port has to send its first bytes before it is "+
+			"Timeout in milliseconds for the first bytes of a new connection to a TLS-enabled client port. When it expires, the connection is "+
 				"closed.").raise(1, "5000"),
 		keyCount("netty.server.outstandingHandshake.limit", "1000", 0, func(c *Config) any { return &c.Client.MaxHandshakes },
-			"Maximum number of TLS handshakes that are waiting for the client. At the limit, each new handshake closes the one that has waited "+
-				"longest. 0 means unlimited.").below(0, "0"),
+			"Maximum number of TLS handshakes that are waiting for the client. At the limit, the server aborts the longest-waiting handshake "+
+				"whenever a new one starts. 0 means unlimited.").below(0, "0"),
 		keyBool("netty.server.earlyDropSecureConnectionHandshakes", "false", nil, "In ZooKeeper, skips TLS handshakes while the server is not "+
 			"serving clients.").
 			without(alwaysDone).idleAt("*"),
 		keyBool("client.certReload", "false", func(c *Config) any { return &c.ClientCerts.Reload },
 			"Reloads the client keystore and truststore when the files change. New connections use the new files. If a changed file is invalid, "+
-				"the previous one stays in use."),
+				"its previous contents stay in use."),
 		keyBool("client.secure", "false", nil, "Enables TLS in ZooKeeper's Java client.").without("this is a client-side setting").idleAt("*"),
 		keyBool("ssl.clientHostnameVerification", "false", func(c *Config) any { return &c.ClientCerts.CheckClient },
 			"Requires a client's certificate to match the address that the client connects from.").protects(),
@@ -41,18 +41,20 @@ var clientTLSGroup = &keyGroup{
 				"answers.").protects(),
 		keyText("ssl.crl.location", "", func(c *Config) any { return &c.ClientCerts.CRLFile },
 			"CRL file, or directory of CRL files, for checking client certificates without network access. It must contain a CRL from every CA in "+
-				"the chain up to the truststore, unless ssl.crl or ssl.ocsp covers that CA.").ofFile().ours(),
+				"a client's certificate chain, up to the CA in the truststore, except for CAs that are checked through ssl.crl or "+
+				"ssl.ocsp.").ofFile().ours(),
 		keyText("ssl.authProvider", "x509", func(c *Config) any { return &c.ClientCerts.Provider },
 			"Authentication scheme that derives a client's identity from its certificate."),
 		keyText("X509AuthenticationProvider.superUser", "", func(c *Config) any { return &c.ClientCerts.SuperUser },
 			"Subject of the superuser's client certificate, as whoAmI prints it, for example CN=admin,O=example."),
 		keyWord("ssl.x509.clientCertIdType", "", []string{"", "SAN"}, func(c *Config) any { return &c.ClientCerts.IDType },
-			"Source of a client's x509 identity. SAN uses a subject alternative name of the certificate if exactly one matches, as some ZooKeeper "+
-				"builds do. If empty, the certificate's subject is used.").
-			means("the subject"),
+			"Source of a client's x509 identity. With `SAN`, the identity is a subject alternative name of the certificate, provided that exactly "+
+				"one such name matches the ssl.x509.clientCertIdSan* settings. Some ZooKeeper builds have the same option. If empty, the "+
+				"certificate's subject is used.").
+			means("empty (the certificate's subject)"),
 		keyMeasure("ssl.x509.clientCertIdSanMatchType", "-1", valueUnit{}, -1, func(c *Config) any { return &c.ClientCerts.SANKind },
-			"Type of the subject alternative name to use when ssl.x509.clientCertIdType is SAN: 1 is an email address, 2 a DNS name, 4 a "+
-				"directory name, 6 a URI, 7 an IP address and 8 a registered ID.").
+			"Type of the subject alternative name to use when ssl.x509.clientCertIdType is SAN: 1 (email address), 2 (DNS name), 4 (directory "+
+				"name), 6 (URI), 7 (IP address) or 8 (registered ID).").
 			upTo(8).means("none"),
 		keyText("ssl.x509.clientCertIdSanMatchRegex", ".*", func(c *Config) any { return &c.ClientCerts.SANMatch },
 			"Regular expression that selects the subject alternative name when ssl.x509.clientCertIdType is SAN. It may match any part of the "+

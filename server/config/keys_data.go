@@ -8,35 +8,36 @@ var dataGroup = &keyGroup{
 	keys: []*keyRow{
 		keyText("dataDir", "./troupe-data", func(c *Config) any { return &c.Data.Dir },
 			"Data directory. It holds the snapshots, the myid file and, unless dataLogDir is set, the transaction log.").
-			inFile("").means("required").ofFile(),
+			inFile("").means("a configuration file must set it").ofFile(),
 		keyText("dataLogDir", "", func(c *Config) any { return &c.Data.LogDir },
 			"Directory for the transaction log. A dedicated disk makes writes faster.").means("dataDir").ofFile(),
 		keyCount("snapCount", "100000", 2, func(c *Config) any { return &c.Data.SnapCount },
 			"Maximum number of transactions between snapshots. The actual number is chosen at random between half of this value and the full "+
 				"value, so that servers do not all take snapshots at the same time.").raise(2, "2"),
 		keyMeasure("snapSizeLimitInKb", "4194304", unitKiB, -1, func(c *Config) any { return &c.Data.SnapSizeLimit },
-			"Amount of transaction log, in KiB, that triggers a snapshot. 0 or less disables size-based "+
+			"Amount of transaction log, in KiB, that triggers a snapshot. A value of 0 or less disables size-based "+
 				"snapshots.").upTo(math.MaxInt64).below(0, "-1"),
 		keyWord("snapshot.compression.method", "", []string{"", "zstd", "gz", "snappy"},
 			func(c *Config) any { return &c.Data.SnapCompression },
 			"Compression algorithm for snapshots. If empty, snapshots are not compressed. The values gz and snappy are treated as zstd.").orAny(),
 		keyBool("snapshot.trust.empty", "false", func(c *Config) any { return &c.Data.SnapTrustEmpty },
-			"Allows startup when there is a transaction log but no snapshot. Use it only for a migration, because it can hide the loss of files."),
+			"Allows startup when there is a transaction log but no snapshot. Use it only for a migration, because the server then cannot detect "+
+				"that snapshot files were lost."),
 		keyBool("db.autocreate", "true", func(c *Config) any { return &c.Data.Autocreate },
-			"If false, a member with missing or incomplete data does not vote until it has synchronized with a leader, even if it has never "+
-				"contacted its ensemble. A file named initialize in dataDir lets an empty member vote once; to bootstrap a new ensemble, create "+
-				"that file on all members."),
+			"If false, a member with missing or incomplete data does not vote until it has synchronized with a leader. This applies even to a new "+
+				"member that has never contacted its ensemble. To bootstrap a new ensemble, create a file named `initialize` in dataDir on all "+
+				"members. That file lets an empty member vote, and is removed once the member has data."),
 		keyBool("datadir.autocreate", "true", func(c *Config) any { return &c.Data.DirAutocreate },
 			"Creates dataDir and dataLogDir if they do not exist. If false, a missing directory is an error, which protects against starting "+
 				"without a mounted disk."),
 		keyMeasure("preAllocSize", "65536", unitKiB, 0, func(c *Config) any { return &c.Log.PreAllocSize },
-			"Amount of disk space, in KiB, that is preallocated at a time for a transaction log file. The effective value is between 64 and "+
-				"2097152.").upTo(math.MaxInt64).below(0, "0"),
+			"Amount of disk space, in KiB, that is preallocated at a time for a transaction log file. The value is clamped to the range from 64 "+
+				"KiB to 2 GiB.").upTo(math.MaxInt64).below(0, "0"),
 		keyMeasure("txnLogSizeLimitInKb", "-1", unitKiB, -1, func(c *Config) any { return &c.Log.SizeLimit },
 			"Size in KiB (at least 64) at which a new transaction log file is started. Each snapshot also starts a new file.").
 			means("64 MiB, or preAllocSize if larger").upTo(math.MaxInt64).below(1, "-1"),
 		keyBool("forceSync", "yes", func(c *Config) any { return &c.Log.ForceSync },
-			"Syncs each write to disk (fsync) before acknowledging it. If set to no, a power failure can lose acknowledged "+
+			"Syncs each write to disk (fsync) before acknowledging it. If set to `no`, a power failure can lose acknowledged "+
 				"writes.").turnedBy(onlyNo),
 		keyMeasure("fsync.warningthresholdms", "1000", unitMillis, 0, func(c *Config) any { return &c.Log.SyncWarning },
 			"Logs a warning when an fsync of the transaction log takes longer than this many milliseconds.").below(0, "0"),
@@ -51,8 +52,8 @@ var dataGroup = &keyGroup{
 		keyMeasure("autopurge.purgeInterval", "1", unitHours, 0, func(c *Config) any { return &c.Purge.Interval },
 			"Interval in hours between purges of old snapshots and transaction log files. 0 disables purging (ZooKeeper's default).").below(0, "0"),
 		keyCount("autopurge.snapRetainCount", "3", 1, func(c *Config) any { return &c.Purge.RetainCount },
-			"Number of snapshots that a purge keeps, together with the transaction log needed to recover from the oldest one. Values below 3 are "+
-				"raised to 3.").raise(3, "3"),
+			"Number of snapshots that a purge keeps, together with the transaction log needed to recover from the oldest of them. Values below 3 "+
+				"are raised to 3.").raise(3, "3"),
 	},
 }
 

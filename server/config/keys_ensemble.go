@@ -8,13 +8,13 @@ var ensembleGroup = &keyGroup{
 		"standaloneEnabled is true.",
 	keys: []*keyRow{
 		keyFamily("server.", "<id>", "Defines a member of the ensemble as "+
-			"host:quorumPort:electionPort[:participant|observer][;[clientAddress:]clientPort]. Separate multiple addresses with |, and put IPv6 "+
+			"`host:quorumPort:electionPort[:participant|observer][;[clientAddress:]clientPort]`. Separate multiple addresses with |, and put IPv6 "+
 			"addresses in brackets."),
-		keyFamily("group.", "<group>", "Defines a group for hierarchical quorums as a list of server ids, for example 1:2:3. A quorum needs a "+
-			"majority within a majority of the groups."),
+		keyFamily("group.", "<group>", "Defines a group for hierarchical quorums as a list of server ids, for example 1:2:3. A quorum consists "+
+			"of a majority of the votes in each of a majority of the groups."),
 		keyFamily("weight.", "<id>", "Voting weight of a server within its group. The default is 1."),
 		keyMeasure("myid", "0", valueUnit{}, 0, func(c *Config) any { return &c.Ensemble.MyID },
-			"This server's id, as an alternative to the file dataDir/myid.").upTo(messages.MaxServerID).ours().
+			"This server's id, as an alternative to the myid file in dataDir.").upTo(messages.MaxServerID).ours().
 			env("MY_ID", "SERVER_ID").means("from the myid file"),
 		keyText("dynamicConfigFile", "", func(c *Config) any { return &c.Ensemble.DynamicFile },
 			"Dynamic configuration file, which holds the server, group and weight lines instead of the main configuration file.").ofFile(),
@@ -23,7 +23,7 @@ var ensembleGroup = &keyGroup{
 				"single server forms an ensemble to which more members can be added."),
 		keyBool("reconfigEnabled", "false", func(c *Config) any { return &c.Ensemble.ReconfigEnabled },
 			"Enables dynamic reconfiguration by clients that have WRITE permission on /zookeeper/config. The membership is stored in the data "+
-				"directory, and the configuration file is updated to match. It must be the same on all members."),
+				"directory, and the configuration file is updated to match. This key must have the same value on all members."),
 		keyWord("peerType", "participant", []string{"participant", "observer"}, nil,
 			"Role of this server: a voting participant or a non-voting observer. It must match this server's server.N line."),
 	},
@@ -33,18 +33,21 @@ var ensembleTimingGroup = &keyGroup{
 	title: "Ensemble timeouts, elections and replication",
 	keys: []*keyRow{
 		keyMeasure("initLimit", "5", unitTicks, 0, func(c *Config) any { return &c.Ensemble.InitLimit },
-			"Time in ticks that a follower has to connect to the leader and synchronize with it.").inFile("0").means("required in an ensemble"),
+			"Timeout in ticks for a follower to connect to the leader and synchronize with it.").inFile("0").
+			means("an ensemble's configuration file must set it"),
 		keyMeasure("syncLimit", "2", unitTicks, 0, func(c *Config) any { return &c.Ensemble.SyncLimit },
-			"Time in ticks that a follower may be unresponsive or lag behind the leader.").inFile("0").means("required in an ensemble"),
+			"Maximum time in ticks for which a follower may be unresponsive or lag behind the leader.").inFile("0").
+			means("an ensemble's configuration file must set it"),
 		keyMeasure("connectToLearnerMasterLimit", "0", unitTicks, 0, func(c *Config) any { return &c.Ensemble.ConnectLimit },
-			"Timeout in ticks for connecting to a newly elected leader. An explicit 0 means initLimit.").means("1.5 s").below(0, "0"),
+			"Timeout in ticks for connecting to a newly elected leader. If it is explicitly set to 0, initLimit is "+
+				"used.").means("1.5 seconds").below(0, "0"),
 		keyMeasure("electionAlg", "3", valueUnit{}, 3, func(c *Config) any { return &c.Ensemble.ElectionAlg },
 			"Leader election algorithm. Only 3 (fast leader election) exists.").upTo(3),
 		keyBool("leaderServes", "yes", func(c *Config) any { return &c.Ensemble.LeaderServes },
-			"Whether the leader accepts client connections. If set to no, the leader answers only four-letter words.").turnedBy(onlyNo),
+			"Whether the leader accepts client connections. If set to `no`, the leader answers only four-letter words.").turnedBy(onlyNo),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
-			"Creates new sessions as local sessions, which only their own server knows. A local session is not replicated, cannot own ephemeral "+
-				"nodes, and ends when its client moves to another server or its server restarts."),
+			"Creates new sessions as local sessions, which are known only to the server that the client is connected to. A local session is not "+
+				"replicated, cannot own ephemeral nodes, and ends when its client moves to another server or its server restarts."),
 		keyBool("localSessionsUpgradingEnabled", "false", func(c *Config) any { return &c.Session.LocalUpgrading },
 			"Upgrades a local session to a global session when it creates its first ephemeral node. If false, that request fails with "+
 				"EphemeralOnLocalSession (-120)."),
@@ -53,25 +56,26 @@ var ensembleTimingGroup = &keyGroup{
 				"allow read-only connections. These reads may be stale and may include writes that are later rolled back."),
 		keyBool("reads.linearizable", "false", func(c *Config) any { return &c.Session.FreshReads },
 			"Makes reads linearizable: a read sees every write that any server acknowledged before the read arrived. Each read waits until the "+
-				"leader has confirmed its leadership with a quorum. A client can opt in with addAuth troupe reads=fresh, or opt out with "+
-				"reads=local. In read-only mode, linearizable reads fail with NotReadOnly (-119).").ours(),
+				"leader has confirmed its leadership with a quorum. A client can opt in with `addAuth troupe reads=fresh`, or opt out with `addAuth "+
+				"troupe reads=local`. In read-only mode, linearizable reads fail with NotReadOnly (-119).").ours(),
 		keyBool("quorumListenOnAllIPs", "false", func(c *Config) any { return &c.Ensemble.ListenOnAllIPs },
 			"Listens on all interfaces for the quorum and election ports, instead of only the address in this server's server.N line."),
 		keyBool("syncEnabled", "true", func(c *Config) any { return &c.Ensemble.SyncEnabled },
-			"Whether an observer writes the transactions that it receives to its transaction log and snapshots. If false, only the data from "+
-				"synchronizing with the leader is stored on disk, and the observer fetches the rest from the leader after a restart or a leader "+
-				"change.").also("observer.syncEnabled"),
+			"Whether an observer writes the transactions that it receives to its transaction log and snapshots. If false, the observer stores "+
+				"only the state that it receives when it synchronizes with the leader. After a restart or a leader change, it fetches the later "+
+				"transactions from the leader again.").also("observer.syncEnabled"),
 		keyCount("commitLogCount", "500", 0, func(c *Config) any { return &c.Data.CommitLogCount },
 			"Number of committed transactions kept in memory for synchronizing followers that reconnect.").raise(0, "500"),
 		keyFloat("snapshotSizeFactor", "0.33", func(c *Config) any { return &c.Data.SnapshotSizeFactor },
-			"Maximum amount of on-disk transaction log that the leader sends to synchronize a follower, as a fraction of the snapshot size. Above "+
-				"it, the leader sends a snapshot. A negative value always sends the snapshot.").noMoreThan(1),
+			"Maximum amount of on-disk transaction log that the leader sends to synchronize a follower, as a fraction of the snapshot size. If "+
+				"the follower needs more, the leader sends a snapshot instead. With a negative value, the leader always sends a "+
+				"snapshot.").noMoreThan(1),
 		keyCount("leader.maxConcurrentSnapSyncs", "10", 1, func(c *Config) any { return &c.Ensemble.MaxSnapSyncs },
-			"Maximum number of followers and observers to which the leader sends a snapshot concurrently. The others "+
-				"wait.").also("leader.maxConcurrentSnapshots"),
+			"Maximum number of followers and observers to which the leader sends a snapshot concurrently. Any others wait for their "+
+				"turn.").also("leader.maxConcurrentSnapshots"),
 		keyCount("leader.maxConcurrentDiffSyncs", "100", 1, func(c *Config) any { return &c.Ensemble.MaxDiffSyncs },
-			"Maximum number of followers and observers that the leader synchronizes from the transaction log (DIFF sync) concurrently. Followers "+
-				"never wait while the leader has no quorum yet."),
+			"Maximum number of followers and observers that the leader synchronizes from the transaction log (DIFF sync) concurrently. The limit "+
+				"does not apply to followers until the leader has a quorum."),
 		keyMeasure("fastleader.minNotificationInterval", "200", unitMillis, 1,
 			func(c *Config) any { return &c.Ensemble.NotificationMin }, "Initial time in milliseconds that a server waits for votes during a "+
 				"leader election.").raise(1, "200"),
@@ -82,13 +86,13 @@ var ensembleTimingGroup = &keyGroup{
 			"Timeout in milliseconds for opening a connection to another member's election port.").means("500"),
 		keyMeasure("quorumCnxnTimeoutMs", "-1", unitMillis, -1,
 			func(c *Config) any { return &c.Ensemble.QuorumConnTimeout },
-			"Read timeout in milliseconds for election connections. The effective value is at least 1500. An explicit -1 means syncLimit "+
-				"ticks.").means("2000").below(-1, "-1"),
+			"Read timeout in milliseconds for election connections. Values below 1500 are raised to 1500. If it is explicitly set to -1, the "+
+				"timeout is syncLimit ticks.").means("2000").below(-1, "-1"),
 		keyCount("electionPortBindRetry", "3", 0, func(c *Config) any { return &c.Ensemble.ElectionBindRetry },
-			"Number of attempts, one per second, to bind the election port while another process is using it. 0 retries "+
+			"Number of attempts, one per second, to bind the election port while another process is using it. With 0, the server retries "+
 				"forever.").means("1").raise(0, "3"),
 		keyBool("tcpKeepAlive", "false", func(c *Config) any { return &c.Ensemble.TCPKeepAlive },
-			"Enables TCP keep-alive on connections between servers. It is on unless explicitly set to false.").means("on"),
+			"Enables TCP keep-alive on connections between servers. It is on unless explicitly set to false.").means("true"),
 		keyMeasure("observer.reconnectDelayMs", "0", unitMillis, 0,
 			func(c *Config) any { return &c.Ensemble.ObserverReconnectDelay },
 			"Maximum random delay in milliseconds before an observer that has lost its leader reconnects.").below(0, "0"),
@@ -116,7 +120,7 @@ var ensembleTimingGroup = &keyGroup{
 var quorumTLSGroup = &keyGroup{
 	title: "Quorum TLS (between servers)",
 	intro: "Keystores and truststores are reloaded when the files change, so renewing a certificate needs no restart. If a changed file is " +
-		"invalid, the previous one stays in use.",
+		"invalid, its previous contents stay in use.",
 	keys: []*keyRow{
 		keyBool("sslQuorum", "false", func(c *Config) any { return &c.QuorumTLS.Enabled },
 			"Encrypts connections between servers with TLS, and authenticates both sides with certificates.").protects(),
@@ -141,17 +145,18 @@ var quorumTLSGroup = &keyGroup{
 		keyText("ssl.quorum.trustStore.passwordPath", "", func(c *Config) any { return &c.QuorumTLS.TrustStorePasswordPath },
 			"File that contains the quorum truststore password. It takes precedence over ssl.quorum.trustStore.password.").ofFile(),
 		keyBool("ssl.quorum.hostnameVerification", "true", func(c *Config) any { return &c.QuorumTLS.CheckHostname },
-			"When connecting to another server, requires its certificate to match the host in its server.N line.").protects(),
+			"When this server connects to another server, the other server's certificate must match the host in that server's server.N "+
+				"line.").protects(),
 		keyBool("ssl.quorum.clientHostnameVerification", "true", func(c *Config) any { return &c.QuorumTLS.CheckClient },
-			"When another server connects, requires its certificate to match its address or a host in a server.N line. Applies only if "+
-				"ssl.quorum.hostnameVerification is true.").protects(),
+			"When another server connects to this one, its certificate must match the address that it connects from, or a host in a server.N "+
+				"line. Applies only if ssl.quorum.hostnameVerification is true.").protects(),
 		keyBool("ssl.quorum.allowReverseDnsLookup", "true", func(c *Config) any { return &c.QuorumTLS.NoReverseLookup },
 			"During host name verification between servers, also accepts a certificate that matches the reverse DNS name of the peer's "+
 				"address.").negated(),
 		keyWord("ssl.quorum.clientAuth", "NEED", []string{"NEED", "WANT", "NONE"},
 			func(c *Config) any { return &c.QuorumTLS.ClientAuth },
-			"Whether a connecting server must present a certificate: NEED requires a valid one, WANT verifies one if it is presented, and NONE "+
-				"does not request one."),
+			"Whether a connecting server must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is "+
+				"presented, and NONE does not request a certificate."),
 		keyWord("ssl.quorum.protocol", "TLSv1.3", []string{"TLSv1.3", "TLSv1.2", "TLS"},
 			func(c *Config) any { return &c.QuorumTLS.Protocol },
 			"Highest TLS version between servers. Ignored if ssl.quorum.enabledProtocols is set."),
@@ -168,11 +173,12 @@ var quorumTLSGroup = &keyGroup{
 				"answers.").protects(),
 		keyText("ssl.quorum.crl.location", "", func(c *Config) any { return &c.QuorumTLS.CRLFile },
 			"CRL file, or directory of CRL files, for checking server certificates without network access. It must contain a CRL from every CA in "+
-				"the chain up to the truststore, unless ssl.quorum.crl or ssl.quorum.ocsp covers that CA.").ofFile().ours(),
+				"a server's certificate chain, up to the CA in the truststore, except for CAs that are checked through ssl.quorum.crl or "+
+				"ssl.quorum.ocsp.").ofFile().ours(),
 		keyMeasure("ssl.quorum.handshakeDetectionTimeoutMillis", "5000", unitMillis, 1,
 			func(c *Config) any { return &c.QuorumTLS.FirstByte },
-			"With portUnification, the time in milliseconds that a connecting server has to send its first bytes. The effective value is at most "+
-				"2 seconds.").raise(1, "5000"),
+			"Timeout in milliseconds for the first bytes from a connecting server when portUnification is enabled. Values above 2000 are reduced "+
+				"to 2000.").raise(1, "5000"),
 		keyBool("sslQuorumReloadCertFiles", "false", nil, "In ZooKeeper, reloads the quorum certificates when the files change.").
 			without(alwaysDone).idleAt("*"),
 		keyText("ssl.quorum.context.supplier.class", "", nil, "In ZooKeeper, the Java class that supplies the SSLContext for connections "+

@@ -20,7 +20,8 @@ const (
 // implemented, its keys move to another group.
 var laterGroup = &keyGroup{
 	title: "Unsupported ZooKeeper settings",
-	intro: "These keys are parsed and validated but have no effect. A value that requests the feature causes a warning at startup.",
+	intro: "These keys are parsed and validated but have no effect. Setting one of them to a value that would enable the feature causes a " +
+		"warning at startup.",
 	keys: []*keyRow{
 		keyText("oraclePath", "", nil, "In ZooKeeper, the file through which an external oracle decides which of two servers may continue "+
 			"alone.").
@@ -31,7 +32,8 @@ var laterGroup = &keyGroup{
 			"observers.").without(noMaster),
 		keyBool("digest.enabled", "true", func(c *Config) any { return &c.Data.DigestEnabled },
 			"In ZooKeeper, maintains a digest of the tree and verifies it during recovery.").
-			without("Troupe always maintains its digest; false only skips the comparison with ZooKeeper's digests during an import"),
+			without("Troupe always maintains its digest; setting this key to false only skips the comparison with ZooKeeper's digests during an " +
+				"import"),
 		keyBool("enableEagerACLCheck", "false", nil, "In ZooKeeper, makes each server check the ACLs of a write before forwarding it to the "+
 			"leader.").
 			without("only the leader checks the ACLs of writes"),
@@ -42,7 +44,7 @@ var laterGroup = &keyGroup{
 var noUseGroup = &keyGroup{
 	title: "Ignored JVM and ZooKeeper tuning settings",
 	intro: "These keys tune internals of ZooKeeper's Java server that Troupe does not have. Each description gives the meaning in " +
-		"ZooKeeper. A value that requests different behavior causes a warning at startup.",
+		"ZooKeeper. A value that would change ZooKeeper's behavior causes a warning at startup.",
 	keys: []*keyRow{
 		keyCount("nio.numSelectorThreads", "1", 0, nil, "Number of NIO selector threads.").without(noThreads),
 		keyCount("nio.numWorkerThreads", "0", 0, nil, "Number of NIO worker threads that read and write sockets.").without(noThreads),
@@ -106,7 +108,7 @@ var noUseGroup = &keyGroup{
 		keyText("zookeeper.log.file", "", nil, "Name of the Java server's log file.").without(otherLog),
 		keyText("root.logger", "", nil, "Root logger configuration of the Java server.").without(otherLog),
 		keyText("console.threshold", "", nil, "Console log threshold of the Java server.").without(otherLog),
-		keyCount("leader.ackLoggingFrequency", "1000", 0, nil, "Number of acknowledgments between two that the leader logs.").without(noTrace),
+		keyCount("leader.ackLoggingFrequency", "1000", 0, nil, "Makes the leader log one in every N acknowledgments.").without(noTrace),
 		keyFamily("messageTracker.", "<name>", "Records the most recent messages between servers.").without(noTrace).idleAt("false"),
 		keyFamily("pathStats.", "<name>", "Collects statistics on the most frequently used paths.").without(noTrace).idleAt("false"),
 	},

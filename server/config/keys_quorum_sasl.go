@@ -2,14 +2,15 @@ package config
 
 var quorumSASLGroup = &keyGroup{
 	title: "Quorum SASL (between servers)",
-	intro: "Servers can authenticate each other with Kerberos or a shared secret, with or without TLS. Enable it on a running ensemble in " +
-		"three rolling restarts: first set enableSasl, then add learnerRequireSasl, then add serverRequireSasl.",
+	intro: "Servers can authenticate each other with Kerberos or a shared secret, with or without TLS. To enable SASL on a running " +
+		"ensemble, use three rolling restarts: first set quorum.auth.enableSasl, then add quorum.auth.learnerRequireSasl, then add " +
+		"quorum.auth.serverRequireSasl.",
 	keys: []*keyRow{
 		keyBool("quorum.auth.enableSasl", "false", func(c *Config) any { return &c.QuorumSASL.Enabled },
-			"Enables SASL authentication between servers. Servers that authenticate are verified against the JAAS file in "+
+			"Enables SASL authentication between servers. The credentials of connecting servers are verified against the JAAS file in "+
 				"java.security.auth.login.config."),
 		keyBool("quorum.auth.learnerRequireSasl", "false", func(c *Config) any { return &c.QuorumSASL.LearnerRequired },
-			"Makes this server authenticate when it connects to other servers, and use only servers that support authentication.").protects(),
+			"Makes this server authenticate when it connects to other servers, and reject servers that do not support authentication.").protects(),
 		keyBool("quorum.auth.serverRequireSasl", "false", func(c *Config) any { return &c.QuorumSASL.ServerRequired },
 			"Rejects connections from servers that do not authenticate.").protects(),
 		keyText("quorum.auth.server.saslLoginContext", "QuorumServer", func(c *Config) any { return &c.QuorumSASL.ServerSection },

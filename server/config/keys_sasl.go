@@ -3,7 +3,7 @@ package config
 var saslGroup = &keyGroup{
 	title: "Client SASL",
 	intro: "Clients can authenticate with Kerberos (GSSAPI) or with a user name and password (DIGEST-MD5, which never sends the password). " +
-		"The sasl scheme is enabled if the JAAS file has a section for verifying clients, or if authProvider.sasl names " +
+		"The `sasl` scheme is enabled if the JAAS file has a section for verifying clients, or if authProvider.sasl is set to " +
 		"SASLAuthenticationProvider.",
 	keys: []*keyRow{
 		keyText("java.security.auth.login.config", "", func(c *Config) any { return &c.SASL.LoginFile },
@@ -20,11 +20,11 @@ var saslGroup = &keyGroup{
 		keyText("superUser", "", func(c *Config) any { return &c.SASL.SuperUser }, "SASL user name of a superuser, who bypasses all ACLs."),
 		keyFamily("superUser.", "<name>", "SASL user names of additional superusers, one per key."),
 		keyText("SASLAuthenticationProvider.superPassword", "", func(c *Config) any { return &c.SASL.SuperPassword },
-			"Overrides the password of the user super in the JAAS file. Applies only if the file defines that user.").hidden(),
+			"Overrides the password of the user `super` in the JAAS file. Applies only if the file defines that user.").hidden(),
 		keyText("letAnySaslUserDoX", "", func(c *Config) any { return &c.SASL.AnyUser },
-			"Wildcard id for ACLs: an entry sasl:<id> with this id matches every client that has authenticated with SASL."),
+			"Defines a wildcard id for ACLs. An ACL entry sasl:<id> with this id matches every client that has authenticated with SASL."),
 		keyText("requireClientAuthScheme", "", nil, "In older ZooKeeper versions, rejects clients that use a different authentication scheme.").
-			without("ZooKeeper no longer reads it either; use sessionRequireClientSASLAuth=true to reject clients without SASL"),
+			without("current ZooKeeper versions ignore it too; use sessionRequireClientSASLAuth=true to reject clients without SASL"),
 		keyFamily("authProvider.", "<name>", "Enables an authentication scheme by its ZooKeeper class name: SASLAuthenticationProvider, "+
 			"X509AuthenticationProvider or EnsembleAuthenticationProvider. The digest and ip schemes need no entry, and client TLS enables x509 "+
 			"automatically."),

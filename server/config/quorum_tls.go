@@ -55,12 +55,12 @@ func (l *loader) validateQuorumTLS() {
 		why = "portUnification"
 	}
 	if t.KeyStore == "" {
-		l.fail(quorumSSL+"keyStore.location", fmt.Sprintf("must be set with %s=true: a keystore with this server's certificate, any "+
-			"intermediate CA certificates, and its private key", why))
+		l.fail(quorumSSL+"keyStore.location", fmt.Sprintf("is required when %s=true is set; it must name a keystore that holds this server's "+
+			"certificate, any intermediate CA certificates, and its private key", why))
 	}
 	if t.TrustStore == "" {
-		l.fail(quorumSSL+"trustStore.location", fmt.Sprintf("must be set with %s=true: a truststore with the certificates of the CAs that "+
-			"issue server certificates", why))
+		l.fail(quorumSSL+"trustStore.location", fmt.Sprintf("is required when %s=true is set; it must name a truststore that holds the "+
+			"certificates of the CAs that issue server certificates", why))
 	}
 	shared := t.shared()
 	if _, key, err := shared.Options(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,7 +86,7 @@ func writeReferenceIntro(b *strings.Builder, others []referencePage) {
 func writeReferenceGroup(b *strings.Builder, group *keyGroup) {
 	fmt.Fprintf(b, "\n## %s\n\n", group.title)
 	if group.intro != "" {
-		b.WriteString(escapeMarkdown(group.intro) + "\n\n")
+		b.WriteString(escapeMarkdown(markKeys(group.intro)) + "\n\n")
 	}
 	b.WriteString(referenceColumns)
 	for _, k := range group.keys {
@@ -103,14 +104,46 @@ func writeReferenceStages(b *strings.Builder) {
 }
 
 func writeReferenceRow(b *strings.Builder, key, values, defaultValue, text string) {
-	text = escapeMarkdown(strings.TrimSpace(text))
-	if values != "" {
+	text = escapeMarkdown(markKeys(strings.TrimSpace(text)))
+	if values = spellOutValues(values); values != "" {
 		text += " **Values:** " + escapeMarkdown(values) + "."
 	}
 	if defaultValue != "" {
-		text += " **Default:** " + escapeMarkdown(defaultValue)
+		text += " **Default:** " + escapeMarkdown(markKeys(defaultValue))
 	}
 	fmt.Fprintf(b, "| `%s` | %s |\n", key, text)
+}
+
+// spellOutValues expands the short form in which the terminal help gives a key's allowed values. It returns "" for free text.
+func spellOutValues(values string) string {
+	switch values {
+	case "text":
+		return ""
+	case "list":
+		return "a comma-separated list"
+	case "number":
+		return "a decimal number"
+	}
+	units := map[string]string{"ms": "milliseconds", "s": "seconds", "hours": "hours", "ticks": "ticks", "bytes": "bytes", "KiB": "KiB"}
+	if i := strings.LastIndexByte(values, ' '); i >= 0 && units[values[i+1:]] != "" {
+		values = values[:i] + ", in " + units[values[i+1:]]
+	}
+	return strings.NewReplacer(" or more", " or higher", "(empty)", "empty").Replace(strings.TrimPrefix(values, "port "))
+}
+
+// keyWords matches code spans and anything that may be a key, with an optional value.
+var keyWords = regexp.MustCompile("`[^`]*`|" + `[\w.-]*\w(=\w+)?`)
+
+// markKeys formats the key names in text as code. Names that are ordinary words, such as join, must be marked in the text itself.
+func markKeys(text string) string {
+	return keyWords.ReplaceAllStringFunc(text, func(word string) string {
+		name, _, _ := strings.Cut(word, "=")
+		isKey := name == "server.N" || slices.ContainsFunc(keyTable, func(k *keyRow) bool { return k.name == name })
+		if isKey && (strings.ContainsAny(name, "._") || name != strings.ToLower(name)) {
+			return "`" + word + "`"
+		}
+		return word
+	})
 }
 
 // escapeMarkdown keeps characters in help texts from being read as Markdown. Code spans are left as they are.

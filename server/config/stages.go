@@ -47,12 +47,12 @@ func (c *Stages) settings(id string) map[string]string {
 
 var stagesGroup = &keyGroup{
 	title: "Custom stages and audit log",
-	intro: "Stages are optional request processors that are compiled into the binary. A stage runs when it is listed in stages.",
+	intro: "Stages are optional request processors that are compiled into the binary. A stage runs when it is listed in the `stages` key.",
 	keys: []*keyRow{
 		keyList("stages", "", func(c *Config) any { return &c.Stages.Names },
 			"Stages to enable, separated by commas. Stages at the same hook point run in the order listed.").ours(),
 		keyBool("audit.enable", "false", func(c *Config) any { return &c.Stages.Audit },
-			"Enables the audit log, which records one line per change. It adds the audit stage after those listed in stages."),
+			"Enables the audit log, which records one line per change. It adds the `audit` stage after the stages listed in the `stages` key."),
 		stageFamily,
 	},
 }

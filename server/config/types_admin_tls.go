@@ -73,8 +73,8 @@ func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*t
 	own := *t
 	if t.TrustStore == "" {
 		if t.ClientAuth == "NEED" {
-			return nil, c.Wrong(prefix+"trustStore.location", "must be set when client certificates are required: a truststore with the "+
-				"certificates of the clients' CAs")
+			return nil, c.Wrong(prefix+"trustStore.location", "is required when clients must present certificates; it must name a truststore that "+
+				"holds the certificates of the clients' CAs")
 		}
 		own.ClientAuth = "NONE"
 	}

@@ -56,13 +56,13 @@ func tlsKeys(prefix string, at func(*Config) *TLS) []*keyRow {
 		keyWord(prefix+"protocol", "TLSv1.3", []string{"TLSv1.3", "TLSv1.2", "TLS"}, func(c *Config) any { return &at(c).Protocol },
 			"Highest TLS version to use. Ignored if enabledProtocols is set."),
 		keyList(prefix+"enabledProtocols", "", func(c *Config) any { return &at(c).Protocols },
-			"TLS versions to enable, separated by commas: TLSv1.2, TLSv1.3.").means("TLSv1.2 up to protocol"),
+			"TLS versions to enable, separated by commas: TLSv1.2, TLSv1.3.").means("TLSv1.2 up to " + prefix + "protocol"),
 		keyList(prefix+"ciphersuites", "", func(c *Config) any { return &at(c).CipherSuites },
 			"Cipher suites to enable, by their Java names, separated by commas. The TLS 1.3 suites cannot be enabled "+
 				"individually.").means("Go's secure cipher suites"),
 		keyWord(prefix+"clientAuth", "NEED", []string{"NEED", "WANT", "NONE"}, func(c *Config) any { return &at(c).ClientAuth },
-			"Whether a client must present a certificate: NEED requires a valid one, WANT verifies one if it is presented, and NONE does not "+
-				"request one."),
+			"Whether a client must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is presented, and "+
+				"NONE does not request a certificate."),
 	}
 }
 
@@ -225,13 +225,13 @@ func (l *loader) validateClientTLS() {
 // validateWithoutCertificate handles a configuration that requests TLS without a keystore. As in ZooKeeper, the server continues
 // without TLS if it has a plaintext port. The argument why names the key that requested TLS.
 func (l *loader) validateWithoutCertificate(why string) {
-	text := "must be set with " + why + ": a keystore with this server's certificate and private key"
+	text := "is required when " + why + " is set; it must name a keystore that holds this server's certificate and private key"
 	if l.cfg.Client.Port == noPort {
 		l.fail(clientSSL+"keyStore.location", text)
 		return
 	}
 	l.cfg.Client.SecurePort, l.cfg.Client.PortUnification = noPort, false
-	text += "; until it is set, clients cannot connect over TLS"
+	text += "; without a keystore, clients cannot connect over TLS"
 	l.warnings = append(l.warnings, Warning{Source: l.in.path, Key: clientSSL + "keyStore.location", Text: text})
 }
 

@@ -230,8 +230,8 @@ func (l *loader) validateLeftData() {
 		return
 	}
 	if !l.hasData(dir) && l.hasData(usual) {
-		l.fail("dataDir", fmt.Sprintf("this directory contains no data, but %s, which earlier versions of this image used, does: set "+
-			"dataDir=%s, move its troupe subdirectory here, or move that subdirectory away if the data is no longer needed", usual, usual))
+		l.fail("dataDir", fmt.Sprintf("this directory contains no data, but there is data in %s, which earlier versions of this image used: "+
+			"set dataDir=%s, move its troupe subdirectory here, or move that subdirectory away if the data is no longer needed", usual, usual))
 	}
 }
 

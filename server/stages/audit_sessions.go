@@ -23,8 +23,8 @@ const AuditSessionsID = "audit-sessions"
 func AuditSessions() custom.Spec {
 	return custom.Spec{
 		ID: AuditSessionsID, Place: custom.AfterCommit, Policy: custom.PassOn,
-		Help: "Writes audit log entries, on every server, for ephemeral nodes deleted with a closed or expired session. Runs whenever audit " +
-			"does.",
+		Help: "Writes audit log entries, on every server, for the ephemeral nodes that are deleted when a session closes or expires. This " +
+			"stage runs whenever the `audit` stage is enabled.",
 		Keys: []custom.Key{auditFile("File to append to. If empty, stage.audit.file is used, or the server's log if that is empty too.")},
 		New: func(env *custom.Env) (custom.Stage, error) {
 			a := &auditSessions{auditLog: newAuditLog(env), user: messages.Printable(serverUser())}

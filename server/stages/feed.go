@@ -67,7 +67,8 @@ func NewFeed() *Feed { return &Feed{change: make(chan struct{})} }
 func (f *Feed) Stage() custom.Spec {
 	return custom.Spec{
 		ID: FeedID, Place: custom.AfterCommit, Policy: custom.PassOn,
-		Help: "Streams the committed changes under a path, in order and resumable from a zxid, at /feed on the admin port and through a Go API.",
+		Help: "Streams the committed changes under a path in order, at /feed on the admin port and through a Go API. A reader can resume from " +
+			"any recent zxid.",
 		New: func(env *custom.Env) (custom.Stage, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()

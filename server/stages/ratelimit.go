@@ -22,17 +22,19 @@ func RateLimit() custom.Spec {
 		Help: "Limits the request rate per tenant. Excess requests are delayed, then rejected as throttled (-127).",
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},
-				Help: "How tenants are identified: by the path element after the prefix, by the client's identity, or by its IP address."},
-			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "With by=path, the parent path of the tenants. Requests for other paths " +
-				"are not limited."},
+				Help: "How tenants are identified: `path` uses the path element after the prefix, `identity` uses the client's identity, and " +
+					"`client` uses its IP address."},
+			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
+				"other paths are not limited."},
 			{Name: "rate", Kind: custom.KeyWhole, Default: "0", Max: math.MaxInt32,
-				Help: "Requests per second per tenant on this server. 0 means no limit, except for limits set in the node."},
+				Help: "Requests per second per tenant on this server. With 0, only the limits in the znode named by stage.ratelimit.node apply."},
 			{Name: "burst", Kind: custom.KeyWhole, Default: "0", Max: math.MaxInt32, Help: "Maximum burst of requests after an idle period. 0 " +
-				"means one second's worth."},
+				"means the number of requests allowed in one second."},
 			{Name: "wait", Kind: custom.KeyMillis, Default: "1000", Max: 5000, Help: "How long a request may be delayed before it is rejected."},
 			{Name: "writes", Kind: custom.KeyBool, Default: "false", Help: "Whether to limit only writes."},
 			{Name: "node", Kind: custom.KeyPath, Default: "",
-				Help: "A znode with one line per tenant, name=rate or name=rate,burst, where * matches all other tenants. Checked every second."},
+				Help: "Path of a znode that holds per-tenant limits, one per line, as name=rate or name=rate,burst. The name * matches all other " +
+					"tenants. The znode is checked for changes every second."},
 		},
 		New: func(env *custom.Env) (custom.Stage, error) { return newRateLimit(env) },
 	}
