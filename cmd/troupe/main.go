@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/cli"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
 	"github.com/troupekeeper/troupe/cmd/troupe/contexts"
 	"github.com/troupekeeper/troupe/cmd/troupe/history"
@@ -98,7 +99,7 @@ func codeOf(err error) int {
 	switch {
 	case errors.As(err, &code):
 		return int(code)
-	case errors.As(err, &operate.UsageError{}):
+	case errors.As(err, &operate.UsageError{}), errors.As(err, &cli.UsageError{}):
 		return 2
 	}
 	return server.ExitCode(err)

@@ -26,7 +26,13 @@ import (
 const DefaultServer = "127.0.0.1:2181"
 
 // UsageError reports an invalid command line. The process exits with code 2.
-type UsageError = connect.UsageError
+type UsageError struct{ Err error }
+
+// Error implements error.
+func (e UsageError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the underlying error.
+func (e UsageError) Unwrap() error { return e.Err }
 
 // ExitCode is an error that makes the process exit with that code without printing anything further.
 type ExitCode int

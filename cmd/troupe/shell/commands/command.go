@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/connect"
 )
 
 // Command is a shell command.
@@ -126,9 +126,9 @@ func (c *Command) Argument(index int) string {
 }
 
 // missingArguments returns the usage error for too few arguments. As in zkCli, its text is only the usage line.
-func (c *Command) missingArguments() error { return connect.UsageError{Err: errors.New(c.Line())} }
+func (c *Command) missingArguments() error { return operate.UsageError{Err: errors.New(c.Line())} }
 
 // Misuse returns a usage error for arguments that the command does not accept.
 func (a Arguments) Misuse(format string, args ...any) error {
-	return connect.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
+	return operate.UsageError{Err: fmt.Errorf("%s\nusage: %s", fmt.Sprintf(format, args...), a.cmd.Line())}
 }
