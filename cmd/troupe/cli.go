@@ -189,10 +189,7 @@ func historyFile() string {
 	return filepath.Join(dir, "troupe", "cli_history")
 }
 
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
-}
+func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) }
 
 // cliVersion is the program's version with the commit it was built from, where that is known.
 func cliVersion() string {
