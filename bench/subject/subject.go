@@ -17,7 +17,7 @@ type Subject struct {
 	Name string
 	// Version is what the server says of itself.
 	Version string
-	// Command writes the configuration of members[at] into the folder home,
+	// Command writes the configuration of members[at] into the directory home,
 	// where that server also keeps its data, and returns the command that
 	// starts it. A second call starts it on the same data.
 	Command func(home string, members []Member, at int) ([]string, error)
