@@ -31,24 +31,27 @@ type peerActor struct {
 	members       MembershipView
 	recovery      *messages.RecoveryMark // the last recovery from quorum loss; nil if there was none
 	membersUnsent bool                   // the membership has changed and the election has not been notified yet
-	unlisted      messages.Member        // the server line of a leader outside the known membership, from that leader's configuration
-	election      *actor.PID
-	listeners     []*peerPort
-	retrying      bool // a retry to open a listener is scheduled
+	// the server line of a leader that is not in the known membership, taken from that leader's own configuration
+	unlisted  messages.Member
+	election  *actor.PID
+	listeners []*peerPort
+	retrying  bool // a retry to open a listener is scheduled
 
 	clientsAt     string // the client address in this server's server line
 	clientsLogged link.LogLimit
 
-	view       *atomic.Pointer[actors.View]
-	status     PeerStatus
-	lookedAt   int64 // when the last search for a leader started, in monotonic milliseconds
-	lostAt     int64 // when the first search since this server last served started, in the same unit
+	view     *atomic.Pointer[actors.View]
+	status   PeerStatus
+	lookedAt int64 // when the last search for a leader started, in monotonic milliseconds
+	// when the current outage began: the start of the first search since this server last served clients, in monotonic milliseconds
+	lostAt     int64
 	epochs     epochs
-	generation int           // identifies the current role or pipeline; never reused
-	backoff    time.Duration // delay before the next search; grows with each role that ends before it serves
-	failures   failures
-	restore    *restore // the restore in progress, or nil
-	follower   follower
+	generation int // identifies the current role or pipeline; never reused
+	// delay before the next election; grows each time the server stops leading or following before it has served clients
+	backoff  time.Duration
+	failures failures
+	restore  *restore // the restore in progress, or nil
+	follower follower
 }
 
 // Receive implements actor.Actor. It handles the messages that mean the same in every state and passes the rest to the current state.
@@ -125,8 +128,8 @@ func (a *peerActor) start(ctx actor.Context) {
 	}
 }
 
-// recover loads the state on disk. kept is the previous role's tree if it can be reused, which avoids reading the snapshot. If the
-// state cannot be recovered, recover returns nil and the process exits.
+// recover loads the state on disk. The argument kept is the previous role's tree if that tree can be reused, which avoids reading the
+// snapshot. If the state cannot be recovered, recover returns nil and the process exits.
 func (a *peerActor) recover(kept *tree.Shared) *persistence.Recovered {
 	var own *tree.Tree
 	if kept != nil {
@@ -160,7 +163,8 @@ func (a *peerActor) stop(ctx actor.Context, m *actor.Stopping) {
 	a.state = &halted{a}
 }
 
-// closeLog closes the transaction log of a state that no role will use. disk is nil if a role owns the log and closes it itself.
+// closeLog closes the transaction log of a recovered state that no role will use. The argument disk is nil if a role owns the log and
+// closes the log itself.
 func (a *peerActor) closeLog(disk *persistence.Recovered) {
 	if disk == nil {
 		return

@@ -10,17 +10,20 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// A member whose role failed for lack of disk space would fail again in the same way. It therefore abstains from elections, so that the
-// others elect a leader with free space, and follows that leader in memory only (zab/actor_learner_disk_full.go). The peer checks for
-// free space while there is no leader, and the sync stage checks afterwards.
+// If a member stopped leading or following because its disk was full, a new attempt would fail in the same way. The member therefore
+// abstains from elections, so that the others elect a leader with free space, and it follows that leader in memory only
+// (zab/actor_learner_disk_full.go). While there is no leader, the peer checks for free space. Once there is a leader, the sync stage
+// does.
 
 // spaceCheckInterval is the time between two checks for free space.
 const spaceCheckInterval = time.Second
 
-// spaceCheck is the timer message of a member that waits for disk space. state is the recovered state that it waits with.
+// spaceCheck is the timer message of a member that waits for disk space. The state field holds the member's recovered state in the
+// meantime.
 type spaceCheck struct{ state *persistence.Recovered }
 
-// endedByFullDisk reports whether the reason for the end of a role is disk.ErrFull. Roles pass their reasons on as text.
+// endedByFullDisk reports whether a role ended because of disk.ErrFull. It matches the error text, because roles report the reason as a
+// string.
 func endedByFullDisk(reason string) bool { return strings.Contains(reason, disk.ErrFull.Error()) }
 
 // awaitSpace keeps the next role from voting and from writing to the disk.
@@ -36,7 +39,7 @@ func (a *peerActor) armSpaceCheck(ctx actor.Context, state *persistence.Recovere
 	a.m.rt.Clock.After(spaceCheckInterval, func() { root.Send(self, spaceCheck{state}) })
 }
 
-// checkSpace lets a member that still has no leader vote again when there is space.
+// checkSpace checks for free space while this member has no leader, and lets the member vote again if there is enough.
 func (a *peerActor) checkSpace(ctx actor.Context, m spaceCheck) {
 	var searching *persistence.Recovered
 	switch s := a.state.(type) {

@@ -53,7 +53,7 @@ func (a *peerActor) logExclusion(e *Exclusion) {
 	a.log.Error().Str("kind", string(e.Kind)).Msg("this server has stopped serving: " + e.Reason)
 }
 
-// mayVote reports whether this server's identity allows it to vote and to lead.
+// mayVote reports whether this server is allowed to vote and to lead, based on its identity.
 func (a *peerActor) mayVote() bool {
 	id := &a.identity
 	return id.SupersededBy == 0 && !id.outvoted && roster.StandingOf(a.credentials(), id.known) == roster.Voting
@@ -65,8 +65,8 @@ func (a *peerActor) barred() bool {
 	return e != nil && (e.Kind == ExcludedReplaced || e.Kind == ExcludedOlderEnsemble)
 }
 
-// standingChanged updates the current state after this server gains or loses its vote. The states that are not listed start a new
-// search soon anyway.
+// standingChanged updates the current state after this server gains or loses its vote. States that are not handled here need no update,
+// because they start a new election soon anyway.
 func (a *peerActor) standingChanged(ctx actor.Context) {
 	switch s := a.state.(type) {
 	case *looking:
@@ -98,8 +98,8 @@ func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leave
 	}
 }
 
-// yieldToOlderEnsemble resets a superseded server whose tree is empty, so that it joins the older ensemble as a new member. It returns
-// the on-disk state to continue with.
+// yieldToOlderEnsemble resets this server if an older ensemble lists it as a member and its own tree is empty, so that it joins the
+// older ensemble as a new member. It returns the on-disk state to continue with.
 func (a *peerActor) yieldToOlderEnsemble(disk *persistence.Recovered) (*persistence.Recovered, error) {
 	id := &a.identity
 	if id.SupersededBy == 0 || disk.Tree.NodeCount() > tree.New().NodeCount() {

@@ -36,12 +36,13 @@ type follower struct {
 	sums     *zookeeper.Sums // ZooKeeper's digests for the current role
 	takeOver *zookeeper.TakeOver
 	watch    followWatch
-	warnings *engine.LimitedLogger // allows one warning from watch per minute
+	warnings *engine.LimitedLogger // limits the warnings from the watch field to one per minute
 	watching bool
 	recopy   bool                        // the data differs from ZooKeeper's and must be copied again
 	recopies []int64                     // the times of recent decisions to copy again, in monotonic milliseconds
 	seekers  map[messages.ServerID]int64 // when each member started to look for its own leader, in monotonic milliseconds
-	// awaited is a member that follows ZooKeeper although this server is not configured to, or 0 if none is known.
+	// awaited is the id of another member that follows ZooKeeper while this server is not configured to follow it. It is 0 if no such
+	// member is known.
 	awaited messages.ServerID
 }
 
@@ -79,8 +80,8 @@ func (a *peerActor) loadFollowing() (err error) {
 	return a.loadAwaitedFollower()
 }
 
-// publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data. The membership's version counts from that
-// zxid, so that clients that watch /zookeeper/config never see it go backward.
+// publishTakeOver publishes that this server's ensemble has taken over ZooKeeper's data. Membership versions continue from the zxid of
+// the takeover, so that clients that watch /zookeeper/config never see the version decrease.
 func (a *peerActor) publishTakeOver() {
 	mark := &a.follower.mark
 	a.members.CountSince(mark.Zxid + 1)
@@ -118,7 +119,8 @@ func (a *peerActor) followZooKeeper(ctx actor.Context, disk *persistence.Recover
 	a.joinRole(ctx, role{peerActor: a}, disk)
 }
 
-// beginCopy ensures that the data contains only ZooKeeper's history. ZooKeeper's leader would truncate or replace anything else.
+// beginCopy ensures that this server's data contains only ZooKeeper's history. ZooKeeper's leader would truncate or replace any other
+// data.
 func (a *peerActor) beginCopy(t *tree.Tree) (err error) {
 	if a.follower.mark.State == "" { // recovery may have imported an older copy of ZooKeeper's data and written the mark
 		a.follower.mark, err = a.m.Store.Following()
@@ -160,8 +162,8 @@ func (a *peerActor) stagesFollowing(ctx actor.Context, t *tree.Tree) (*stage.Zoo
 	}, c.begin(t.LastZxid())
 }
 
-// recordMismatch records that this server's data differs from ZooKeeper's. The data is no longer used. It is copied again, unless that
-// has happened too often, in which case an operator must investigate; see giveUpFollowing.
+// recordMismatch records that this server's data differs from ZooKeeper's. The data is no longer used and is copied from ZooKeeper
+// again. After too many mismatches the server stops copying and an operator must investigate; see giveUpFollowing.
 func (a *peerActor) recordMismatch(err error) {
 	var d differsError
 	compared := errors.As(err, &d)
@@ -181,8 +183,8 @@ func (f *follower) mayRecopy(now int64) bool {
 	return len(f.recopies) <= maxRecopiesPerHour
 }
 
-// discardForRecopy discards data that differs from ZooKeeper's if it is to be copied again. It returns the on-disk state that the next
-// role starts with. disk is the current state, or nil if it has not been loaded.
+// discardForRecopy discards this server's data if the data differs from ZooKeeper's and must be copied again. It returns the on-disk
+// state that the next role starts with. The argument disk is the current state, or nil if that state has not been loaded.
 func (a *peerActor) discardForRecopy(disk *persistence.Recovered) (*persistence.Recovered, error) {
 	if !a.follower.recopy {
 		return disk, nil
@@ -245,8 +247,8 @@ func (s *differing) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// takeOver stops following ZooKeeper. The actor that talks to ZooKeeper makes the final decision, because only it knows whether more
-// transactions can arrive.
+// takeOver handles a request to stop following ZooKeeper. The actor that talks to ZooKeeper makes the final decision, because only that
+// actor knows whether more transactions can arrive.
 func (s *serving) takeOver(ctx actor.Context, m zookeeper.TakeOver) {
 	to, _ := s.members.Current().Member(m.To)
 	switch {
@@ -266,8 +268,8 @@ func (s *serving) takeOver(ctx actor.Context, m zookeeper.TakeOver) {
 }
 
 // joinOthers handles a takeover on a member that is not serving clients. Either the member was down or lagging when the others took
-// over, or all members were restarted after ZooKeeper stopped. It looks for a leader in its own ensemble with the data that it has on
-// disk. leave ends the role.
+// over, or all members were restarted after ZooKeeper stopped. The member then looks for a leader in its own ensemble, using the data
+// that it has on disk. The leave function ends the current role.
 func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave leaveFunc) {
 	mark := &a.follower.mark
 	switch {
@@ -293,7 +295,8 @@ func (a *peerActor) joinOthers(ctx actor.Context, m zookeeper.TakeOver, leave le
 	}
 }
 
-// leaderlessAt reports whether this server has ZooKeeper's history up to zxid and cannot find a ZooKeeper leader that could extend it.
+// leaderlessAt reports whether this server has ZooKeeper's history up to zxid and cannot find a ZooKeeper leader that could send more
+// transactions.
 func (a *peerActor) leaderlessAt(zxid messages.Zxid) bool {
 	s := a.m.Board.Following.Load()
 	return s != nil && s.Phase == zookeeper.PhaseLooking && s.Zxid == zxid

@@ -10,15 +10,16 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// followZookeeper may be set on only some members by mistake. The other members would then serve the same clients a tree that is not
-// ZooKeeper's. A member without the setting therefore stops serving when it meets a member that follows ZooKeeper. It records that
-// member on disk, because neither a restart nor losing contact with that member resolves the conflict. It serves again when that member
-// no longer follows ZooKeeper.
+// The followZookeeper setting may be enabled on only some members by mistake. The other members would then serve the same clients from
+// a tree that is not ZooKeeper's. A member without the setting therefore stops serving when it learns that another member follows
+// ZooKeeper. It records the other member's id on disk, because neither a restart nor a loss of contact resolves the conflict. It serves
+// again when the other member no longer follows ZooKeeper.
 //
-// A member whose ensemble has taken over is exempt: the member that still follows was merely down during the takeover.
+// This rule does not apply once the ensemble has taken over: a member that still follows ZooKeeper was then merely down during the
+// takeover.
 
-// seekTimeoutMs is how long another member may look for a leader before this server logs an error. The delay is needed because a
-// takeover reaches some members before others.
+// seekTimeoutMs is how long another member may look for a leader, while this server follows ZooKeeper, before this server logs an
+// error. The delay is needed because a takeover reaches some members before others.
 const seekTimeoutMs = 5000
 
 // followingMixed handles the election's report that one member follows ZooKeeper and another does not.
@@ -53,7 +54,8 @@ func (a *peerActor) logSeeker(id messages.ServerID) {
 	}
 }
 
-// loadAwaitedFollower resumes, after a restart, the wait for a member that follows ZooKeeper.
+// loadAwaitedFollower runs after a restart. If this server was waiting for another member to stop following ZooKeeper, it resumes
+// waiting.
 func (a *peerActor) loadAwaitedFollower() error {
 	id, err := a.m.Store.FollowingPeer()
 	switch {
@@ -90,13 +92,13 @@ func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
 	case interface {
 		leave(ctx actor.Context, reason string, failed bool)
 	}:
-		if id != 0 { // otherwise the role is the result of the election that ended the wait
+		if id != 0 { // if id is 0, the current role comes from the election that ended the wait, so the role continues
 			s.leave(ctx, reason, false)
 		}
 	} // Every other state ends in a new search.
 }
 
-// showAwaited publishes the wait for status and metrics.
+// showAwaited publishes, for status and metrics, which member this server is waiting for.
 func (a *peerActor) showAwaited(id messages.ServerID) {
 	if a.follower.awaited = id; id == 0 {
 		a.log.Info().Msg("no member is known to follow ZooKeeper anymore; this server can serve clients again")

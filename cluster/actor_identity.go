@@ -27,7 +27,7 @@ import (
 type identity struct {
 	persistence.Identity
 	// known is the stored roster merged with the rosters that other servers have presented. A server without a confirmed ensemble id keeps
-	// it in memory only, because the other server may be running on the wrong volume.
+	// the merged roster in memory only, because one of those servers may be running on the wrong volume.
 	known messages.Roster
 	empty bool // the directory held no transaction when the last search started
 	gate  *gate
@@ -194,8 +194,9 @@ func (a *peerActor) retryRoster(ctx actor.Context) {
 	}
 }
 
-// synchronized records that this server has an established leader's history. A leader that runs a release without identities never
-// admits directories but counts every follower. The directory is therefore trusted from then on, unless the history is in memory only.
+// synchronized records that this server has an established leader's history. A leader from a release that predates identities never
+// admits directories, but counts every follower toward its quorum. From then on the directory is therefore trusted, which lets it vote
+// without admission, unless the history is in memory only.
 func (a *peerActor) synchronized(onDisk bool) {
 	id := &a.identity
 	id.differs, id.outvoted = "", false
@@ -213,7 +214,8 @@ func (a *peerActor) synchronized(onDisk bool) {
 func (a *peerActor) identifySearch(last messages.Zxid) {
 	id := &a.identity
 	id.empty = last == 0
-	// The server that has carried out a recovery holds the ensemble's data, whatever its directory was before.
+	// A server that has carried out a recovery holds the ensemble's data, so its directory is admitted even if it was new or replaced
+	// before.
 	if mark := a.recovery; mark != nil && mark.Epoch == a.epochs.current && mark.Server == int(a.m.Self.ID) {
 		next := id.Identity
 		next.Member, next.SupersededBy = true, 0
@@ -241,8 +243,8 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	if !a.mayVote() {
 		return nil, errors.New(a.status.Excluded.Reason)
 	}
-	// Survivors learn the recovered membership from a vote, before they have the recovered history. If one of them led at that point, the
-	// data chosen for the recovery would be discarded.
+	// Survivors learn the recovered membership from a vote, before they have the recovered history. If a survivor became leader before
+	// receiving that history, the data chosen for the recovery would be discarded.
 	if epoch := a.members.Current().Version.Epoch(); a.identity.Member && epoch >= a.epochs.current+messages.RecoveryGap {
 		return nil, fmt.Errorf("the ensemble was recovered in epoch %d from another server's data, and that server must lead first: start it; "+
 			"if it is lost too, stop all but one of the remaining survivors and run troupe recover again", epoch)

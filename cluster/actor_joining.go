@@ -95,7 +95,7 @@ func (s *joining) leave(ctx actor.Context, reason string, _ bool) {
 	s.endRole(ctx, reason, &leaving{disk: s.disk})
 }
 
-// A role that ends before it serves is retried with exponential backoff, because the cause may persist.
+// If a role ends before it has served clients, the next election is delayed with exponential backoff, because the cause may persist.
 const (
 	minRoleBackoff = 10 * time.Millisecond
 	maxRoleBackoff = time.Second

@@ -22,7 +22,8 @@ type leaving struct {
 	full  bool                   // the role ended because the disk is full
 }
 
-// endRole closes the client connections and stops all actors of the role. next holds the state that the role leaves behind.
+// endRole closes the client connections and stops all actors of the role. The argument next holds the data that the role leaves behind
+// for the next role.
 func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
 	a.restoreInterrupted(reason)
@@ -36,7 +37,7 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.become(messages.Looking, 0)
 	a.show()
 	next.peerActor, next.left, next.full = a, a.stopChildren(ctx), endedByFullDisk(reason)
-	if next.disk != nil && next.disk.Full != nil { // its tree may be ahead of its log
+	if next.disk != nil && next.disk.Full != nil { // the tree may contain transactions that are not in the log
 		a.closeLog(next.disk)
 		next.disk = nil
 	}

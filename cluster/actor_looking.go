@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// looking is the state in which an election determines this server's role. The role starts from the state on disk.
+// looking is the state in which an election determines this server's role. The new role will start from the data on disk.
 type looking struct {
 	*peerActor
 	disk *persistence.Recovered
@@ -56,7 +56,7 @@ func (s *looking) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// search starts an election for a role that starts from the state on disk.
+// search starts an election. The resulting role will start from the data on disk.
 func (a *peerActor) search(ctx actor.Context, disk *persistence.Recovered) {
 	start := a.beginSearch(ctx, disk.Tree.LastZxid())
 	start.Abstain = start.Abstain || disk.Full != nil
@@ -91,8 +91,8 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
 	start.AwaitFollower = a.follower.awaited
-	// Founding members that discovered each other with --join start at slightly different times, so their first election also waits for
-	// the last one.
+	// Founding members that discovered each other with --join start at slightly different times, so their first election waits for the
+	// founder that starts last.
 	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0
 	if founder || a.m.Store.JustImported(last) {
 		start.PatienceMs = importTimeout.Milliseconds()
@@ -100,8 +100,9 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	return start
 }
 
-// importTimeout is how long members that have just imported ZooKeeper's data wait for each other. Any majority has every acknowledged
-// transaction, but the longest history may have more, and members with larger data directories take longer to load them.
+// importTimeout is how long members that have just imported ZooKeeper's data wait for each other in their first election. Any majority
+// has every acknowledged transaction, but a member outside that majority may have additional transactions, and members with larger data
+// directories take longer to load them.
 const importTimeout = 5 * time.Second
 
 // lookAgain is the timer message that ends the delay before the next search.

@@ -14,12 +14,12 @@ import (
 )
 
 // This file lets an ensemble continue after it has permanently lost a majority of its servers. The survivor with the most recent
-// history receives a recovery order and makes the survivors the new membership, with a version newer than any other. The other
-// survivors learn of that membership like any reconfiguration that they missed, and copy that server's data. The recovery therefore
-// takes effect on a single disk at a single moment.
+// history receives a recovery order and creates a new membership that consists of the survivors, with a version newer than any other.
+// The other survivors learn of that membership as they would of any reconfiguration that they missed, and copy that server's data. The
+// recovery therefore takes effect on a single disk at a single moment.
 
 // Recover asks a server that is looking for a leader to execute a recovery order. The sender has checked that no former member has a
-// leader. The peer actor calls Answer once; it must not block.
+// leader. The peer actor calls Answer once, and Answer must not block.
 type Recover struct {
 	Order  *persistence.RecoveryOrder
 	Answer func(error)
@@ -58,7 +58,7 @@ func (s *looking) recoverEnsemble(ctx actor.Context, m Recover) {
 	m.Answer(nil)
 }
 
-// runRecovery executes the stored order, or drops it if it belongs to another history.
+// runRecovery executes the stored recovery order, or drops the order if it was created for a different history.
 func (a *peerActor) runRecovery(disk *persistence.Recovered) error {
 	done, err := a.m.Store.FinishRecovery(disk, a.members.Kept().Configured)
 	if err == nil && done != nil {
@@ -96,11 +96,11 @@ func (a *peerActor) noteRecovery(disk *persistence.Recovered) {
 	a.recovery, a.status.Recovery = mark, mark
 }
 
-// leftBehindBackoff is how long a server waits after its leader has rejected it for predating a recovery. Only an operator can fix
-// that.
+// leftBehindBackoff is how long a server waits after its leader has rejected it because its data predates a recovery. The delay is long
+// because only an operator can fix the problem.
 const leftBehindBackoff = 30 * time.Second
 
-// backoffAfter returns the delay before the next search after a role that ended before it served.
+// backoffAfter returns the delay before the next election, after a role that ended before it had served clients.
 func backoffAfter(reason string, last time.Duration) time.Duration {
 	if strings.HasPrefix(reason, zab.LeftBehind) {
 		return leftBehindBackoff

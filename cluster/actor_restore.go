@@ -29,7 +29,8 @@ type finishFailed struct {
 	err        error
 }
 
-// replaceState first asks the leader to finish, so that the state being replaced contains every write acknowledged to clients.
+// replaceState starts a restore. It first asks the leader to finish its term, so that the state being replaced contains every write
+// acknowledged to clients.
 func (s *serving) replaceState(ctx actor.Context, m actors.ReplaceState) {
 	switch {
 	case s.status.State != messages.Leading:
@@ -69,7 +70,8 @@ func (a *peerActor) restored() {
 	if err == nil && !kept {
 		err = actors.ErrRestoreLost
 	}
-	// After a leader's newer snapshot, neither the restore's file nor its absence shows whether the restore is part of that history.
+	// If this server has since installed a newer snapshot from another leader, it cannot tell whether that leader's history includes the
+	// restore. The restore's snapshot file may be present or absent in either case.
 	if newest, _ := a.m.Store.NewestSnapshot(); newest > a.restore.With.Zxid() {
 		err = errors.New("the outcome of the restore is unknown: this server has since copied another leader's data; check the data " +
 			"before you restore again")
@@ -77,9 +79,9 @@ func (a *peerActor) restored() {
 	a.answerRestore(err)
 }
 
-// replacing is the state in which the leader has finished and its state is being replaced. Its learners stay connected until this
-// server looks for a leader with the new state. They then re-elect it, because its history is the longest. If they started an election
-// first, they would elect one of themselves.
+// replacing is the state in which the leader has finished its term and its data is being replaced. The learners stay connected until
+// this server starts an election with the new data. They then re-elect this server, because its history is the longest. If the learners
+// started an election first, they would elect one of themselves.
 type replacing struct {
 	*peerActor
 	service
@@ -140,7 +142,8 @@ func (s *replacing) proceed(ctx actor.Context) {
 }
 
 func (s *replacing) replace(disk *persistence.Recovered) (*persistence.Recovered, error) {
-	// A learner notices at its next tick that syncLimit has passed, and gets another tick to close its connections.
+	// The delay is syncLimit plus two ticks: one tick for a learner to notice that syncLimit has passed, and one to close its client
+	// connections.
 	s.restore.With.DelaySessions(s.m.Tick * time.Duration(s.m.SyncLimit+2))
 	replaced, err := s.restore.With.Install(disk)
 	if errors.Is(err, persistence.ErrNotReplaced) {

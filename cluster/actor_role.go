@@ -22,7 +22,7 @@ type role struct {
 	digest  uint64     // the tree's digest when the role started
 }
 
-// leaveFunc ends the role as the current state requires. failed indicates that the tree may not match the log.
+// leaveFunc ends the role in the way that the current state requires. If failed is true, the tree may not match the log.
 type leaveFunc func(ctx actor.Context, reason string, failed bool)
 
 // newRole records and publishes the role that an election has assigned.
@@ -47,13 +47,13 @@ func (a *peerActor) stateOf(m *messages.Elected) messages.ServerState {
 	return a.learnerState()
 }
 
-// settled reports this server's role to the election actor.
+// settled reports this server's role to the election actor once the role is decided.
 func (a *peerActor) settled(ctx actor.Context) {
 	ctx.Send(a.election, election.RoleSettled{State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current})
 }
 
-// begin spawns the leader or learner actor. from holds the role's starting point: the state on disk or, after a leadership transfer, a
-// running pipeline.
+// begin spawns the leader or learner actor. The argument from is the role's starting point: the state on disk or, after a leadership
+// transfer, a running pipeline.
 func (r *role) begin(ctx actor.Context, from zab.LearnerStart) error {
 	if r.barred() {
 		return errors.New(r.status.Excluded.Reason)
@@ -154,8 +154,8 @@ func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links 
 	return stage.Links{Leader: r.pid, Member: r.pid}
 }
 
-// learnerActive records the epoch and membership that this server has received from its leader. keeps is false if that membership gives
-// this server a different role than the one it started.
+// learnerActive records the epoch and membership that this server has received from its leader. The result keeps is false if that
+// membership assigns this server a different role than the one it is running.
 func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links stage.Links, keeps bool) {
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
 	r.membersUnsent = r.members.LeaderFound() || r.membersUnsent

@@ -37,8 +37,8 @@ type serving struct {
 	startedBy *transfer // the leadership transfer that started this role, until it times out; otherwise nil
 }
 
-// established publishes the role and its pipeline. admit notifies the client listeners. It runs before the view is published, so that a
-// client that sees the view and connects is served.
+// established publishes the role and its pipeline. The admit function notifies the client listeners. It is called before the view is
+// published, so that a client that sees the view and connects is served.
 func (s *serving) established(ctx actor.Context, admit func()) {
 	s.state = s
 	ctx.Send(s.pid, zab.PipelineReady{Links: s.pipeline.Links})
@@ -110,8 +110,8 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 	}
 }
 
-// leaderReplaced ends the role of a learner whose leader was replaced but has neither announced a leadership transfer nor closed the
-// link in time.
+// leaderReplaced is a timer message that ends a learner's role. It takes effect if another server has become the leader, and the old
+// leader has neither announced a leadership transfer nor closed its link in time.
 type leaderReplaced struct {
 	generation int
 	by         messages.ServerID

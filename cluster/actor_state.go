@@ -45,7 +45,8 @@ import (
 type state interface {
 	// receive handles a state-specific message. It passes messages that this state does not expect to outdated.
 	receive(ctx actor.Context, msg any)
-	// class returns how a panic in a child is handled. ok is false if the child belongs to an earlier state.
+	// class returns the failure class of a child, which determines how a panic in that child is handled. ok is false if the child belongs
+	// to an earlier state.
 	class(child string) (c engine.FailureClass, ok bool)
 }
 
@@ -110,14 +111,14 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *messages.Elected, election.LeaderElsewhere:
 		// The search or role that these messages refer to has ended.
 	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
-		// The role is ending, and without a reply it acknowledges nothing.
+		// The role is ending, so these messages get no reply. Without a reply, the role's actor sends no acknowledgment to other servers.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
 		treeDiffers, takeOverRejected, *zab.TreeDiffers:
 		// The role has already ended.
 	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
-		// No child of this state has stopped or failed, and it has no log to close.
+		// These messages do not concern a child of this state, and this state has no log to close.
 	default:
 		a.m.rt.Unexpected(ctx, &a.log)
 	}

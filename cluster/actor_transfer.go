@@ -15,8 +15,9 @@ import (
 )
 
 // This file changes the leader without disconnecting clients. On every server, the stages that clients depend on keep running, while
-// the other stages and the role stop. All servers then vote for the same successor, and the running stages are linked to the new role's
-// stages. If this fails or takes too long on a server, that server ends its role as in any other leader change.
+// the other stages and the leader or learner actor stop. All servers then vote for the same successor, and the running stages are
+// linked to the new role's stages. If the transfer fails or takes too long on a server, that server disconnects its clients, as in any
+// other leader change.
 
 // transfer is a leadership transfer in progress on this server.
 type transfer struct {
@@ -217,8 +218,8 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 	next.established(ctx, func() { next.keepClients(ctx, was) })
 }
 
-// keepClients sends the pipeline's new stages to the client connections. was is the server's role before the transfer. With
-// leaderServes=no, the new leader disconnects its clients, and the old leader has none.
+// keepClients sends the pipeline's new stages to the client connections. The argument was is the server's role before the transfer.
+// With leaderServes=no, the new leader disconnects its clients, and the old leader has no clients.
 func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
 	if s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
 		for _, l := range s.m.Listeners {

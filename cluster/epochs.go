@@ -5,8 +5,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// epochs holds Zab's two persistent epochs. accepted (acceptedEpoch) is the newest epoch that this server has promised to follow, and
-// current (currentEpoch) is the newest epoch whose leader's history it has adopted. Each is stored in its own file.
+// epochs holds Zab's two persistent epochs. The accepted field (acceptedEpoch) is the newest epoch that this server has promised to
+// follow. The current field (currentEpoch) is the newest epoch whose leader's history this server has adopted. Each epoch is stored in
+// its own file.
 type epochs struct{ accepted, current uint32 }
 
 // read loads both epochs. last is the last zxid in the log.

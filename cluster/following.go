@@ -42,7 +42,7 @@ func (c *comparison) compare(own uint64) error {
 // differsError identifies the transaction after which the trees were found to differ.
 type differsError struct {
 	zxid messages.Zxid
-	path string // the path that it changed; empty if there is none, or if the tree differed from the start
+	path string // the path that the transaction changed; empty if it changed none, or if the trees differed from the start
 }
 
 func (e differsError) Error() string {
@@ -54,8 +54,8 @@ func (e differsError) Error() string {
 }
 
 // pastTakeOverError reports that this server followed a restarted ZooKeeper after the other members had taken over. The two ensembles
-// have since assigned the same zxids to different transactions, and with those zxids this server could win an election that it must
-// lose.
+// have since assigned the same zxids to different transactions. With ZooKeeper's later zxids, this server could win an election
+// although it lacks its own ensemble's transactions.
 type pastTakeOverError struct{ last, end messages.Zxid }
 
 func (e pastTakeOverError) Error() string {
@@ -80,7 +80,7 @@ const (
 
 // followWatch decides when to warn that ZooKeeper's leader is unreachable or that this server is lagging.
 type followWatch struct {
-	leaderlessSince int64 // when the leader was first missing, in monotonic milliseconds; 0 if there is one
+	leaderlessSince int64 // since when no leader has been found, in monotonic milliseconds; 0 if there is a leader
 	behind          int   // the lag at the last check, in transactions
 }
 

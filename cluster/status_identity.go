@@ -28,7 +28,7 @@ type Exclusion struct {
 	Reason string // includes the remedy
 }
 
-// Refusal records that a link with another server was refused because of that server's identity.
+// Refusal records that a link with another server was refused because of that server's ensemble id or data directory.
 type Refusal struct {
 	Server   messages.ServerID
 	Ensemble messages.EnsembleID // the other server's ensemble

@@ -20,14 +20,14 @@ const followingLimit = 4096
 // FollowingState describes how this server's data relates to the ZooKeeper ensemble that it follows or has followed.
 type FollowingState string
 
-// Values of FollowingState. If the file does not exist, the data was never replicated from a running ZooKeeper.
+// Values of FollowingState. If FollowingFile does not exist, the data was never replicated from a running ZooKeeper.
 const (
 	FollowingCopy    FollowingState = "copy"    // the data is a prefix of ZooKeeper's history
 	FollowingOver    FollowingState = "over"    // the takeover is complete, and this ensemble continues the history
 	FollowingDiffers FollowingState = "differs" // the data differs from ZooKeeper's and must not be used
 )
 
-// Following is the state of following a ZooKeeper that must survive a restart.
+// Following is the durable record of how this server's data relates to a ZooKeeper ensemble.
 type Following struct {
 	State  FollowingState `json:"state"`
 	Epoch  uint32         `json:"epoch,omitempty"`  // ZooKeeper's last epoch, in state FollowingOver

@@ -12,8 +12,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-// FollowingPeerPath returns the path of the file that records another member that follows a ZooKeeper, when this server is not
-// configured to follow one.
+// FollowingPeerPath returns the path of the file in which this server records that another member follows ZooKeeper. The file is used
+// only when this server itself is not configured to follow ZooKeeper.
 func (s *Store) FollowingPeerPath() string { return path.Join(s.dir.EpochDir, "followingPeer") }
 
 // FollowingPeer returns the member that SetFollowingPeer has recorded, or 0 if there is none.

@@ -44,7 +44,7 @@ func (g *Guard) Lost() string {
 	return name
 }
 
-// LogFailed reports whether a lost file explains an error of the log. If so, the next repair replaces the log.
+// LogFailed reports whether an error from the log was caused by a lost file. If so, the next repair replaces the log.
 func (g *Guard) LogFailed() bool {
 	if g.Lost() == "" {
 		return false
@@ -97,8 +97,9 @@ func (s *Store) recreateDirectories() error {
 	return errors.Join(s.dir.Close(), s.dir.lock(o))
 }
 
-// restoreSmallFiles rewrites the small files that are missing. If the directory was replaced by a copy, it also rewrites those that
-// differ. The format file is written first, because a directory without it and without a snapshot would look new at startup.
+// restoreSmallFiles rewrites the small metadata files, such as the epoch files, that are missing. If the directory was replaced by a
+// copy, it also rewrites the files whose contents differ. The format file is written first, because a directory without a format file
+// and without a snapshot would look new at startup.
 func (s *Store) restoreSmallFiles() error {
 	replaced := false
 	s.files.locked(func() { replaced = s.files.anchors[0].lost() })
@@ -116,8 +117,9 @@ func (s *Store) restoreSmallFiles() error {
 	return nil
 }
 
-// Finish makes the log continue after the durable snapshot at the given zxid. logged must contain, in order, all transactions after
-// that zxid that were appended to the log. It may also contain earlier ones. If Finish returns nil, the transactions are durable.
+// Finish makes the log continue after the durable snapshot at the given zxid. The argument logged must contain, in order, all
+// transactions after that zxid that were appended to the log. It may also contain earlier transactions. If Finish returns nil, the
+// transactions are durable.
 func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) error {
 	if g.Lost(); !g.logLost {
 		return errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))

@@ -25,9 +25,10 @@ type Identity struct {
 	Roster    messages.Roster      `json:"roster"`
 	// AdmittedAs is the server id under which the directory was last admitted; 0 if it never was.
 	AdmittedAs messages.ServerID `json:"admitted_as"`
-	// Member is true once the directory has been part of an ensemble. Empty, imported, restored and standalone directories have not.
+	// Member is true once the directory has been used by an ensemble member. It is false for empty, imported, restored and standalone
+	// directories.
 	Member bool `json:"member"`
-	// Trusted lets the directory vote before it is admitted.
+	// Trusted lets the server vote with this directory before the directory is admitted.
 	Trusted bool `json:"trusted"`
 	// SupersededBy is an older ensemble that lists this server as a member; 0 if none is known.
 	SupersededBy messages.EnsembleID `json:"superseded_by,omitempty"`
@@ -65,7 +66,7 @@ func (s *Store) loadIdentity() error {
 		s.identityText = string(text)
 	}
 	switch {
-	case !found: // a new directory, or one written by a release without identity files
+	case !found: // a new directory, or a directory written by a release that predates identity files
 		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
 	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}

@@ -43,14 +43,14 @@ type Import struct {
 	Changed string
 }
 
-// importStart returns the zxid from which a server continues after a ZooKeeper history, and its accepted and current epochs.
+// importStart returns the zxid from which a server continues after importing a ZooKeeper history, and its accepted and current epochs.
 //
-// Clients may have seen the first zxid of an epoch, which is not a transaction, and a server accepts such clients only if it has
-// reached that zxid. A member whose current epoch is that epoch has all earlier transactions, so it can start at that zxid. A
-// standalone server needs no agreement with others, so it starts an epoch that no member of the old ensemble has seen.
+// Clients may have seen the first zxid of an epoch, which belongs to no transaction, and a server accepts such clients only if it has
+// reached that zxid. A member whose currentEpoch is that epoch has all earlier transactions, so it can start at that zxid. A standalone
+// server needs no agreement with others, so it starts an epoch that no member of the old ensemble has seen.
 //
-// The data of a standalone ZooKeeper is in epoch 0. A member that imports it therefore wins an election against members without data,
-// but loses against any ensemble that has had a leader. This way, a server added with an old data directory never overwrites the
+// The data of a standalone ZooKeeper is in epoch 0. A member that imports such data therefore wins an election against members without
+// data, but loses against any ensemble that has had a leader. This way, a server added with an old data directory never overwrites the
 // ensemble's data.
 //
 // A server that follows a running ZooKeeper must report the zxid of its last real transaction.
@@ -95,7 +95,8 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	return p.Tree, s.saveImport(p)
 }
 
-// JustImported reports whether this process imported the history that ends at last, with no transaction after it.
+// JustImported reports whether the history that ends at the zxid last was imported by this process, and no transaction has been logged
+// since.
 func (s *Store) JustImported(last messages.Zxid) bool {
 	return last != 0 && s.imported.Load() == uint64(last)
 }
@@ -123,7 +124,7 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 		return nil, err
 	}
 	p := &Import{State: st, Changed: before.changed(after)}
-	if p.Changed != "" { // a truncated file is not a sign of data loss while it is being written
+	if p.Changed != "" { // a file that ZooKeeper is still writing may appear truncated, which is not a sign of data loss
 		st.Missing = slices.DeleteFunc(st.Missing, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
 	}
 	p.Zxid, p.Accepted, p.Current = importStart(st, s.o.Import)

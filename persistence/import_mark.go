@@ -16,8 +16,8 @@ import (
 )
 
 // importMarkName is the name of the file that records what was imported from ZooKeeper. The ZooKeeper database stays next to Troupe's.
-// If ZooKeeper is restarted on it, the two histories diverge and neither is clearly the right one, so the server checks for this at
-// startup.
+// If ZooKeeper is restarted on that database, the two histories diverge and neither is clearly the right one, so the server uses the
+// mark to check for divergence at startup.
 const importMarkName = "imported"
 
 // importMark is the content of the import mark file. It is the zero value if the file does not exist.
@@ -35,7 +35,7 @@ func (d *DataDir) writeImportMark(m importMark) error {
 	return nil
 }
 
-// readImportMark reads the import mark. A damaged mark is treated as missing, because it guards against a rare case.
+// readImportMark reads the import mark. A damaged mark is treated as missing, because the mark only guards against a rare mistake.
 func (d *DataDir) readImportMark() (m importMark, ok bool, err error) {
 	b, err := disk.ReadSmallFile(d.fs, path.Join(d.EpochDir, importMarkName), 256)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -111,8 +111,8 @@ func (z zookeeperPlace) newestLog(fsys disk.FS) (newest uint64, err error) {
 	return newest, err
 }
 
-// findImport reports whether a ZooKeeper database should be imported, which is the case if one exists and this server has no
-// transaction of its own. It returns an error if both ZooKeeper and this server have written transactions since an import.
+// findImport reports whether a ZooKeeper database should be imported, which is the case if such a database exists and this server has
+// no transaction of its own. It returns an error if both ZooKeeper and this server have written transactions since an import.
 func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segment) (bool, error) {
 	if len(snapshots) == 0 && d.state == stateReady {
 		return false, nil // the directory was in use and has lost its snapshots

@@ -13,9 +13,9 @@ import (
 // A ZooKeeper log may end in transactions that were never committed. ZooKeeper would truncate them when it synchronizes with its
 // leader, but an imported tree cannot be rolled back. The server therefore discards the entire import, and the leader sends a snapshot.
 
-// shouldDiscardImport reports whether this server can discard its data. That is the case if it has logged nothing since the import and
-// the leader continues the same ZooKeeper history. Such a leader has reached the last epoch in which any member can have received a
-// transaction, so its history ends in that epoch or later. A leader whose history ends in an earlier epoch has different data.
+// shouldDiscardImport reports whether this server can discard its imported data. It can if it has logged nothing since the import and
+// the leader continues the same ZooKeeper history. The history of such a leader ends in the last epoch in which any member can have
+// received a transaction, or in a later epoch. A leader whose history ends in an earlier epoch has different data.
 func (s *Store) shouldDiscardImport(r *Recovered, after messages.Zxid) (bool, error) {
 	mark, marked, err := s.dir.readImportMark()
 	if err != nil || !marked {
@@ -33,8 +33,8 @@ func (s *Store) shouldDiscardImport(r *Recovered, after messages.Zxid) (bool, er
 // ErrLoneImport indicates that the ensemble lacks the data that this server imported from a standalone ZooKeeper.
 var ErrLoneImport = errors.New("the ensemble was bootstrapped without the data that this server imported from ZooKeeper")
 
-// onlyImported reports whether the history that ends at last was imported from ZooKeeper and never used by a Troupe ensemble. An
-// ensemble that used it would have started a new epoch.
+// onlyImported reports whether the history that ends at the zxid last was imported from ZooKeeper and never used by a Troupe ensemble.
+// An ensemble that used the history would have started a new epoch.
 func (s *Store) onlyImported(last messages.Zxid) (bool, error) {
 	mark, marked, err := s.dir.readImportMark()
 	if err != nil || !marked || last != mark.begin {
@@ -44,7 +44,8 @@ func (s *Store) onlyImported(last messages.Zxid) (bool, error) {
 	return current == mark.begin.Epoch(), err
 }
 
-// keepsLoneImport refuses to replace imported data of epoch 0, because it may be the only copy in use.
+// keepsLoneImport refuses to replace data that was imported from a standalone ZooKeeper (epoch 0), because no other member may have a
+// copy of that data.
 func (s *Store) keepsLoneImport(r *Recovered) error {
 	last := r.Tree.LastZxid()
 	if only, err := s.onlyImported(last); last.Epoch() != 0 || !only || err != nil {
@@ -55,9 +56,10 @@ func (s *Store) keepsLoneImport(r *Recovered) error {
 		path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir))
 }
 
-// TellsEpoch returns the accepted epoch that this server reports to a leader, given that its history ends at last. It returns 0 while
-// the server has only imported data. Otherwise a leader of an earlier epoch would step down, and the imported data would replace its
-// ensemble's data. Reporting 0 promises nothing: the server still does not follow a leader whose epoch is below its accepted epoch.
+// TellsEpoch returns the accepted epoch that this server reports to a leader, given that its history ends at the zxid last. It returns
+// 0 while the server has only imported data. Otherwise a leader of an earlier epoch would step down, and the imported data would
+// replace the data of that leader's ensemble. Reporting 0 is safe: the server still does not follow a leader whose epoch is below the
+// server's real accepted epoch.
 func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) {
 	if only, err := s.onlyImported(last); only || err != nil {
 		return 0, err
@@ -65,10 +67,10 @@ func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) 
 	return accepted, nil
 }
 
-// FoundEnsemble is called when this server cannot follow a leader because its own epoch is later. If its history, which ends at last,
-// consists only of imported data, that leader's ensemble may have data of its own, which the imported data must not replace.
-// FoundEnsemble then disables voting until the server has synchronized with a leader, and returns an error that explains this. It
-// returns nil if the history is not just an import.
+// FoundEnsemble is called when this server cannot follow a leader because this server's epoch is later than the leader's. The argument
+// last is the end of this server's history. If that history consists only of imported data, the leader's ensemble may have data of its
+// own, which the imported data must not replace. FoundEnsemble then disables voting until the server has synchronized with a leader,
+// and returns an error that explains the situation. It returns nil if the history contains more than imported data.
 func (s *Store) FoundEnsemble(last messages.Zxid) error {
 	if only, err := s.onlyImported(last); !only || err != nil {
 		return err

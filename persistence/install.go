@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// Installation is a leader's snapshot that is being installed: it replaces all state of this server. Each step leaves a state from
-// which a start recovers, wherever the power goes.
+// Installation is a snapshot from the leader that is being installed. It replaces all state of this server. After a power failure at
+// any step, the next start recovers either the old state or the new one.
 type Installation struct {
 	store  *Store
 	zxid   messages.Zxid
@@ -17,9 +17,9 @@ type Installation struct {
 	writer *snapshot.Writer
 }
 
-// Install begins to install the leader's snapshot of a zxid, which must be beyond this server's last transaction: so
-// a crash between the snapshot and the removal of the old log never puts records of another history on top of it. r
-// stays what it is until Finish.
+// Install starts to install the leader's snapshot with the given zxid. The zxid must be later than this server's last transaction. That
+// way, if the server crashes after saving the snapshot and before removing the old log, recovery never applies records from a different
+// history on top of the snapshot. r remains unchanged until Finish.
 func (s *Store) Install(r *Recovered, zxid messages.Zxid) (*Installation, error) {
 	if last := r.Tree.LastZxid(); zxid <= last {
 		return nil, fmt.Errorf("the leader's snapshot at %v is not newer than this server's last transaction %v", zxid, last)
@@ -34,7 +34,7 @@ func (s *Store) Install(r *Recovered, zxid messages.Zxid) (*Installation, error)
 	return &Installation{store: s, zxid: zxid, loader: tree.NewLoader(), writer: w}, nil
 }
 
-// Add takes a chunk of records, made by snapshot.AppendRecord.
+// Add adds a chunk of records that were encoded by snapshot.AppendRecord.
 func (p *Installation) Add(chunk []byte) error {
 	for len(chunk) > 0 {
 		kind, record, n := snapshot.SplitRecord(chunk)
@@ -52,13 +52,14 @@ func (p *Installation) Add(chunk []byte) error {
 	return nil
 }
 
-// Abort gives it up; the state stays what it was.
+// Abort cancels the installation and leaves the server's state unchanged.
 func (p *Installation) Abort() { p.writer.Abort() }
 
-// Finish makes the snapshot this server's state, durably. r is given up.
+// Finish durably makes the snapshot this server's state. r must not be used afterward.
 //
-// What is installed over a restore that may never have become part of history leaves that restore's snapshot behind. It is removed, so that
-// nobody takes it for a part of history. Under another restore it stays: that one may be cut off, and this one may be history.
+// The previous state may come from a restore that was never committed. Finish removes the snapshot of that restore, so that it is not
+// mistaken for part of the history. If the installed snapshot is itself a restore, the earlier restore's snapshot is kept: the new
+// restore may still be truncated, and the earlier restore may turn out to be committed.
 func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 	t, err := p.loader.Finish()
 	if err == nil && t.LastZxid() != p.zxid {
@@ -79,7 +80,7 @@ func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 	if _, err := p.writer.Commit(); err != nil {
 		return nil, err
 	}
-	// A restore may never become part of history; then this server's log counts again.
+	// A restore may never be committed. The server then returns to its old log, so that log must be kept.
 	begin := r.Log.Reset
 	if IsRestore(p.zxid) {
 		begin = r.Log.StartAfter

@@ -12,7 +12,8 @@ import (
 )
 
 // LoadSnapshot reads a snapshot into a tree. A databaseID of 0 accepts any database. A second goroutine reads, decompresses and decodes
-// ahead. It always reads to the end of the file or to the first damage, even if the loader rejects a record.
+// records ahead of the loader. That goroutine always reads to the end of the file or to the first damage, even if the loader rejects a
+// record.
 func LoadSnapshot(fs disk.FS, path string, databaseID uint64, progress func(Progress)) (*tree.Tree, error) {
 	r, err := snapshot.Open(fs, path, databaseID)
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// The data directory records where the log was and a zxid that it had reached. This detects a log that was left in another directory or
-// is on an unmounted disk. Without the check, the server would start from its newest snapshot and lose the writes that it acknowledged
-// after that.
+// The data directory records the location of the log and a zxid that the log had reached. This record reveals a log that was left in
+// another directory or is on an unmounted disk. Without the check, the server would start from its newest snapshot and lose the writes
+// that it acknowledged after that snapshot.
 
 // logEndName is the name of the file that records the location and the end of the log.
 const logEndName = "endOfLog"
@@ -49,7 +49,7 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 	text := string(b)
 	i := strings.LastIndex(text, " crc32c=")
 	if i < 0 || checkedLine(text[:i]) != text {
-		return end, nil // the file is rewritten later; only one check is skipped
+		return end, nil // a damaged file is ignored, which skips the check once; the file is rewritten later
 	}
 	var state string
 	if n, _ := fmt.Sscanf(text, "%x %x %s ", &end.First, &end.Last, &state); n < 3 {
@@ -141,8 +141,8 @@ func (d *DataDir) otherLog(dataDir string, end logEnd) string {
 	return dir
 }
 
-// compareLog returns an error if the recovered state ends before a zxid that this server is known to have reached. reached is the last
-// zxid in the snapshots and the log.
+// compareLog returns an error if the recovered state ends before a zxid that this server is known to have reached. The argument reached
+// is the last zxid in the snapshots and the log.
 func (s *Store) compareLog(reached uint64) error {
 	d := s.dir
 	end, err := d.readLogEnd()

@@ -25,7 +25,7 @@ func moveLog(t *testing.T, m *disk.MemFS, from, to string) {
 	}
 }
 
-// killed returns a life whose process was killed with some writes after its newest snapshot.
+// killed returns a test server (a life) whose process was killed after it had logged some writes beyond its newest snapshot.
 func killed(t *testing.T, logDir string) *life {
 	t.Helper()
 	l := newLife(21, disk.NewMemFS())
@@ -39,7 +39,7 @@ func killed(t *testing.T, logDir string) *life {
 
 func wantMissing(t *testing.T, l *life, what string, words ...string) {
 	t.Helper()
-	for range 2 { // the first start must not create anything that the second one mistakes for the log
+	for range 2 { // the first start must not create anything that the second start mistakes for the log
 		_, r, err := l.open()
 		if err == nil {
 			t.Fatalf("%s: the server starts at %v, and had 0x32", what, r.Tree.LastZxid())

@@ -83,8 +83,9 @@ func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 }
 
 // FinishRecovery executes the stored order, if any, on the state recovered from disk. It can resume after a crash at any step. The
-// order is discarded if this server has since logged other transactions, because that means it regained a quorum. configured is the
-// membership in this server's configuration. The recovered membership takes precedence until the operator changes the configured one.
+// order is discarded if this server has since logged other transactions, because that means the server regained a quorum. The argument
+// configured is the membership in this server's configuration. The recovered membership takes precedence until the operator changes the
+// configured membership.
 func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*RecoveryOrder, error) {
 	o, err := s.StoredRecovery()
 	if o == nil || err != nil {
@@ -137,7 +138,8 @@ func (s *Store) dropRecoveryOrder(file string) error {
 	return disk.SyncNames(s.o.FS, s.dir.EpochDir)
 }
 
-// remaining returns the order's transactions that the tree does not have yet. fits is false if the tree has a different history.
+// remaining returns the order's transactions that the tree does not have yet. The result fits is false if the tree has a different
+// history.
 func (o *RecoveryOrder) remaining(t *tree.Tree) (items []messages.Proposal, fits bool, err error) {
 	first := messages.MakeZxid(o.Mark.Epoch, 1)
 	if last := t.LastZxid(); last != o.Mark.LastZxid && last != first && last != first+1 {
@@ -180,8 +182,8 @@ func RecoveryMarkOf(t *tree.Tree) (*messages.RecoveryMark, error) {
 	return messages.ParseRecoveryMark(n.Data())
 }
 
-// keepsRecovered refuses to replace this server's tree with the leader's if it has writes from after a recovery that is not in the
-// leader's history. Those writes were acknowledged and may exist nowhere else.
+// keepsRecovered refuses to replace this server's tree with the leader's if this server has writes from after a recovery, and the
+// leader's history does not include that recovery. Those writes were acknowledged and may exist nowhere else.
 func keepsRecovered(own, leaders *tree.Tree) error {
 	mark, _ := RecoveryMarkOf(own) // the quorum peer logs an unreadable mark
 	other, _ := RecoveryMarkOf(leaders)

@@ -22,15 +22,15 @@ type Stopped struct {
 	DataLost          bool                // the member has lost data and does not vote
 
 	Identity Identity
-	Kept     Memberships            // as the server last stored them, including the addresses of former members
+	Kept     Memberships            // the memberships as the server last stored them, including the addresses of former members
 	Mark     *messages.RecoveryMark // mark of the last recovery from quorum loss; nil if there was none
 
 	store *Store
 	lock  io.Closer
 }
 
-// Inspect reads the directories of a stopped member. logDir is "" if the log is in dataDir. notice is called for damage that causes no
-// data loss.
+// Inspect reads the directories of a stopped member. logDir is "" if the log is in dataDir. The notice function is called for damage
+// that causes no data loss.
 func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stopped, error) {
 	s, err := openStopped(fsys, dataDir, logDir, notice)
 	if err != nil {
@@ -140,7 +140,7 @@ func (s *Stopped) readMembers(r *Recovered) error {
 	return nil
 }
 
-// OrderRecovery stores an order for the next start of this server, which checks it again.
+// OrderRecovery stores a recovery order for the next start of this server. The server checks the order again before executing it.
 func (s *Stopped) OrderRecovery(o *RecoveryOrder) error { return s.store.OrderRecovery(o) }
 
 // WithdrawRecovery removes the stored order and reports whether there was one. An order that has started to run cannot be withdrawn.

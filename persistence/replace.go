@@ -22,15 +22,16 @@ import (
 // reaches this range.
 const restoreCounters = 0xffff_0000
 
-// RestoreZxid returns the zxid for a restore by the leader of the given epoch. newest is the last transaction in the backup. Later
-// transactions must not have a lower zxid than any restored node, so the result uses the backup's epoch if that is higher, as it can be
-// for a backup of another ensemble. The counter then distinguishes restores by different leaders.
+// RestoreZxid returns the zxid for a restore by the leader of the given epoch. The argument newest is the last transaction in the
+// backup. Later transactions must not have a lower zxid than any restored node, so the result uses the backup's epoch if that is higher
+// than the leader's, which can happen with a backup of another ensemble. In that case the zxid's counter distinguishes restores by
+// different leaders.
 func RestoreZxid(epoch uint32, newest messages.Zxid) messages.Zxid {
 	return messages.MakeZxid(max(epoch, newest.Epoch()), restoreCounters|epoch&0xffff)
 }
 
-// RestoreZxidAlone is like RestoreZxid for a standalone server whose last zxid is last. The next transaction after the restore starts a
-// new epoch.
+// RestoreZxidAlone is like RestoreZxid for a standalone server. The argument last is that server's last zxid. The next transaction
+// after the restore starts a new epoch.
 func RestoreZxidAlone(last, newest messages.Zxid) messages.Zxid {
 	zxid := messages.MakeZxid(max(last.Epoch(), newest.Epoch()), math.MaxUint32)
 	if zxid <= last {
@@ -63,8 +64,8 @@ var ErrReplacing = errors.New("another restore is in progress on this server; wa
 // ErrMembersChanged indicates that the membership changed after the restore was prepared.
 var ErrMembersChanged = errors.New("the ensemble's membership changed after the restore was prepared; start the restore again")
 
-// maxRestoreEpoch is the highest epoch that a restorable backup may have. It leaves room for later epochs, given that clients treat
-// zxids as signed numbers.
+// maxRestoreEpoch is the highest epoch that a restorable backup may have. It is below math.MaxInt32 so that later epochs still give
+// positive zxids, because clients treat zxids as signed numbers.
 const maxRestoreEpoch = math.MaxInt32 - 1<<20
 
 // checkEpoch returns an error if a backup's epoch is too high to be restored.
@@ -97,7 +98,7 @@ func (s *Store) PrepareReplacementOf(live *tree.Shared, t *tree.Tree, zxid messa
 // replacementCost estimates the time to write a tree, in units of the time to write one small node.
 func replacementCost(t *tree.Tree) int64 { return int64(t.NodeCount()) + t.DataSize()/1024 }
 
-// largeReplacement is the cost below which rewriting a tree takes a fraction of a second.
+// largeReplacement is the replacementCost from which a tree counts as large. Rewriting a smaller tree takes a fraction of a second.
 const largeReplacement = 50_000
 
 func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree.ConfigNode, live *tree.Shared) (*Replacement, error) {
@@ -110,7 +111,8 @@ func (s *Store) prepareReplacement(t *tree.Tree, zxid messages.Zxid, config tree
 	p := &Replacement{store: s, zxid: zxid, tree: t, config: config, supersession: t.Supersede(t.LastZxid()), anticipated: live != nil}
 	t.Restore(zxid, config)
 	if live != nil {
-		// A client write takes much longer than saving one node, so hardly any node is modified this many times during the save.
+		// The margin is replacementCost/4 writes per node. A client write takes much longer than saving one node, so hardly any node is
+		// modified that often while the tree is saved.
 		p.supersession.Anticipate(live, int32(min(replacementCost(t)/4, tree.UnknownWrites)))
 	}
 	if err := p.write(); err != nil {
@@ -141,8 +143,8 @@ func (p *Replacement) write() error {
 	return nil
 }
 
-// DelaySessions must be called by the leader of an ensemble before Install. memberTimeout is how long a disconnected member may still
-// serve the replaced state. See tree.Tree.SessionDelay.
+// DelaySessions sets how long new sessions are refused after the restore; see tree.Tree.SessionDelay. The leader of an ensemble must
+// call it before Install. memberTimeout is how long a disconnected member may still serve the replaced state.
 func (p *Replacement) DelaySessions(memberTimeout time.Duration) {
 	p.minDelay = int32(min(memberTimeout.Milliseconds(), math.MaxInt32))
 }
@@ -172,8 +174,9 @@ func (p *Replacement) check(was *tree.Tree) error {
 // ErrNotReplaced indicates that a replacement was abandoned and the state is unchanged.
 var ErrNotReplaced = errors.New("nothing was restored")
 
-// Install durably makes the replacement this server's state. It takes ownership of the log of r, and the caller keeps the tree of r.
-// After ErrNotReplaced, r is still valid. After any other error, only a recovery can determine which of the two states is on disk.
+// Install durably makes the replacement this server's state. It takes ownership of r.Log, and the caller keeps r.Tree. After
+// ErrNotReplaced, r is still valid. After any other error, only a recovery from disk can determine whether the old or the restored
+// state is in effect.
 func (p *Replacement) Install(r *Recovered) (*Recovered, error) {
 	if err := p.check(r.Tree); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReplaced, err)
@@ -211,7 +214,7 @@ func (s *Store) Replaced(zxid messages.Zxid) (bool, error) {
 	return false, err
 }
 
-// tentativeRestore returns the snapshot of a restore that may never have been committed, because nothing was logged after it.
+// tentativeRestore returns the snapshot of a restore after which nothing was logged. Such a restore may never have been committed.
 func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, err error) {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	if err != nil || len(files) == 0 {

@@ -12,15 +12,16 @@ import (
 // ErrHasData indicates that a data directory has already been used.
 var ErrHasData = errors.New("data already exists")
 
-// BeginWith initializes a server that has no data from a backup's tree. The store takes ownership of the tree. alone is true for a
-// standalone server.
+// BeginWith initializes an empty server with the tree from a backup. The store takes ownership of the tree. The argument alone is true
+// for a standalone server.
 //
 // The node counters keep their values from the backup, because this server cannot know how far the original ensemble has advanced. The
-// tree records this, so that a later restore of the same backup into the running ensemble adds a reserve to the counters.
+// tree records that it started from a backup, so that a later restore of the same backup into the running ensemble raises the counters
+// by a safety margin.
 //
 // On an ensemble member, the restored state has a zxid in epoch 0, and acceptedEpoch is set to the backup's epoch. The member therefore
-// wins an election against members without data, but loses against any ensemble that has had a leader. The first new epoch is above
-// every zxid in the backup.
+// wins an election against members without data, but loses against any ensemble that has had a leader. The first new epoch is higher
+// than the epoch of every zxid in the backup.
 func (s *Store) BeginWith(t *tree.Tree, alone bool, clock func() int64) (err error) {
 	if err := checkEpoch(t); err != nil {
 		return err

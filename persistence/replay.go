@@ -59,8 +59,8 @@ type logItem struct {
 	err    error
 }
 
-// A batch ends with the record that reaches either limit. Batches should be large enough to amortize the handoff between goroutines,
-// and small enough to fit in the CPU cache.
+// A batch ends with the record that reaches either of these limits. Batches should be large enough to amortize the handoff between
+// goroutines, and small enough to fit in the CPU cache.
 const (
 	batchRecords = 512
 	batchBytes   = 128 << 10

@@ -36,7 +36,7 @@ func (s *Store) Shortage(log *txnlog.Log, now int64) *Shortage {
 	return f
 }
 
-// Over reports whether the work is worth retrying.
+// Over reports whether the shortage may be over, so that the failed operation is worth retrying.
 func (f *Shortage) Over(now int64) bool {
 	free := f.measure()
 	return free >= 0 && (f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
@@ -44,7 +44,8 @@ func (f *Shortage) Over(now int64) bool {
 
 // SaveLater is called when a member that followed in memory has disk space again. At the next Recover, Resume or Close, when no stage
 // uses the tree any more, the store installs the tree as if the leader had sent it, and closes the log. Otherwise the leader might send
-// its entire log since the disk filled up, which can be far larger. If saving fails, the earlier state remains on disk.
+// everything that it has logged since the disk filled up, which can be far larger than the tree. If saving fails, the earlier state
+// remains on disk.
 func (f *Shortage) SaveLater(shared *tree.Shared) {
 	s := f.store
 	s.files.locked(func() {
@@ -68,7 +69,8 @@ func (f *Shortage) save(t *tree.Tree) error {
 	return f.log.Reset(uint64(last))
 }
 
-// measure returns the free bytes of the fuller disk, or -1 if the log has no space or a small file cannot be written.
+// measure returns the number of free bytes on the data disk or the log disk, whichever has fewer. It returns -1 if the log has no space
+// or a small file cannot be written.
 func (f *Shortage) measure() int64 {
 	fsys, dir := f.store.o.FS, f.store.dir
 	if _, err := f.log.Headroom(); errors.Is(err, disk.ErrFull) {

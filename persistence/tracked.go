@@ -17,14 +17,15 @@ import (
 const maxSmallFile = 1 << 20
 
 // trackedFS is the store's file system. The store publishes every file with Rename and deletes it with Remove, so trackedFS knows which
-// files the next recovery needs. Any other change to those files must be external. It is safe for concurrent use.
+// files the next recovery needs. Any other change to those files must have come from outside the store. trackedFS is safe for
+// concurrent use.
 type trackedFS struct {
 	disk.FS
 
 	mu       sync.Mutex
 	dir      *DataDir          // nil before the first recovery
 	base     *trackedFile      // the snapshot that was loaded or written last; nil if there is none
-	segments []*trackedFile    // the segments that recovery reads after base, oldest first
+	segments []*trackedFile    // the segments that recovery reads after the base snapshot, oldest first
 	anchors  []*trackedFile    // the format file and the log directory
 	small    map[string][]byte // contents of myid, the epochs and the other small files, by path
 	deferred func()            // a repair that waits until the pipeline has stopped; nil if there is none
@@ -45,7 +46,7 @@ func (f *trackedFile) lost() bool {
 // Probe implements disk.Prober.
 func (t *trackedFS) Probe(name string) disk.Probe { return disk.NewProbe(t.FS, name) }
 
-// Rename implements disk.FS. The rename may be slow, so it runs without the lock, and neither name is tracked during it.
+// Rename implements disk.FS. The rename may be slow, so it runs without the lock, and neither name is tracked while it runs.
 func (t *trackedFS) Rename(oldName, newName string) error {
 	t.forget(oldName, true)
 	t.forget(newName, false)

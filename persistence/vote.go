@@ -16,10 +16,12 @@ const (
 	permitName = "initialize"
 )
 
-// decideVote decides whether the server may vote. If a directory without data must not be trusted, it records that durably before any
-// data is written. empty means that nothing was ever logged here, or that all of it is lost.
+// decideVote decides whether the server may vote. If a directory without data must not be trusted, decideVote records that durably
+// before any data is written. The argument empty means that nothing was ever logged in this directory, or that everything logged is
+// lost.
 func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
-	for _, dir := range []string{o.DataDir, o.LogDir} { // ZooKeeper's script creates the file in one, but its server reads it from the other
+	// ZooKeeper's script creates the file in one of these directories, but its server looks for the file in the other
+	for _, dir := range []string{o.DataDir, o.LogDir} {
 		if name := path.Join(dir, permitName); exists(d.fs, name) {
 			d.permits = append(d.permits, name)
 		}
@@ -68,8 +70,8 @@ func (d *DataDir) spendPermits() error {
 	return nil
 }
 
-// MayVote returns false if the server may have lost transactions that it acknowledged. Its vote could elect a leader that lacks
-// acknowledged writes, and its acceptance of an epoch could allow two leaders in that epoch.
+// MayVote returns false if the server may have lost transactions that it acknowledged. The vote of such a server could elect a leader
+// that lacks acknowledged writes, and its acceptance of an epoch could allow two leaders in that epoch.
 func (d *DataDir) MayVote() bool { return !d.unsynced.Load() }
 
 // Synced allows this server to vote again. Call it once the server has durably stored its leader's entire history.

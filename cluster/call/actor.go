@@ -17,7 +17,7 @@ type Party interface {
 	Begun(Voice)
 	// Part delivers one part of the other side's data.
 	Part(*messages.CallPart)
-	// Credit allows this side to send that many more parts.
+	// Credit allows this side to send the given number of additional parts.
 	Credit(parts uint32)
 	// Ended is called last, exactly once, when the link is down.
 	Ended(reason string)
@@ -32,7 +32,7 @@ type Voice struct {
 // Part sends a part. Its bytes must not be modified afterwards.
 func (v Voice) Part(p *messages.CallPart) { v.root.Send(v.pid, outgoing{p}) }
 
-// Credit allows the other side to send that many more parts.
+// Credit allows the other side to send the given number of additional parts.
 func (v Voice) Credit(parts uint32) { v.root.Send(v.pid, outgoing{&messages.CallCredit{Parts: parts}}) }
 
 // End ends the call. Parts sent earlier may be lost unless the other side has responded to them.
@@ -114,7 +114,7 @@ type callActor struct {
 	dial     *Dial
 	accepted *link.Accepted
 	accept   Accept
-	party    Party // for an accepted call, nil until its first message
+	party    Party // on the accepting side, nil until the first message of the call arrives
 	link     *actor.PID
 	ended    bool
 }

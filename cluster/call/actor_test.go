@@ -23,7 +23,7 @@ func (s stopNotifier) Receive(ctx actor.Context) {
 	}
 }
 
-// An offered link may close before it is adopted. Its call must end too.
+// A link that is offered to the call actor may close before the actor adopts it. The call on that link must then end too.
 func TestCallEndsWithLinkThatIsGone(t *testing.T) {
 	loops, stop := engine.NewLoops(0)
 	stopped := make(chan struct{})

@@ -10,8 +10,9 @@ import (
 
 // This file decides which leader a looking server may join: one that is already leading and has a quorum.
 
-// leaderToJoin returns the notification of a leader that this server may follow, or nil. Following is never unsafe, so a disputed
-// server (one whose id two processes claim) is assumed to follow any leader, and is itself followed if there is no other leader.
+// leaderToJoin returns the notification of a leader that this server may follow, or nil. A server is disputed if two processes claim
+// its id. Following a leader is never unsafe, so a disputed server is counted as a follower of any leader, and a disputed leader is
+// joined if there is no other leader.
 func (e *Election) leaderToJoin() *messages.Notification {
 	if l := e.establishedLeader(func(id messages.ServerID) bool { return e.disputed[id] }); l != nil {
 		return l
@@ -27,9 +28,9 @@ func (e *Election) leaderToJoin() *messages.Notification {
 	return e.leaderOfOthers()
 }
 
-// establishedLeader returns the notification of a server that itself reports that it leads and that a quorum follows, or nil. Reports
-// from its followers alone are not enough, because they may not have noticed that it stopped. supposed selects the servers that are
-// assumed to follow it.
+// establishedLeader returns the notification of a server that reports itself as the leader and that a quorum follows, or nil. Reports
+// from its followers alone are not enough, because the followers may not have noticed that their leader has stopped. The supposed
+// function selects the servers that are counted as followers without such a report.
 func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *messages.Notification {
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
 		l := e.heard[leader]
@@ -42,7 +43,8 @@ func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *mes
 			return n != nil && n.State != messages.Looking && e.counts(id, n) &&
 				n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
 		}
-		// In this server's round, the votes of servers that are still looking count too, including its own.
+		// If the leader is in the same election round as this server, the votes of servers that are still looking count too, including this
+		// server's own vote.
 		round := func(id messages.ServerID) bool {
 			if id == e.o.Self {
 				return e.looking && e.proposal.Leader == leader
@@ -60,8 +62,8 @@ func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *mes
 	return nil
 }
 
-// followed reports whether a leader has enough followers to be joined: a quorum of the current membership. A proposed membership is
-// ignored, because an abandoned reconfiguration must not keep this server from joining, and following is never unsafe.
+// followed reports whether a leader has enough followers for this server to join it: a quorum of the current membership. A proposed
+// membership is ignored, because an abandoned reconfiguration must not keep this server from joining, and following is never unsafe.
 func (e *Election) followed(follows func(messages.ServerID) bool) bool {
 	return len(e.rules) > 0 && e.rules[0].Quorum(follows)
 }
@@ -92,10 +94,13 @@ func (e *Election) leaderOfOthers() *messages.Notification {
 	return nil
 }
 
-// sameEnsemble reports whether a leader's membership is another version of this server's ensemble. Otherwise it belongs to a different
-// ensemble or to a member that split off, and its history would replace this server's. If this server knows the leader, the leader's
-// membership must include this server or a majority of the members that this server knows. If it does not know the leader, the
-// membership must include that majority, and a known member must be following the leader.
+// sameEnsemble reports whether a leader's membership is another version of this server's own membership. If it is not, the leader
+// belongs to a different ensemble or has split off, and its history would replace this server's. There are two cases:
+//
+//   - This server knows the leader. The leader's membership must include this server, or a majority of the voters that this server
+//     knows.
+//   - This server does not know the leader. The leader's membership must include a majority of the voters that this server knows, and
+//     one of those voters must be following the leader.
 func (e *Election) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
 	if len(e.rules) == 0 {
 		return false

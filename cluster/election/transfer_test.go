@@ -6,8 +6,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// transferring returns the election of server 1, which joined leader 3 in round 1 and now votes for it again in round 2, because that
-// leader has ended epoch 3 with a transfer to itself.
+// transferring returns the election of server 1. That server joined leader 3 in round 1 and now votes for server 3 again in round 2,
+// because server 3 has ended epoch 3 by transferring leadership to itself.
 func transferring(t *testing.T) (*Election, messages.Zxid) {
 	t.Helper()
 	e, last := looker(t), messages.MakeZxid(3, 5)
@@ -19,8 +19,8 @@ func transferring(t *testing.T) (*Election, messages.Zxid) {
 	return e, last
 }
 
-// The old leader restarted its search after its followers had decided, so it announces round 2. That must not be taken for the result
-// of the transfer's election: the followers would stop voting, and the leader would find no quorum in round 3.
+// The old leader restarted its search after its followers had decided, so it announces round 2. That announcement must not be mistaken
+// for the result of the transfer's election: the followers would stop voting, and the leader would find no quorum in round 3.
 func TestTransferIgnoresTheOldLeaderInALaterRound(t *testing.T) {
 	e, last := transferring(t)
 	wantNobody(t, e.Notified(notification(2, messages.Looking, 2, 3, 3, last), 3))

@@ -24,7 +24,8 @@ func followsZooKeeper(n *messages.Notification) bool {
 }
 
 // waitForZooKeeper reports whether this server must not elect a leader because a voter follows ZooKeeper. A server with data does not
-// wait, because it already has an ensemble: if that ensemble took over from ZooKeeper, the voter was down at the time.
+// wait, because it already belongs to an ensemble. If that ensemble took over from ZooKeeper, the voter still follows only because it
+// was down during the takeover.
 func (e *Election) waitForZooKeeper() bool {
 	if e.own.Zxid != 0 {
 		return false
@@ -41,8 +42,8 @@ func (e *Election) waitForZooKeeper() bool {
 	return false
 }
 
-// awaitsFollower reports whether the search must continue because a member is known to follow ZooKeeper. Only a notification from that
-// member ends the wait, because it may still serve ZooKeeper's tree while it is unreachable.
+// awaitsFollower reports whether the search must continue because another member is known to follow ZooKeeper. Only a notification from
+// that member ends the wait, because an unreachable member may still be serving ZooKeeper's tree.
 func (e *Election) awaitsFollower() bool {
 	if n := e.heard[e.awaited]; n != nil && !followsZooKeeper(n) {
 		e.awaited = 0
@@ -56,7 +57,7 @@ func (e *Election) awaitsFollower() bool {
 	return e.awaited != 0
 }
 
-// reportMixed emits FollowingMixed if a notification shows that only one of its sender and this server follows ZooKeeper.
+// reportMixed emits FollowingMixed if a notification shows that its sender follows ZooKeeper and this server does not, or the reverse.
 func (e *Election) reportMixed(n *messages.Notification) {
 	switch own := followsZooKeeper(e.notification); {
 	case own && n.State == messages.Looking && e.isVoter(n.From):

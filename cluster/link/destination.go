@@ -7,9 +7,9 @@ import (
 )
 
 // Destination identifies another server and the addresses at which it can be dialed. Address is host:port, or "" for a server that is
-// not in the membership. Such a server cannot be dialed, so a link that it has opened is kept until it breaks. Also lists alternative
-// addresses: those in a proposed reconfiguration, and the server's previous addresses, because it may not know yet that it was moved.
-// Every second attempt goes to one of the alternatives, in rotation.
+// not in the membership. Such a server cannot be dialed, so a link that it has opened is kept until the link breaks. The Also field
+// lists alternative addresses: those in a proposed reconfiguration, and the server's previous addresses, because the server may not
+// know yet that its address has changed. Attempts alternate between Address and the alternatives, which are tried in rotation.
 type Destination struct {
 	ID      messages.ServerID
 	Address string

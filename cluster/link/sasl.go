@@ -26,12 +26,13 @@ type SASL struct {
 	Client sasl.Mechanism // authenticates this server when it dials; nil means that it dials without SASL
 	// Required rejects incoming connections that do not use SASL.
 	Required bool
-	// Admit returns an error if an authenticated user may not be a member. If it is nil, every user may. It may be called on any
-	// goroutine.
+	// Admit returns an error if an authenticated user is not allowed to connect as a member. If Admit is nil, every authenticated user is
+	// allowed. It may be called on any goroutine.
 	Admit func(user string) error
 }
 
-// saslGreeting is long enough that a server without SASL responds immediately, and no frame starts with the same bytes.
+// saslGreeting starts the SASL exchange. It is long enough to make a server without SASL respond immediately instead of waiting for
+// more bytes, and no frame starts with the same bytes.
 const saslGreeting = "SASL Troupe1"
 
 // States of an exchange.
@@ -138,7 +139,7 @@ func (s *SASL) accept(conn tlsConn) tlsConn {
 	return &saslConn{tlsConn: conn, config: s}
 }
 
-// acceptPlain is accept for a connection without TLS.
+// acceptPlain is like accept, for a connection without TLS.
 func (s *SASL) acceptPlain(c *net.TCPConn) (engine.Transport, error) {
 	direct, err := engine.NewTCPTransport(c)
 	if err != nil {
@@ -232,7 +233,8 @@ func (c *saslConn) reject(reason error) error {
 	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("rejected the connecting server: %w", reason))
 }
 
-// refuse sends the reason and then drains the connection, because closing a connection with unread bytes can discard what was written.
+// refuse sends the reason and then drains the connection, because closing a connection that has unread input can discard the data that
+// was just written.
 func (c *saslConn) refuse(answer []byte, reason error) error {
 	_, _ = c.Write(answer)
 	_ = c.CloseWrite()

@@ -41,8 +41,8 @@ func TestSASLCarries(t *testing.T) {
 	}
 }
 
-// An ensemble enables SASL one server at a time, and disables it in reverse: first all accept it, then all authenticate, then all
-// require it.
+// An ensemble enables SASL one server at a time, in three steps: all servers accept it, then all authenticate, then all require it.
+// SASL is disabled in the reverse order.
 func TestSASLBetweenSteps(t *testing.T) {
 	tls := newAuthority(t).issue("both", soon(), "127.0.0.1")
 	steps := []*link.SASL{nil, saslFor("", false), saslFor("secret", false), saslFor("secret", true)}

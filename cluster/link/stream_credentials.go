@@ -17,8 +17,8 @@ import (
 // Each side checks the other's credentials and logs a mismatch. A release without identities neither sets the flag nor reacts to it, so
 // it never receives a message that it cannot decode.
 
-// credentialsFlag is set in the Incarnation of a dialer's Hello, because Hello cannot be extended with new fields. An incarnation is a
-// time in milliseconds shifted by 20 bits, and never reaches this bit.
+// credentialsFlag is a bit in the Incarnation field of a dialer's Hello. It is stored there because Hello cannot be extended with new
+// fields. An incarnation is a time in milliseconds shifted left by 20 bits, so it never uses this bit.
 const credentialsFlag = 1 << 63
 
 // credentialsLimit is the maximum size of a Credentials body, in bytes. It allows 255 entries with host names of the maximum length.
@@ -28,7 +28,7 @@ const credentialsLimit = 128 << 10
 type Gate interface {
 	// Credentials returns this server's current credentials.
 	Credentials() *messages.Credentials
-	// Check returns the reason why a link with a server must be refused, or nil. peer is nil if the server runs a release without
+	// Check returns the reason why a link with a server must be refused, or nil. peer is nil if that server runs a release that predates
 	// identities.
 	Check(peer *messages.Credentials) error
 }

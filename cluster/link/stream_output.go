@@ -12,9 +12,9 @@ const requestBacklogLimit = 4 << 20
 
 // Put encodes a message for the other side. After an error the link must be closed, because a dropped message would leave a gap.
 //
-// Client requests that a learner forwards are encoded only when the output buffer has space, so other messages may overtake them. Each
-// encoded request repeats all identities of its client, so a burst from one client can be many times larger on the link than it was on
-// arrival. Until they are encoded, the requests share those identities.
+// Client requests that a learner forwards are encoded only when the output buffer has space, so other messages may overtake them.
+// Deferring the encoding saves memory. Each encoded request repeats all of its client's authenticated identities, so a burst of
+// requests can be many times larger once it is encoded. Until then, the requests share one copy of the identities.
 func (l *Stream) Put(msg any) error {
 	switch msg.(type) {
 	case *messages.Requests, *messages.Revalidate:
@@ -59,8 +59,8 @@ func (l *Stream) PutFrames(frames []byte) error {
 }
 
 // checkOutput starts a new output buffer when the current one is full, and returns an error if the other side reads too slowly. size is
-// the size of the latest message. A single message larger than half the limit is not counted if the other half is free, because no
-// receiver could otherwise be fast enough for it.
+// the size of the latest message. A message with size > OutputLimit/2 does not count toward the limit if at most OutputLimit/2 other
+// bytes are waiting. Otherwise one large message could close the link, however fast the other side reads.
 func (l *Stream) checkOutput(size int) error {
 	n, limit := l.Waiting(), l.opts.OutputLimit
 	if n-size <= limit/2 {

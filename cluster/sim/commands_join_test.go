@@ -83,7 +83,7 @@ func call[T any](from *server, address string, timeout time.Duration, handle fun
 
 func electionAddress(m messages.Member) string { return m.Addresses[0].Host + ":3888" }
 
-// query requests the join.Presence of the server at each address. by is the caller's own presence, or empty.
+// query requests the join.Presence of the server at each address. The argument by is the caller's own presence, or empty.
 func (j *joining) query(from *server, by join.Presence, addresses []string, done func([]join.Presence)) {
 	all, open := make([]join.Presence, len(addresses)), len(addresses)
 	if open == 0 {

@@ -40,8 +40,8 @@ func (w *World) permit(m *disk.MemFS) {
 	}
 }
 
-// loseSync makes an fsync of a file or directory fail as it does on Linux: until the next power loss, reads return data that is not on
-// disk.
+// loseSync makes an fsync of a file or directory fail as it does on Linux: the data is not written to disk, but reads still return it
+// until the next power loss.
 func (w *World) loseSync() bool {
 	s := w.victim()
 	if s == nil {

@@ -56,8 +56,8 @@ func (o *operator) startsServing(s *server, view *actors.View) {
 	s.applied = min(s.applied, o.history.last()) // later transactions were lost in a recovery
 }
 
-// checkIdentity checks that a serving server has a directory of this ensemble that has not been replaced. A server counts toward
-// quorums as soon as it serves, so its directory then replaces the previous directory of its id.
+// checkIdentity checks that a serving server uses a directory that belongs to this ensemble and has not been replaced. A server counts
+// toward quorums as soon as it serves, so from then on its directory replaces the one that was previously used with its server id.
 func (o *operator) checkIdentity(s *server) {
 	if !s.serving() {
 		return
@@ -80,7 +80,8 @@ func (o *operator) checkIdentity(s *server) {
 	}
 }
 
-// checkBootstrap checks a new leader: the first one needs all expected servers, and no later one starts without data.
+// checkBootstrap checks a new leader. The first leader may start only after all expected servers have started, and no later leader may
+// start without data.
 func (o *operator) checkBootstrap(s *server, last messages.Zxid) {
 	if o.bootstrapped {
 		if last == 0 && o.history.last() != 0 {
@@ -102,8 +103,8 @@ func (o *operator) checkFounder(s *server) {
 	}
 }
 
-// checkRemovals checks the reconfiguration z, which follows prev. A voter that the operator has not named loses its vote only through
-// members.removeAfter, and never if fewer than bootstrapExpect or three voters would remain.
+// checkRemovals checks the reconfiguration with zxid z, which follows prev. A voter that the operator has not asked to remove may lose
+// its vote only through members.removeAfter, and only if at least max(3, bootstrapExpect) voters remain.
 func (o *operator) checkRemovals(prev, z messages.Zxid) {
 	if _, recovers := o.recoveries[z.Epoch()]; recovers {
 		return
@@ -124,7 +125,7 @@ func (o *operator) checkRemovals(prev, z messages.Zxid) {
 	}
 }
 
-// removal is a member that leave has reported as removed, with the version of the resulting membership.
+// removal is a member that the leave command has reported as removed, with the version of the resulting membership.
 type removal struct {
 	id      messages.ServerID
 	version messages.Zxid

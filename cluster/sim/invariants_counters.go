@@ -31,9 +31,9 @@ type grant struct {
 	at     int64
 }
 
-// checkCounters records the counters of a tree that is newer than all previous ones. If a restore happened in between, each restored
-// node's counters must be at least as high as every value that they have had since the backup, and its version must be higher than any
-// version that had different data.
+// checkCounters records the counters of a tree that is newer than all previously recorded trees. If a restore has happened since the
+// previous tree, it also checks each restored node. The node's counters must be at least as high as every value that they have had
+// since the backup, and its version must be higher than any version that had different data.
 func (o *operator) checkCounters(s *server, shared *tree.Shared) {
 	last := shared.LastZxid()
 	if last <= o.recorded {
@@ -90,8 +90,8 @@ func (o *operator) sessionGranted(id messages.SessionID) {
 	o.grants = append(o.grants, grant{o.history.sessions[id].opened, o.clock.us})
 }
 
-// checkSession checks a reply: a session that a restore has ended must not be served once a client has a session of the restored state.
-// Only requests that were sent after that moment count, because a reply may be delayed.
+// checkSession checks a reply. Once any client has been granted a session after a restore, no session from before the restore may be
+// served. Only requests that were sent after that grant are checked, because a reply may be delayed.
 func (o *operator) checkSession(v *visit, q question, h jute.ReplyHeader) {
 	state := o.history.sessions[v.c.session]
 	if state == nil || h.Err == messages.ErrSessionExpired {

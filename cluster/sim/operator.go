@@ -10,19 +10,19 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// commands connects the simulation to the code above package cluster. This package must not import that code, so its tests supply the
-// functions. None of them blocks. A test injects a bug by replacing one.
+// commands connects the simulation to the packages that are built on package cluster. This package must not import them, so its tests
+// supply the functions. None of the functions blocks. A test injects a bug by replacing one of them.
 type commands struct {
-	// discover runs a server that has no membership yet. It calls s.joined when it has one.
+	// discover runs a server that has no membership yet. It calls s.joined once the server has found a membership.
 	discover func(s *server)
 	// starting is called before a member's peer starts with the given options. It starts the member's background actors.
 	starting func(s *server, o *cluster.Options)
 	// leave asks a leader to remove a member, and reports the resulting membership.
 	leave func(leader *server, id messages.ServerID, done func(messages.Membership, error))
-	// recover decides on a recovery requested at one server, based on the responses of the reachable servers. A nil order is a refusal.
-	// mayLose reports whether the operator is warned that acknowledged writes may be lost.
+	// recover decides on a recovery requested at one server, based on the responses of the reachable servers. It returns a nil order if
+	// the recovery is refused. mayLose reports whether the operator is warned that acknowledged writes may be lost.
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
-	// backup asks a server that considers itself the leader for a backup, and reports its last zxid.
+	// backup requests a backup from a server that considers itself the leader, and reports the last zxid in the backup.
 	backup func(leader *server, done func(messages.Zxid, error))
 }
 
@@ -144,7 +144,7 @@ func (o *operator) did(s *server, action string) {
 	o.stats.add("operator: " + action)
 }
 
-// proceed lets client requests and faults happen for a short while.
+// proceed runs the simulation for a short while, with client requests and faults.
 func (o *operator) proceed() {
 	for range 5 + o.rand.IntN(25) {
 		if o.failed() {

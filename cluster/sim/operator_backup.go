@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// backup requests a backup from a server that considers itself the leader. If it succeeds, it must contain everything that any client
-// had seen when it was requested.
+// backup requests a backup from a server that considers itself the leader. A successful backup must contain everything that any client
+// had seen when the backup was requested.
 func (o *operator) backup(s *server) bool {
 	if s == nil || !s.serving() || !s.leads() {
 		return false

@@ -37,7 +37,8 @@ func (o *operator) mount(s *server, m medium, action string) (previous medium) {
 	return previous
 }
 
-// offerQuorum gives a server that must not count the chance to form a quorum: for a while it can reach only a minority of the others.
+// offerQuorum gives a server that must not vote the opportunity to form a quorum. In most runs, the server is partitioned for a while
+// together with just enough other servers to form a quorum if its vote counted.
 func (o *operator) offerQuorum(s *server) {
 	d := o.between(time.Second, 3*time.Second)
 	if o.rand.IntN(3) > 0 {
@@ -69,9 +70,9 @@ func (o *operator) mountReplaced() {
 }
 
 // mountOlderCopy rolls a member back to a copy of its own directory, as restoring a machine image does. The copy has the same directory
-// id, so no server can detect that the member has forgotten its acknowledgments. The preconditions are therefore that all other members
-// have every transaction and epoch that it has acknowledged, that the copy has the current membership, and that nothing fails until it
-// is in sync.
+// id, so no server can detect that the member has forgotten its acknowledgments. The procedure therefore has three preconditions: all
+// other members have every transaction and epoch that the member has acknowledged, the copy has the current membership, and nothing
+// fails until the member is in sync again.
 func (o *operator) mountOlderCopy() {
 	s := o.anyServer()
 	if !s.up() {
@@ -91,8 +92,8 @@ func (o *operator) mountOlderCopy() {
 	o.waitFor("the older copy is in sync", s.serving)
 }
 
-// mountOtherMember starts a member on a copy of another member's directory. The operator empties it afterwards even if it was admitted,
-// because two directories with the same id could not be distinguished in a later swap.
+// mountOtherMember starts a member on a copy of another member's directory. The operator empties the copy afterwards even if the
+// ensemble admitted it, because two directories with the same id could not be distinguished in a later swap.
 func (o *operator) mountOtherMember() {
 	s := o.anyServer()
 	o.mount(s, medium{&volume{}, o.otherThan(s).disk.CrashClone(nil)}, "copy of another member's disk mounted")

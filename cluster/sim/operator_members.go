@@ -65,7 +65,7 @@ func (w *World) panicReconciler() bool {
 // join adds a machine.
 func (o *operator) join() { o.newServer(0, o.rand).start() }
 
-// leave removes a member and switches its machine off. It adds one first if fewer than three voters would remain.
+// leave removes a member and switches its machine off. If fewer than three voters would remain, it first adds a new member.
 func (o *operator) leave() {
 	if len(o.servers) <= 3 {
 		o.join()
@@ -80,7 +80,7 @@ func (o *operator) leave() {
 	o.switchOff(s)
 }
 
-// remove asks the leader to remove a member. A reported success must be committed.
+// remove asks the leader to remove a member. If the leader reports success, the removal must be committed.
 func (o *operator) remove(id messages.ServerID) {
 	leader := o.leader()
 	if leader == nil {

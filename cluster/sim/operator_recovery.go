@@ -51,10 +51,11 @@ func (o *operator) recoverDespiteLeader() {
 	o.tryRecover(s)
 }
 
-// recoverMajority loses a majority of the machines, recovers the ensemble with the rest, and adds the lost ones again with empty disks.
+// recoverMajority switches off a majority of the machines, recovers the ensemble with the rest, and adds the lost machines again with
+// empty disks.
 //
-// The operator observes the manual's preconditions: each member is either reachable or switched off when recover runs, and a majority
-// of the lost members is never restarted with its old data.
+// The operator meets the manual's preconditions: each member is either reachable or switched off when troupe recover runs, and a
+// majority of the lost members is never restarted with its old data.
 func (o *operator) recoverMajority() {
 	machines := slices.Clone(o.servers)
 	o.rand.Shuffle(len(machines), func(i, j int) { machines[i], machines[j] = machines[j], machines[i] })
@@ -136,8 +137,8 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	}})
 }
 
-// startTimeline is called when a server starts to serve at a zxid. If it is the first to do so after a recovery, the history is rewound
-// to the last transaction that the chosen server shared with it.
+// startTimeline is called when a server starts to serve at a zxid. If this is the first server to serve after a recovery, the history
+// is rewound to the last transaction that is also in the data of the server chosen for the recovery.
 func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	var epoch uint32
 	for e := range maps.Keys(o.recoveries) {

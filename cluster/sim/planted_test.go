@@ -98,7 +98,7 @@ func TestPlantedBugs(t *testing.T) {
 	}
 }
 
-// tune keeps only one procedure and no faults, so that few seeds are needed.
+// tune restricts the plan to one procedure and no faults, so that few seeds are needed.
 func (b plantedBug) tune(p *plan) {
 	p.voters, p.joins, p.removeAfter, p.faults, p.procedures = 3, b.joins, 0, nil, nil
 	if b.joins {

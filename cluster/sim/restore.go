@@ -11,15 +11,15 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// This file simulates restores of backups. A restore is an ordinary entry in the history. At its zxid the state equals the backup's,
-// except that the membership and the counters differ and there are no sessions or ephemeral nodes.
+// This file simulates restores of backups. A restore is an ordinary entry in the history. At the restore's zxid the state equals the
+// state in the backup, except that the membership and the counters differ and there are no sessions or ephemeral nodes.
 
 // restores maps the zxid of each prepared restore to the zxid of its backup.
 type restores map[messages.Zxid]messages.Zxid
 
 var restoreFaults = []fault{{"a backup is restored", (*World).restoreBackup}}
 
-// restoreBackup makes the leader restore one of its snapshots, which are valid backups.
+// restoreBackup makes the leader restore one of its own snapshots, because a snapshot is a valid backup.
 func (w *World) restoreBackup() bool {
 	for _, s := range w.servers {
 		if s.serving() && s.leads() {
@@ -66,8 +66,8 @@ func (s *server) restoreBackup(done func(error)) bool {
 	return true
 }
 
-// finished adds everything that a leader has committed before a restore to the history. Its pipeline may stop before it has applied
-// those transactions, and a follower may apply them only after the restore is in the history.
+// finished adds to the history all transactions that a leader has committed before a restore. The leader's pipeline may stop before it
+// has applied those transactions, and a follower might not apply them until the restore is already in the history.
 func (w *World) finished(s *server, committed messages.Zxid) {
 	if committed <= w.history.last() {
 		return

@@ -89,8 +89,8 @@ func TestRestoreInterrupted(t *testing.T) {
 	}
 }
 
-// The leader and the only follower that has the restored state die, and the others continue without the restore. The two discard it
-// when they return.
+// The leader and the only follower that has the restored state die, and the others continue without the restore. Both servers discard
+// the restored state when they return.
 func TestRestoreThatOnlyAMinorityHas(t *testing.T) {
 	var log bytes.Buffer
 	w, leader := restoring(t, 1, 5, &log)

@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A dozen epochs exhaust their counter in quick succession, while the members take turns stalling briefly, as on an overloaded machine.
-// No member leaves its role, so no client loses its connection.
+// A dozen epochs run out of zxids in quick succession, while the members take turns stalling briefly, as on an overloaded machine. No
+// member stops leading or following, so no client loses its connection.
 func TestShortEpochsKeepEveryMember(t *testing.T) {
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runShortEpochs(t, seed) })

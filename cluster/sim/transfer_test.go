@@ -61,7 +61,8 @@ func leadsNow(s *server) bool {
 }
 
 // The successor is partitioned from the others at an arbitrary point in the transfer. It must not grant a session or acknowledge a
-// write without a quorum, because the others may have expired the session or may elect a leader that knows of neither.
+// write without a quorum, because the others may have expired the session, or may elect a leader that knows neither the session nor the
+// write.
 func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 	for cut := 0; cut < 1000; cut += 45 {
 		var log bytes.Buffer
@@ -111,7 +112,7 @@ func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 				w.fail("majority", "%s leads alone while the others have a leader", successor.name)
 			case fresh.session != 0:
 				w.fail("majority", "%s gives %s a new session", successor.name, fresh.name)
-			case moved.ready && !led: // an established leader may reattach sessions until the others could have a new leader
+			case moved.ready && !led: // an established leader may reattach sessions only as long as the others cannot have elected a new leader
 				w.fail("majority", "%s gives %s its session again", successor.name, moves.name)
 			case wrote != nil && !wrote.closed && len(wrote.asked) == 0:
 				w.fail("majority", "%s answers a write of %s", successor.name, writes.name)

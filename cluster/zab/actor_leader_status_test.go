@@ -17,7 +17,8 @@ type lastStatus struct {
 func (s *lastStatus) PutPhase(p Phase)         { s.phase = p }
 func (s *lastStatus) PutLeader(l LeaderStatus) { s.leader = l }
 
-// The status must not wait for the next tick: troupe status and members.leaveAtStop would treat a member that serves as not in sync.
+// The leader must report its status without waiting for the next tick. Otherwise troupe status and members.leaveAtStop would treat a
+// member that already serves as not in sync.
 func TestLeaderReportsStatusBeforeAMemberServes(t *testing.T) {
 	for name, send := range map[string]LeaderSend{
 		"the leader": {To: ToPeer, Msg: &LeaderActive{}},

@@ -32,8 +32,8 @@ func (c *manualContext) deliver(msgs ...any) {
 	}
 }
 
-// A learner closes its link just before the drain starts. It counts once, so the leader keeps the other link open until that learner has
-// read the last message too.
+// A learner closes its link just before the drain starts. That learner must be counted only once, so that the leader keeps the other
+// learner's link open until the other learner has read the last message too.
 func TestDrainWaitsForEveryLearner(t *testing.T) {
 	env := &Environment{Runtime: engine.NewRuntime(engine.World{Clock: actortest.NewClock()})}
 	handler := func(id messages.ServerID, name string) *manualContext {

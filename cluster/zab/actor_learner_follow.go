@@ -8,8 +8,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// A learner follows a ZooKeeper ensemble like an observer of any leader, except that the leader may change without ending the role. A
-// new epoch is made durable only after all earlier transactions, which is the order that synchronization would have produced.
+// A learner follows a ZooKeeper ensemble as it would observe any leader, except that ZooKeeper's leader may change while the learner
+// keeps running. A new epoch is made durable only after all earlier transactions are durable, which is the same order as in a normal
+// synchronization.
 
 // beginEpoch waits until the log has every transaction from before the new epoch.
 func (a *learnerActor) beginEpoch(ctx actor.Context, m zookeeper.EpochBegun) {

@@ -16,7 +16,7 @@ import (
 type learnerDigests struct {
 	expected    bool // the leader sends its digest during synchronization
 	own, leader *messages.TreeDigest
-	newLeader   *messages.NewLeader // acknowledged once the digests have matched
+	newLeader   *messages.NewLeader // the learner acknowledges this message once the digests have matched
 }
 
 // identity handles the messages about the roster and the tree digests.
@@ -43,7 +43,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 }
 
 // verifyTree compares the synchronized tree with the leader's before the learner adopts the leader's epoch. After a leadership transfer
-// the pipeline owns the tree, and the periodic comparison covers it.
+// this check is skipped, because the pipeline owns the tree. The periodic comparison checks the tree instead.
 func (a *learnerActor) verifyTree(ctx actor.Context, m *messages.NewLeader) error {
 	if !a.digests.expected || a.start.InPlace != nil || a.last() != m.Last {
 		return a.acceptHistory(ctx, m)

@@ -17,8 +17,8 @@ type Environment struct {
 	Store   *persistence.Store
 	Status  StatusReporter
 	Limits  Limits
-	// SnapshotFactor is the maximum amount of log to send instead of a snapshot, relative to the snapshot's size. If it is negative, no
-	// log is sent instead.
+	// SnapshotFactor is the maximum amount of log to send instead of a snapshot, as a fraction of the snapshot's size. If it is negative,
+	// the log is never sent instead of a snapshot.
 	SnapshotFactor float64
 	// LeaderDial is how long a learner keeps trying to connect to an elected leader, which may not be listening yet.
 	LeaderDial time.Duration

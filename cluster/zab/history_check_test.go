@@ -13,8 +13,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// A learner in this leader's own epoch has transactions that the leader never proposed, so one of the two started the epoch without its
-// data. A leader that has no transactions at all steps down in favor of the learner.
+// A learner in this leader's own epoch has transactions that the leader never proposed, so either the learner or the leader started
+// that epoch without its data. A leader that has no transactions at all steps down in favor of the learner.
 func TestLeaderNoticesItsEpochTwice(t *testing.T) {
 	for _, proposed := range []int{0, 2} {
 		r := newTerm(t, 3, 0, 0, 0)

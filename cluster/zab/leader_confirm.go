@@ -6,11 +6,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ConfirmLeadership asks the leader to confirm its leadership with a quorum, as a sync does, for a caller that has no session, such as
-// a backup.
+// ConfirmLeadership asks the leader to confirm its leadership with a quorum, in the same way as a client's sync request. It is for
+// callers that have no session, such as a backup.
 //
-// Done is called at most once, on the leader's loop, and must not block. If err is nil, every write that was acknowledged before this
-// message is at or below committed; the tree may not have applied that zxid yet. A leader without a quorum never calls Done, so the
+// Done is called at most once, on the leader's event loop, and must not block. If err is nil, every write that was acknowledged before
+// this message has a zxid <= committed. The tree may not have applied that zxid yet. A leader without a quorum never calls Done, so the
 // caller needs a timeout.
 type ConfirmLeadership struct {
 	Done func(committed messages.Zxid, err error)

@@ -6,15 +6,16 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Members compare the digests of their trees when a learner synchronizes, and periodically afterwards. A query travels in order with
-// the commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares them and
-// stops serving if they differ. If a quorum agrees on a digest other than the leader's, the leader is the one that is wrong.
+// Members compare the digests of their trees when a learner synchronizes, and periodically afterwards. A digest query is sent in order
+// with the commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares the
+// two digests and stops serving if they differ. If a quorum agrees on a digest other than the leader's, the leader's tree is considered
+// wrong.
 
 // digestInterval is the time between two comparisons, in milliseconds.
 const digestInterval = 5000
 
 type (
-	// TreeDiffers reports to the peer that this server's tree differs from that of other members. The role ends with it.
+	// TreeDiffers reports to the peer that this server's tree differs from that of other members. This message also ends the role.
 	TreeDiffers struct {
 		Generation int
 		Reason     string

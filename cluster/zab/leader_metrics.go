@@ -102,7 +102,7 @@ func (a *leaderActor) measureSyncs(kind syncKind) {
 	inFlight.Observe(n, 1)
 }
 
-// measureEnd counts leaders that quit before a quorum connected, because their voters went to another leader.
+// measureEnd updates the metric for leaders that quit before a quorum connected, because their voters followed another leader.
 func (a *leaderActor) measureEnd() {
 	if a.core.epoch == 0 {
 		a.env.Runtime.Metrics.QuitLeading.Inc()

@@ -7,9 +7,10 @@ import (
 
 // The leader maintains the roster: it creates the ensemble id, and admits new data directories. Package roster has the rules.
 //
-// The id is chosen as in single-decree Paxos, with the epoch as the ballot. A quorum has promised the epoch and presented its rosters. The
-// leader proposes the id of the latest epoch among them, or a new one, and confirms it when a quorum has stored it. Learners that run a
-// release without identities take no part, so an ensemble gets its id as soon as a quorum of it is upgraded.
+// The id is chosen as in single-decree Paxos, with the epoch as the ballot. First, a quorum promises the epoch and presents its
+// rosters. The leader then proposes the id with the latest epoch in those rosters, or a new id if there is none, and confirms the id
+// when a quorum has stored it. Learners from a release that predates identities take no part, so an ensemble gets its id as soon as a
+// quorum of its members is upgraded.
 
 // LeaderIdentity is what a leader needs to maintain the roster and to compare trees.
 type LeaderIdentity struct {
@@ -41,10 +42,11 @@ type (
 
 	// learnerRoster is the roster state of one learner.
 	learnerRoster struct {
-		credentials *messages.Credentials // nil if the learner runs a release without identities
+		credentials *messages.Credentials // nil if the learner runs a release that predates identities
 		isNew       bool                  // its directory is not admitted, so it does not count toward any quorum
-		entered     bool                  // this leader has entered its directory for admission
-		sent, saved uint64                // serials of the last updates sent to it and stored by it
+		entered     bool                  // this leader has added the learner's directory to the roster for admission
+		// serial numbers of the last update sent to the learner and of the last update that the learner has stored
+		sent, saved uint64
 	}
 )
 
@@ -154,7 +156,8 @@ func promisedWithCredentials(s *learnerState) bool {
 	return s.credentials != nil && s.phase >= learnerPromised
 }
 
-// proposeID chooses the ensemble id and reports whether it could. It cannot if too few learners run a release with identities.
+// proposeID chooses the ensemble id and reports whether it succeeded. It fails if too few learners run a release that supports
+// identities.
 func (l *Leader) proposeID() bool {
 	r := &l.roster
 	if !r.current.Confirmed {
@@ -184,7 +187,8 @@ func (l *Leader) completeChanges() {
 		r.current.Confirmed = l.quorum(stored)
 		return
 	}
-	// A release without identities cannot keep a replaced directory out, and must not block its replacement either.
+	// A learner from a release that predates identities cannot refuse a replaced directory. It is counted anyway, so that it does not
+	// block the admission of the new directory.
 	if !l.quorum(func(s *learnerState) bool { return stored(s) || s.credentials == nil && s.phase == learnerUp }) {
 		return
 	}
@@ -195,7 +199,7 @@ func (l *Leader) completeChanges() {
 	})
 }
 
-// enterMembers brings the entries up to date with the membership and the learners.
+// enterMembers brings the roster entries up to date with the membership and the learners.
 func (l *Leader) enterMembers() {
 	r := &l.roster
 	for _, m := range l.members.Members {
@@ -209,8 +213,9 @@ func (l *Leader) enterMembers() {
 		}
 	}
 	l.admit(l.self, r.Credentials.Directory)
-	// Every server that the bootstrap waited for is admitted, even if its promise arrives after the id is confirmed. Otherwise it would
-	// need a quorum without it, and the ensemble could not start if one of the faster servers failed or had a different tree.
+	// Every server that the bootstrap waited for is admitted, even if its promise arrives after the id is confirmed. Otherwise a late
+	// server could be admitted only by a quorum of the other servers, and the ensemble could not start if one of those failed or had a
+	// different tree.
 	admitAll := r.Expect > 1 && l.bootstraps()
 	l.each(func(s *learnerState) {
 		switch {
@@ -218,7 +223,8 @@ func (l *Leader) enterMembers() {
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
 			l.admit(s.id, s.credentials.Directory)
 		case s.phase == learnerSynced && l.phase == leaderBroadcasts && !s.entered:
-			// The entry is written even if an earlier leader left the same one: a quorum must store it after this synchronization.
+			// The entry is written even if an earlier leader wrote an identical entry, because a quorum must store it after this
+			// synchronization.
 			s.entered = true
 			e, _ := roster.Entry(r.current, s.id)
 			e.Directory, e.Admitted = s.credentials.Directory, false
@@ -234,8 +240,8 @@ func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID)
 	}
 }
 
-// rosterSettled reports whether the leader may start to serve. If the ensemble id can be confirmed, it must be durable before any write
-// is acknowledged.
+// rosterSettled reports whether the leader may start to serve. If enough learners support identities to confirm the ensemble id, the id
+// must be durable before any write is acknowledged.
 func (l *Leader) rosterSettled() bool {
 	r := &l.roster
 	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))

@@ -22,28 +22,29 @@ func (m TransferLeadership) Answer(err error) {
 	}
 }
 
-// TransferLimit is how long clients stay connected without a leader during a leadership transfer. After that their connections are
-// closed, as in any other leader change.
+// TransferLimit is how long clients stay connected without a leader during a leadership transfer. When it expires, their connections
+// are closed, as in any other leader change.
 const TransferLimit = 2 * time.Second
 
-// TransferOver notifies the successor that the leadership transfer's time limit has passed. Any server that does not follow it by now
-// looks for another leader.
+// TransferOver notifies the successor that the leadership transfer's time limit has passed. Any server that does not follow the
+// successor by now looks for another leader.
 type TransferOver struct{}
 
 // Serves records that this server's pipeline is running and that the learners have been told to serve.
 func (l *Leader) Serves(now int64) { l.took = l.beat(now) }
 
-// TransferOver ends the term unless a quorum has confirmed that it follows. Without this check, the others could elect a leader long
-// before this one times out (syncLimit), and expire sessions that this server still reports to clients as alive.
+// TransferOver ends the term unless a quorum has confirmed that it follows this leader. Without this check, the other servers could
+// elect a new leader long before this leader times out (syncLimit), and could expire sessions that this server still reports to clients
+// as alive.
 func (l *Leader) TransferOver() {
 	if l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
 		l.end("leadership was transferred to this server, but no quorum confirmed it within %v", TransferLimit)
 	}
 }
 
-// CheckSuccession returns an error unless clients may stay connected from epoch was to epoch is. They may only if the epochs are
-// consecutive. With another epoch in between, their sessions may have moved to other servers, and the requests that they sent here
-// earlier must not be executed now.
+// CheckSuccession returns an error unless clients may stay connected when the epoch changes from the first argument to the second. They
+// may stay connected only if the epochs are consecutive. With another epoch in between, their sessions may have moved to other servers,
+// and the requests that they sent to this server earlier must not be executed now.
 func CheckSuccession(was, is uint32) error {
 	if is == was+1 {
 		return nil
@@ -52,12 +53,12 @@ func CheckSuccession(was, is uint32) error {
 		"clients must reconnect", was, is)
 }
 
-// transfer is a leadership transfer in progress. It does not disconnect any client. The leader holds the prep stage, waits until every
-// request that passed prep is committed and answered on all servers, and then announces the successor. If that takes too long, prep
-// resumes and nothing has changed.
+// transfer is a leadership transfer in progress. It does not disconnect any client. The leader pauses the prep stage, waits until every
+// request that has passed that stage is committed and answered on all servers, and then announces the successor. If the wait takes too
+// long, the prep stage resumes and nothing has changed.
 type transfer struct {
 	to     messages.ServerID // the successor; 0 if no transfer is in progress
-	held   bool              // prep has stopped
+	held   bool              // the prep stage has paused
 	owners []messages.SessionOwnership
 	began  int64
 	full   bool // this server's disk is full
@@ -103,8 +104,8 @@ func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	return nil
 }
 
-// awaitsMembers reports whether a member may still be joining this leader after a transfer. That member would miss another transfer and
-// drop its clients.
+// awaitsMembers reports whether a member may still be joining this leader after a transfer. If a second transfer started now, that
+// member would miss it and disconnect its clients.
 func (l *Leader) awaitsMembers(now int64) bool {
 	return now-l.began < TransferLimit.Milliseconds() && slices.ContainsFunc(l.members.Members, func(m messages.Member) bool {
 		s := l.learners[m.ID]
@@ -171,8 +172,8 @@ func (l *Leader) finishTransfer() {
 }
 
 // checkTransfer cancels a transfer that takes too long. If the cause is that proposals are waiting for space in this server's own log,
-// no transfer could ever complete. The leader then steps down as if the server had failed; other servers have every committed
-// transaction.
+// no transfer could ever complete. The leader then steps down as if the server had failed, which is safe because other servers have
+// every committed transaction.
 func (l *Leader) checkTransfer(now int64) {
 	switch {
 	case l.transfer.to == 0 || now-l.transfer.began <= drainTimeoutMs:

@@ -8,8 +8,8 @@ import (
 )
 
 // handleLeftBehind returns the error for a learner that the leader has rejected because of a recovery. Servers whose data directories
-// were emptied may find each other before they find the leader, and bootstrap a new ensemble. If that ensemble holds no nodes yet, it
-// is discarded, so that the next attempt starts with an empty directory.
+// were emptied may find each other before they find the leader, and bootstrap a new ensemble. If that new ensemble holds no nodes yet,
+// this server discards its data, so that the next attempt starts with an empty directory.
 func (a *learnerActor) handleLeftBehind() error {
 	if a.start.InPlace != nil || a.state.Tree.NodeCount() > tree.New().NodeCount() {
 		return errors.New(LeftBehind + ", whose data predates the recovery: " + leftBehindRemedy)

@@ -38,9 +38,10 @@ type leaderActor struct {
 	previous    Status
 }
 
-// NewLeader returns the props of the actor that represents ZooKeeper's leader to the learner that owns it. The owner spawns the actor
-// as its child and immediately receives link.Up, followed by the messages that a leader sends to its observers. It replies as an
-// observer does. It receives link.Down when the actor cannot continue; if the status is then PhaseStopped, retrying is pointless.
+// NewLeader returns the props of the actor that represents ZooKeeper's leader to a learner. The learner owns the actor and spawns it as
+// a child. The learner immediately receives link.Up, followed by the messages that a leader sends to its observers, and replies as an
+// observer does. The learner receives link.Down when the actor cannot continue; if the status is then PhaseStopped, retrying is
+// pointless.
 //
 // A TakeOver is sent directly to the actor. If the actor rejects it, Done is called with the reason. Otherwise the learner receives
 // messages.TransferLeadership as its last message, and the sender of the TakeOver calls Done once the takeover is durable.
@@ -195,9 +196,9 @@ func (a *leaderActor) write(ctx actor.Context, b []byte) {
 	conn.transport.WriteRest(b[n:], func(err error) { root.Send(self, writeDone{conn, err}) })
 }
 
-// writeDone writes the output that was queued in the meantime. After a write error nothing more is written, but the actor keeps reading
-// until the connection reports that it is closed, because the remaining data may be the last transactions of an ensemble that has
-// stopped.
+// writeDone handles the end of a write and starts writing the output that was queued in the meantime. After a write error nothing more
+// is written, but the actor keeps reading until the connection reports that it is closed, because the remaining data may be the last
+// transactions of an ensemble that has stopped.
 func (a *leaderActor) writeDone(ctx actor.Context, m writeDone) {
 	if m.conn != a.conn || m.err != nil {
 		return

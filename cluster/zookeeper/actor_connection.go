@@ -32,7 +32,7 @@ type (
 )
 
 const (
-	// dialTimeout covers all steps until packets can be sent on the connection.
+	// dialTimeout is the timeout for all steps of connecting, until packets can be sent on the connection.
 	dialTimeout = 5 * time.Second
 	// maxEvents is the maximum number of events in one message to the owner.
 	maxEvents = 1000
@@ -94,7 +94,8 @@ func (c *connection) Receive(ctx actor.Context) {
 	if c.transport != nil {
 		c.transport.Close()
 	}
-	ctx.Send(c.owner, connClosed{c, err}) // the owner stops this actor, because Terminated would overtake this message
+	// this actor does not stop itself, because Terminated would overtake this message; the owner stops it
+	ctx.Send(c.owner, connClosed{c, err})
 }
 
 func (c *connection) run(ctx actor.Context) error {

@@ -20,8 +20,8 @@ import (
 
 const (
 	pollInterval = 100 * time.Millisecond
-	// beatTicks is the number of poll intervals between requests to the learner for its active sessions. ZooKeeper's leader asks for them
-	// every half tick.
+	// beatTicks is how often, in poll intervals, the learner is asked for its active sessions. ZooKeeper's leader asks for the active
+	// sessions every half tick.
 	beatTicks = 3
 	// detachTicks is the number of poll intervals between checks for clients that must be disconnected.
 	detachTicks = 10
@@ -34,7 +34,7 @@ type server struct {
 	address     string
 	conn        *connection // the attempt in progress, or nil
 	endedAt     int64       // when the last attempt ended, in monotonic microseconds
-	failedSyncs int         // consecutive attempts in which it was the leader but synchronization did not complete
+	failedSyncs int         // consecutive attempts in which this ZooKeeper server was the leader but synchronization did not complete
 	reason      string
 }
 
@@ -163,8 +163,8 @@ func (a *leaderActor) connClosed(c *connection, err error) {
 	}
 }
 
-// closedSilently is the suffix of the reason for a server that closes the connection without responding. closedSilentlyHint lists the
-// likely causes once for all such servers.
+// closedSilently is appended to a server's address to report that the server closed the connection without responding.
+// closedSilentlyHint lists the likely causes, and is appended only once for all such servers.
 const (
 	closedSilently     = " closed the connection without responding"
 	closedSilentlyHint = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires " +

@@ -156,7 +156,7 @@ func TestClientsAreDisconnectedWithoutALeader(t *testing.T) {
 	})
 }
 
-// A transaction that cannot be decoded stops the following with an error, instead of causing endless retries.
+// A transaction that cannot be decoded makes the server stop following with an error, instead of causing endless retries.
 func TestUnknownTransaction(t *testing.T) {
 	l := listen(t)
 	w := startWorld(t, l.Addr().String())

@@ -33,8 +33,8 @@ type Observer struct {
 	joined        uint32 // the epoch of the last leader that this server was in sync with
 	zk34          bool   // the leader runs ZooKeeper 3.4
 	last          messages.Zxid
-	unconfirmed   []*txn.Txn // the leader's history after last, held back until UPTODATE
-	digest        digest     // ZooKeeper's digest after last
+	unconfirmed   []*txn.Txn // the leader's transactions after the zxid in the last field, held back until UPTODATE
+	digest        digest     // ZooKeeper's digest at the zxid in the last field
 	sessions      *sessions
 	requests      requests
 	revalidations []*messages.Revalidate
@@ -56,7 +56,7 @@ type Output struct {
 	Learner []any
 	// HangUp requests closing the connection to ZooKeeper's leader and looking for the next one. The status has the reason.
 	HangUp bool
-	// End, if not empty, stops following ZooKeeper. It is the reason to give to the learner.
+	// End, if not empty, makes the actor stop following ZooKeeper. It is the reason that is reported to the learner.
 	End string
 	// Reattach requests closing all client connections that have a session, because ZooKeeper's leader accepts their writes only after
 	// they have reattached their sessions.
@@ -75,7 +75,8 @@ const (
 	joinEnded                        // permanently stopped
 )
 
-// defaultBuffer is ZooKeeper's default jute.maxbuffer in bytes. bufferExtra is how far every ZooKeeper release lets a packet exceed it.
+// defaultBuffer is ZooKeeper's default jute.maxbuffer in bytes. Every ZooKeeper release accepts packets of up to jute.maxbuffer +
+// bufferExtra bytes.
 const (
 	defaultBuffer = 1_048_575
 	bufferExtra   = 1024
@@ -237,8 +238,8 @@ func (o *Observer) newLeader(p *Packet) {
 	o.ack()
 }
 
-// configured records ZooKeeper's membership. This server's id may be listed as an observer, but not as a voter: the leader would take
-// this server's heartbeats for the voter's, and could continue without a quorum.
+// configured records ZooKeeper's membership. This server's id may be listed as an observer, but not as a voter: the leader would
+// mistake this server's heartbeats for those of the voter, and could continue without a quorum.
 func (o *Observer) configured(text string) {
 	o.status.Members = text
 	members, _ := messages.ParseMembership(text) // an unparsable membership is treated as empty

@@ -114,7 +114,8 @@ func (o *Observer) answered(h *messages.TxnHeader) *request {
 	return r
 }
 
-// synced completes the oldest sync. Every transaction that was committed when the leader received it has arrived.
+// synced completes the oldest pending sync. By now this server has every transaction that was committed when the leader received that
+// sync.
 func (o *Observer) synced() {
 	if r := o.requests.synced(); r != nil {
 		o.complete(r, messages.ErrOK, nil)
@@ -124,7 +125,7 @@ func (o *Observer) synced() {
 // resume sends the pending requests to a leader that this server has just caught up with.
 //
 // If the leader is unchanged and only the connection is new, requests from the old connection may still be in flight, and the sessions
-// are still bound to it. The clients must then reattach their sessions, as they would with a ZooKeeper observer.
+// are still bound to the old connection. The clients must then reattach their sessions, as they would with a ZooKeeper observer.
 func (o *Observer) resume() {
 	again := o.joined == o.epoch
 	o.joined = o.epoch

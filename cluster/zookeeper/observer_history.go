@@ -28,7 +28,7 @@ func (o *Observer) transaction(t *txn.Txn) {
 		return
 	}
 	if o.status.Quiet = 0; known {
-		// The leader rejects a request that it cannot decode under the zxid of another transaction.
+		// When ZooKeeper's leader cannot decode a request, it sends a rejection that reuses the zxid of another transaction.
 		if r := o.answered(&t.Header); r != nil {
 			o.complete(r, t.Err, t.Results)
 		}
@@ -73,8 +73,8 @@ func (o *Observer) ownMembers(t *txn.Txn) messages.TxnBody {
 	return t.Body
 }
 
-// forward sends the accumulated output to the learner. Rejected writes go first, because the stage that replies to clients must learn
-// of them before a later write of the same session arrives.
+// forward sends the accumulated output to the learner. Rejected writes are sent first, because the stage that replies to clients must
+// learn of a rejection before a later write of the same session arrives.
 func (o *Observer) forward() {
 	if len(o.outcomes) > 0 {
 		o.sync.send(&messages.RemoteCompletions{Server: o.learner, Items: o.outcomes})

@@ -236,7 +236,7 @@ func TestUnconfirmedHistory(t *testing.T) {
 	}
 }
 
-// The status reports the zxid on disk, not one that is still being written, because the takeover relies on it.
+// The status reports the last zxid that is on disk, not a zxid that is still being written, because the takeover relies on the status.
 func TestZxidOfAnUnfinishedCopy(t *testing.T) {
 	s := newScript(t, Options{})
 	if err := s.core.Connected("zk:2888", 1); err != nil {
@@ -253,7 +253,7 @@ func TestZxidOfAnUnfinishedCopy(t *testing.T) {
 }
 
 // The connection breaks and the leader stays the same. Requests sent on the old connection may still be executed, and the sessions are
-// bound to it, so no write is sent twice and the clients must reconnect.
+// bound to that connection, so no write is sent twice and the clients must reconnect.
 func TestSameLeaderAgain(t *testing.T) {
 	s := newScript(t, Options{})
 	s.lead(1, opened(zx(1, 1)))

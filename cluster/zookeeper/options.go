@@ -47,9 +47,9 @@ type Start struct {
 
 // The actor of NewLeader and its owner exchange these messages in addition to those of a leader and a learner. Both are sent as values.
 type (
-	// EpochBegun notifies an up-to-date learner that ZooKeeper has a new leader. All transactions of earlier epochs were sent before it.
-	// Nothing more is sent until EpochKept confirms that those transactions, and then the epoch, are durable. A server with a new epoch
-	// and an old history would win an election that it must lose.
+	// EpochBegun notifies an up-to-date learner that ZooKeeper has a new leader. All transactions of earlier epochs were sent before this
+	// message. Nothing more is sent until EpochKept confirms that those transactions, and then the epoch, are durable. The order matters
+	// because a server with a new epoch and an old history could win an election although it lacks committed transactions.
 	EpochBegun struct{ Epoch uint32 }
 	// EpochKept is the owner's reply to EpochBegun.
 	EpochKept struct{ Epoch uint32 }

@@ -55,7 +55,8 @@ const (
 	// maxIdentities and maxIdentity limit the number and size of the skipped identities.
 	maxIdentities = 1000
 	maxIdentity   = 1 << 20
-	// readAhead is the maximum number of bytes allocated for data that has not arrived yet.
+	// readAhead is the maximum number of bytes that are allocated in advance for data that a packet announces but that has not arrived
+	// yet.
 	readAhead = 1 << 20
 )
 

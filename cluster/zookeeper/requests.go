@@ -56,9 +56,9 @@ func (q *requests) answered(h *messages.TxnHeader) (r *request, before []*reques
 	return list[i], list[:i]
 }
 
-// movedOn removes and returns a session's writes after a transaction that matches none of them, which shows that the client has written
-// through another server. The old writes must not be executed after that. Xids cannot show which write is older, because some clients
-// restart them on each connection.
+// movedOn removes and returns a session's pending writes. It is called for a transaction of that session that matches none of those
+// writes, which shows that the client has written through another server. The pending writes must not be executed after that
+// transaction. Xids cannot show which write is older, because some clients restart their xids on each connection.
 func (q *requests) movedOn(h *messages.TxnHeader) []*request {
 	list := q.writes[h.Session]
 	q.count -= len(list)
@@ -119,8 +119,8 @@ const requestHead = 16
 // ownIdentity is the identity of this server's own requests. A leader rejects requests that have none.
 var ownIdentity = []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}}
 
-// check returns the error code for a request that cannot be sent to ZooKeeper, or ErrOK. A leader that cannot decode a request either
-// rejects it under the zxid of another transaction or never replies.
+// check returns the error code for a request that cannot be sent to ZooKeeper, or ErrOK. The check is needed because a leader that
+// cannot decode a request either never replies, or sends a rejection that reuses the zxid of another transaction.
 func (r *request) check(zk34 bool, maxRequestSize int) messages.ErrCode {
 	d := jute.NewDecoder(r.Body)
 	switch r.Op {

@@ -50,9 +50,9 @@ func (s *sessions) disown(path string) {
 	}
 }
 
-// apply updates the sessions for a transaction and returns the body that this server must apply. It adds all of a session's ephemeral
-// nodes to the transaction that closes it. It returns an empty transaction if a session is created a second time, which happens when
-// the request was sent to two leaders.
+// apply updates the sessions for a transaction and returns the body that this server must apply. If the transaction closes a session,
+// apply adds all of the session's ephemeral nodes to it. If the transaction creates a session a second time, which happens when the
+// request was sent to two leaders, apply returns an empty transaction.
 func (s *sessions) apply(h *messages.TxnHeader, body messages.TxnBody) messages.TxnBody {
 	switch b := body.(type) {
 	case *messages.CreateTxn:

@@ -22,8 +22,8 @@ type Status struct {
 	Epoch    uint32        // the epoch of the current or last leader
 	Zxid     messages.Zxid // the last transaction that this server has
 	Proposed messages.Zxid // the leader's last proposal as of its last ping
-	// Quiet counts the leader's pings since the last transaction. If it is at least 2 and Proposed equals Zxid, this server has everything
-	// that was committed before the first of those pings.
+	// Quiet is the number of pings from the leader since the last transaction. If Quiet >= 2 and Proposed == Zxid, this server has
+	// everything that was committed before the first of those pings.
 	Quiet int
 	// Waiting is the number of writes from this server's clients that ZooKeeper has not answered yet.
 	Waiting int
@@ -32,16 +32,17 @@ type Status struct {
 }
 
 // TakeOver makes this server stop following ZooKeeper, which has been shut down permanently, so that its own ensemble continues alone.
-// To is the member that will lead. Zxid is the end of ZooKeeper's history; a server at a different zxid rejects the request. Done is
-// called once, on any goroutine: with nil when the takeover is durable, or with the reason why the server keeps following.
+// To is the member that will lead. Zxid is the end of ZooKeeper's history; a server whose history ends at a different zxid rejects the
+// request. Done is called once, on any goroutine: with nil when the takeover is durable, or with the reason why the server keeps
+// following.
 //
-// To is 0 for a server that was down when the others took over. It joins them as it would after a restart, unless its history extends
-// beyond Zxid, the point at which they took over. Zxid is 0 if that point is unknown.
+// To is 0 for a server that was down when the others took over. That server joins the others as it would after a restart, unless its
+// history extends beyond Zxid, the point at which they took over. Zxid is 0 if that point is unknown.
 type TakeOver struct {
 	To   messages.ServerID
 	Zxid messages.Zxid
 	Done func(error)
-	// Inherited is set for a server that never followed ZooKeeper. It became a member after its ensemble took over at Zxid, and only
-	// records that fact.
+	// Inherited is set for a server that never followed ZooKeeper. Such a server became a member after its ensemble took over at Zxid, and
+	// it only records that the takeover happened.
 	Inherited bool
 }

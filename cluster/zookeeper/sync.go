@@ -27,22 +27,22 @@ const (
 )
 
 // learnerSync takes the learner through discovery and synchronization, as a Troupe leader does, and holds back later messages until
-// both are complete.
+// both phases are complete.
 type learnerSync struct {
 	step     syncStep
 	epoch    uint32              // the epoch of the synchronization
-	newest   uint32              // the newest epoch sent to the learner or queued in held
+	newest   uint32              // the newest epoch that was sent to the learner or is queued in the held field
 	start    messages.Zxid       // the learner's last zxid before synchronization
 	history  []messages.Proposal // the transactions that the learner lacks
 	copied   *tree.Tree          // a complete tree that replaces the learner's, or nil
-	image    *tree.Snapshot      // the snapshot of copied
+	image    *tree.Snapshot      // the snapshot of the tree in the copied field
 	last     messages.Zxid       // the learner's last zxid after synchronization
 	credits  int
 	held     []any
 	messages []any // messages to send to the learner now
 }
 
-// begin starts the synchronization once everything that the learner lacks, up to last, is available.
+// begin starts the synchronization once all transactions that the learner lacks, up to the zxid last, are available.
 func (s *learnerSync) begin(epoch uint32, last messages.Zxid) {
 	s.step, s.epoch, s.newest, s.last, s.credits = syncDiscovery, epoch, epoch, last, partsAhead
 	s.messages = append(s.messages, &messages.LeaderInfo{Epoch: epoch})
@@ -57,7 +57,7 @@ func (s *learnerSync) send(m any) {
 	s.release()
 }
 
-// newEpoch makes the learner persist an epoch before it receives any later message.
+// newEpoch makes the learner persist an epoch before the learner receives any later message.
 func (s *learnerSync) newEpoch(epoch uint32) {
 	if s.step != syncWaiting && epoch > s.newest {
 		s.newest = epoch

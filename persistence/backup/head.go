@@ -53,12 +53,12 @@ type Info struct {
 // initial timeline.
 type Timeline struct {
 	Start  messages.Zxid `json:"start"`   // first zxid of the timeline, which also identifies it
-	Parent messages.Zxid `json:"parent"`  // Start of the preceding timeline
+	Parent messages.Zxid `json:"parent"`  // the Start field of the preceding timeline
 	Fork   messages.Zxid `json:"fork"`    // last transaction inherited from the parent; 0 if unknown or if there is none
 	TimeMs int64         `json:"time_ms"` // start time in milliseconds since 1970; 0 if unknown
 }
 
-// Of returns the Info for the summary of a tree or of a tree image.
+// Of builds an Info from the summary of a tree or of a tree image.
 func Of(s tree.Summary, at time.Time, release, members string) Info {
 	return Info{
 		Zxid: s.Zxid, Time: at.Truncate(time.Millisecond).UTC(), Release: release, Members: members,
@@ -66,7 +66,8 @@ func Of(s tree.Summary, at time.Time, release, members string) Info {
 	}
 }
 
-// In format version 1, the header record has infoValues values, optionally followed by originValues more. Readers skip unknown values.
+// In format version 1, the header record has a fixed number of values (infoValues), optionally followed by further values
+// (originValues). Readers skip unknown values.
 const (
 	infoValues   = 8
 	originValues = 6

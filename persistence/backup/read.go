@@ -69,7 +69,7 @@ func withBackupRemedy(err error) error {
 // Info returns the contents of the header.
 func (r *Reader) Info() Info { return r.info }
 
-// Directory returns the id of the data directory whose snapshot the backup contains.
+// Directory returns the id of the data directory that the backup's snapshot came from.
 func (r *Reader) Directory() messages.DirectoryID {
 	return messages.DirectoryID(r.snapshot.Info().DatabaseID)
 }

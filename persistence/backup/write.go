@@ -72,8 +72,8 @@ func closeFile(f disk.File, name string) error {
 	return nil
 }
 
-// SaveTree writes a backup of a tree, with the same guarantees as Save. The tree must not change during the call. info must be the
-// result of Of for the tree's summary.
+// SaveTree writes a backup of a tree, with the same guarantees as Save. The tree must not change during the call. info must come from
+// calling the function Of with the tree's summary.
 func SaveTree(fsys disk.FS, name string, t *tree.Tree, databaseID uint64, info Info) (Info, error) {
 	w, err := snapshot.Create(snapshot.Options{
 		FS: fsys, Dir: path.Dir(name), Name: path.Base(name), DatabaseID: databaseID, Zxid: uint64(info.Zxid), Compress: true,
@@ -98,8 +98,8 @@ func SaveTree(fsys disk.FS, name string, t *tree.Tree, databaseID uint64, info I
 	return info, err
 }
 
-// CopySnapshot writes a backup stream from a complete snapshot file, which must be positioned at its start. info must be the result of
-// Of for the tree image that the snapshot was written from.
+// CopySnapshot writes a backup stream from a complete snapshot file, which must be positioned at its start. info must come from calling
+// the function Of with the summary of the tree image that the snapshot was written from.
 func CopySnapshot(to io.Writer, snapshot io.Reader, info Info) error {
 	_, err := to.Write(AppendHead(nil, info))
 	if err == nil {

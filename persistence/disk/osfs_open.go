@@ -11,7 +11,8 @@ import (
 
 const (
 	openRetryInterval = 20 * time.Millisecond
-	maxOpenAttempts   = 100 // two seconds in total; connections and snapshots release descriptors frequently
+	// two seconds in total; a retry is likely to succeed, because connections and snapshots release descriptors frequently
+	maxOpenAttempts = 100
 )
 
 // openDir opens a directory to sync or list it. If the process or the machine is out of file descriptors, openDir retries for a while,

@@ -19,7 +19,7 @@ const (
 	maxPendingRemovals = 64
 )
 
-// removed queues the unlinked files. They are freed one at a time because they may share a disk.
+// removed is the queue of unlinked files. They are freed one at a time because they may share a disk.
 var removed removedFiles
 
 type removedFiles struct {

@@ -40,7 +40,8 @@ func absent(err error) bool {
 // fileID identifies a file on this machine.
 type fileID struct{ device, inode uint64 }
 
-// Probe implements Prober. It looks up the name, because the link count of an open file shows neither a rename nor a deletion on NFS.
+// Probe implements Prober. It looks up the file by name each time, because the link count of an open file reveals neither a rename nor,
+// on NFS, a deletion.
 func (OSFS) Probe(name string) Probe {
 	identify := identifier(name)
 	was, _, unknown := identify()
@@ -77,5 +78,5 @@ func (m *MemFS) Probe(name string) Probe {
 	}
 }
 
-// Probe implements Prober. No fault applies to a probe.
+// Probe implements Prober. Injected faults do not affect a probe.
 func (f *FaultFS) Probe(name string) Probe { return NewProbe(f.inner, name) }

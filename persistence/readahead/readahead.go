@@ -1,7 +1,7 @@
 package readahead
 
-// Batches passes batches from the producer goroutine to the consumer. The consumer receives from Full until it is closed, and must
-// return each batch to Free.
+// Batches passes batches from the producer goroutine to the consumer. The consumer receives from the Full channel until it is closed,
+// and must send each batch back on the Free channel.
 type Batches[T any] struct {
 	Full, Free chan *T
 }

@@ -2,11 +2,11 @@ package tree
 
 import "math"
 
-// Counters holds the values of a node that clients compare to detect a change. Creates determines cversion and the next sequence
-// number.
+// Counters holds the values of a node that clients compare to detect a change. The Creates field determines the node's cversion and the
+// sequence number of its next child.
 //
-// Versions wrap around as they do in ordinary writes, so a negative version counts as higher than every positive one. Creates saturates
-// at its maximum.
+// Versions wrap around as they do in ordinary writes, so a negative version counts as higher than every positive version. The Creates
+// field stops at its maximum value instead of wrapping.
 type Counters struct {
 	Version, Aversion, Creates int32
 }
@@ -23,9 +23,9 @@ func (c Counters) Max(o Counters) Counters {
 	}
 }
 
-// Above returns the lowest counters that give a node with the given number of children a higher version, aversion and cversion than any
-// node with the counters c. An Aversion or Creates of 0 stays 0, because most nodes never have another value and a nonzero value costs
-// memory.
+// Above returns the lowest counters for which a node's version, aversion and cversion are all higher than those of any node with the
+// counters c. children is the node's number of children. If the Aversion or Creates field is 0, it stays 0, because most nodes never
+// have another value and a nonzero value costs memory.
 func (c Counters) Above(children int) Counters {
 	next := Counters{Version: nextVersion(c.Version)}
 	if c.Aversion != 0 {
@@ -45,10 +45,10 @@ func nextVersion(v int32) int32 {
 	return v + 1
 }
 
-// reserveLimit is the value beyond which no reserve is added to a counter, so that a precaution never causes an overflow.
+// reserveLimit is the counter value above which Plus adds no reserve, so that the reserve never causes an overflow.
 const reserveLimit = math.MaxInt32 - 1<<24
 
-// Plus adds a reserve to each counter, to cover changes that may have happened but are unknown.
+// Plus adds a reserve (a safety margin) to each counter, to cover changes that may have happened but were not recorded.
 func (c Counters) Plus(reserve int32) Counters {
 	add := func(v int32) int32 {
 		if v < 0 || v > reserveLimit {

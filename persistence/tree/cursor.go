@@ -62,8 +62,8 @@ type Walker struct {
 	t     *Tree
 	root  uint32
 	at    uint32 // the node at which the walk resumes; none at the end
-	left  bool   // that node and its descendants have been visited
-	path  []byte // path of that node's parent, without a trailing slash
+	left  bool   // the node in the at field and its descendants have been visited
+	path  []byte // path of the parent of the node in the at field, without a trailing slash
 	ends  []int  // offsets in path at which the ancestors' paths end
 	stay  bool
 	other *Walker
@@ -126,7 +126,7 @@ func (w *Walker) Visit(yield func(path []byte, n Node) bool) (more bool) {
 // Skip may be called from yield to skip the descendants of the current node.
 func (w *Walker) Skip() { w.left = true }
 
-// Stay may be called from yield, which must then return false. The next batch starts with the same node.
+// Stay makes the next batch start with the current node again. It may be called from yield, which must then return false.
 func (w *Walker) Stay() { w.stay = true }
 
 // Close ends the walk.
@@ -279,7 +279,7 @@ func (o *ChildOrder) correct(name string) {
 	}
 }
 
-// Len returns the number of sorted children. During the build it indicates the progress.
+// Len returns the number of children that have been sorted so far. During the build, this number indicates the progress.
 func (o *ChildOrder) Len() int {
 	if o.done {
 		return o.list.Len()

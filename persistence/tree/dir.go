@@ -1,11 +1,11 @@
 package tree
 
-// dirFor returns the node's dir, and adds one if it has none.
+// dirFor returns the node's dir (the record for a node that has had a child), and allocates a dir if the node has none.
 func (t *Tree) dirFor(slot uint32) *dir {
 	nd := t.nodes.at(slot)
 	if nd.dir() == none {
 		t.addDir(nd)
-		if slot != rootSlot && nd.ref != noRef { // otherwise the node's record is not loaded yet, and it is linked when it is
+		if slot != rootSlot && nd.ref != noRef { // otherwise the node's record is not loaded yet, and the dir is linked when the record is loaded
 			t.linkDir(t.parent(slot), nd.dir())
 		}
 	}
@@ -21,7 +21,7 @@ func (t *Tree) addDir(nd *node) {
 	nd.meta = hasDir | meta(i)
 }
 
-// linkDir adds a child's dir to the list under its parent's dir. The parent has a dir because it has this child.
+// linkDir adds a child's dir to the list under its parent's dir. The parent always has a dir, because it has at least this child.
 func (t *Tree) linkDir(parent, i uint32) {
 	up := t.nodes.at(parent).dir()
 	above, d := t.dirs.at(up), t.dirs.at(i)

@@ -10,9 +10,9 @@ import (
 	"github.com/troupekeeper/troupe/messages/msgpack"
 )
 
-// extension is tree state that earlier releases do not support. They reject unknown records and fields, but they accept and drop an ACL
-// that no node uses. A snapshot therefore stores the extension as such an ACL, which also carries it to learners and into backups. The
-// record is omitted if there is nothing to store.
+// extension is tree state that earlier releases do not support. Those releases reject unknown records and fields, but they accept and
+// drop an ACL that no node uses. A snapshot therefore stores the extension as such an ACL, so the extension also reaches learners and
+// backups. The record is omitted if there is nothing to store.
 type extension struct {
 	tombstones   tombstones
 	sessionDelay int32 // see Tree.SessionDelay

@@ -26,7 +26,7 @@ type ancestor struct {
 	slot   uint32
 }
 
-// missingACL cannot be the ACL of a real node, because its scheme is empty.
+// missingACL is the placeholder for an ACL that the snapshot lacks. It cannot be the ACL of a real node, because its scheme is empty.
 var missingACL = []messages.ACL{{ID: messages.Identity{ID: "missing"}}}
 
 // NewFuzzyLoader returns an empty loader.
@@ -58,8 +58,8 @@ func (l *FuzzyLoader) AddSession(r SessionRecord) error {
 	return nil
 }
 
-// AddNode adds a node after its parent has been added. The root comes first and has an empty path. The loader sets Slot, Parent and
-// Name in the record. The caller sets all other fields, with ACL set to an id from AddACL. The path and the data are copied. Adding
+// AddNode adds a node. Its parent must have been added before. The root comes first and has an empty path. The loader sets Slot, Parent
+// and Name in the record. The caller sets all other fields, with ACL set to an id from AddACL. The path and the data are copied. Adding
 // nodes in depth-first order is fastest.
 func (l *FuzzyLoader) AddNode(path []byte, r *NodeRecord) error {
 	t := l.t

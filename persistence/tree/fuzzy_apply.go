@@ -65,8 +65,8 @@ func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error
 	return nil
 }
 
-// delete removes a node and its descendants. Any descendants belong to a later node with the same path, and later transactions create
-// them again.
+// delete removes a node and its descendants. If there are descendants, the snapshot captured them from a node that was later recreated
+// at the same path, and later transactions will create them again.
 func (l *FuzzyLoader) delete(h *messages.TxnHeader, path string) error {
 	if !messages.ValidPath(path) || messages.IsBuiltIn(path) {
 		return fmt.Errorf("apply %v: delete %q: invalid path or built-in node: %w", h.Zxid, path, ErrBroken)

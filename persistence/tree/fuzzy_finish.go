@@ -38,8 +38,8 @@ func (l *FuzzyLoader) Finish(zxid messages.Zxid) (*Tree, error) {
 	return t, nil
 }
 
-// settleOwners deletes ephemeral nodes that have no session. It rejects sessions whose id would be mistaken for a TTL, because their
-// ephemeral nodes would remain for years.
+// settleOwners deletes ephemeral nodes that have no session. It returns an error for a session whose id would be mistaken for a TTL,
+// because the session's ephemeral nodes would then remain for years.
 func (l *FuzzyLoader) settleOwners(zxid messages.Zxid) error {
 	t := l.t
 	h := &messages.TxnHeader{Zxid: zxid}
@@ -73,7 +73,7 @@ func (l *FuzzyLoader) missingError() error {
 }
 
 // AddBuiltIn adds any missing built-in nodes: all of them if there was no snapshot, or /zookeeper/config if the ZooKeeper release
-// predates it. They do not count as creates of their parents; see New.
+// predates that node. Adding them does not increment the Creates counter of their parents; see New.
 func (l *FuzzyLoader) AddBuiltIn() {
 	t, open := l.t, messages.WorldACL(messages.PermAll)
 	if t.nodes.live == 0 {

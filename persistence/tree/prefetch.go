@@ -6,7 +6,8 @@ import "encoding/binary"
 const PrefetchGroup = 32
 
 const (
-	// prefetchDepth is the number of path components to follow. The writer reaches deeper nodes from their parents; see position.
+	// prefetchDepth is the maximum number of path components that Prefetch follows. The writer reaches deeper nodes from their cached
+	// parents; see the type position.
 	prefetchDepth = 8
 	// prefetchNodes is the minimum tree size at which prefetching pays off. A smaller tree stays in the cache.
 	prefetchNodes = 4096
@@ -22,10 +23,10 @@ type Hint uint32
 // Hints holds the hints for a group of paths, in the same order.
 type Hints [PrefetchGroup]Hint
 
-// Prefetch loads the nodes for the first PrefetchGroup of n paths into the CPU cache, and returns their hints. In a large tree, a
-// lookup spends most of its time on several consecutive cache misses. Lookups that advance in lockstep overlap those misses (Chen,
-// Ailamaki, Gibbons, Mowry: "Improving Hash Join Performance through Prefetching", ICDE 2004). Prefetch only reads the tree, and
-// accepts any string as a path.
+// Prefetch loads the nodes for the first min(n, PrefetchGroup) paths into the CPU cache, and returns their hints. In a large tree, a
+// lookup spends most of its time on several consecutive cache misses. When several lookups advance in lockstep, the CPU can overlap
+// their cache misses (Chen, Ailamaki, Gibbons, Mowry: "Improving Hash Join Performance through Prefetching", ICDE 2004). Prefetch only
+// reads the tree, and accepts any string as a path.
 func (t *Tree) Prefetch(n int, path func(i int) string) (hints Hints) {
 	if n < 2 || t.nodes.live < prefetchNodes {
 		return hints
@@ -118,7 +119,7 @@ func (t *Tree) aim(d *descents) {
 // noPlace is the index position used for an empty segment. It is never modified.
 var noPlace place
 
-// descend advances each lookup by one component. It trusts the hash, because verifying the name would cost another cache miss.
+// descend advances each lookup by one component. It compares only hashes, because verifying the name would cost another cache miss.
 func (t *Tree) descend(d *descents, hints *Hints) {
 	further := 0
 	for i, p := range d.home[:d.n] {

@@ -7,8 +7,8 @@ import (
 )
 
 // position caches the parent of the node that the writer looked up last. The next transaction often affects a sibling, a child or the
-// parent of that node, and its path then need not be resolved from the root. The cost of a chain of nodes is thus proportional to the
-// bytes in their paths, instead of one lookup per component.
+// parent of that node, and its path then need not be resolved from the root. Creating a chain of nested nodes thus takes time
+// proportional to the bytes in their paths, instead of one lookup for each component of each path.
 //
 // A node's path never changes and a node cannot be deleted before its descendants, so only deleting the cached parent itself
 // invalidates a position.
@@ -60,7 +60,8 @@ func (t *Tree) findNear(p *position, path string) uint32 {
 	return t.findBelow(slot, path[common:])
 }
 
-// commonPath returns the length of the deepest path that both a and b are equal to or below. The root's path is empty.
+// commonPath returns the length of the path of the deepest common ancestor of a and b, which may be a or b itself. The root's path is
+// empty.
 func commonPath(a, b string) int {
 	const stride = 128 // bytes per comparison; much faster than comparing byte by byte
 	n, limit := 0, min(len(a), len(b))

@@ -11,7 +11,7 @@ import (
 // node. It also becomes the pzxid of nodes that ever had a child, and the czxid of nodes that have not existed continuously since the
 // backup.
 //
-// No snapshot of the restored tree may be in progress during a call.
+// No snapshot of the restored tree may be in progress while a method of Supersession runs.
 type Supersession struct {
 	t           *Tree
 	source      messages.Zxid // the last transaction in the backup
@@ -19,7 +19,7 @@ type Supersession struct {
 	changed     bool
 }
 
-// Supersede starts a supersession for a tree on which Restore is called. source is the tree's last zxid before the restore.
+// Supersede creates a Supersession for a tree that is being restored with Restore. source is the tree's last zxid before the restore.
 func (t *Tree) Supersede(source messages.Zxid) *Supersession {
 	return &Supersession{t: t, source: source}
 }
@@ -30,8 +30,8 @@ const anticipateBatch = 256
 // anticipatedDelay is the minimum session delay that Anticipate sets, in milliseconds.
 const anticipatedDelay = 60_000
 
-// Anticipate raises the counters above those of a live tree that is still being modified, leaving room for the given number of
-// additional writes to each node. A snapshot taken afterward remains usable unless Finish reports that it is outdated.
+// Anticipate raises the counters above those of a live tree that is still being modified, with a margin for the given number of
+// additional writes to each node. A snapshot taken afterward remains usable unless Finish reports that the snapshot is outdated.
 func (s *Supersession) Anticipate(live *Shared, room int32) {
 	t := s.t
 	slots, paths := make([]uint32, 0, anticipateBatch), make([]string, 0, anticipateBatch)
@@ -56,8 +56,9 @@ func (s *Supersession) Anticipate(live *Shared, room int32) {
 	s.anticipated = true
 }
 
-// Finish raises the counters above the final state of the ensemble, and records the nodes that the restore deletes. New sessions must
-// wait at least minDelay milliseconds, or not at all if it is 0. Finish reports whether an earlier snapshot of the tree is outdated.
+// Finish raises the counters above those in the ensemble's final tree (the argument was), and records the nodes that the restore
+// deletes. New sessions must wait at least minDelay milliseconds; if minDelay is 0, they do not wait at all. Finish reports whether an
+// earlier snapshot of the tree is outdated.
 func (s *Supersession) Finish(was *Tree, minDelay int32) (outdated bool) {
 	t := s.t
 	s.changed = false
@@ -70,7 +71,8 @@ func (s *Supersession) Finish(was *Tree, minDelay int32) (outdated bool) {
 	return s.changed || t.sessionDelay > written
 }
 
-// visit processes a path and its descendants. slot and old are the path's nodes in the restored tree and in was. Either may be none.
+// visit processes a path and its descendants. slot is the path's node in the restored tree, and old is its node in the replaced tree
+// (was). Either may have the value none.
 func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	t, shared := s.t, 0
 	if slot == none {
@@ -103,7 +105,7 @@ func (s *Supersession) visit(slot uint32, path []byte, was *Tree, old uint32) {
 	}
 }
 
-// raise raises the counters of one node. old is the node at the same path in was, or none.
+// raise raises the counters of one node. old is the node at the same path in the replaced tree (was), or the value none.
 func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, room int32) {
 	t, n, hash := s.t, Node{s.t, slot}, hashPath(path)
 	seen, survived := was.tombstones.get(hash), false

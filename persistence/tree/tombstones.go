@@ -7,20 +7,22 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// tombstones stores an upper bound on the counters of deleted nodes, keyed by the hash of the path, so that a restored node can
-// continue above them. Nodes whose counters were all 0 leave no entry.
+// tombstones stores an upper bound on the counters of deleted nodes, keyed by the hash of the path, so that a restored node can get
+// higher counters than any deleted node at its path. Nodes whose counters were all 0 leave no entry.
 //
-// Memory use is bounded: when there are too many exact entries, they are folded into buckets that several paths share. A bound that is
-// too high only makes a restored node skip some numbers. Tombstones are not part of the digest, because they may differ between
-// members.
+// Memory use is bounded: when there are too many exact entries, they are merged ("folded") into buckets that several paths share. A
+// bound that is too high only makes a restored node skip some numbers. Tombstones are not part of the digest, because they may differ
+// between members.
 type tombstones struct {
-	exact   map[uint64]Counters
-	large   map[uint64]Counters // never folded, since they would bring the other paths in their bucket close to overflow
-	buckets []Counters          // nil until the first fold
-	// since is the zxid after which every deletion is recorded. Earlier releases and ZooKeeper keep no tombstones.
+	exact map[uint64]Counters
+	// entries with very high counters; never folded, because they would bring the other paths in their bucket close to overflow
+	large   map[uint64]Counters
+	buckets []Counters // nil until the first fold
+	// since is the zxid after which every deletion is recorded. Earlier deletions may be missing, because earlier releases and ZooKeeper
+	// keep no tombstones.
 	since messages.Zxid
 	// forked is the last zxid of the backup from which this ensemble was bootstrapped, or 0 if there is none. The backup's original
-	// ensemble may have continued past it.
+	// ensemble may have continued past that zxid.
 	forked messages.Zxid
 }
 
@@ -93,8 +95,9 @@ func (s *tombstones) inherit(o *tombstones) {
 // Deleted returns an upper bound on the counters of deleted nodes at a path, as far as this tree has recorded them; see Reserve.
 func (t *Tree) Deleted(path string) Counters { return t.tombstones.get(hashPath(path)) }
 
-// Reserve returns the amount to add to the counters that a node had at the zxid source. It is UnknownWrites if this tree has no record
-// of some period since then, and 0 otherwise. survived means that the node has not been deleted since.
+// Reserve returns the safety margin to add to the counters that a node had at the zxid given as source. The margin is UnknownWrites if
+// this tree has no record of some period after that zxid, and 0 otherwise. The argument survived means that the node has not been
+// deleted since that zxid.
 func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
 	if t.ForkedAfter(source) || !survived && source < t.tombstones.since {
 		return UnknownWrites
@@ -105,8 +108,8 @@ func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
 // Fork records that this tree starts a new ensemble from a backup that ends at the given zxid.
 func (t *Tree) Fork(backup messages.Zxid) { t.tombstones.forked = backup }
 
-// ForkedAfter reports whether this ensemble was bootstrapped from a backup that includes the zxid source. Clients of the backup's
-// ensemble may have seen later changes, of which this tree has no record.
+// ForkedAfter reports whether this ensemble was bootstrapped from a backup that includes the given zxid. Clients of the backup's
+// original ensemble may have seen later changes, of which this tree has no record.
 func (t *Tree) ForkedAfter(source messages.Zxid) bool {
 	return t.tombstones.forked != 0 && source <= t.tombstones.forked
 }

@@ -14,7 +14,8 @@ func (l *Log) step() int64 { return min(cmp.Or(l.o.GrowBytes, l.o.SegmentBytes),
 // end returns the current size limit of the segment. More space may be reserved if the segment was created with different options.
 func (l *Log) end() int64 { return min(l.alloc, l.o.SegmentBytes) }
 
-// makeRoom ensures that there is space for a record of need bytes, by growing the current segment or starting the next one.
+// makeRoom ensures that there is space for a record of the given size in bytes, by growing the current segment or starting the next
+// segment.
 func (l *Log) makeRoom(zxid uint64, need int64) error {
 	end := l.Size() + need + recordSize(0)
 	if l.cur == nil || end > l.o.SegmentBytes || l.alloc >= l.o.SegmentBytes {

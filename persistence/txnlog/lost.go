@@ -16,7 +16,8 @@ func (l *Log) Lost() string {
 
 // Restart abandons a log that has lost files, removes the remaining segments, and starts an empty log after the given zxid. The
 // snapshot at that zxid must be durable. Restart also resets a failed log, because it does not rely on any earlier write. Unlike Reset,
-// it does not call Options.Ends, so the recorded end shows that records are missing until the caller has appended them again.
+// it does not call Options.Ends. The recorded end of the log therefore stays at its old zxid, which reveals the missing records until
+// the caller has appended them again.
 func (l *Log) Restart(zxid uint64) error {
 	if errors.Is(l.err, ErrClosed) {
 		return l.err

@@ -44,7 +44,7 @@ func (t *Table) OfConn(conn messages.ConnID, yield func(path string, kinds Kinds
 }
 
 // OfPath calls yield for each watch that covers a path, until yield returns false. These are the watches on the path itself and the
-// recursive watches on its ancestors. at is the path on which the watch is set.
+// recursive watches on its ancestors. The second argument of yield is the path on which the watch is set.
 func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, kinds Kinds) bool) {
 	for at := path; ; at = messages.ParentPath(at) {
 		if p, ok := t.byPath[at]; ok && (at == path || t.paths.at(p).recursive > 0) {
@@ -65,8 +65,8 @@ func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, 
 	}
 }
 
-// Below calls yield with the connection of each watch at or below path. It scans at most limit of the table's watched paths, starting
-// at index from. It returns the index at which to continue, or 0 if the scan is complete.
+// Below calls yield with the connection of each watch at or below path. It scans up to limit of the table's watched paths, starting at
+// the index given as from. It returns the index at which to continue, or 0 if the scan is complete.
 func (t *Table) Below(path string, from, limit int, yield func(conn messages.ConnID)) (next int) {
 	end := min(from+limit, len(t.paths.items))
 	for i := from; i < end; i++ {

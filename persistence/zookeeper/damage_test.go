@@ -16,7 +16,7 @@ func small(t testing.TB, seed uint64) *model {
 	m.states[m.tree.Digest()] = true
 	m.digests = seed%2 == 0
 	m.compress = true
-	m.still = !m.digests // without digests, nothing shows how far the log must reach
+	m.still = !m.digests // without digests, the reader cannot tell how far the log must reach
 	for range 2 {
 		for range 6 {
 			m.step()

@@ -63,7 +63,7 @@ type Verifier struct {
 	sum   uint64
 	paths []string // the paths that the transaction may change
 	check checksum
-	// large caches the checksums of large data, so that creating a child does not require reading all of its parent's data.
+	// large caches the checksums of nodes with a lot of data, so that creating a child does not require reading all of its parent's data.
 	large map[string]dataSum
 }
 
@@ -124,7 +124,7 @@ func (v *Verifier) touch(h *messages.TxnHeader, body messages.TxnBody) {
 	}
 }
 
-// add records paths as changed. The root is recorded as "/".
+// add marks paths as changed. The root is stored as "/".
 func (v *Verifier) add(paths ...string) {
 	for _, p := range paths {
 		if p == "" {
@@ -136,8 +136,8 @@ func (v *Verifier) add(paths ...string) {
 	}
 }
 
-// deleted records a node, its parent and its descendants as changed. While a tree is still fuzzy, a deleted node may have descendants,
-// which are removed with it.
+// deleted marks a deleted node, its parent and its descendants as changed. While a tree is still fuzzy, a deleted node may have
+// descendants, which are removed with it.
 func (v *Verifier) deleted(path string) {
 	v.add(path, messages.ParentPath(path))
 	v.descendants(path)

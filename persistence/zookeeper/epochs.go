@@ -47,7 +47,8 @@ func (r *reader) epochs() error {
 	return nil
 }
 
-// interrupted returns the epoch of a server that stopped after it received its leader's data but before it stored the epoch.
+// interrupted returns the epoch of a server that stopped after it had received its leader's data but before it had stored the leader's
+// epoch.
 func (r *reader) interrupted(dir string, last uint32) (uint32, error) {
 	epoch, found, err := r.epoch(path.Join(dir, currentEpoch+disk.TempSuffix), 0)
 	if err != nil {

@@ -32,7 +32,7 @@ type file struct {
 	suffix string // the compression suffix of a snapshot
 }
 
-// Holds reports whether the directories contain a ZooKeeper database. logDir is the log directory, if it is separate.
+// Holds reports whether the directories contain a ZooKeeper database. logDir is the log directory, if it is separate from dataDir.
 func Holds(fsys disk.FS, dataDir, logDir string) (bool, error) {
 	for _, dir := range dataDirs(dataDir, logDir) {
 		for _, prefix := range []string{snapshotPrefix, logPrefix} {

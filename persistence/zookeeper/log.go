@@ -102,8 +102,9 @@ func (l *logFile) damage(at int64, what string) error {
 		Remedy: fmt.Sprintf("%struncate -s %d %s", cutRemedy, at, l.path)}
 }
 
-// end classifies an offset that has no intact record. It is preallocated space, a partially written record, or a complete record with a
-// damaged length or terminator. ZooKeeper treats all three as the end of the log, and would silently lose the records that follow.
+// end classifies an offset that has no intact record. The offset holds either preallocated space, a partially written record, or a
+// complete record with a damaged length or terminator. ZooKeeper treats all three as the end of the log, and would silently lose the
+// records that follow.
 func (l *logFile) end(at int64, sum *uint64, n int32) error {
 	if sum == nil || *sum == 0 && n == 0 {
 		return l.checkTail(at)
@@ -119,7 +120,7 @@ func (l *logFile) end(at int64, sum *uint64, n int32) error {
 	return nil
 }
 
-// search reports whether a body with the given checksum starts at from, regardless of the declared length.
+// search reports whether a record body with the given checksum starts at the given offset, regardless of the declared length.
 func (l *logFile) search(from int64, sum uint32, declared int32) (bool, error) {
 	const mod = 65521 // Adler-32 has two running sums; the second accumulates the first
 	r := buffered(io.NewSectionReader(l.in, from, l.size-from), l.size-from)

@@ -32,8 +32,8 @@ func (r *reader) checkEnd() {
 	}
 }
 
-// exported reports whether the snapshot was written by WriteFolder, which writes no log, and has not been used by ZooKeeper since.
-// ZooKeeper would have rewritten the snapshot or started a new epoch.
+// exported reports whether the snapshot was written by WriteFolder, which writes no log, and has not been used by ZooKeeper since. If
+// ZooKeeper had used it, ZooKeeper would have rewritten the snapshot or started a new epoch.
 func (r *reader) exported() bool {
 	name := path.Join(r.o.DataDir, recordName)
 	var last record

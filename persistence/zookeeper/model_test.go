@@ -29,14 +29,14 @@ type model struct {
 	others   []*tree.Tree // trees that receive the same transactions
 	verifier *Verifier
 	time     int64
-	digests  bool            // as in 3.6 and later, which also list the nodes of a closed session
+	digests  bool            // transactions have digests and list the nodes of a closed session, as in 3.6 and later
 	ended    bool            // snapshots end with their last zxid, as in 3.9
 	states   map[uint64]bool // the digest of every state that the tree has had
 	log      []byte
 	first    messages.Zxid // first zxid in the log
 	acls     [][]messages.ACL
-	// writing is true during a snapshot. Releases that do not list a closed session's nodes cannot replay the effect on the parents, so
-	// the model closes no session during a snapshot for those releases.
+	// writing is true during a snapshot. Releases that do not list a closed session's nodes cannot replay how deleting those nodes affects
+	// their parents, so for those releases the model closes no session during a snapshot.
 	writing  bool
 	still    bool // no transactions run during a snapshot
 	compress bool // some snapshots are compressed

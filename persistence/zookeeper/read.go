@@ -46,7 +46,7 @@ type State struct {
 	SnapshotZxid      messages.Zxid // the last transaction before the snapshot started
 	Logs              int           // number of log files read
 	Replayed          int64         // number of transactions applied after the snapshot
-	Checked           int64         // number of their digests that were checked and matched the tree
+	Checked           int64         // number of those transactions whose digest was checked and matched the tree
 	// Notices describes damaged or partially written files, and how they were handled, for the operator.
 	Notices []string
 	// Missing lists the evidence that ZooKeeper had transactions that are not in Tree. It is empty if the files look complete.
@@ -59,7 +59,7 @@ type reader struct {
 	o     ReadOptions
 	logs  []file
 	state State
-	// skipped is the newest unusable snapshot, and skipErr is the reason.
+	// skipped is the newest unusable snapshot, and skipErr is the reason why it is unusable.
 	skipped file
 	skipErr error
 	logged  messages.Zxid // the last transaction in the logs that were read, even if the snapshot includes it
@@ -95,7 +95,7 @@ func (r *reader) notice(format string, args ...any) {
 }
 
 // build tries the snapshots, newest first. If a snapshot is damaged or the logs lack some of its transactions, build falls back to an
-// older one, whose logs contain the same data.
+// older snapshot, which yields the same data together with the logs after it.
 func (r *reader) build(snapshots []file) error {
 	for i := len(snapshots) - 1; i >= 0; i-- {
 		f := snapshots[i]
@@ -124,7 +124,8 @@ func (r *reader) build(snapshots []file) error {
 	return r.withSkipped(r.withoutSnapshot())
 }
 
-// withSkipped adds the reason why a newer snapshot was unusable, since the error might not have mattered otherwise.
+// withSkipped adds to an error the reason why a newer snapshot was unusable, because the error might not have occurred with that
+// snapshot.
 func (r *reader) withSkipped(err error) error {
 	if err == nil || r.skipErr == nil {
 		return err
@@ -170,7 +171,8 @@ func (r *reader) checkSkipped() error {
 		r.state.Last, r.skipErr)
 }
 
-// reached reports whether a history that ends at last includes everything up to z. The first zxid of an epoch is not a transaction.
+// reached reports whether a history that ends at the zxid last includes everything up to z. A zxid with counter 0 belongs to no
+// transaction, so it always counts as reached.
 func reached(last, z messages.Zxid) bool { return z <= last || z.Counter() == 0 }
 
 // exists reports whether a file exists.

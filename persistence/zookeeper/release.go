@@ -5,7 +5,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
-// releaseHints holds the evidence of which release wrote the files. Settings can disable all of these features except the first.
+// releaseHints holds the evidence of which release wrote the files. ZooKeeper settings can disable all of these features except the
+// first.
 type releaseHints struct {
 	config  bool // /zookeeper/config, since 3.5
 	digests bool // since 3.6

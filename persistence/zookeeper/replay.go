@@ -13,20 +13,20 @@ import (
 type replay struct {
 	r *reader
 	b *Builder
-	// last is the last applied transaction. Initially it is the last one before the snapshot started.
+	// last is the last applied transaction. Initially it is the last transaction before the snapshot started.
 	last     messages.Zxid
 	logs     int
 	replayed int64
 	verifier *Verifier // nil until the first digest
 	// exact is the last transaction whose effects may be partly in the snapshot. The digests of all later transactions must match. If the
-	// snapshot does not record this zxid, all digests must match after the first one that does.
+	// snapshot does not record this zxid, mismatches are tolerated until the first digest matches, and all digests after that must match.
 	exact    messages.Zxid
 	matched  int64
 	mismatch error // mismatch of the last digest, which is tolerated while the tree is fuzzy
 	checked  bool  // the next digest must match
 	notices  []string
 	missing  []string // see State.Missing
-	gap      string   // added to missing, unless a matching digest proves that nothing is missing
+	gap      string   // evidence of a gap, which is added to the missing field unless a matching digest proves that nothing is missing
 }
 
 func (r *reader) replay(b *Builder, from, exact messages.Zxid) error {

@@ -37,8 +37,8 @@ func (m *model) remove(names ...string) {
 	}
 }
 
-// expect reads the directory and checks that the error, or else a notice, contains want. If want is "", there must be no notice. A last
-// of 0 means that an error is expected.
+// expect reads the directory and checks that want occurs in the error or, if there is no error, in a notice. If want is "", there must
+// be no notice. If last is 0, an error is expected.
 func (m *model) expect(o ReadOptions, last messages.Zxid, want string) *State {
 	m.Helper()
 	o.DataDir = modelDir

@@ -26,8 +26,8 @@ const (
 	readAhead = 256 << 10
 )
 
-// loadSnapshot reads a snapshot. exact is the last transaction whose effects may be partly in it, or 0 if the snapshot does not record
-// that. A damaged or incomplete snapshot causes a *disk.DamageError.
+// loadSnapshot reads a snapshot. The result exact is the last transaction whose effects may be partly in the snapshot, or 0 if the
+// snapshot does not record that zxid. A damaged or incomplete snapshot causes a *disk.DamageError.
 func (r *reader) loadSnapshot(f file) (b *Builder, exact messages.Zxid, err error) {
 	in, err := r.fs.Open(f.path)
 	if err != nil {

@@ -18,8 +18,8 @@ type source struct {
 	sum hash.Hash32 // checksum of those bytes; nil if it is not needed
 }
 
-// initialRead is the number of bytes that must be read before the buffer grows further, so that a damaged length cannot allocate much
-// more than the stream contains.
+// initialRead is the initial buffer size for a large value, in bytes. The buffer grows only after it has been filled, so a damaged
+// length cannot cause an allocation much larger than the stream.
 const initialRead = 64 << 10
 
 // take reads n bytes. The result is valid until the next call.

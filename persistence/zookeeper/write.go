@@ -21,11 +21,12 @@ type WriteOptions struct {
 // progressEvery is the number of nodes between progress reports.
 const progressEvery = 16384
 
-// WriteSnapshot writes a tree as a snapshot that ZooKeeper can start from. The tree must not change during the call. The file must be
-// named SnapshotName of the tree's last zxid, because the contents do not include the zxid.
+// WriteSnapshot writes a tree as a snapshot that ZooKeeper can start from. The tree must not change during the call. The file must have
+// the name that SnapshotName returns for the tree's last zxid, because the contents do not include the zxid.
 //
-// /zookeeper/config lists the members of Troupe's ensemble, which would misdirect clients. It is therefore written as in a new
-// ZooKeeper, which then fills in its own members. Ephemeral nodes without a session are omitted, since ZooKeeper would delete them.
+// /zookeeper/config lists the members of Troupe's ensemble, which would misdirect clients. That node is therefore written as it is in a
+// new ZooKeeper installation, and ZooKeeper then fills in its own members. Ephemeral nodes without a session are omitted, since
+// ZooKeeper would delete them.
 func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
 	if o.Report == nil {
 		o.Report = &Report{}

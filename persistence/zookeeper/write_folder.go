@@ -18,15 +18,15 @@ var ErrOccupied = errors.New("the directory contains other ZooKeeper data")
 // recordName is the name of the file that records which snapshot WriteFolder wrote last. ZooKeeper ignores it.
 const recordName = "troupe-export.json"
 
-// record is the content of that file. All snapshots from Zxid on were written by WriteFolder, because it refuses to write to a
-// directory that has newer ones.
+// record is the content of the file named by recordName. All snapshots with a zxid >= Zxid were written by WriteFolder, because
+// WriteFolder refuses to write to a directory that has newer snapshots.
 type record struct {
 	Zxid uint64 `json:"zxid"`
 }
 
-// WriteFolder turns dir into a dataDir from which ZooKeeper starts with the tree, as written by WriteSnapshot. It returns the
+// WriteFolder turns dir into a dataDir from which ZooKeeper can start, by writing the tree with WriteSnapshot. It returns the
 // snapshot's path and its size in bytes. On success all files are durable, and the snapshot from the previous call is removed. On
-// failure that snapshot remains usable.
+// failure the previous snapshot remains usable.
 //
 // It returns ErrOccupied if dir contains a log, which ZooKeeper would apply on top of the snapshot, or a newer snapshot, which
 // ZooKeeper would load instead.

@@ -81,13 +81,14 @@ type Report struct {
 	Nodes      int
 	Ephemerals int
 	Sessions   int
-	// Strangers is the number of sessions whose password differs from the one that ZooKeeper derives from the session id. Their clients
-	// will get new sessions.
+	// Strangers is the number of sessions whose password differs from the password that ZooKeeper derives from the session id. The clients
+	// of these sessions will get new sessions.
 	Strangers int
 	// Containers and TTL list the container nodes and the TTL nodes. For 3.4 they are written as persistent nodes. Later releases silently
 	// delete TTL nodes unless extendedTypesEnabled=true is set.
 	Containers, TTL Paths
-	// Large lists the nodes that ZooKeeper can read only with a larger jute.maxbuffer. Largest is the size of the largest buffer in bytes.
+	// Large lists the nodes that ZooKeeper can read only with a larger jute.maxbuffer. The Largest field is the size of the largest buffer
+	// in bytes.
 	Large   Paths
 	Largest int
 	// Orphans lists the ephemeral nodes whose session has ended. They are omitted from the snapshot.

@@ -10,7 +10,8 @@ import (
 // ResetRemedy describes how an operator turns a server into a new member.
 const ResetRemedy = "move the troupe directory out of its dataDir and dataLogDir"
 
-// ErrRetry marks a refusal that resolves itself, because the handshake has given a server the information that it lacked.
+// ErrRetry marks a refusal that is temporary. The handshake has given a server the information that it lacked, so the next attempt can
+// succeed.
 var ErrRetry = errors.New("retrying")
 
 // Check returns the reason why two servers must not have a link, or nil. Both sides get the same result.
@@ -44,10 +45,11 @@ func ReplacedError(c *messages.Credentials, r messages.Roster) error {
 		"member, %s", c.Directory, c.Server, e.Directory, ResetRemedy)
 }
 
-// Supersedes reports whether a server must stop serving because the other server's ensemble is older and lists its address.
+// Supersedes reports whether this server (own) must stop serving because the other server belongs to an older ensemble that lists this
+// server's address.
 //
-// That does not apply if its own ensemble has admitted a directory at the other server's address. The other server then runs on an old
-// or wrong volume, and one wrong volume must not stop a healthy ensemble.
+// It returns false if this server's ensemble has admitted a directory at the other server's address. In that case the other server is
+// running on an old or wrong volume, and one wrong volume must not stop a healthy ensemble.
 func Supersedes(other, own *messages.Credentials) bool {
 	if !Conflict(own.Roster, other.Roster) || other.Roster.CreatedMs >= own.Roster.CreatedMs {
 		return false

@@ -51,8 +51,8 @@ func Conflict(a, b messages.Roster) bool {
 	return a.Confirmed && b.Confirmed && a.Ensemble != b.Ensemble
 }
 
-// Merge returns the roster own updated with the newer entries of other. It ignores other if that roster is unconfirmed or conflicts
-// with own.
+// Merge returns a roster that consists of own, updated with the newer entries of other. The argument other is ignored if it is
+// unconfirmed or belongs to a different ensemble.
 func Merge(own, other messages.Roster) messages.Roster {
 	switch {
 	case !other.Confirmed || Conflict(own, other):
@@ -72,9 +72,9 @@ func Merge(own, other messages.Roster) messages.Roster {
 type Standing uint8
 
 const (
-	// Voting means that the directory counts for its server id, if the membership gives that id a vote.
+	// Voting means that the server with this directory counts toward quorums, if the membership lists that server as a voter.
 	Voting Standing = iota
-	// New means that the directory may follow a leader, and counts once it is admitted.
+	// New means that the server with this directory may follow a leader, but counts toward quorums only after the directory is admitted.
 	New
 	// Replaced means that another directory has taken over the server id.
 	Replaced
@@ -90,7 +90,7 @@ func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
 		return Replaced
 	case c.Trusted:
 		return Voting
-	case e.Directory == 0 && c.Member: // it is being upgraded from a release without identities
+	case e.Directory == 0 && c.Member: // the server is being upgraded from a release that predates identities
 		return Voting
 	case !listed && c.Empty: // no directory can have acknowledged anything under this id
 		return Voting

@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ensemble returns a confirmed roster in which server N is at host N of a domain, with the Nth of the directories.
+// ensemble returns a confirmed roster in which server N runs on host N of the given domain and has the Nth of the given directories.
 func ensemble(id messages.EnsembleID, createdMs int64, domain string, directories ...messages.DirectoryID) messages.Roster {
 	r := messages.Roster{Ensemble: id, CreatedMs: createdMs, Epoch: 1, Confirmed: true}
 	for i, d := range directories {

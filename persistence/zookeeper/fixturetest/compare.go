@@ -111,7 +111,7 @@ func digits(data []byte) string {
 }
 
 // Compare reports the differences between a tree and ZooKeeper's tree as test errors. It ignores only the mtime of /zookeeper/config,
-// which each server sets from its own clock, and that entire node if the release does not have it.
+// which each server sets from its own clock. If the ZooKeeper release has no /zookeeper/config, Compare ignores that node entirely.
 func Compare(t testing.TB, got *tree.Tree, want Expected) {
 	t.Helper()
 	e := Tree(got)

@@ -114,8 +114,9 @@ func (t *Txn) create(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, err
 	return c, nil
 }
 
-// closeSession reads the paths that 3.6 and later list. Without them the record is empty, and a digest may follow. The two cases can be
-// distinguished: a digest has twelve bytes and starts with its version, 2, and a list of two paths never fits in twelve bytes.
+// closeSession reads the paths that 3.6 and later list. If the paths are omitted, the record is empty, and a digest may follow
+// directly. A digest can be distinguished from a list of paths: it has twelve bytes and starts with its version, 2, whereas a list of
+// two paths never fits in twelve bytes.
 func closeSession(d *jute.Decoder) messages.TxnBody {
 	const digestSize = 12
 	rest := d.Rest()
