@@ -38,8 +38,9 @@ func (a *peerActor) exclusion(c *messages.Credentials) *Exclusion {
 	case id.differs != "":
 		return &Exclusion{ExcludedDigest, id.differs}
 	case standing == roster.New:
-		return &Exclusion{ExcludedNewDirectory, fmt.Sprintf("the data directory of server %d is new to ensemble %v; it votes after a "+
-			"majority of the other members has elected a leader and admitted it. If that majority is lost permanently, see troupe recover",
+		return &Exclusion{ExcludedNewDirectory, fmt.Sprintf("the data directory of server %d is new to ensemble %v; the server can vote only "+
+			"after a majority of the other members has elected a leader and admitted the directory. If that majority is lost permanently, see "+
+			"troupe recover",
 			c.Server, id.known.Ensemble)}
 	}
 	return nil

@@ -106,8 +106,8 @@ func (a *peerActor) showAwaited(id messages.ServerID) {
 		return
 	}
 	reason := fmt.Sprintf("followZookeeper is set on server %d but not on this server: set it here and restart with an empty data "+
-		"directory, or restart server %d without it and with an empty data directory; if server %d is permanently gone, delete %s and "+
-		"restart", id, id, id, a.m.Store.FollowingPeerPath())
+		"directory, or remove the setting from server %d and restart that server with an empty data directory; if server %d is permanently "+
+		"gone, delete %s and restart", id, id, id, a.m.Store.FollowingPeerPath())
 	a.log.Error().Uint8("server", uint8(id)).Msg("not serving clients: " + reason)
 	a.m.Board.Following.Store(&zookeeper.Status{Phase: zookeeper.PhaseStopped, Reason: reason})
 }

@@ -34,8 +34,8 @@ type (
 	}
 )
 
-const digestRemedy = "compare the output of the hash command on all members; on the one with the wrong data, stop the server, move the " +
-	"troupe directory out of its dataDir and dataLogDir, and restart it"
+const digestRemedy = "compare the output of the hash command on all members; on the member with the wrong data, stop the server, move " +
+	"the troupe directory out of its dataDir and dataLogDir, and restart it"
 
 // sendDigest arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
 func (l *Leader) sendDigest(s *learnerState) {

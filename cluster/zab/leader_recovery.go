@@ -35,6 +35,6 @@ func (l *Leader) foreignHistory(server messages.ServerID, m *messages.EpochAck) 
 		return ""
 	}
 	return fmt.Sprintf("server %d has data up to %v in epoch %d, but this ensemble was recovered from data up to %v in epoch %d (troupe "+
-		"recover), so the transactions that only this server has would be lost. If that is acceptable, "+
+		"recover), so the transactions that only that server has would be lost. If that is acceptable, "+
 		"%s", server, m.Last, m.CurrentEpoch, r.LastZxid, r.LastEpoch, leftBehindRemedy)
 }

@@ -197,7 +197,7 @@ func (o *Observer) begins(phase Phase) {
 func (o *Observer) truncate(after messages.Zxid) {
 	if after < o.last {
 		o.stop("history mismatch: this server has transactions up to %v, but ZooKeeper's leader at %s has none after %v. Check that this "+
-			"server follows the right ensemble; to follow that one, start with an empty data directory", o.last, o.status.Leader, after)
+			"server follows the right ensemble; if it does, restart this server with an empty data directory", o.last, o.status.Leader, after)
 		return
 	}
 	o.begins(PhaseCopying)
