@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// The words for the commonest mistakes of all.
+// Error messages for the most common misconfiguration: only one side uses TLS.
 const (
 	noTLSThere = "the other side does not use TLS, but this server requires it: sslQuorum must be the same on all servers"
 	noTLSHere  = "the other side uses TLS, but this server does not: sslQuorum must be the same on all servers"
 )
 
-// tlsWords says what the library's words mean here.
+// tlsWords adds the likely cause to an error from package tls.
 func tlsWords(err error) error {
 	var record tls.RecordHeaderError
 	switch {
@@ -26,7 +26,7 @@ func tlsWords(err error) error {
 	return err
 }
 
-// speaksTLS reports whether a stream's first bytes are a TLS handshake or alert record.
+// speaksTLS reports whether the first bytes of a stream are a TLS handshake record or alert record.
 func speaksTLS(b []byte) bool {
 	return len(b) >= 2 && (b[0] == recordAlert || b[0] == recordHandshake) && b[1] == 3
 }
@@ -36,5 +36,5 @@ const (
 	recordHandshake = 22
 )
 
-// notEncrypted tells who speaks no TLS, in TLS's own words, that it is expected here.
-var notEncrypted = []byte{recordAlert, 3, 1, 0, 2, 2, 70} // fatal: protocol version
+// notEncrypted is the TLS alert that is sent to a peer that does not use TLS, to show that this server requires TLS.
+var notEncrypted = []byte{recordAlert, 3, 1, 0, 2, 2, 70} // level "fatal", description "protocol version"

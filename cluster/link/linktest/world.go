@@ -19,17 +19,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Probe owns links or receives offers of links, and collects the messages sent to it.
+// Probe is an actor that owns links or is offered accepted links. It records the messages that it receives.
 type Probe struct {
 	engine.PrivateChildren
-	On func(actor.Context, any) // sees each message first
+	On func(actor.Context, any) // if not nil, is called with each recorded message
 
 	mu   sync.Mutex
 	got  []any
 	news chan struct{}
 }
 
-// NewProbe spawns one under a name.
+// NewProbe spawns a Probe with the given name.
 func NewProbe(rt *engine.Runtime, name string, on func(actor.Context, any)) (*Probe, *actor.PID) {
 	p := &Probe{PrivateChildren: engine.PrivateChildren{Runtime: rt}, On: on, news: make(chan struct{}, 1)}
 	pid, err := rt.System.Root.SpawnNamed(rt.SharedProps("probe", func() actor.Actor { return p }), name)
@@ -59,7 +59,7 @@ func (p *Probe) Receive(ctx actor.Context) {
 	}
 }
 
-// Take gives what has come since the last call.
+// Take returns the messages that have arrived since the last call.
 func (p *Probe) Take() []any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +68,7 @@ func (p *Probe) Take() []any {
 	return got
 }
 
-// Await waits until enough has come, for tests with real time.
+// Await waits until the enough function accepts the received messages, and returns them. It is for tests that run in real time.
 func (p *Probe) Await(t testing.TB, what string, enough func(got []any) bool) []any {
 	t.Helper()
 	deadline := time.After(20 * time.Second)
@@ -87,7 +87,7 @@ func (p *Probe) Await(t testing.TB, what string, enough func(got []any) bool) []
 	}
 }
 
-// LastIs reports whether the last received message has the given type.
+// LastIs reports whether the last received message has type T.
 func LastIs[T any](got []any) bool {
 	if len(got) == 0 {
 		return false
@@ -96,7 +96,7 @@ func LastIs[T any](got []any) bool {
 	return ok
 }
 
-// World is several servers' links on one goroutine.
+// World runs the links of several servers on one goroutine.
 type World struct {
 	T     testing.TB
 	Steps *actortest.Steps
@@ -106,7 +106,7 @@ type World struct {
 	Logs  bytes.Buffer
 }
 
-// NewWorld makes one without servers. With a seed other than 0 actors take turns at random.
+// NewWorld creates a World without servers. If seed is not 0, the actors are scheduled in random order.
 func NewWorld(t testing.TB, seed uint64) *World {
 	w := &World{T: t, Steps: actortest.NewSteps(), Clock: actortest.NewClock()}
 	if seed != 0 {
@@ -116,7 +116,7 @@ func NewWorld(t testing.TB, seed uint64) *World {
 	return w
 }
 
-// Runtime makes what the actors of one server stand on.
+// Runtime creates the runtime for the actors of one server.
 func (w *World) Runtime() *engine.Runtime {
 	return engine.NewRuntime(engine.World{
 		Clock: w.Clock, Random: rand.NewChaCha8([32]byte{}), Dispatchers: w.Steps, Wrap: w.Wrap,
@@ -125,14 +125,14 @@ func (w *World) Runtime() *engine.Runtime {
 	})
 }
 
-// Run lets time pass.
+// Run advances the simulated clock by d and processes all resulting messages.
 func (w *World) Run(d time.Duration) {
 	w.Steps.Settle()
 	w.Clock.Advance(d, func() { w.Steps.Settle() })
 	w.Steps.Settle()
 }
 
-// Server is one server with a peer listener, and a probe that is the target of all links.
+// Server is a simulated server with a peer listener, and a probe to which all accepted links are offered.
 type Server struct {
 	*Probe
 	Pid      *actor.PID
@@ -143,7 +143,7 @@ type Server struct {
 	Listener *actor.PID
 }
 
-// Start makes a server at its host. The hook may adopt.
+// Start creates a server on its own host. The on function receives the probe's messages and may adopt links.
 func (w *World) Start(id messages.ServerID, incarnation uint64, o link.ListenerOptions, on func(actor.Context, any)) *Server {
 	h := &Server{Rt: w.Runtime(), Self: link.Identity{ID: id, Incarnation: incarnation}}
 	h.Host = w.Net.Host(fmt.Sprintf("s%d", id))
@@ -164,10 +164,10 @@ func (w *World) Start(id messages.ServerID, incarnation uint64, o link.ListenerO
 	return h
 }
 
-// Tell sends to an actor of the server.
+// Tell sends a message to one of the server's actors.
 func (h *Server) Tell(to *actor.PID, msg any) { h.Rt.System.Root.Send(to, msg) }
 
-// Dial spawns a link below the probe.
+// Dial spawns an outgoing link as a child of the probe.
 func (h *Server) Dial(network link.Network, hello messages.Hello, address string, o link.Options) {
 	hello.From, hello.Incarnation = h.Self.ID, h.Self.Incarnation
 	h.Tell(h.Pid, func(ctx actor.Context) {
@@ -177,14 +177,14 @@ func (h *Server) Dial(network link.Network, hello messages.Hello, address string
 	})
 }
 
-// Adopt is the hook of a server that takes every link.
+// Adopt is a message hook for Start that adopts every accepted link.
 func Adopt(ctx actor.Context, msg any) {
 	if m, ok := msg.(link.Accepted); ok {
 		ctx.Send(m.Link, link.Adopt{Owner: ctx.Self()})
 	}
 }
 
-// Down checks that a probe has heard of the end of one link, as its last message, and gives what came before.
+// Down checks that the probe's last message is a link.Down whose reason contains the given text. It returns the earlier messages.
 func (h *Server) Down(t testing.TB, reason string) (before []any) {
 	t.Helper()
 	got := h.Take()
