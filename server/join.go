@@ -26,9 +26,9 @@ import (
 	"github.com/troupekeeper/troupe/server/join"
 )
 
-// Join finds the ensemble for a configuration that sets join, and returns the options of a member for New. It blocks until it has an
-// ensemble or ctx is done. The result is stored in the data directory, so later starts do not need the other servers. Options without
-// join are returned unchanged.
+// Join finds the ensemble for a configuration that has the "join" setting, and returns the options to pass to New. It blocks until the
+// server is a member of an ensemble or ctx is done. The membership is stored in the data directory, so later starts do not need the
+// other servers. If "join" is not set, the options are returned unchanged.
 func Join(ctx context.Context, o Options) (Options, error) {
 	o = o.complete()
 	if !o.Config.Pending() {
@@ -41,7 +41,8 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	// After an earlier start, a configuration loaded from real files is not pending, because the loader has already read the file.
+	// A configuration loaded from real files gets here only on the first start. On later starts the loader has already read the "joined"
+	// file, so the configuration is not pending.
 	id, err := readID(o)
 	if err != nil {
 		return o, err
@@ -83,8 +84,8 @@ func readID(o Options) (messages.ServerID, error) {
 	return messages.ServerID(id), err
 }
 
-// rememberEnsemble writes the "joined" file last, because that file makes this server a member. An interrupted attempt may have left
-// the other files.
+// rememberEnsemble stores the membership in the data directory. It writes the "joined" file last, because that file makes this server a
+// member. The other files may already exist from an interrupted attempt.
 func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []byte) error {
 	if err := disk.MkdirDurable(o.FS, o.Config.Data.Dir); err != nil {
 		return err
@@ -94,7 +95,8 @@ func rememberEnsemble(o Options, id messages.ServerID, founder bool, joined []by
 			return err
 		}
 	}
-	// Only a founder may vote with an empty directory, and only once. Later, an empty directory means that the data was lost.
+	// Only a founder may vote with an empty data directory, and only at its first start. After that, an empty directory means that the
+	// data was lost.
 	permit := filepath.Join(o.Config.Data.Dir, "initialize")
 	err := disk.RemoveIfExists(o.FS, permit)
 	if err == nil && founder {
@@ -192,8 +194,8 @@ func (s *Server) standing() join.Standing {
 	return join.Empty
 }
 
-// seed identifies the data that this server will load into its empty directory, or is empty if there is none. Founders must agree on
-// it, or two empty servers could outvote the one with data.
+// seed returns a string that identifies the data that this server will load into its empty data directory, or "" if there is no such
+// data. All founders must have the same seed, because otherwise two empty servers could outvote the server that has the data.
 func (s *Server) seed() (string, error) {
 	if s.o.Restore != "" {
 		t, _, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
@@ -208,8 +210,8 @@ func (s *Server) seed() (string, error) {
 	return "", nil
 }
 
-// podNumber returns the StatefulSet ordinal at the end of the host name, or -1 if there is none. Outside Kubernetes, the name counts as
-// a pod name only if the join hosts include the corresponding pod 0.
+// podNumber returns the StatefulSet ordinal at the end of the host name, or -1 if there is none. Outside Kubernetes, a host name such
+// as zk-2 counts as a pod name only if the "join" setting lists the corresponding pod 0 (zk-0).
 func podNumber(j config.Join) int {
 	name, err := os.Hostname()
 	if err != nil {

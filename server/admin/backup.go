@@ -19,12 +19,13 @@ import (
 // backupWriteTimeout is how long a client may stall while downloading a backup before it is disconnected.
 const backupWriteTimeout = time.Minute
 
-// streams returns the handlers of the commands whose response is not a JSON document, by primary name.
+// streams returns the handlers of the commands whose response is not a JSON document, keyed by each command's primary name.
 func (a *Server) streams() map[string]http.HandlerFunc {
 	return map[string]http.HandlerFunc{"snapshot": a.snapshotCommand(), "restore": a.restoreCommand()}
 }
 
-// backupRoute sends a backup of the ensemble. If that fails, ?allow_incomplete falls back to this server's own data.
+// backupRoute sends a backup of the ensemble. If that backup cannot be taken and the request has ?allow_incomplete, it sends this
+// server's own data instead.
 func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	allowIncomplete, err := flag(r.URL.Query(), "allow_incomplete")
 	if err != nil {
@@ -40,8 +41,8 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	a.sendBackup(w, stream)
 }
 
-// storedRootACL returns the ACL of / on disk, for a request to back up the data of a server that is not serving. Read-only mode would
-// apply the same ACL.
+// storedRootACL returns the ACL of / as stored on disk. The ACL authorizes a request to back up the data of a server that is not
+// serving. A server in read-only mode would apply the same ACL.
 func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 	if r.URL.Path != "/backup" || a.env.Store == nil || a.env.View() != nil {
 		return nil, false
@@ -144,8 +145,8 @@ func backupHeaders(h http.Header, stream *backup.Stream) {
 	h.Set("X-Content-Type-Options", "nosniff")
 }
 
-// snapshotCommand implements ZooKeeper's snapshot command. It sends the same file as backupRoute, but uses that command's enable
-// setting, rate limit and error format.
+// snapshotCommand implements ZooKeeper's snapshot command. It sends the same file as backupRoute, but honors admin.snapshot.enabled,
+// applies the command's rate limit, and reports errors in the command response format.
 func (a *Server) snapshotCommand() http.HandlerFunc {
 	about, _ := command.Find("snapshot")
 	limit := newRateLimit(a.env, a.env.Config.Admin)

@@ -12,14 +12,14 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// A loopback port has no password, so only users with an account on the machine can use it. A local browser could give outsiders
-// access, because it runs pages from anywhere. Two rules prevent that:
+// A loopback port needs no password, because only users with an account on the machine can reach it. However, a browser on that machine
+// runs pages from anywhere and could give outsiders access. Two rules prevent that:
 //
-//   - To read a response, a page must have the server's origin. It can achieve this with a host name of its own that later resolves to
-//     127.0.0.1 (DNS rebinding), which only the Host header reveals. A loopback port therefore accepts only loopback names and
-//     configured names.
-//   - A request can change something without reading the response. Such requests are therefore refused, on all addresses, if they come
-//     from a page of another origin.
+//   - To read a response, a page must have the same origin as the server. A malicious page can achieve this by making its own host name
+//     resolve to 127.0.0.1 after it has loaded (DNS rebinding). Only the Host header reveals this attack, so a loopback port accepts
+//     only loopback names and configured names in that header.
+//   - A page can change the server's state without reading the response. State-changing requests from a page of another origin are
+//     therefore refused, on all addresses.
 
 // OnlyKnownNames restricts a loopback port to requests whose Host is a loopback name or a configured name. A port on any other address
 // accepts every name.
@@ -43,9 +43,10 @@ func isKnown(name string, known []string) bool {
 	return slices.Contains(known, "*") || slices.ContainsFunc(known, func(k string) bool { return hostName(k) == name })
 }
 
-// onlySafeNames protects routes that are open to everyone on a network against DNS rebinding, in which a malicious page directs a
-// browser to the port under the page's own host name and so becomes same-origin. The Host must be an IP address, the machine's name or
-// a configured name. The check is unnecessary if a login is required, because such a page has no credentials.
+// onlySafeNames protects routes that need no login against DNS rebinding on non-loopback ports. In that attack, a malicious page makes
+// its own host name resolve to this server, so the browser treats the page as same-origin. The Host header must therefore be an IP
+// address, the machine's name or a configured name. The check is unnecessary if a login is required, because the malicious page has no
+// credentials.
 func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.HandlerFunc {
 	short, _, _ := strings.Cut(machine, ".")
 	known := append([]string{machine, short}, c.AllowedHosts...)
@@ -81,7 +82,8 @@ func sameOrigin(w http.ResponseWriter, r *http.Request) bool {
 	return false
 }
 
-// sameOriginOnly rejects cross-origin requests. Their pages could not read the response, but could hold it open.
+// sameOriginOnly rejects cross-origin requests. A page of another origin cannot read the response, but it could keep the response
+// stream open.
 func sameOriginOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isCrossOrigin(r) {
@@ -95,12 +97,13 @@ func sameOriginOnly(next http.Handler) http.Handler {
 // isCrossOrigin reports whether the browser marks the request as coming from a page of another origin.
 func isCrossOrigin(r *http.Request) bool {
 	asked := *r
-	asked.Method = http.MethodPost // the library allows every GET, but some GET routes here change state
+	asked.Method = http.MethodPost // net/http allows every GET, but some of our GET routes change state
 	return new(http.CrossOriginProtection).Check(&asked) != nil
 }
 
-// hidesOrigin reports whether a browser sent the request without identifying this server as the page's origin. Without TLS and outside
-// loopback, a GET such as an image load carries no origin information except, possibly, Referer.
+// hidesOrigin reports whether a browser sent the request without showing that the page came from this server. Over plain HTTP to a
+// non-loopback address, a GET such as an image load has no Origin or Sec-Fetch-Site header, so only Referer, if present, identifies the
+// page.
 func hidesOrigin(r *http.Request) bool {
 	h := r.Header
 	if h.Get("Sec-Fetch-Site") != "" || h.Get("Origin") != "" || !strings.HasPrefix(h.Get("User-Agent"), "Mozilla/") {

@@ -20,8 +20,8 @@ import (
 
 const (
 	historyCall         = "audited-sessions" // looks up the owners of sessions on a member
-	historyTimeout      = time.Hour          // per response, because reading a long log is slow
-	auditTimeout        = 20 * time.Second   // for the members to search their audit logs
+	historyTimeout      = time.Hour          // timeout for one response; reading a long log is slow
+	auditTimeout        = 20 * time.Second   // timeout for the members to search their audit logs
 	defaultHistoryLimit = 50                 // number of changes, unless the caller sets a limit
 )
 
@@ -171,8 +171,8 @@ func (a *Server) nameUsers(ctx context.Context, found *history.Changes) {
 	}
 }
 
-// audited looks up the owners of sessions. A change is recorded in the audit log of the server that its client was connected to, so all
-// members are queried. If some sessions are not found, notes lists possible reasons.
+// audited looks up the user and address of each session in the audit logs. A change is recorded only in the audit log of the server
+// that its client was connected to, so all members are queried. If some sessions are not found, notes lists possible reasons.
 func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (users map[string]stages.AuditedSession, notes []string) {
 	users = map[string]stages.AuditedSession{}
 	if len(sessions) == 0 {
@@ -192,7 +192,8 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 	return users, problems(answers)
 }
 
-// problems returns each distinct error of the members once, prefixed with their ids unless all members returned it.
+// problems returns one note for each distinct error that the members returned. A note starts with the ids of the members that returned
+// the error, unless all of them did.
 func problems[T any](answers []members.Answer[T]) (notes []string) {
 	idsByError := map[string][]string{}
 	for _, answer := range answers {

@@ -41,8 +41,8 @@ type Undeletion struct {
 }
 
 const (
-	servingTimeout   = 30 * time.Second // for the server to resume serving, for example after a leader change
-	progressInterval = time.Second      // between progress reports of a long operation
+	servingTimeout   = 30 * time.Second // timeout for the server to resume serving, as after a leader change
+	progressInterval = time.Second      // time between progress reports of a long operation
 )
 
 // undeleteRoute restores a deleted subtree and reports progress as JSON lines:

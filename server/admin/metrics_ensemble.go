@@ -11,7 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// ensembleMetrics are sent by members of an ensemble only. They read the status that commands read too.
+// ensembleMetrics are exported only by members of an ensemble. Their values come from the same cluster.Status that the admin commands
+// read.
 var ensembleMetrics = []metricRow{
 	ensembleGauge("ensemble_leading", "1 on the leader, 0 on other servers.", func(s cluster.Status) float64 {
 		return oneIf(s.State == messages.Leading)
@@ -61,7 +62,7 @@ var ensembleMetrics = []metricRow{
 	},
 }
 
-// followingMetrics are sent while this server follows a ZooKeeper ensemble.
+// followingMetrics are exported only while this server follows a ZooKeeper ensemble.
 var followingMetrics = []metricRow{
 	ensembleGauge("following_leader_found", "1 while this server is in sync with the leader of the ZooKeeper ensemble that it follows, 0 "+
 		"otherwise.",
@@ -84,7 +85,7 @@ var (
 		"server", "reason")
 )
 
-// collectExclusions sends one series for each kind of exclusion.
+// collectExclusions exports one series for each kind of exclusion.
 func collectExclusions(ch chan<- prometheus.Metric, s cluster.Status) {
 	for _, kind := range []cluster.ExclusionKind{
 		cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedOlderEnsemble, cluster.ExcludedDigest,

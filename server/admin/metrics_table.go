@@ -7,8 +7,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
 )
 
-// The tables of all metrics of ours: name, help, where the value comes from. Names end in their unit; totals that an
-// operator may set to zero (four-letter word srst) are counters all the same, Prometheus allows for that.
+// The tables in this file define Troupe's own metrics. Each row gives the name, the help text and the source of the value. A name ends
+// with the metric's unit. Totals that an operator can reset with the four-letter word srst are still exported as counters, because
+// Prometheus handles counter resets.
 
 var (
 	buildInfoDesc = metricDesc("build_info", "Always 1. The labels hold this server's version "+
@@ -78,7 +79,7 @@ var treeMetrics = []metricRow{
 		func(s *metricSources) float64 { return float64(s.facts.Zxid.Counter()) }),
 }
 
-// actorMetrics are the counters of actors.Metrics.
+// actorMetrics exports the counters of engine.Metrics.
 var actorMetrics = []metricRow{
 	counter("requests_received_total", "Client requests received, including pings.",
 		func(m *engine.Metrics) *engine.Counter { return &m.PacketsReceived }),

@@ -14,7 +14,7 @@ import (
 )
 
 // zooKeeperCollector exports the mntr metrics with the names and units of ZooKeeper's Prometheus provider, so that existing dashboards
-// and alerts work. The set of metrics depends on the server's role, so none are described in advance.
+// and alerts work. The set of metrics depends on the server's role, so Describe announces none of them.
 type zooKeeperCollector struct{ env *command.Environment }
 
 // Describe implements prometheus.Collector.
@@ -24,7 +24,7 @@ func (c *zooKeeperCollector) Describe(chan<- *prometheus.Desc) {}
 func (c *zooKeeperCollector) Collect(ch chan<- prometheus.Metric) {
 	list, err := c.env.Measurements()
 	if err != nil {
-		return // not serving, which troupe_serving reports
+		return // the server is not serving; the troupe_serving metric shows that
 	}
 	for _, m := range list {
 		ch <- zooKeeperMetric(m)

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// onlyParameters rejects requests with an unknown query parameter. Otherwise a misspelled dry_run would change data, and a misspelled
-// member would act on the wrong server.
+// onlyParameters rejects requests with an unknown query parameter. Otherwise a request with a misspelled "dry_run" parameter would
+// change data, and a request with a misspelled "member" parameter would act on the wrong server.
 func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query, err := url.ParseQuery(r.URL.RawQuery)

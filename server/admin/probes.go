@@ -13,7 +13,8 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-// probeRoutes are open to everyone, like /healthz, except those that change state or list the hosts of all members.
+// probeRoutes returns the routes of the probes. Like /healthz, they are open to everyone, except for the routes that change state or
+// list the hosts of all members.
 func (a *Server) probeRoutes() []route {
 	return []route{
 		{pattern: "GET /livez", need: access.Nobody, handler: a.probeHandler("livez", a.prober.Live)},

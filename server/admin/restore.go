@@ -71,7 +71,8 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// parseRestorePoint reads the point in time to restore instead of a backup in the body: ?at_ms (Unix time in milliseconds) or ?at_zxid.
+// parseRestorePoint parses ?at_ms (Unix time in milliseconds) or ?at_zxid. With either parameter, the ensemble is restored to that
+// point in time instead of from a backup in the request body.
 func parseRestorePoint(query url.Values, q *restore.Request) (err error) {
 	if text := query.Get("at_ms"); text != "" {
 		if q.AtMs, err = strconv.ParseInt(text, 10, 64); err != nil || q.AtMs <= 0 {

@@ -19,10 +19,11 @@ type route struct {
 	pattern string
 	need    access.Role
 	always  bool // the role is required even if the port is open to everyone
-	remote  bool // like always, but only for remote callers
+	remote  bool // the role is required of remote callers even if the port is open to everyone
 	changes bool // cross-origin requests are rejected
 	handler http.HandlerFunc
-	// parameters lists the allowed query parameters. A POST with any other parameter is rejected, and so is a GET if the list is not nil.
+	// parameters lists the allowed query parameters. A POST with any other parameter is rejected. A GET is checked in the same way only if
+	// the list is not nil.
 	parameters []string
 }
 

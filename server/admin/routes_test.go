@@ -14,11 +14,12 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
-// rule describes who may use a route: the minimum role if users are configured, and otherwise which callers still need that role. A
-// route is closed to cross-origin requests unless it is a page itself or only returns data that browsers hide from other origins.
+// rule describes who may use a route: the minimum role, and which callers need that role even when no users are configured. A route
+// rejects cross-origin requests unless it serves a web page or only returns data that browsers hide from other origins.
 type rule struct {
 	role access.Role
-	// callers that need the role on an open port: "nobody", "remote" or "all" (local ones too, unless everyone has all permissions on /)
+	// asks names the callers that need the role on an open port: "nobody", "remote" or "all". "all" includes local callers, unless
+	// everyone has all permissions on /.
 	asks string
 }
 

@@ -26,9 +26,9 @@ import (
 )
 
 const (
-	adminHeaderTimeout = 10 * time.Second // to receive the request headers
-	adminWriteTimeout  = time.Minute      // to write a response
-	adminStopTimeout   = time.Second      // for in-flight responses at shutdown
+	adminHeaderTimeout = 10 * time.Second // timeout for receiving the request headers
+	adminWriteTimeout  = time.Minute      // timeout for writing a response
+	adminStopTimeout   = time.Second      // grace period for in-flight responses at shutdown
 	adminHeaderBytes   = 16 << 10
 )
 
@@ -55,12 +55,12 @@ type httpPort struct {
 	done     chan struct{}
 }
 
-// Start opens the configured ports: the admin port (commands, probes, metrics and the change feed, which may be nil) and the ports of
-// the metrics provider.
+// Start opens the configured ports: the admin port (commands, probes, metrics and the change feed) and the ports of the metrics
+// provider. The feed argument may be nil.
 //
 // On an ensemble member, a port that cannot be opened only causes a warning, as in ZooKeeper, because several members on one machine
-// compete for the default port. On a standalone server whose port was set explicitly, Start returns an error that names the key and the
-// port, and leaves nothing open.
+// compete for the default port. On a standalone server, failing to open an explicitly configured port is an error. Start then leaves no
+// port open and returns an error that names the configuration key and the port.
 func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env)}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
@@ -133,7 +133,8 @@ func (a *Server) openMetrics() error {
 	return a.openMetricsPort("metricsProvider.httpsPort", c.AdminTLS.MetricsPort, mux, secure, err)
 }
 
-// openMetricsPort opens one metrics port. If err is not nil, it is handled like a failure to open the port.
+// openMetricsPort opens one metrics port. If the err argument is not nil, the port is not opened and err is handled like a failure to
+// open it.
 func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *portTLS, err error) error {
 	var p *httpPort
 	if c := a.env.Config; err == nil {
@@ -230,7 +231,8 @@ func (w httpErrors) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// VotersRemoved records that this leader has reduced the number of voters from before without an operator's request.
+// VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
+// the removal.
 func (a *Server) VotersRemoved(before int) { a.status.VotersRemoved(before) }
 
 // Address returns the admin server's listen address, or "" if it is disabled.

@@ -35,7 +35,8 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 // bundleTimeout limits the time to create and download a support bundle.
 const bundleTimeout = 5 * time.Minute
 
-// bundleRoute sends a support bundle as a gzipped tar archive. It contains the servers' logs and takes them a few seconds to produce.
+// bundleRoute sends a support bundle as a gzipped tar archive. The bundle contains the servers' logs and takes a few seconds to
+// produce.
 func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
 	answer := http.NewResponseController(w)
 	_ = answer.SetWriteDeadline(time.Now().Add(bundleTimeout)) // fails only if deadlines are unsupported, and then none applies

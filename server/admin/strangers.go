@@ -25,8 +25,8 @@ func newIdleConns(limit int) *idleConns {
 	return &idleConns{limit: limit, elements: map[net.Conn]*list.Element{}}
 }
 
-// changed is the http.Server's ConnState hook. It ignores StateActive, which starts at the first byte, because such a connection still
-// counts as idle here.
+// changed is the http.Server's ConnState hook. It ignores StateActive: net/http reports that state after the first byte, but idleConns
+// treats a connection as idle until its request has arrived.
 func (w *idleConns) changed(c net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew, http.StateIdle:

@@ -87,7 +87,7 @@ func (c *sniffConn) Write(b []byte) (int, error) {
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Write(b)
 	}
-	return 0, net.ErrClosed // the protocol is unknown until the client has sent a byte
+	return 0, net.ErrClosed // it is not known whether the client uses TLS until it has sent a byte
 }
 
 // Close implements net.Conn. Over TLS it first sends close_notify, which tells the peer that the response was not truncated.
@@ -121,8 +121,8 @@ func rememberConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// secured sets r.TLS for requests over TLS, which the HTTP server does only for a plain *tls.Conn. It rejects plaintext requests if the
-// port requires TLS.
+// secured sets r.TLS for requests over TLS. The HTTP server does that itself only for a *tls.Conn, not for a sniffConn that wraps one.
+// The handler also rejects plaintext requests if the port requires TLS.
 func (t *portTLS) secured(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(*sniffConn); ok {
@@ -145,7 +145,7 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 // handshakeFailed logs the client and the cause of a failed TLS handshake.
 func (a *Server) handshakeFailed(client net.Addr, err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
-		return // a check for an open port
+		return // the client only checked whether the port is open
 	}
 	address, _, _ := net.SplitHostPort(client.String())
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "admin TLS").Str("client", address).

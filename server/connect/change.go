@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
-// AddSettings registers the flags for a command that edits contexts: those of Add, plus one for every other key that is not a password.
+// AddSettings registers the flags for a command that edits contexts: the flags that Add registers, plus a flag for each remaining
+// context setting except passwords.
 func AddSettings(set *pflag.FlagSet) *Flags {
 	set.String(server, "", "servers and chroot: host:port[,host:port…][/chroot]")
 	set.String(admin, "", "admin port of a server: [https://]host:port (default: port 8080 on the servers)")
@@ -60,7 +61,7 @@ func (f *Flags) Check(t *profile.Text) error {
 }
 
 // Save stores the flags' settings in a context and removes the settings listed in unset. Relative paths are resolved against the
-// working directory. The notes are warnings for the user, like those of a Connection.
+// working directory. The returned notes are warnings for the user, like Connection.Notes.
 func (f *Flags) Save(name string, unset []string) (notes []string, err error) {
 	err = f.Change(func(t *profile.Text) error {
 		if err := t.Add(name); err != nil {

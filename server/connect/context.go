@@ -58,8 +58,9 @@ func newContext(file string, p *profile.Profile) (c Context, err error) {
 // ErrUnchanged is the error for a change that the context's settings forbid or that the user has not confirmed.
 var ErrUnchanged = errors.New("nothing was changed")
 
-// Consent requires confirmation of a change if the context is protected. A user must type the context's name, and a script must list it
-// in sure. question describes the change. answer prompts for a line of input; it is nil if there is no terminal.
+// Consent requires confirmation of a change if the context is protected. An interactive user confirms by typing the context's name. A
+// script confirms in advance by listing the name in the sure argument. The question argument describes the change. The answer function
+// prompts for a line of input; it is nil if there is no terminal.
 func (c Context) Consent(question string, sure []string, answer func(question string) string) error {
 	switch {
 	case !c.Protected || slices.Contains(sure, c.Name):
@@ -81,8 +82,8 @@ func (c Context) BeforeWrite(messages.OpCode) error {
 	return nil
 }
 
-// Guard wraps an admin HTTP client so that it enforces the context's safeguards. consent, if not nil, is called before every modifying
-// request that is not a dry run.
+// Guard wraps an admin HTTP client so that it enforces the context's safeguards. If the consent function is not nil, it is called
+// before every modifying request that is not a dry run.
 func (c Context) Guard(h *http.Client, consent func() error) *http.Client {
 	guarded := *h
 	guarded.Transport = guardedTransport{h.Transport, c, consent}

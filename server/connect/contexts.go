@@ -80,8 +80,8 @@ func (f *Flags) Use(name string) error {
 	return os.WriteFile(f.currentFile(), []byte(name+"\n"), 0o600)
 }
 
-// addUnnamed adds the context named by an environment variable. Failing that, it adds the current context, unless another setting
-// already selects an ensemble.
+// addUnnamed adds a context when no flag names one. It uses the context named by an environment variable or, if there is none, the
+// current context. The current context is skipped if another setting already selects an ensemble.
 func (r *resolver) addUnnamed(getenv func(string) string) error {
 	for _, variable := range []string{"TROUPE_CONTEXT", "TROUPE_PROFILE"} {
 		if name := getenv(variable); name != "" {

@@ -47,7 +47,7 @@ func (r *resolver) credentialFile(path string) error {
 	return errors.Join(errs...)
 }
 
-// credential parses scheme:credential. shown is true if it was given on the command line.
+// credential parses scheme:credential. The shown argument is true if the credential was given on the command line.
 func (r *resolver) credential(v value, shown bool) error {
 	scheme, proof, ok := strings.Cut(v.text, ":")
 	if !ok || scheme == "" || proof == "" {

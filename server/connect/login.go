@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// login selects the SASL mechanism. The first source that specifies one wins, and two in the same source are an error.
+// login selects the SASL mechanism. It uses the first source that specifies a mechanism. A source that specifies two mechanisms is an
+// error.
 func (r *resolver) login() error {
 	for _, s := range r.sources {
 		if off := s.java["zookeeper.sasl.client"]; strings.EqualFold(off.text, "false") {

@@ -25,8 +25,8 @@ type Flags struct {
 	Getenv func(string) string
 	// Profiles is the path of the contexts file. Empty means profile.DefaultPath.
 	Profiles string
-	// Named allows servers to be selected only by flags or by a context named in a flag. A load generator must not connect by accident to
-	// servers from an environment variable or the current context.
+	// Named means that only a flag, or a context named in a flag, can select the servers. This keeps a load generator from accidentally
+	// connecting to servers from an environment variable or the current context.
 	Named bool
 	// Ask prompts the user for a password. It is nil if there is no terminal.
 	Ask func(question string) (string, error)
@@ -51,8 +51,9 @@ type Connection struct {
 	Notes []string
 }
 
-// Add registers the connection flags. If the command has its own, differently named flags for server, admin or timeout, own maps those
-// settings to the flag names. These flags then receive the values from environment variables and profiles.
+// Add registers the connection flags. A command may define its own flags, under any names, for the settings "server", "admin" and
+// "timeout". The own argument maps these settings to the names of those flags, which then also receive values from environment
+// variables and contexts.
 func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 	f := &Flags{set: set, own: own}
 	set.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
@@ -78,7 +79,7 @@ func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 	return f
 }
 
-// visit calls with for each flag that this package registered.
+// visit calls the given function for each flag that this package registered.
 func (f *Flags) visit(with func(*pflag.Flag)) {
 	for _, name := range append([]string{contextFlag, "client-configuration"}, names()...) {
 		if flag := f.set.Lookup(name); flag != nil && f.own[name] == "" {
@@ -182,7 +183,7 @@ func (r *resolver) java(property string) (value, bool) {
 	return value{}, false
 }
 
-// applyToOwnFlags sets the command's own flags from the other sources, unless the user has set them.
+// applyToOwnFlags fills in the command's own flags from the other sources. It skips flags that the user set on the command line.
 func (r *resolver) applyToOwnFlags() error {
 	sources := r.sources
 	if r.Named {
@@ -289,7 +290,8 @@ func (r *resolver) store(name string) tlsconfig.Store {
 	return store
 }
 
-// checkFile is like checkReaders for a file that other code reads. It leaves read errors to that code.
+// checkFile is like checkReaders, for a file that is read elsewhere. It ignores errors, because the code that reads the file reports
+// them.
 func (r *resolver) checkFile(path string) {
 	if info, err := os.Stat(path); err == nil {
 		r.checkReaders(path, info.Mode())

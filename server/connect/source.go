@@ -122,8 +122,8 @@ func clientConfiguration(path string) (map[string]value, error) {
 	return all, nil
 }
 
-// jvmFlags returns the properties that zkCli would start with. They come from CLIENT_JVMFLAGS and JVMFLAGS, which takes precedence, as
-// set after java.env in ZooKeeper's configuration directory has been read.
+// jvmFlags returns the Java properties that zkCli would start with. They come from the variables CLIENT_JVMFLAGS and JVMFLAGS, and
+// JVMFLAGS takes precedence. If java.env in ZooKeeper's configuration directory sets a variable, that value overrides the environment.
 func jvmFlags(getenv func(string) string) map[string]value {
 	var set map[string]string
 	if dir := getenv("ZOOCFGDIR"); dir != "" {

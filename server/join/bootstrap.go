@@ -9,15 +9,16 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Bootstrap decides whether a server without an ensemble waits, joins a member, or founds a new ensemble. It does no I/O and is not safe
-// for concurrent use. Times are monotonic milliseconds.
+// Bootstrap decides whether a server without an ensemble waits, asks a member for admission, or founds a new ensemble. It does no I/O
+// and is not safe for concurrent use. Times are monotonic milliseconds.
 //
-// In each round the caller sends Presence to every address of Hosts and to Addresses, and passes the responses to Step. It responds to
-// the queries of other servers with Asked.
+// The caller works in rounds. In each round it sends the result of Presence to every address of the Hosts field and to the addresses
+// that Addresses returns, and passes the responses to Step. When another server queries this one, the caller gets the response from
+// Asked.
 type Bootstrap struct {
 	Process  uint64
 	Hosts    []string        // the value of the join setting
-	Line     messages.Member // this server's membership entry; ID 0 means any id
+	Line     messages.Member // this server's membership entry; ID 0 accepts any id
 	Standing Standing
 	Seed     string // identifies the data that an empty server will load at startup, such as a backup; empty if none
 	Observer bool
@@ -28,7 +29,7 @@ type Bootstrap struct {
 	started   int64            // time of the first round
 	notFirst  bool             // this server is not the first host
 	listening bool             // this server is the first host and has confirmed that the name resolves to it
-	since     int64            // when listening became true
+	since     int64            // when the listening field became true
 	missing   map[string]int64 // when each name first failed to resolve
 	peers     map[string]int64 // election addresses of other servers, and when they were last seen
 	gossiped  []string         // addresses that other servers published in the last round
@@ -45,10 +46,10 @@ type Sighting struct {
 	Presence   Presence // Process is 0 if there was no response
 	Problem    string   // why there was no response
 	Unresolved bool     // the name does not resolve
-	Final      bool     // that server will never admit a member; see Problem
+	Final      bool     // the queried server will never admit a member; see Problem
 }
 
-// Decision is the action to take after a round. Exactly one of Enter, ID, Waits and Fails is set.
+// Decision is the action to take after a round. Exactly one of the fields Enter, ID, Waits and Fails is set.
 type Decision struct {
 	Enter   string              // send Bootstrap.Request to the member at this address; continue the rounds unless it is granted
 	ID      messages.ServerID   // this server is a founder with this id, and votes even though it has no data
@@ -58,14 +59,16 @@ type Decision struct {
 }
 
 const (
-	// aloneListenMs is how long a server waits for members that know it to dial in before it bootstraps an ensemble alone.
+	// aloneListenMs is how long a server waits before it bootstraps an ensemble alone. If it already belongs to an ensemble, the members
+	// dial it during that time.
 	aloneListenMs = 10_000
-	// expectListenMs is the same wait when bootstrapExpect is set. Members dial at least every 600 ms.
+	// expectListenMs replaces aloneListenMs when bootstrapExpect is set. It can be short because members dial at least every 600 ms.
 	expectListenMs = 1000
 	// peerExpiryMs is how long a server that is not in Hosts is still queried after it was last seen.
 	peerExpiryMs = 10_000
-	// unresolvedTimeoutMs is how long a name must fail to resolve before its pod counts as absent; headless services publish names late.
-	// Outside a StatefulSet the wait never ends, because the name may belong to a member with data and the local resolver may be at fault.
+	// unresolvedTimeoutMs is how long a name must fail to resolve before its pod counts as absent. The delay is needed because headless
+	// services publish names late. Outside a StatefulSet, an unresolved name never counts as absent, because it may belong to a member
+	// with data and the local resolver may be at fault.
 	unresolvedTimeoutMs = 5000
 )
 
@@ -88,7 +91,8 @@ func (b *Bootstrap) Request() Request {
 	return Request{Process: b.Process, ID: line.ID, Line: line.String(), Standing: b.Standing, Voter: !b.Observer}
 }
 
-// Asked records the server that sent a query, and returns the response. This lets servers that all name the same host find each other.
+// Asked records the server that sent a query, and returns the response. This lets servers find each other even if their "join" settings
+// all list just one common host.
 func (b *Bootstrap) Asked(by Presence, now int64) Presence {
 	if line, ok := lineOf(by); ok {
 		b.met(electionAddress(line), now)
@@ -96,7 +100,8 @@ func (b *Bootstrap) Asked(by Presence, now int64) Presence {
 	return b.Presence()
 }
 
-// Contacted records that a member has dialed this server's election port. m is that member's membership, or empty if it is unknown.
+// Contacted records that a member has dialed this server's election port. m is the membership that the member reported, or empty if it
+// reported none.
 func (b *Bootstrap) Contacted(m messages.Membership) {
 	b.contacted = true
 	for _, o := range m.Members {
@@ -205,7 +210,7 @@ func at(round []Sighting, address string) Presence {
 	return Presence{}
 }
 
-// findings classifies the responses of Hosts.
+// findings classifies the responses from the servers listed in Hosts.
 func (b *Bootstrap) findings(round []Sighting, now int64) (list []finding) {
 	for _, s := range round {
 		f := finding{where: s.Host, text: s.Problem}
@@ -232,7 +237,8 @@ func (b *Bootstrap) findings(round []Sighting, now int64) (list []finding) {
 	return list
 }
 
-// otherFamilyResponds reports whether a silent address belongs to a dual-stack name whose servers listen in the other IP family only.
+// otherFamilyResponds reports whether an address that did not respond belongs to a dual-stack host name whose servers respond only in
+// the other IP family (IPv4 or IPv6).
 func otherFamilyResponds(round []Sighting, silent Sighting) (responds bool) {
 	for _, s := range round {
 		if s.Host != silent.Host || s.Presence.Process == 0 {
@@ -246,7 +252,7 @@ func otherFamilyResponds(round []Sighting, silent Sighting) (responds bool) {
 	return responds
 }
 
-// awaitNames reclassifies unresolved names as unclear for as long as they may still get an address.
+// awaitNames changes the finding for an unresolved name from absent to unclear as long as the name may still resolve later.
 func (b *Bootstrap) awaitNames(list []finding, now int64) {
 	if b.missing == nil {
 		b.missing = map[string]int64{}
@@ -266,8 +272,8 @@ func (b *Bootstrap) awaitNames(list []finding, now int64) {
 	}
 }
 
-// isFirst reports whether this server is pod 0 or, outside a StatefulSet, the only server at the first host. In both cases one of the
-// names must resolve to it.
+// isFirst reports whether this server is pod 0 or, outside a StatefulSet, the only server at the first entry of Hosts. In both cases an
+// entry of Hosts must resolve to this server.
 func (b *Bootstrap) isFirst(list []finding) bool {
 	own := false
 	for _, f := range list {
@@ -312,7 +318,7 @@ func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 	return Decision{Enter: all[b.rounds%len(all)]}, true
 }
 
-// obstacle returns a reason not to found an ensemble at all, even though no member responds.
+// obstacle returns a reason why this server must not found an ensemble even though no member responds.
 func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok bool) {
 	if v := judge(list, false); v.fails != "" {
 		return Decision{Fails: v.fails}, true

@@ -27,15 +27,15 @@ type Candidate struct {
 	Process  uint64
 	Calls    *members.Calls
 	Hosts    []string        // host or host:port
-	Line     messages.Member // this server's membership entry; ID 0 means any id
+	Line     messages.Member // this server's membership entry; ID 0 accepts any id
 	Standing Standing
 	Pod      int // its StatefulSet ordinal, which decides whether it may bootstrap an ensemble; -1 if none
 	Log      zerolog.Logger
 
 	Observer bool   // it never becomes a voter
 	Seed     string // see Bootstrap.Seed
-	// BootstrapExpect is the number of founding voters, or 0 if not set. If it is 0 and a member admits this server, Find sets it to that
-	// member's value.
+	// BootstrapExpect is the number of founding voters, or 0 if not set. If it is 0 and a member admits this server, Find copies the value
+	// from that member's response.
 	BootstrapExpect int
 	Clock           engine.Clock // nil means the real clock
 
@@ -246,7 +246,7 @@ func lastPart(err error) string {
 	return text[strings.LastIndexByte(text, ':')+1:]
 }
 
-// queryAsClient reads the membership through a client port. silent is the result from the election port.
+// queryAsClient reads the membership through a client port. The silent argument is the result of the failed query of the election port.
 func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Sighting) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()

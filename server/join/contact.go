@@ -9,15 +9,16 @@ import (
 	"github.com/troupekeeper/troupe/messages/pack"
 )
 
-// Members dial the election port of every absent member about ten times per second. A server that lost its disk learns from this that
-// its ensemble exists. The handshake does not include the caller's election port, but the first notification contains the whole
-// membership. So the candidate occasionally accepts a link under the id that was dialed, reads that notification and closes the link.
-// It never votes.
+// Members dial the election port of every absent member about ten times per second. These connections show a server that has lost its
+// disk that its ensemble still exists. The handshake does not include the dialing member's election port, but the member's first
+// election notification contains the whole membership. The candidate therefore occasionally accepts a connection, answering with the
+// server id that the member asked for. It reads the first notification and closes the connection. It never votes.
 
 const (
-	// overhearIntervalMs is the minimum time between two accepted links, because the member logs each one.
+	// overhearIntervalMs is the minimum time between two accepted election connections. It keeps the dialing member, which logs each
+	// connection, from flooding its log.
 	overhearIntervalMs = 2000
-	// maxOverheard limits the frame size on such a link. A notification contains at most two memberships.
+	// maxOverheard limits the frame size on an accepted election connection. A notification contains at most two memberships.
 	maxOverheard = 4 * messages.MaxMembershipBytes
 )
 
@@ -100,7 +101,8 @@ func (t *watchedTransport) greet(h *messages.Hello) {
 		if host, _, err := net.SplitHostPort(t.Remote()); err == nil && len(b.listed) == 0 {
 			b.met(net.JoinHostPort(host, strconv.Itoa(b.Line.Addresses[0].ElectionPort)), now) // most ensembles use one port everywhere
 		}
-		// A founder knows its members already, and a new ensemble must not count it as present before it has started.
+		// Do not accept the connection if this server has promised to support a proposal. A founder already knows the members, and the new
+		// ensemble must not count it as present before it has started.
 		if now >= t.c.overhearAt && b.promise.Process == 0 {
 			t.done, t.c.overhearAt = false, now+overhearIntervalMs
 		}

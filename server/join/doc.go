@@ -1,12 +1,13 @@
 // Package join bootstraps an ensemble and adds and removes members, without changes to configuration files.
 //
-// A server that starts with the join setting queries the listed hosts (Candidate) until a member admits it or it may found a new
-// ensemble (Bootstrap). The leader decides on admission (Host, Plan). A new server joins as an observer and requests promotion to voter
-// once it is in sync (Reconciler). Each step is one ordinary reconfiguration, so an interrupted join leaves a working membership and a
-// retry resumes it. The leader also removes members on request (PlanLeave) and after a long absence (Lost).
+// A server that starts with the "join" setting queries the listed hosts (see Candidate) until a member admits it or it may found a new
+// ensemble (see Bootstrap). The leader decides on admission (see Host and Plan). A new server joins as an observer and requests
+// promotion to voter once it is in sync (see Reconciler). Each step is one ordinary reconfiguration, so an interrupted join leaves a
+// working membership and a retry resumes the join. The leader also removes members on request (see PlanLeave) and after a long absence
+// (see Lost).
 //
-// With bootstrapExpect, unresponsive servers never cause a new ensemble to be created. No removal leaves the voters without a healthy
-// quorum, and automatic removal never leaves fewer than bootstrapExpect or three voters, whichever is greater.
+// With bootstrapExpect, a server never creates a new ensemble merely because other servers do not respond. No removal leaves the voters
+// without a healthy quorum, and automatic removal always leaves at least max(3, bootstrapExpect) voters.
 //
 // Bootstrap, Reconciler, Plan and PlanLeave do no I/O, so the simulation runs them unchanged.
 package join

@@ -13,11 +13,12 @@ import (
 //
 //  1. All servers sort the founders the same way, and the first is the coordinator. It publishes a proposal with the membership.
 //  2. Every server that the coordinator has seen, founder or not, promises to support the proposal, so two groups that share a server
-// never both succeed. A server keeps its promise until the coordinator responds without that proposal. A timeout never releases it.
-//  3. Once it has all promises, the coordinator stores the membership and starts. The others do the same when they see it as a member.
+//     never both succeed. A promise holds until a response from the coordinator no longer contains the proposal. It never times out.
+//  3. Once the coordinator has all promises, it stores the membership and starts. The other founders do the same once the coordinator
+//     reports that it is a member.
 //
-// Promises are kept in memory only. A founder that restarts during these steps resumes only if every founder responds and none has ever
-// had a leader. Otherwise it may have lost writes that it acknowledged, so a leader must admit it.
+// Promises are kept in memory only. A founder that restarts during these steps resumes them only if every founder responds and none has
+// ever had a leader. Otherwise the founder may have lost acknowledged writes, so it must wait for a leader to admit it to the ensemble.
 
 // founder is a waiting server that may be one of the first voters.
 type founder struct {
@@ -63,7 +64,8 @@ func (b *Bootstrap) progress(list []founder) string {
 	return fmt.Sprintf("found %d of %d servers (bootstrapExpect): [%s]", len(list), b.Expect, strings.Join(addresses, ", "))
 }
 
-// found runs steps 1 to 3 when no member responds and nothing indicates an existing ensemble.
+// found tries to found an ensemble, following steps 1 to 3 at the top of this file. It is called when no member responds and nothing
+// indicates an existing ensemble.
 func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 	list := b.founders(round)
 	listen := int64(expectListenMs)
@@ -87,7 +89,7 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 		return Decision{Waits: b.progress(list) + "; the first of them will bootstrap the ensemble"}
 	}
 	if list = list[:b.Expect]; b.Standing == Stored {
-		list = list[:1] // the standalone server's history continues, and the others copy it before they vote
+		list = list[:1] // keep the standalone server's history; the others copy it before they vote
 	}
 	var lines []messages.Member
 	for _, f := range list {
@@ -165,7 +167,7 @@ func (b *Bootstrap) founderOf(m messages.Membership) (d Decision, ok bool) {
 	return d, false
 }
 
-// completeFounding follows a coordinator that has stored a membership with this server in it.
+// completeFounding returns the decision to start as a founder once the coordinator has stored a membership that includes this server.
 func (b *Bootstrap) completeFounding(round []Sighting) (d Decision, ok bool) {
 	if b.Expect == 0 || b.Observer || b.Standing != Empty {
 		return d, false
@@ -183,7 +185,8 @@ func (b *Bootstrap) completeFounding(round []Sighting) (d Decision, ok bool) {
 	return d, false
 }
 
-// allPristine reports whether every other founder of m responds, and has either never had a leader or is empty like this server.
+// allPristine reports whether every other founder in m responds and is unused: either it is a member that has never had a leader, or it
+// is still waiting with an empty data directory, like this server.
 func (b *Bootstrap) allPristine(round []Sighting, m messages.Membership) bool {
 	for _, o := range m.Members {
 		p := at(round, electionAddress(o))
@@ -198,7 +201,7 @@ func (b *Bootstrap) allPristine(round []Sighting, m messages.Membership) bool {
 	return m.Version == 0 && len(m.Voters()) == b.Expect
 }
 
-// releasePromise releases a promise once its coordinator responds without the proposal.
+// releasePromise releases this server's promise once a response from the coordinator no longer contains the proposal.
 func (b *Bootstrap) releasePromise(round []Sighting) {
 	if b.promise.Process == 0 || b.promise.Process == b.Process {
 		return

@@ -30,15 +30,17 @@ type Host struct {
 	Open   bool                       // reconfiguration is allowed (reconfigEnabled)
 	Audit  func(operation string, failed bool)
 	Log    zerolog.Logger
-	// BootstrapExpect is the configured number of founding voters, or 0 if not set. Automatic removal never leaves fewer voters than that,
-	// or fewer than three.
+	// BootstrapExpect is the configured number of founding voters, or 0 if not set. Automatic removal always leaves at least max(3,
+	// BootstrapExpect) voters.
 	BootstrapExpect int
-	// Shrunk is called after a change that removed a voter without an operator's request, with the former number of voters. It may be nil.
+	// Shrunk is called after a change has removed a voter without an operator's request. Its argument is the number of voters before the
+	// change. Shrunk may be nil.
 	Shrunk func(before int)
 
 	turn    chan struct{}                // serializes changes and guards the following fields
 	leaving map[messages.ServerID]uint64 // processes that were allowed to stop and will exit shortly
-	// lost maps members that this server removed for being unreachable to the version of the resulting membership.
+	// lost records the members that this server removed for being unreachable. Each value is the membership version that the removal
+	// produced.
 	lost map[messages.ServerID]messages.Zxid
 }
 
@@ -73,7 +75,7 @@ func (h *Host) Listen() {
 	})
 }
 
-// PresenceOf returns the state that a member publishes. open specifies whether reconfiguration is enabled.
+// PresenceOf returns the state that a member publishes. The open argument specifies whether reconfiguration is enabled.
 func PresenceOf(process uint64, s cluster.Status, open bool) Presence {
 	p := Presence{
 		Process: process, ID: s.ID, Members: s.Members.String(),
@@ -127,7 +129,7 @@ func acknowledges(s cluster.Status, id messages.ServerID) bool {
 	return id == s.ID
 }
 
-// toLeader forwards a request to the leader. forwarded is set if another member has already forwarded it.
+// toLeader forwards a request to the leader. The forwarded argument is true if another member has already forwarded the request.
 func (h *Host) toLeader(ctx context.Context, name string, request any, forwarded bool,
 ) (id messages.ServerID, m messages.Membership, err error) {
 	s := h.Status()
@@ -172,7 +174,7 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	}
 	err = h.changeUnplanned(ctx, *c, fmt.Sprintf("server %d is joining", id))
 	m = h.Status().Members
-	// Another leader may have given the id to another server.
+	// If the leader changed in the meantime, the new leader may have assigned the id to a different server.
 	atAddress := Affected(Request{Line: r.Line}, m)
 	if err == nil && !slices.ContainsFunc(atAddress, func(o messages.Member) bool { return o.ID == id }) {
 		err = retryablef("the leader changed before server %d was added", id)
@@ -223,7 +225,7 @@ func (h *Host) changeUnplanned(ctx context.Context, c messages.MembershipChange,
 	return err
 }
 
-// taken reports, for each member that a request would replace, whether a different process is running as that member.
+// taken reports, for each member that a request would replace, whether a process other than the requester is running as that member.
 func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messages.ServerID]bool {
 	taken := map[messages.ServerID]bool{}
 	for _, m := range Affected(r, s.Members) {
@@ -240,8 +242,8 @@ func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messa
 	return taken
 }
 
-// staysConnected reports whether a member that did not respond stays connected to the leader. If so, only its election port is
-// unreachable.
+// staysConnected reports whether a member that did not respond to a query stays connected to the leader for presenceTimeout. If so, the
+// member is running and only its election port is unreachable.
 func (h *Host) staysConnected(ctx context.Context, id messages.ServerID) bool {
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()

@@ -144,7 +144,7 @@ func TestWhoIsRemoved(t *testing.T) {
 	}
 }
 
-// Only the first host bootstraps an ensemble, and only if no other host can already have one.
+// Only the first host bootstraps an ensemble, and only if it is certain that no other host already belongs to an ensemble.
 func TestJudge(t *testing.T) {
 	own := finding{where: "a", kind: self}
 	other := func(k findingKind) finding { return finding{where: "b", kind: k, address: "b:3888", text: "why"} }

@@ -9,8 +9,8 @@ import (
 type finding struct {
 	where   string
 	kind    findingKind
-	text    string // the problem, for unclear and incompatible
-	address string // the election address, for member
+	text    string // the problem, if the kind is unclear or incompatible
+	address string // the election address, if the kind is member
 }
 
 type findingKind uint8
@@ -34,8 +34,9 @@ type verdict struct {
 	fails     string // the reason why this server can never be admitted
 }
 
-// judge decides what a server does next. first specifies whether it is the server that may bootstrap an ensemble. It does so only if
-// all others are waiting too, because an unreachable server may belong to an ensemble with data.
+// judge decides what a server does next. The argument named first specifies whether this server is the one that may bootstrap an
+// ensemble. Even then, it bootstraps only if all other servers respond that they are waiting too, because an unreachable server may
+// belong to an ensemble with data.
 func judge(list []finding, first bool) verdict {
 	var open, begins, refusals []string
 	found := false

@@ -50,7 +50,8 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// Calm logs wait reasons through an engine.LimitedLogger. It logs a new text immediately and repeats an unchanged one every 30 seconds.
+// Calm logs the reasons why a server is waiting, through an engine.LimitedLogger. It logs a new message immediately and repeats an
+// unchanged message every 30 seconds.
 type Calm struct {
 	text    string
 	now     int64
@@ -62,7 +63,8 @@ const repeatInterval = 30 * time.Second
 // Say logs text unless it was logged recently. now is in milliseconds.
 func (c *Calm) Say(log *zerolog.Logger, now int64, text string) {
 	c.now = now
-	if c.limiter == nil || text != c.text { // a limiter treats texts that differ only after a colon as the same, so start a new one
+	// A limiter treats messages as equal if they differ only after a colon, so each new message needs a new limiter.
+	if c.limiter == nil || text != c.text {
 		c.text, c.limiter = text, engine.NewLimitedLogger(*log, 1, repeatInterval, func() time.Time { return time.UnixMilli(c.now) })
 	}
 	c.limiter.On(log, zerolog.InfoLevel, text).Msg(text)

@@ -21,7 +21,7 @@ type Presence struct {
 	Leader   messages.ServerID   `json:"leader,omitempty"`   // 0 if it has no leader
 	Excluded bool                `json:"excluded,omitempty"` // its vote does not count
 	Pristine bool                `json:"pristine,omitempty"` // it is a founder that has never had a leader
-	Seeded   bool                `json:"seeded,omitempty"`   // a pristine founder holds restored data
+	Seeded   bool                `json:"seeded,omitempty"`   // it is a pristine founder that holds restored data
 	Waiting  *waitingState       `json:"waiting,omitempty"`  // nil if it is a member
 }
 
@@ -80,8 +80,8 @@ type Answer struct {
 	BootstrapExpect int `json:"bootstrap_expect,omitempty"` // the leader's value, for a server that joins without one
 }
 
-// Departure requests the removal of one member. It is sent for an operator, or by a stopping server whose absence would break the
-// quorum.
+// Departure requests the removal of one member. It is sent on behalf of an operator, or by a stopping server whose absence would break
+// the quorum.
 type Departure struct {
 	Process uint64            `json:"process"`
 	ID      messages.ServerID `json:"id"`

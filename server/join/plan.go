@@ -8,17 +8,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// maxID is the highest id that is assigned automatically. The next one cannot be used with TTL nodes.
+// maxID is the highest server id that is assigned automatically. The id maxID+1 is incompatible with TTL nodes.
 const maxID = messages.MaxServerID - 1
 
 // Situation is the leader's input for deciding on a request.
 type Situation struct {
 	Members messages.Membership
 	Former  messages.Membership          // former members, whose ids are assigned last
-	Taken   map[messages.ServerID]bool   // the Affected members at which a process other than the requester responds
+	Taken   map[messages.ServerID]bool   // the members from Affected that are running as a process other than the requester
 	InStep  func(messages.ServerID) bool // reports whether a server is in sync and acknowledges proposals
-	// AutoRemoved is the version of the membership in which this leader removed the requesting server for being unreachable, or 0 if it
-	// did not.
+	// AutoRemoved is set if this leader removed the requesting server for being unreachable. It is the membership version that the removal
+	// produced, or 0 if there was no such removal.
 	AutoRemoved messages.Zxid
 }
 
@@ -95,8 +95,9 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	case r.Standing == Following && member && !stays:
 		return nil, own.ID, retryablef("server %d is at %s, not at %s", own.ID, present.Addresses[0], own.Addresses[0])
 	case r.Standing == Empty && r.Voter && replaced.ID != 0 && replaced.Role == messages.Participant:
-		// The number of voters stays the same even if this server never starts; it abstains until it is in sync. The change is proposed even
-		// if the membership stays identical, because its commit proves that this leader has a quorum without the lost disk.
+		// The server replaces a voter and inherits its vote, so the number of voters stays the same even if the server never starts. It
+		// abstains until it is in sync. The change is proposed even if the membership stays identical, because committing it proves that this
+		// leader has a quorum without the replaced voter's lost disk.
 		own.Role = messages.Participant
 		c.Joining = fmt.Sprintf("server.%d=%s", own.ID, own)
 		return c, own.ID, nil
@@ -148,12 +149,13 @@ func freeID(s Situation) messages.ServerID {
 	return 0
 }
 
-// Lost returns a member to remove because it has been unreachable for too long, or 0 if there is none. away holds how long each member
-// has been unreachable, and limit is the threshold in the same unit. No member is removed unless a majority of the current voters is in
-// sync.
+// Lost returns a member to remove because it has been unreachable for too long, or 0 if there is none. The away map holds how long each
+// member has been unreachable, and limit is the threshold in the same unit. No member is removed unless a majority of the current
+// voters is in sync.
 //
-// A voter is removed only if that leads to a smaller quorum. For example, removing one of three voters gains nothing, because the other
-// two are still both needed. It also loses a vote that the ensemble would need if that voter returned while another was down.
+// A voter is removed only if that leads to a smaller quorum. For example, removing one of three voters gains nothing, because a quorum
+// still needs both of the other two. The removal would even do harm: if the removed voter came back while another voter was down, it
+// could no longer restore the quorum.
 func Lost(m messages.Membership, inStep func(messages.ServerID) bool, away map[messages.ServerID]int64, limit int64) messages.ServerID {
 	voters := m.Voters()
 	n := 0
@@ -179,10 +181,11 @@ func Lost(m messages.Membership, inStep func(messages.ServerID) bool, away map[m
 	return 0
 }
 
-// minVoters returns the number of voters below which no member is removed automatically.
+// minVoters returns the minimum number of voters that automatic removal must leave.
 func minVoters(bootstrapExpect int) int { return max(bootstrapExpect, 3) }
 
-// lostAboveFloor is like Lost, but removes no voter if minVoters would stop the removals before the quorum becomes smaller.
+// lostAboveFloor is like Lost, but also respects minVoters. With an odd number of voters, the quorum becomes smaller only after two
+// removals, so a voter is removed only if minVoters allows both.
 func lostAboveFloor(m messages.Membership, inSync func(messages.ServerID) bool, away map[messages.ServerID]int64, limit int64,
 	bootstrapExpect int,
 ) messages.ServerID {
@@ -194,8 +197,9 @@ func lostAboveFloor(m messages.Membership, inSync func(messages.ServerID) bool, 
 }
 
 // PlanLeave returns the change that a departure needs, or nil if it needs none. It removes only d.ID, and only if a quorum of the
-// remaining voters is healthy. A server that is merely stopping is removed only if the others would otherwise lose their quorum and
-// enough voters remain. A member that is neither healthy nor absent is catching up, so an error caused by it is not final.
+// remaining voters is healthy. A server that is merely stopping is removed only if the others would otherwise lose their quorum and at
+// least max(3, bootstrapExpect) voters remain. A member that is neither healthy nor absent is catching up. If such a member prevents
+// the removal, the error is retryable.
 func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages.ServerID) bool, bootstrapExpect int,
 ) (*messages.MembershipChange, error) {
 	who, member := m.Member(d.ID)
@@ -225,10 +229,12 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	}
 }
 
-// Leave predicts which member a leader without Presence.Revision removes first when a server departs. If the others would have no
-// quorum, that is an absent voter or else the departing server. It returns 0 if they keep their quorum or if no other voter is in sync,
-// and fails while a voter is catching up. Members use it to avoid forwarding a departure that would remove another member. See
-// PlanLeave.
+// Leave predicts which member a leader of the previous release (one without Presence.Revision) would remove first when a server
+// departs. Members use the prediction to avoid forwarding a departure that would make such a leader remove a different member. Current
+// leaders use PlanLeave instead.
+//
+// If the remaining voters would have no quorum, Leave returns an absent voter or, if there is none, the departing server. It returns 0
+// if the remaining voters keep their quorum or if none of them is in sync. It returns an error while a voter is catching up.
 func Leave(m messages.Membership, inStep, absent func(messages.ServerID) bool, who messages.ServerID) (messages.ServerID, error) {
 	voters := m.Voters()
 	others := 0

@@ -14,11 +14,12 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 )
 
-// Reconciler requests admission and promotion to voter whenever this server lacks them. On the leader it also removes members that stay
-// unreachable.
+// Reconciler requests admission whenever this server is not a member, and promotion whenever it should be a voter but is not. On the
+// leader it also removes members that stay unreachable.
 //
-// It makes one request at a time. Enter and Remove call done once, either before they return (the actor has its own loop, so they may
-// block) or later on any goroutine. A request without a result is abandoned after 20 seconds.
+// It makes one request at a time. The Enter and Remove functions must call their done callback once, either before they return or later
+// on any goroutine. They may block, because the reconciler's actor has its own event loop. A request without a result is abandoned
+// after 20 seconds.
 type Reconciler struct {
 	Process         uint64
 	Status          func() cluster.Status
@@ -70,7 +71,8 @@ func (r *Reconciler) step(ctx context.Context, now int64) {
 	}
 }
 
-// request starts a request. When the result arrives, start passes a handler for it to finish.
+// request starts a request by calling the start function. When the result arrives, that function must call finish with a handler that
+// processes the result.
 func (r *Reconciler) request(now int64, start func(finish func(handler func(now int64)))) {
 	result := make(chan func(int64), 1)
 	start(func(handler func(int64)) { result <- handler })
@@ -175,18 +177,19 @@ type membershipState struct {
 	served  bool          // it was a serving member at the last check
 	voted   bool          // it was also a voter
 	last    messages.Zxid // version of the last membership that included this server
-	removed bool          // it was removed while serving; only the leader knows whether that was for an earlier absence
+	removed bool          // it was removed while serving; only the leader knows whether an earlier absence was the cause
 	out     bool          // it was removed or demoted deliberately
 
-	staleUntil int64 // until then, the status may predate a pause of this process
+	staleUntil int64 // until this time, the status may date from before a pause of this process
 }
 
 // suspendedMs is the gap between two checks after which a server assumes that it was suspended and may have missed changes.
 const suspendedMs = 5000
 
-// notePause detects a pause during which this server may have been removed automatically. The first round after the pause still sees
-// the old role. That must not make the removal look like an operator's, because the leader that knew it was automatic may have
-// restarted since.
+// notePause detects a process pause that was long enough for the leader to remove this server automatically. In the first round after
+// the pause, the status still shows the server as a serving member, so the removal would look like an operator's decision, which is
+// final. The server cannot rely on the leader to correct that mistake, because a leader that restarts forgets which removals were
+// automatic.
 func (p *membershipState) notePause(removeAfter time.Duration, now int64) {
 	if pause := now - p.seen; p.served && (pause >= suspendedMs || removeAfter > 0 && pause >= removeAfter.Milliseconds()) {
 		p.staleUntil = now + suspendedMs

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A removal counts as an operator's, which is final, only if the server was running when it happened.
+// A removal is treated as an operator's decision, and therefore as final, only if the server was running when it happened.
 func TestRemovalDuringAPauseIsNotFinal(t *testing.T) {
 	for pause, final := range map[int64]bool{250: true, 2000: false, 600_000: false} {
 		status := cluster.Status{Phase: zab.PhaseBroadcast}

@@ -17,8 +17,8 @@ import (
 // leaveRetryInterval is the time between two attempts to leave.
 const leaveRetryInterval = 50 * time.Millisecond
 
-// survey queries all members, because one that has just stopped may still appear to be following. Unreachable members are missing from
-// the result.
+// survey queries all members directly, because a member that has just stopped may still be listed as a follower. Unreachable members
+// are missing from the result.
 func (h *Host) survey(ctx context.Context) map[messages.ServerID]Presence {
 	ctx, cancel := context.WithTimeout(ctx, presenceTimeout)
 	defer cancel()
@@ -68,7 +68,8 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 }
 
 // forwardLeave forwards a departure to the leader. A leader of the previous release removes additional members to keep a quorum and
-// enforces no minimum number of voters, so it receives only departures that it would handle like this release.
+// enforces no minimum number of voters. A departure is therefore forwarded to such a leader only if the outcome would be the same as
+// with this release.
 func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {
 	forwarded := d.Passed
 	d.Passed = true
@@ -95,8 +96,8 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 	return h.toLeader(ctx, callLeave, d, false)
 }
 
-// removeLost commits the removal of an unreachable member. It does not wait for another change to finish, because the member may be
-// back by then.
+// removeLost commits the removal of an unreachable member. If another membership change is in progress, it fails instead of waiting,
+// because the member might come back during the wait.
 func (h *Host) removeLost(ctx context.Context, id messages.ServerID, c messages.MembershipChange) error {
 	select {
 	case h.turn <- struct{}{}:
@@ -186,8 +187,8 @@ func memberAt(m messages.Membership, text string) (messages.Member, error) {
 	return found[0], nil
 }
 
-// retry calls try until it succeeds, its error is final, or ctx is done. In the last case it returns the leader's most recent reason,
-// if any.
+// retry calls the try function until it succeeds, it returns a final error, or ctx is done. If ctx is done, retry returns the reason
+// for the leader's most recent rejection, if there was one.
 func retry(ctx context.Context, try func() error) error {
 	var reason error
 	for {

@@ -14,8 +14,8 @@ type Address struct {
 	ID       messages.ServerID `json:"id"`                 // 0 for an operator-supplied address that matches no member
 	Election string            `json:"election,omitempty"` // host:port
 	Client   string            `json:"client,omitempty"`   // host:port
-	// Guessed means that the server line has no client port, so Client uses the querying server's port. A different server may be
-	// listening there.
+	// Guessed means that the member's server line has no client port, so the Client field assumes the same port as on the querying server.
+	// A different server may be listening on that port.
 	Guessed bool `json:"guessed,omitempty"`
 	// Former means that no current member has this address.
 	Former bool `json:"former,omitempty"`
@@ -31,7 +31,7 @@ func (a Address) host() string {
 
 // AddressBook collects the addresses of members and former members, without duplicates. Current members must be added first.
 type AddressBook struct {
-	ClientPort int // assumed for server lines without a client port; 0 assumes none
+	ClientPort int // the port to assume for server lines without a client port; 0 for none
 	Addresses  []Address
 }
 
@@ -58,8 +58,8 @@ func (b *AddressBook) AddReport(r *Report) {
 	}
 }
 
-// AddClients adds client addresses (host:port). If an address's host has exactly one member, and that member's client port is unknown,
-// the address is attributed to it.
+// AddClients adds client addresses (host:port). An address is assigned to a member if that member is the only one on the host and its
+// client port is unknown.
 func (b *AddressBook) AddClients(clients []string) {
 	for _, client := range clients {
 		named := Address{Client: client}
@@ -121,7 +121,8 @@ func loopbackOnly(client, host string) bool {
 	return local(client) && !local(host)
 }
 
-// add merges an address into the entry with the same election address, or appends the parts that are new.
+// add merges an address into the entry with the same election address. If it cannot be merged, add appends a new entry with the
+// election and client addresses that are not listed yet.
 func (b *AddressBook) add(a Address) {
 	if slices.ContainsFunc(b.Addresses, func(o Address) bool { return o.Client == a.Client && !o.Guessed }) {
 		a.Client, a.Guessed = "", false

@@ -15,10 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Decide compares the states of an ensemble's servers. The order is nil if recovery is unnecessary or impossible, and the report gives
-// the reason. A server without a state counts as lost. If several states have the same id, the most informative one is used, or the
-// first among equals, but a leader in any of them prevents the recovery. nowMs is the current time in Unix milliseconds. Decide is a
-// pure function.
+// Decide compares the states of an ensemble's servers and returns a report and a recovery order. The order is nil if recovery is
+// unnecessary or impossible, and the report then gives the reason. A server without a state counts as lost. If several states have the
+// same server id, Decide uses the most informative one, or the first in case of a tie. However, if any of these states reports a
+// leader, there is no recovery. nowMs is the current time in Unix milliseconds. Decide is a pure function.
 func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 	d, err := compare(states)
 	if err != nil {
@@ -72,8 +72,8 @@ func compare(states []State) (*decision, error) {
 	return d, nil
 }
 
-// ensembleOf returns the id of the ensemble to recover. It is taken from the servers that the operator specified or, if those have no
-// data, from the others. It is 0 if none of them has an id.
+// ensembleOf returns the id of the ensemble to recover. The id is taken from the servers that the operator specified or, if those have
+// no data, from the other servers. It is 0 if no server has an ensemble id.
 func ensembleOf(states []State) (messages.EnsembleID, error) {
 	for _, asked := range []bool{true, false} {
 		var first *State
@@ -219,7 +219,7 @@ func compareHistories(a, b *State) int {
 	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last))
 }
 
-// quorum reports whether the servers that satisfy holds are enough to elect a leader.
+// quorum reports whether the servers that satisfy the given predicate are enough to elect a leader.
 func (d *decision) quorum(holds func(*State) bool) bool {
 	for _, rule := range d.rules {
 		if !rule.Quorum(func(id messages.ServerID) bool { s := d.state(id); return s != nil && holds(s) }) {
@@ -325,7 +325,7 @@ func unreachableRemedy(s *State) string {
 		"its data, stop it", s.ID, s.answeredAt())
 }
 
-// missing describes the writes that may have been lost with the lost servers, or returns "" if there can be none.
+// missing describes the writes that may exist only on the lost servers, or returns "" if no such writes are possible.
 func (d *decision) missing() string {
 	var gone []string
 	for _, m := range d.members.Members {

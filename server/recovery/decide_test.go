@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// of returns the states of an ensemble's servers. The first ones survive, each with the given counter as its last transaction, and the
-// rest are lost.
+// of returns the states of an ensemble's servers. There is one survivor for each value in last, which is the counter of its last zxid.
+// The remaining servers are lost.
 func of(servers int, last ...uint32) (states []State) {
 	var members strings.Builder
 	for i := range servers {

@@ -12,8 +12,8 @@ const orderTimeout = 30 * time.Second
 
 const standaloneText = "this server is standalone: there is no majority to lose"
 
-// Look returns the handler that reports what remains of the ensemble. write sends a JSON response. A nil Service represents a
-// standalone server.
+// Look returns the handler that reports what remains of the ensemble. The handler sends its JSON response with the write function. A
+// nil Service represents a standalone server.
 func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s == nil {
@@ -24,8 +24,8 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 	}
 }
 
-// Act returns the handler that performs the recovery. The query parameter agreed is the fingerprint of the report from Look. done is
-// called with the outcome, for the audit log.
+// Act returns the handler that performs the recovery. The query parameter "agreed" must be the fingerprint of the report from Look. The
+// done function is called with the outcome, for the audit log.
 func (s *Service) Act(
 	write func(w http.ResponseWriter, status int, answer any), done func(r *http.Request, failed bool),
 ) http.HandlerFunc {

@@ -11,18 +11,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Servers that are recovered separately cannot coordinate, so each server id has its own range of epochs in every generation. The
-// current time selects a position in the first half of the range. That separates two recoveries from copies of the same data directory,
-// unless their times are equal modulo timeSlots. The second half leaves room for 8192 elections before the next range starts.
+// Separate recoveries cannot coordinate, but must not choose the same epoch. Epochs are therefore divided into generations, and each
+// recovery moves to the next generation. Within a generation, each server id has its own range of epochs. The current time selects the
+// starting epoch from the first half of that range. Two recoveries from copies of the same data directory thus start at different
+// epochs, unless their times in milliseconds are equal modulo timeSlots. The second half of the range leaves room for 8192 elections
+// before the next server's range starts.
 const (
 	epochsPerServer     = 1 << 14
 	epochsPerGeneration = (messages.MaxServerID + 1) * epochsPerServer
-	timeSlots           = 1021 // prime, so that round intervals give different slots
+	timeSlots           = 1021 // a prime, so that times that differ by a round interval get different slots
 	epochsPerSlot       = 8
 )
 
-// firstEpoch returns the epoch for a recovery with a server's data, given the highest epoch that the survivors know. ok is false if the
-// epochs are exhausted, which happens after about 500 recoveries because clients treat a zxid as a signed number.
+// firstEpoch returns the starting epoch for a recovery from the given server's data. highest is the highest epoch that the survivors
+// know. ok is false if the epochs are exhausted. That happens after about 500 recoveries, because clients treat a zxid as a signed
+// number and its top bit must stay 0.
 func firstEpoch(highest uint32, server messages.ServerID, nowMs int64) (epoch uint32, ok bool) {
 	if highest > math.MaxInt32-2*epochsPerGeneration {
 		return 0, false
@@ -62,8 +65,8 @@ func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle st
 	return o, ""
 }
 
-// highestEpoch returns the highest known epoch. It includes servers that will not stay, so that none of their known zxids is issued
-// again.
+// highestEpoch returns the highest known epoch. It also considers servers that will not remain members, so that the recovered ensemble
+// never reuses a zxid that they are known to have.
 func (d *decision) highestEpoch() uint32 {
 	highest := d.members.Version.Epoch()
 	for i := range d.states {
@@ -84,7 +87,7 @@ func (d *decision) bestLine() (m messages.Member, ok bool) {
 	return m, ok
 }
 
-// givenUp returns the server lines of abandoned addresses, where a second leader could appear.
+// givenUp returns the server lines of the members that the recovery abandons. A second leader could later appear at their addresses.
 func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) {
 	all := slices.Clone(lost)
 	if listed, ok := d.members.Member(own.ID); ok && !slices.Equal(listed.Addresses, own.Addresses) {
@@ -98,7 +101,8 @@ func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) 
 	return lines
 }
 
-// givenUpBy returns the server lines of the members that a mark records as abandoned. Marks from the previous release have only Lost.
+// givenUpBy returns the server lines of the members that a recovery mark records as abandoned. Marks from the previous release have
+// only the Lost field.
 func givenUpBy(mark *messages.RecoveryMark) []string {
 	if mark == nil {
 		return nil

@@ -9,8 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// Recheck returns the reason why an order must not run now, or "" if it may. states must include the state of the server that has the
-// order, with Asked set. temporary means that some server is changing roles, so a later check may pass. Recheck is a pure function.
+// Recheck returns the reason why a recovery order must not run now, or "" if it may run. The states must include the state of the
+// server that holds the order, with the Asked field set. The temporary result is true if some server is changing roles, so that a later
+// check may pass. Recheck is a pure function.
 func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string, temporary bool) {
 	d, err := compare(states)
 	if err != nil {
@@ -25,8 +26,8 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 	return cmp.Or(d.majorityObstacle(), d.superseded(order)), false
 }
 
-// superseded describes a server whose data should be used instead, or returns "". If two servers have equal data and an order each, the
-// order with the lower epoch yields.
+// superseded describes a server whose data should be used instead of this server's, or returns "" if there is none. If two servers have
+// equal data and each holds a recovery order, the order with the higher epoch wins.
 func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
 	for i := range d.states {
@@ -107,10 +108,10 @@ func (r *Report) membership() messages.Membership {
 	return m
 }
 
-// Pending describes what is still missing from the outcome that an earlier report announced. It returns "" once one of the remaining
-// servers is the leader with the recovered history and the others are in sync with it.
+// Pending compares this report with the outcome that an earlier report announced, and describes what has not happened yet. It returns
+// "" once one of the remaining servers is the leader with the recovered history and the others are in sync with it.
 func (r *Report) Pending(announced *Report) string {
-	previousRelease := r.Members == "" // it reports neither Serving nor Recovery
+	previousRelease := r.Members == "" // that release reports neither Serving nor Recovery
 	leads := false
 	for _, was := range announced.Servers {
 		if !was.Stays {

@@ -11,11 +11,11 @@ import (
 
 // Report describes what remains of an ensemble and what a recovery would do. It is also the response of /recovery.
 type Report struct {
-	Possible bool              `json:"possible"` // the ensemble can be recovered with DataOf's data
+	Possible bool              `json:"possible"` // the ensemble can be recovered with the data of the server in DataOf
 	Obstacle string            `json:"obstacle"` // why recovery is not possible; "" if it is
 	Leader   messages.ServerID `json:"leader"`   // 0 if there is none
 	DataOf   messages.ServerID `json:"data_of"`  // the server with the newest data
-	Missing  string            `json:"missing"`  // writes that may be lost with the lost servers
+	Missing  string            `json:"missing"`  // writes that may exist only on the lost servers
 	Epoch    uint32            `json:"epoch"`    // first epoch of the recovered ensemble
 	Servers  []Server          `json:"servers"`  // members ordered by id, then former members that responded
 
@@ -25,11 +25,11 @@ type Report struct {
 	SecondLeaders []SecondLeader      `json:"second_leaders,omitempty"` // set only after a recovery
 }
 
-// The states of a server, in addition to those in which it has a leader: leader, follower and observer.
+// The states of a server without a leader. A server with a leader has the state "leader", "follower" or "observer".
 const (
 	Looking = "looking" // it is looking for a leader
 	Stopped = "stopped" // its data directory was read or, if last_zxid is missing, the operator vouched for its data
-	Leaving = "leaving" // it is leaving its last leader or its own leadership, and will start an election shortly
+	Leaving = "leaving" // it has just stopped leading or following, and will start an election shortly
 	Lost    = "lost"    // it does not respond
 	Earlier = "earlier" // it runs an earlier release, which cannot report the state of its data
 	Running = "running" // it responds and has no leader, but its election port is unreachable, so its data is unknown
@@ -50,7 +50,7 @@ type Server struct {
 	CurrentEpoch  uint32            `json:"current_epoch,omitempty"`
 	AcceptedEpoch uint32            `json:"accepted_epoch,omitempty"`
 	LastZxid      string            `json:"last_zxid,omitempty"`
-	LastTime      *time.Time        `json:"last_time,omitempty"` // time of that transaction, if it is still in the log
+	LastTime      *time.Time        `json:"last_time,omitempty"` // time of its last transaction, if that is still in the log
 	DataLost      bool              `json:"data_lost,omitempty"` // it has lost data and does not vote
 	Stays         bool              `json:"stays"`               // it would be a member of the recovered ensemble
 
@@ -83,7 +83,7 @@ type State struct {
 	Asked bool `json:"-"`
 
 	at       Address // where it responded; zero if it was not queried over the network
-	partial  bool    // only the client or admin port responded, so only State is known, and Last if it is serving
+	partial  bool    // only the client or admin port responded; just State and, if it is serving, Last are known
 	queryErr error   // why it did not report its state
 	earlier  bool    // it cannot report its state because it runs an earlier release
 	unseen   bool    // the operator vouches for its data
@@ -115,7 +115,7 @@ func ownLine(id messages.ServerID, memberships ...messages.Membership) string {
 	return ""
 }
 
-// latest reduces the former addresses of each server to the most recent one.
+// latest keeps only the most recent former address of each server.
 func latest(former messages.Membership) (m messages.Membership) {
 	for _, one := range former.Members {
 		one.Addresses = one.Addresses[:1]

@@ -132,7 +132,7 @@ func (s *Service) state() State {
 		a.State = Leaving
 	default:
 		a.Accepted, a.Current, a.Last, a.Abstains, a.LastMs = c.Accepted, c.Current, c.Last, c.Abstains, s.o.TxnTime(c.Last)
-		if c.Abstains && s.o.Store != nil && s.o.Store.MayVote() { // its data is intact, but its directory has no vote
+		if c.Abstains && s.o.Store != nil && s.o.Store.MayVote() { // its data is intact, but its data directory is not allowed to vote
 			a.Abstains, a.Excluded = false, cmp.Or(a.Excluded, cluster.ExcludedNewDirectory)
 		}
 		if c.Proposed.Version != 0 {
@@ -202,7 +202,8 @@ var ErrChanged = errors.New("the surviving servers or their data have changed si
 // ErrImpossible indicates that the ensemble cannot be recovered or does not need to be.
 var ErrImpossible = errors.New("nothing was changed")
 
-// Recover continues the ensemble with the survivors. agreed is the fingerprint of the report that the operator confirmed.
+// Recover performs the recovery, so that the ensemble continues with the survivors. The agreed argument is the fingerprint of the
+// report that the operator confirmed.
 func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	states := s.survey(ctx, s.addresses(nil))
 	r, order := Decide(states, s.o.Now())

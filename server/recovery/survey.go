@@ -60,8 +60,9 @@ func queryAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addre
 	return states
 }
 
-// query tries all ports of one address concurrently. The election port provides the complete state. The other ports help when it is
-// filtered or requires credentials, but show only whether the server is running and serving.
+// query tries all ports of one address concurrently. The election port provides the complete state. The client and admin ports are
+// fallbacks for when the election port is blocked by a firewall or requires credentials. They show only whether the server is running
+// and serving.
 func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
 	var others sync.WaitGroup
 	defer others.Wait()
@@ -131,8 +132,8 @@ func parseSrvr(a Address, text string) *State {
 	return s
 }
 
-// query returns nil unless the admin port on a current member's host identifies itself as that member. Former addresses are not
-// queried, because the HTTP client may send credentials and the address may have a new owner.
+// query returns the state that a current member reports on its admin port, or nil if the server on that port does not identify itself
+// as the member. Former addresses are not queried, because the HTTP client may send credentials and the address may have a new owner.
 func (p AdminPorts) query(ctx context.Context, a Address) *State {
 	if p.HTTP == nil || a.Former || a.ID == 0 {
 		return nil

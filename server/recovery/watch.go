@@ -47,8 +47,8 @@ func (s *Service) Watch(ctx context.Context) {
 	s.watch.rounds++
 }
 
-// checkStoredOrder runs the stored order if the majority is still lost. Otherwise it withdraws the order, which would run during some
-// later outage if it were kept. It reports whether the order has been dealt with.
+// checkStoredOrder runs the stored recovery order if the majority is still lost. Otherwise it withdraws the order, so that the order
+// cannot run during some later outage. It reports whether the order has been dealt with.
 func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	order, err := s.o.Store.StoredRecovery()
 	if order == nil || err != nil { // the quorum peer refuses to start with an unreadable order
@@ -74,7 +74,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 			return false
 		}
 		if obstacle = s.runStoredOrder(ctx, order); obstacle == "" {
-			return false // the next round finds the order gone, or retries
+			return false // the next round retries if the order is still stored
 		}
 	}
 	s.o.Log.Error().Str("reason", obstacle).Msg("withdrawing the recovery order stored by troupe recover; this server's data is unchanged")
@@ -136,7 +136,8 @@ func (s *Service) raiseAlarm(found []SecondLeader) {
 	s.secondLeaders.Store(&found)
 }
 
-// secondLeaders returns the servers at former addresses that are serving outside the recovered ensemble that own describes.
+// secondLeaders returns the servers at former addresses that are serving outside the recovered ensemble. The own argument is this
+// server's status.
 func secondLeaders(own cluster.Status, states []State, nowMs int64) (found []SecondLeader) {
 	for i := range states {
 		s := &states[i]
@@ -149,7 +150,8 @@ func secondLeaders(own cluster.Status, states []State, nowMs int64) (found []Sec
 	return found
 }
 
-// epochSlack is the number of elections by which a server of this ensemble may be ahead of the status that this server has just read.
+// epochSlack is how many epochs another member of this ensemble may be ahead of this server's status without counting as a second
+// leader. It allows for elections since the status was read.
 const epochSlack = 4
 
 // servesElsewhere reports whether a server's leader differs from this ensemble's leader.
@@ -163,7 +165,8 @@ func servesElsewhere(own cluster.Status, s *State) bool {
 		return true
 	}
 	if s.Ensemble != 0 && own.Ensemble != 0 && s.Ensemble != own.Ensemble {
-		// The address may have been reassigned. Only an ensemble that claims one of this ensemble's servers competes with it.
+		// The address may have been reassigned to an unrelated ensemble. The other ensemble is a conflict only if its membership includes one
+		// of this ensemble's servers.
 		return sharesServer(own.Members, theirs)
 	}
 	if s.Mark != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Question describes a status query: the queried server, the time, and the members that the server queried in turn.
+// Question describes a status query: the server that received it, its time, and the members whose status that server requested.
 type Question struct {
 	Asked   messages.ServerID
 	Now     time.Time
@@ -137,8 +137,9 @@ func (a *assessment) ensemble() {
 // established reports whether a server is in Zab's broadcast phase.
 func (f *Facts) established() bool { return f.Phase == zab.PhaseBroadcast.String() }
 
-// findLeader determines the leader. If two servers claim to lead, the one with the later epoch was elected later. If none does, the
-// leader may run an earlier release, so it is taken from the followers' responses.
+// findLeader determines the leader. If two servers claim to be the leader, the one with the higher epoch wins, because it was elected
+// later. If no server does, the leader may run an earlier release that cannot report its status, so its id is taken from the followers'
+// responses.
 func (a *assessment) findLeader() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
@@ -171,9 +172,9 @@ func (a *assessment) findLeader() {
 	}
 }
 
-// inSync reports whether a voter is in sync with the current leader. A member that does not respond is not, even if the leader has not
-// noticed yet. For a member of an earlier release, the leader's view is used. If the leader also runs an earlier release, the member
-// counts as in sync.
+// inSync reports whether a voter is in sync with the current leader. A member that does not respond is not in sync, even if the leader
+// has not noticed its absence yet. For a member that runs an earlier release, the leader's report is used. If the leader also runs an
+// earlier release, the member counts as in sync.
 func (a *assessment) inSync(id messages.ServerID) bool {
 	answer := a.answers[id]
 	switch {

@@ -13,7 +13,7 @@ import (
 func (a *assessment) follows() (some bool) {
 	for _, answer := range a.answers {
 		if f := answer.Facts; f != nil {
-			if f.State == Leader && f.established() { // the takeover has happened, and any server that still follows ZooKeeper is late
+			if f.State == Leader && f.established() { // the takeover is done, even if some servers still follow ZooKeeper
 				return false
 			}
 			some = some || f.Following != nil
@@ -66,7 +66,7 @@ func (a *assessment) following() {
 	}
 }
 
-// copied reports whether any server has ever had ZooKeeper's data and, if none has, the reason.
+// copied reports whether any server has ever received ZooKeeper's data. If none has, it also returns the reason.
 func (a *assessment) copied() (has bool, reason string) {
 	for _, m := range a.Members {
 		if m.Facts != nil && m.Facts.Following != nil {

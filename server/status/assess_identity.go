@@ -12,7 +12,7 @@ import (
 // splitHelp points to the procedure for a split ensemble.
 const splitHelp = "troupe help monitoring"
 
-// identify sets the ensemble id to the one that most responses have. In a tie, the queried server's id wins.
+// identify sets the report's ensemble id to the id that most members report. In a tie, the ensemble id of the queried server wins.
 func (a *assessment) identify() {
 	count := map[string]int{}
 	for _, id := range a.ids() {
@@ -39,7 +39,7 @@ func (a *assessment) outsider(id messages.ServerID) bool {
 	return f != nil && (f.Excluded != nil || a.foreign(f))
 }
 
-// exclusion reports why an outsider cannot vote.
+// exclusion adds a finding that explains why a responding server cannot vote.
 func (a *assessment) exclusion(m *Member) {
 	switch f := m.Facts; {
 	case f.Excluded == nil:
@@ -53,12 +53,12 @@ func (a *assessment) exclusion(m *Member) {
 	}
 }
 
-// otherServers reports servers that members have refused or found to be leaders. Most of them are not members, so they would not appear
-// otherwise.
+// otherServers adds findings for servers that a member has refused to connect to or has detected as a second leader. Most of these
+// servers are not members, so they would not otherwise appear in the report.
 func (a *assessment) otherServers() {
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
-		if f == nil || a.foreign(f) { // a foreign server refuses all members, and is reported itself
+		if f == nil || a.foreign(f) { // a server of another ensemble refuses all members and gets its own finding
 			continue
 		}
 		for _, l := range f.SecondLeaders {
@@ -77,7 +77,7 @@ func (a *assessment) otherServers() {
 	}
 }
 
-// shrunken reports an ensemble that has fewer voters than it should.
+// shrunken adds a finding if the ensemble has fewer voters than expected.
 func (a *assessment) shrunken() {
 	for _, answer := range a.answers {
 		if f := answer.Facts; f != nil && !a.foreign(f) {
@@ -104,7 +104,8 @@ func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 	return met, expected, met < expected
 }
 
-// noQuorum reports that too few voters are available. It suggests a recovery only if that is unlikely to create a second leader.
+// noQuorum adds a finding that too few voters are available. It suggests a recovery only if a recovery is unlikely to create a second
+// leader.
 func (a *assessment) noQuorum() {
 	if a.majorityGone() {
 		a.find(NoQuorum, Down, 0, recoverCommand, "%s: writes are unavailable until enough of them return; start them, or recover without them "+
@@ -115,7 +116,7 @@ func (a *assessment) noQuorum() {
 		"between the members", a.missing())
 }
 
-// majorityGone reports whether no server has seen a leader, or any of the missing members, for recoverAfter.
+// majorityGone reports whether, for at least recoverAfter, no server has had contact with a leader or with any of the missing members.
 func (a *assessment) majorityGone() bool {
 	for _, answer := range a.answers {
 		f := answer.Facts
@@ -137,7 +138,8 @@ func (r *Report) has(code string, member messages.ServerID) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == code && f.Member == member })
 }
 
-// showsSplit reports whether a finding means that clients may see different data. These come first among findings of one severity.
+// showsSplit reports whether a finding means that clients may see different data. Such findings are sorted before others of the same
+// severity.
 func (f *Finding) showsSplit() bool {
 	return slices.Contains([]string{TwoLeaders, SecondLeader, EnsembleIDs, PeerRefused, DigestMismatch, ServersDisagree}, f.Code)
 }

@@ -142,7 +142,7 @@ func versionOf(membership string) string {
 	return fmt.Sprintf("version %x (%s)", uint64(m.Version), strings.Join(ids, ", "))
 }
 
-// releases reports an unfinished upgrade.
+// releases adds a finding if the members run different releases.
 func (a *assessment) releases() {
 	by := map[string][]string{}
 	for _, m := range a.Members {

@@ -41,7 +41,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 		b.now.Format(time.RFC3339), (&Member{ID: c.env.Members.Self()}).name(), c.env.Build.Text)
 	parts := make(chan part)
 	ids := c.env.Members.IDs()
-	for _, id := range ids { // the members work while the report is built
+	for _, id := range ids { // the members prepare their parts while the report is built
 		go func() {
 			text, err := c.part(ctx, id)
 			select {

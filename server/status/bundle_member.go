@@ -18,7 +18,8 @@ import (
 // profileTime is the duration of the CPU profile in a bundle.
 const profileTime = 2 * time.Second
 
-// writePart writes this server's files of a bundle as a tar stream. A profile that cannot be taken is replaced by the reason.
+// writePart writes this server's files of a bundle as a tar stream. If a profile cannot be collected, the error message is written
+// instead.
 func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 	t, now := tar.NewWriter(to), time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()
 	var failed error

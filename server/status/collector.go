@@ -22,11 +22,12 @@ import (
 )
 
 const (
-	// sampleInterval is the time between samples of fast-changing values. Rates and latencies cover the last one to two loadIntervals.
+	// sampleInterval is the time between samples of fast-changing values. Rates and latencies are measured over a window of between
+	// loadInterval and 2*loadInterval.
 	sampleInterval, loadInterval = time.Second, 10 * time.Second
 	// callTimeout is how long the members may take to return their Facts. It is short because a user is waiting.
 	callTimeout = 2 * time.Second
-	// pipelineTimeout is the part of callTimeout that the member's own pipeline may take.
+	// pipelineTimeout is how long a member waits for its own pipeline while it collects its Facts. It counts toward callTimeout.
 	pipelineTimeout = time.Second
 )
 
@@ -39,7 +40,7 @@ type Collector struct {
 	metrics func() []byte // returns all metrics in Prometheus format; may be nil
 	admin   atomic.Value  // the admin port's address, as a string
 	task    *periodic.Task
-	rounds  int       // rounds so far; only the task uses this field and the next
+	rounds  int       // rounds so far; only the periodic task uses rounds and stored
 	stored  shortfall // the value on disk
 
 	mu        sync.Mutex

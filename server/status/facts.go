@@ -20,8 +20,8 @@ const (
 	Looking    State = "looking"
 )
 
-// Away is the state of a member that neither responds nor follows the leader. Unknown is the state of a member that does not respond
-// when no leader can report whether it follows.
+// Away is the state of a member that neither responds nor follows the leader. Unknown is the state of a member that does not respond,
+// if there is no leader to report whether the member is following.
 const (
 	Away    State = "away"
 	Unknown State = "unknown"

@@ -41,21 +41,21 @@ const (
 )
 
 const (
-	// maxLag is how far a member may lag before it is reported. A healthy member lags by milliseconds, and catches up on a few seconds
-	// after a burst of writes.
+	// maxLag is how far a member may lag before it is reported. A healthy member normally lags by milliseconds. After a burst of writes it
+	// may briefly lag by a few seconds.
 	maxLag = 10 * time.Second
 	// A disk that fills within a day is urgent. One that fills within three days gets a note.
 	fullSoon, fullLater = 24.0, 72.0 // hours
 	// minDiskFree leaves space for a few log files and a snapshot of a typical tree.
 	minDiskFree = 1 << 30
-	// Every write waits for an fsync. Clients notice a p99 of fsyncSlow, and writes queue up at an average of fsyncVerySlow. Fewer than
-	// minFsyncs samples are ignored, because any disk stalls occasionally.
+	// Every write waits for an fsync. Clients notice delays when the p99 fsync latency reaches fsyncSlow, and writes queue up when the
+	// average reaches fsyncVerySlow. A measurement with fewer than minFsyncs samples is ignored, because any disk stalls occasionally.
 	fsyncSlow, fsyncVerySlow = 100.0, 500.0 // ms
 	minFsyncs                = 5
-	// maxOpenFilesRatio is the fraction of the file descriptor limit that may be in use. One wave of reconnecting clients can take the
-	// rest.
+	// maxOpenFilesRatio is the fraction of the file descriptor limit that may be in use before it is reported. One wave of reconnecting
+	// clients can use up the remaining descriptors.
 	maxOpenFilesRatio = 0.85
-	// Getting a new certificate can take an organization two weeks.
+	// Expiring certificates are reported this early because getting a new certificate can take an organization two weeks.
 	expiresSoon, expiresLater = 14 * 24 * time.Hour, 30 * 24 * time.Hour
 	// backupLate is how late a backup may be. A backup takes time, and a new leader may start it over.
 	backupLate = time.Hour

@@ -5,7 +5,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine/metric"
 )
 
-// load measures the recent load, since the older of the last two marks.
+// load measures the recent load, starting from the older of its two marks. A mark is a snapshot of the metrics at the start of a
+// period.
 type load struct {
 	summaries [3]*metric.Summary // reads, writes and fsyncs, in microseconds
 	marks     [2]mark            // older one first

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// View is the response of one server that an operator has named. Several are needed, because a member's report cannot show a server
-// that has left its membership.
+// View is the response of one server that an operator has named. The views of several servers are compared, because a member's report
+// cannot show a server that its membership no longer lists.
 type View struct {
 	Server string  // its client address, as the operator wrote it
 	Report *Report // nil if its admin port does not respond
@@ -75,7 +75,7 @@ func (r *Report) difference(other *Report) string {
 	return ""
 }
 
-// factsOf returns r's Facts for the server that produced another report, or nil.
+// factsOf returns the Facts that r holds about the server that produced the other report, or nil if it holds none.
 func (r *Report) factsOf(other *Report) *Facts {
 	for _, m := range r.Members {
 		if m.ID == other.Asked {

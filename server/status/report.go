@@ -68,6 +68,7 @@ type Member struct {
 	Problem       string            `json:"problem"`         // why it did not respond
 	LagZxids      *int64            `json:"lag_zxids"`       // lag behind the leader; this and the next two are null if unknown
 	LagSeconds    *int64            `json:"lag_seconds"`
-	AwaySeconds   *int64            `json:"away_seconds"` // since the leader lost contact, or was elected without it
-	Facts         *Facts            `json:"facts"`        // null if it did not respond
+	// time since the leader lost contact with it or, if they never had contact, since the election
+	AwaySeconds *int64 `json:"away_seconds"`
+	Facts       *Facts `json:"facts"` // null if it did not respond
 }

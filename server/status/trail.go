@@ -63,7 +63,8 @@ func (t *trail) all(now int64, last messages.Zxid, connected []zab.LearnerStatus
 	return list
 }
 
-// missing counts the transactions between two zxids. If has is from an earlier epoch, it counts only those of the current epoch.
+// missing counts the transactions that a learner lacks, given its zxid (has) and the leader's zxid (last). If the learner's zxid is
+// from an earlier epoch, only the transactions of the current epoch are counted.
 func missing(has, last messages.Zxid) int64 {
 	switch {
 	case has >= last:
@@ -74,7 +75,8 @@ func missing(has, last messages.Zxid) int64 {
 	return int64(last.Counter())
 }
 
-// since returns how many seconds ago the leader first had a transaction after a zxid, or 0 if it had none at the last sample.
+// since returns the age in seconds of the leader's oldest transaction after the given zxid, or 0 if the leader had no later transaction
+// at the last sample.
 func (t *trail) since(now int64, has messages.Zxid) int64 {
 	for _, p := range t.passed {
 		if p.zxid > has {

@@ -1,7 +1,7 @@
 package status
 
 // trend tracks how fast the free space of a disk shrinks. Log files are preallocated and deleted after snapshots, so free space
-// fluctuates constantly. Only a drop below all earlier values counts as growth.
+// fluctuates constantly. Disk usage therefore counts as growing only when the free space drops below all earlier values.
 type trend struct {
 	started int64 // minute of the first sample
 	minute  []lowest
@@ -13,15 +13,16 @@ type lowest struct{ minute, free int64 }
 const (
 	trendKept       = 24 * 60 // minutes
 	minTrendHistory = 10      // minutes of history needed for an estimate
-	// trendNoise is the amount that preallocation may take at any time without indicating real growth.
+	// trendNoise is the number of bytes that log preallocation may take at any time. A smaller loss of free space does not count as
+	// growth.
 	trendNoise = 128 << 20
 )
 
-// trendSpans are the windows, in minutes, whose free space is compared with the time before. The short one detects sudden growth and
-// the long one slow growth.
+// trendSpans are the lengths of two recent time windows, in minutes. The minimum free space within each window is compared with the
+// minimum before it. The short window detects sudden growth, and the long window detects slow growth.
 var trendSpans = [...]int64{60, trendKept / 2}
 
-// sample records the free space in a minute. Minutes never decrease.
+// sample records the free space at the given minute. The minute must not decrease from one call to the next.
 func (t *trend) sample(minute, free int64) {
 	n := len(t.minute)
 	switch {

@@ -17,8 +17,8 @@ import (
 const shortfallFile = "expectedVoters"
 
 // shortfall records that an ensemble has lost voters without an operator's decision: by recovery, automatic removal or replacement. The
-// membership alone cannot distinguish that from a deliberate change. One member's record is enough, because the verdict is not ok
-// anyway while that member does not respond.
+// membership alone cannot distinguish such a loss from a deliberate change. It is enough for one member to keep this record: if that
+// member does not respond, the ensemble is reported as unhealthy anyway.
 type shortfall struct {
 	Expected int    `json:"expected"` // voters before the loss; 0 if none are missing
 	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
@@ -31,7 +31,8 @@ func (s *shortfall) lost(before, now int) {
 	s.observe(now)
 }
 
-// observe ends the shortfall when the voters are back, or when an operator removes another one and so chooses a smaller size.
+// observe ends the shortfall when the expected number of voters is reached again, or when an operator removes another voter and thereby
+// chooses a smaller ensemble.
 func (s *shortfall) observe(voters int) {
 	if voters >= s.Expected || voters < s.Voters {
 		s.Expected, voters = 0, 0
@@ -56,7 +57,8 @@ func (s *shortfall) recovered(mark *messages.RecoveryMark, voters int) {
 	s.lost(before, voters)
 }
 
-// VotersRemoved records that this leader has reduced the number of voters from before without an operator's request.
+// VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
+// the removal.
 func (c *Collector) VotersRemoved(before int) {
 	if s, ok := c.env.Ensemble(); ok {
 		c.mu.Lock()
@@ -65,7 +67,8 @@ func (c *Collector) VotersRemoved(before int) {
 	}
 }
 
-// ExpectedVoters returns bootstrapExpect if it is set, otherwise the number of voters before an unplanned loss, or 0 if there was none.
+// ExpectedVoters returns bootstrapExpect if it is set. Otherwise it returns the number of voters before an unplanned loss of voters, or
+// 0 if there was no such loss.
 func (c *Collector) ExpectedVoters() int {
 	if n := c.env.Config.Join.BootstrapExpect; n > 0 {
 		return n
@@ -90,7 +93,7 @@ func (c *Collector) countVoters() {
 	})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.env.Board.Status() // read under the lock, so that an older count never follows a newer one
+	s := c.env.Board.Status() // read under the lock, so that a stale count cannot overwrite a newer one
 	voters := len(s.Members.Voters())
 	c.shortfall.observe(voters)
 	if mark != nil && mark.Survived(s.ID) {

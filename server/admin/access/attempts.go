@@ -29,8 +29,8 @@ func (a *attempts) wait(user string) time.Duration {
 	return max(left-(attemptsBurst-1)*attemptsInterval, 0)
 }
 
-// failed records a failure. If too many users are tracked, all are forgotten. Forcing that costs an attacker more requests than it
-// gains.
+// failed records a failed login. If too many users are tracked, it clears the whole table. An attacker can force that, but filling the
+// table takes more requests than the extra guesses that it gains.
 func (a *attempts) failed(user string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

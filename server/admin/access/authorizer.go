@@ -19,16 +19,16 @@ type Options struct {
 	Auth *auth.Registry
 	// RootACL returns the ACL of the root node, or false while the server is not serving.
 	RootACL func() ([]messages.ACL, bool)
-	// StoredRootACL replaces RootACL for local requests while the server is not serving. It returns false unless the request reads the
-	// stored data that the ACL belongs to. It may be nil.
+	// StoredRootACL returns the ACL of / as stored on disk. It is used instead of RootACL for local requests while the server is not
+	// serving. It returns false unless the request is for the data on disk, which that ACL protects. It may be nil.
 	StoredRootACL func(*http.Request) ([]messages.ACL, bool)
-	// Closed requires a role from every caller.
+	// Closed means that the port is not open to everyone: every caller must have the role that the route requires.
 	Closed bool
 	Roles  Roles
-	// Certificate admits only callers that presented a client certificate. The TLS handshake requires one, but the port may also accept
-	// plaintext requests.
+	// Certificate restricts the port to callers that presented a client certificate. The TLS handshake already requires a certificate, but
+	// the port may also accept plaintext requests, which have no handshake.
 	Certificate bool
-	// ForwardedFor trusts the client address that a proxy reports (IPAuthenticationProvider.usexforwardedfor).
+	// ForwardedFor makes the Authorizer trust the client address that a proxy reports (IPAuthenticationProvider.usexforwardedfor).
 	ForwardedFor bool
 	Runtime      *engine.Runtime
 	Log          zerolog.Logger
@@ -54,8 +54,9 @@ type Rejection struct {
 	ownLogin bool // the web page has its own login form
 }
 
-// ownLoginHeader is sent by pages that have their own login form. With the usual WWW-Authenticate header the browser would prompt a
-// second time, while the page kept using the credentials that were entered first.
+// ownLoginHeader is a request header sent by web pages that have their own login form. Rejections of such requests avoid the usual
+// WWW-Authenticate challenge. Otherwise the browser would show its own password prompt, while the page kept sending the credentials
+// from its form.
 const ownLoginHeader = "X-Troupe-Login"
 
 // Header writes the status code and its headers. The caller writes the body.
@@ -93,7 +94,8 @@ func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Reque
 
 type storedRootKey struct{}
 
-// withStoredRootACL reads the stored ACL once per request. That is expensive, so remote callers cannot cause it.
+// withStoredRootACL reads the ACL of / from disk, once per request, and stores it in the request's context. The read is expensive, so
+// it is done only for local callers.
 func (z *Authorizer) withStoredRootACL(r *http.Request) *http.Request {
 	if z.o.StoredRootACL == nil || !fromThisMachine(r) {
 		return r
@@ -127,7 +129,7 @@ func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
 		return nil
 	case !c.authenticated && !c.refused:
 		text := "Auth info is missing for the command: it requires the role " + need.String() + ", so provide a user name and password"
-		if !serving { // explain the cause to callers that normally need no credentials
+		if !serving { // tell callers that normally need no credentials why they need them now
 			text += ". The server is not serving, so it cannot check permissions on /: see `troupe status`"
 		}
 		return &Rejection{Status: http.StatusUnauthorized, Text: text}
@@ -161,8 +163,9 @@ func (z *Authorizer) Wrap(need Role, next http.Handler) http.Handler {
 	return z.wrap(need, false, next)
 }
 
-// WrapAlways restricts a handler to callers with the given role, even on an open port. A local caller needs no credentials while
-// everyone has all permissions on /, because any made-up user would have the role.
+// WrapAlways restricts a handler to callers with the given role, even on a port that is open to everyone. As an exception, a local
+// caller needs no credentials if the ACL of / grants all permissions to everyone, because the caller could then get the role with any
+// made-up user name.
 func (z *Authorizer) WrapAlways(need Role, next http.Handler) http.Handler {
 	return z.wrap(need, true, next)
 }

@@ -131,7 +131,7 @@ func TestCredentials(t *testing.T) {
 }
 
 // TestOpenRootACL checks that if everyone has all permissions on /, local callers are authorized, as in ZooKeeper, and remote callers
-// are not. A made-up user proves nothing, so local callers need no credentials. A subset of the permissions is never enough.
+// are not. Local callers need no credentials, because any made-up user would be accepted. A subset of the permissions is never enough.
 func TestOpenRootACL(t *testing.T) {
 	s := newSetup(t, nil)
 	s.root = messages.WorldACL(messages.PermAll)

@@ -21,7 +21,8 @@ const (
 // String returns the name of the role as used in the configuration.
 func (r Role) String() string { return [...]string{"nobody", "viewer", "operator", "admin"}[r] }
 
-// Roles lists the identities that have each role, in addition to the superuser and the owners of the root node.
+// Roles lists the identities that are granted each role. The superuser and callers with all permissions on / are admins without being
+// listed.
 type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
@@ -39,8 +40,9 @@ func (z *Authorizer) role(ids []messages.Identity) Role {
 	return Nobody
 }
 
-// ownsRoot reports whether a caller has all permissions on /. Permissions granted to everyone count only for local callers on an open
-// port, as in ZooKeeper. Otherwise they are ignored, because anyone can make up a user and the nodes below / may have stricter ACLs.
+// ownsRoot reports whether a caller has all permissions on /. ACL entries for world:anyone count only for local callers on a port that
+// is open to everyone, as in ZooKeeper. For other callers these entries are ignored, because anyone can make up a user name and the
+// nodes below / may have stricter ACLs.
 func (z *Authorizer) ownsRoot(r *http.Request, c *Caller, acl []messages.ACL) bool {
 	if auth.IsSuper(c.IDs) {
 		return true
@@ -60,7 +62,8 @@ func (z *Authorizer) ownsRoot(r *http.Request, c *Caller, acl []messages.ACL) bo
 	return true
 }
 
-// trusts reports whether a request without credentials would be authorized with those of any made-up user.
+// trusts reports whether a request may proceed without credentials, which is the case if the credentials of any made-up user would
+// authorize it.
 func (z *Authorizer) trusts(r *http.Request) bool {
 	if z.o.Closed || !fromThisMachine(r) || r.Header.Get("Authorization") != "" {
 		return false

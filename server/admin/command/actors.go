@@ -14,8 +14,8 @@ func (actorsCommand) about() Info {
 	}
 }
 
-// actorsResult holds times in microseconds. Now is a monotonic clock. Between two responses, the busy time of a saturated loop grows as
-// much as Now does.
+// actorsResult holds times in microseconds. The Now field is a reading of a monotonic clock. If an event loop is saturated, its busy
+// time increases between two responses by the same amount as Now.
 type actorsResult struct {
 	Now    int64         `json:"now_us"`
 	Fsync  int64         `json:"fsync_us"` // the part of the sync actor's time spent waiting for the disk

@@ -11,7 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// alwaysAllowed is the word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
+// alwaysAllowed is the four-letter word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
 const alwaysAllowed = "srvr"
 
 // Operator identifies the caller of a command for the audit log.
@@ -20,7 +20,8 @@ type Operator struct {
 	IDs     []messages.Identity
 }
 
-// Audit records in the audit log that a command was run or refused, if the command changes something or exposes all data.
+// Audit writes an audit log entry for a command that was run or refused. Only commands that change something or expose all data are
+// logged.
 func Audit(env *Environment, about Info, by Operator, failed bool) {
 	if len(about.Names) > 0 && (about.Post || about.Changes || about.Guarded) {
 		env.Audit.Operator(by.IDs, by.Address, about.Names[0], failed)
@@ -47,11 +48,11 @@ func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) [
 		return w.Bytes()
 	}
 	result.(texter).text(&w)
-	// Commands escape line breaks in client-supplied text. This also escapes terminal control characters.
+	// The commands have already escaped line breaks in client-supplied text. PrintableLines also escapes terminal control characters.
 	return []byte(messages.PrintableLines(w.String()))
 }
 
-// wordArguments decodes the only argument that any four-letter word takes: the 8-byte mask of stmk.
+// wordArguments decodes the argument of a four-letter word. Only stmk takes an argument: an 8-byte trace mask.
 func wordArguments(word string, argument []byte) url.Values {
 	if word != "stmk" || len(argument) < 8 {
 		return nil

@@ -17,8 +17,8 @@ type (
 	}
 	mntrSummary struct {
 		key      string
-		detailed bool  // reports more percentiles than the median
-		unit     int64 // divisor that converts to ZooKeeper's unit; its times are in milliseconds
+		detailed bool  // reports other percentiles in addition to the median
+		unit     int64 // divisor that converts to ZooKeeper's unit (milliseconds for times)
 		read     func(*engine.Metrics) (all, recent engine.SummaryValues)
 	}
 	// mntrSet has a summary for each server or namespace.

@@ -30,9 +30,10 @@ type writesResult struct {
 	Writes []writeReport `json:"writes"` // slowest first, or in request order if zxids were given
 }
 
-// writeReport is the latency breakdown of one write. Time is the transaction's Unix time in milliseconds. Parts are in microseconds and
-// add up to Total. Whole is false if the write did not come from a client of this server or shared a batch with a slower write. In that
-// case the session, operation, path and the time spent before and after the stages are unknown.
+// writeReport is the latency breakdown of one write. The Time field is the transaction's Unix time in milliseconds. The entries of
+// Parts are in microseconds and add up to Total. The Whole field is false if the write came from a client of another server, or if it
+// shared a batch with a slower write. In both cases the session, operation and path are unknown, as is the time spent before and after
+// the pipeline stages.
 type writeReport struct {
 	Time      int64  `json:"time"`
 	Session   string `json:"session"`

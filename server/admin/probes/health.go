@@ -21,9 +21,9 @@ const (
 	recoveryTimeout = 30 * time.Second
 )
 
-// Live checks whether this server is alive. While it is serving, each pipeline stage must process a probe message in time. The log
-// writer is not probed, because a restart does not help with a slow disk. While it is not serving, a recovery must be making progress
-// or the actor that manages the server's role must respond.
+// Live checks whether this server is alive. While the server is serving, each pipeline stage must process a probe message in time. The
+// log writer is not probed, because a restart does not help with a slow disk. While the server is not serving, it counts as alive if
+// loading its data from disk is making progress, or if the actor that manages its role responds.
 func (p *Prober) Live() []Check { return p.live.get(p.alive) }
 
 func (p *Prober) alive() []Check {
@@ -59,7 +59,8 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 	return checks
 }
 
-// touch waits until an actor processes a Touch message. The actor library replies to it for every kind of actor.
+// touch waits until an actor processes a Touch message. The actor library itself replies to that message, so this works for every kind
+// of actor.
 func (p *Prober) touch(pid *actor.PID) error {
 	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.timeout).Result()
 	if errors.Is(err, actor.ErrTimeout) {

@@ -15,7 +15,7 @@ import (
 type Prober struct {
 	env      *command.Environment
 	started  time.Time     // includes the monotonic clock reading
-	timeout  time.Duration // for an actor to process a probe message
+	timeout  time.Duration // timeout for an actor to process a probe message
 	live     shared[[]Check]
 	standing shared[standingResult]
 }
@@ -61,7 +61,7 @@ func handle[A any](calls *members.Calls, name string, do func(ctx context.Contex
 // process is a member's report about itself.
 type process struct {
 	StartedMs int64             `json:"started_ms"` // Unix time
-	UptimeMs  int64             `json:"uptime_ms"`  // 0 from the previous release
+	UptimeMs  int64             `json:"uptime_ms"`  // 0 if the member runs the previous release
 	Release   string            `json:"release"`
 	Commit    string            `json:"commit"` // empty if the binary has no commit information
 	Leader    messages.ServerID `json:"leader"` // its leader (itself on the leader), or 0 if it has none

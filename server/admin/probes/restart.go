@@ -154,7 +154,7 @@ func (p *Prober) restartSelf(ctx context.Context, o restartRequest) (any, error)
 // Move describes a leadership transfer.
 type Move struct {
 	From messages.ServerID `json:"from"`
-	To   messages.ServerID `json:"to"` // 0 in a request selects the most up-to-date voter
+	To   messages.ServerID `json:"to"` // in a request, 0 selects the most up-to-date voter
 }
 
 // MoveLeader asks the current leader to transfer leadership.

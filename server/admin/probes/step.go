@@ -27,7 +27,7 @@ type Standing struct {
 type Member struct {
 	ID         messages.ServerID `json:"id"`
 	Role       string            `json:"role"`             // participant or observer
-	InStep     bool              `json:"in_step"`          // it responds and has everything that was committed when the check started
+	InStep     bool              `json:"in_step"`          // it responds and has all transactions committed before the check
 	SafeToStop bool              `json:"safe_to_stop"`     // a quorum stays in sync without it
 	Reason     string            `json:"reason,omitempty"` // why it is not safe to stop
 }
@@ -100,8 +100,8 @@ const (
 	syncTimeout = 2 * time.Second
 	// confirmTimeout is the timeout for the second heartbeat, which goes to learners that have just replied.
 	confirmTimeout = time.Second
-	// syncPollInterval is how often the leader's status of its learners is read. The leader refreshes it slightly more often, so a link
-	// that closed before the check is not mistaken for a responsive one.
+	// syncPollInterval is how often the leader's published status of its learners is read. The leader refreshes that status slightly more
+	// often, so a learner whose connection closed before the check is not mistaken for a responsive learner.
 	syncPollInterval = 30 * time.Millisecond
 )
 
@@ -114,8 +114,9 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 			Role: messages.Participant.String(), InStep: p.env.View() != nil, Reason: "standalone server: stopping it causes an outage",
 		}}}, nil
 	}
-	// A learner may have replied to the first heartbeat and gone silent while the leader waited for another learner. Also, a leader that
-	// was suspended first reads messages that were sent long ago. So only learners that also reply to a second heartbeat count.
+	// Only learners that reply to two consecutive heartbeats count as in sync. One heartbeat is not enough, for two reasons. A learner may
+	// reply and then fail while the leader is still waiting for another learner. And a leader process that resumes after a suspension
+	// first reads old replies, which look new.
 	s, answered, err := p.heartbeat(ctx, syncTimeout, nil)
 	if err == nil {
 		s, answered, err = p.heartbeat(ctx, confirmTimeout, answered)
@@ -131,8 +132,8 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	return judge(s.Members, s.ID, answered)
 }
 
-// heartbeat returns the members that are in sync, once all connected learners have replied to a new heartbeat or the timeout has
-// passed. If among is not nil, only those learners count.
+// heartbeat sends a new heartbeat and waits until all connected learners have replied or the timeout has passed. It returns the members
+// that are in sync. If the among argument is not nil, only the learners in it are considered.
 func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool,
 ) (s cluster.Status, inSync map[messages.ServerID]bool, err error) {
 	asked := p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader's timestamps have millisecond resolution
@@ -172,8 +173,8 @@ func leads(s cluster.Status) bool {
 	return s.State == messages.Leading && s.Phase == zab.PhaseBroadcast
 }
 
-// followersInSync returns the leader and the learners that have replied since the check started and have everything that was committed
-// then. all reports whether that includes every connected learner.
+// followersInSync returns the members that are in sync: the leader, and each learner that has replied since the check started and has
+// all transactions committed before the check. The second result reports whether every connected learner is in sync.
 func followersInSync(s cluster.Status, asked int64, committed messages.Zxid) (inSync map[messages.ServerID]bool, all bool) {
 	inSync, all = map[messages.ServerID]bool{s.ID: true}, true
 	for _, l := range s.Learners {
@@ -215,8 +216,8 @@ type standingResult struct {
 const (
 	// leaderTimeout is how long the leader may take to respond.
 	leaderTimeout = syncTimeout + 3*time.Second
-	// processTimeout is how long the members may take to report on themselves. They normally respond immediately, so it only limits the
-	// wait for unreachable ones.
+	// processTimeout is the timeout for the members to report on themselves. Members normally respond immediately, so the timeout matters
+	// only for unreachable members.
 	processTimeout = time.Second
 )
 
@@ -228,7 +229,7 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 	if s.State != messages.Looking {
 		return p.askLeader(ctx, s.Leader)
 	}
-	// This server may be cut off while the others have a leader.
+	// This server may be partitioned from the other members, which may still have a leader.
 	for _, other := range p.processes(ctx) {
 		if leader := other.Value.Leader; other.Err == nil && leader != 0 {
 			return p.askLeader(ctx, leader)

@@ -59,8 +59,8 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 	return nil, &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
 }
 
-// retryableBody is a request body that can be sent again as long as none of it has been read, as when the server demands credentials
-// first.
+// retryableBody is a request body that can be sent again as long as none of it has been read. That is the case when the server demands
+// credentials before it accepts the body.
 type retryableBody struct {
 	io.Reader
 	begun atomic.Bool

@@ -116,7 +116,7 @@ func joinUnique(errs []error) error {
 	return errors.Join(once...)
 }
 
-// probe checks that the default admin port on server's host belongs to the ensemble that has server as a client address.
+// probe checks that the default admin port on the host of the given client address belongs to the same ensemble as that address.
 func probe(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -140,7 +140,8 @@ func probe(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	return p, nil
 }
 
-// baseURL converts [https://]host:port to a base URL. It drops any path, which other commands accept as the admin command URL.
+// baseURL converts [https://]host:port to a base URL. Other commands accept the address with the path of the admin commands appended,
+// so baseURL accepts a path too and drops it.
 func baseURL(text string) (string, error) {
 	scheme, rest := "http://", strings.TrimPrefix(text, "http://")
 	if secure, ok := strings.CutPrefix(text, "https://"); ok {
