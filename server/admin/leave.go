@@ -25,7 +25,7 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	case err == nil && n >= 0 && n <= messages.MaxServerID:
 		id = messages.ServerID(n)
 	case err == nil || text == "": // a misspelled parameter must not remove this server
-		http.Error(w, "the member query parameter must be the id or host of a member", http.StatusBadRequest)
+		http.Error(w, `parameter "member" must be the server id or host name of a member`, http.StatusBadRequest)
 		return
 	default:
 		host = text

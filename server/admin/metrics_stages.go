@@ -16,7 +16,7 @@ var stageDescs = struct{ up, shown, refused, held, failures, stuck, counter *pro
 	refused:  metricDesc("stage_refused_total", "Items rejected by a custom stage or by its failure policy.", "stage"),
 	held:     metricDesc("stage_held", "Items that a custom stage is holding and has not yet forwarded.", "stage"),
 	failures: metricDesc("stage_failures_total", "Failures of a custom stage.", "stage"),
-	stuck:    metricDesc("stage_stuck_total", "Failures of a custom stage that were caused by the stage being stuck.", "stage"),
+	stuck:    metricDesc("stage_stuck_total", "Number of times that a custom stage failed because it was stuck.", "stage"),
 	counter:  metricDesc("stage_counter", "A counter defined by a custom stage.", "stage", "name"),
 }
 

@@ -59,11 +59,11 @@ var serverMetrics = []metricRow{
 			zxid, _, _ := s.env.LastSnap()
 			return float64(zxid)
 		}),
-	gauge("recovery_snapshot_seconds", "Time that the last recovery took to load the snapshot.",
+	gauge("recovery_snapshot_seconds", "Time taken to load the snapshot when the state was last recovered from disk.",
 		func(s *metricSources) float64 { return float64(s.metrics.StartLoadMs.Load()) / 1000 }),
-	gauge("recovery_log_seconds", "Time that the last recovery took to replay the log.",
+	gauge("recovery_log_seconds", "Time taken to replay the log when the state was last recovered from disk.",
 		func(s *metricSources) float64 { return float64(s.metrics.StartReplayMs.Load()) / 1000 }),
-	gauge("recovery_log_transactions", "Transactions that the last recovery replayed.",
+	gauge("recovery_log_transactions", "Transactions replayed when the state was last recovered from disk.",
 		func(s *metricSources) float64 { return float64(s.metrics.StartReplayed.Load()) }),
 }
 
@@ -99,7 +99,7 @@ var actorMetrics = []metricRow{
 		func(m *engine.Metrics) *engine.Counter { return &m.SessionlessExpired }),
 	counter("tls_handshakes_failed_total", "Failed client TLS handshakes.",
 		func(m *engine.Metrics) *engine.Counter { return &m.HandshakesFailed }),
-	counter("tls_handshakes_exceeded_total", "TLS handshakes aborted because too many were waiting for their clients.",
+	counter("tls_handshakes_exceeded_total", "TLS handshakes aborted because too many handshakes were waiting for data from their clients.",
 		func(m *engine.Metrics) *engine.Counter { return &m.HandshakesExceeded }),
 	counter("sessions_expired_total", "Sessions that expired because their client was silent.",
 		func(m *engine.Metrics) *engine.Counter { return &m.StaleSessionsExpired }),

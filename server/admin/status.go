@@ -20,7 +20,7 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	default:
 		id, err := strconv.ParseUint(member, 10, 8)
 		if err != nil {
-			http.Error(w, "member must be self or the id of a member", http.StatusBadRequest)
+			http.Error(w, `parameter "member" must be "self" or a server id`, http.StatusBadRequest)
 			return
 		}
 		facts, err := a.status.FactsOf(r.Context(), messages.ServerID(id))

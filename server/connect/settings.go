@@ -62,7 +62,8 @@ func Add(set *pflag.FlagSet, own map[string]string) *Flags {
 		}
 		return pflag.NormalizedName(name)
 	})
-	set.Var(&text{to: &f.context, name: "NAME"}, contextFlag, "name of the context to use (see troupe context); also $TROUPE_CONTEXT")
+	set.Var(&text{to: &f.context, name: "NAME"}, contextFlag, "name of the context to use (see troupe context); can also be set with "+
+		"$TROUPE_CONTEXT")
 	for _, r := range table {
 		switch {
 		case r.usage == "":

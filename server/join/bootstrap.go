@@ -170,7 +170,7 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	return Decision{ID: m.Members[0].ID, Members: m}
 }
 
-const waitsAlone = "listening for 10 seconds for members that already know this server before bootstrapping an ensemble alone"
+const waitsAlone = "waiting 10 seconds before bootstrapping an ensemble alone, in case members that already know this server connect"
 
 // learn collects addresses and the evidence of an existing ensemble.
 func (b *Bootstrap) learn(round []Sighting, now int64) {

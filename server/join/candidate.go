@@ -115,8 +115,8 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 			d.Waits = "an ensemble exists, but cannot admit this server yet: " + err.Error()
 		case d.Waits == waitsAlone && !warned:
 			warned = true
-			c.Log.Warn().Msg("bootstrapExpect is not set: if this server has lost its disk and cannot reach its members, it will start a second " +
-				"ensemble. To prevent that, set --bootstrap-expect to the number of voters on all servers")
+			c.Log.Warn().Msg("bootstrapExpect is not set: if this server has lost its disk and cannot reach the other members, it will start a " +
+				"second ensemble. To prevent that, set --bootstrap-expect to the number of voters on all servers")
 		}
 		c.decide(func(*Bootstrap, int64) { c.waits = d.Waits })
 		c.waitLog.Say(&c.Log, engine.MonoMs(c.Clock), "waiting to join an ensemble: "+d.Waits)

@@ -81,7 +81,7 @@ func (b *Bootstrap) found(round []Sighting, now int64) Decision {
 		b.withdraw()
 		return Decision{Waits: reason}
 	case now-b.started < listen:
-		return Decision{Waits: b.progress(list) + "; listening for members that already know this server"}
+		return Decision{Waits: b.progress(list) + "; waiting briefly in case members that already know this server connect"}
 	case list[0].process != b.Process:
 		if b.withdraw(); list[0].Promise.Process == list[0].process {
 			b.promise = list[0].Promise
@@ -116,14 +116,14 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 		w := s.Presence.Waiting
 		if w != nil && w.Standing == Stored && (len(list) == 0 || list[0].process != s.Presence.Process) {
 			return s.Address + " has data, but founding servers must be empty: remove the troupe directory in its dataDir or, to keep the data, " +
-				"make it the first host of --join on all servers"
+				"make that server the first host of --join on all servers"
 		}
 	}
 	if len(list) < b.Expect {
 		reason := b.progress(list)
 		for _, address := range b.Addresses() {
 			if p := at(round, address); p.Process == 0 || p.Process == b.Process {
-				reason += "; " + address + " is not reachable at that address (--join-address)"
+				reason += "; " + address + " is not reachable; check that server's --join-address"
 			}
 		}
 		if b.Pod >= 0 {
@@ -138,7 +138,8 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 			case f.line.ID != 0 && f.line.ID == o.line.ID:
 				return fmt.Sprintf("%s both have the id %d: give each server its own --myid", both, f.line.ID)
 			case f.Seed != o.Seed:
-				return both + " would start with different data: give all founding servers the same --restore file or ZooKeeper data, or none"
+				return both + " would start with different data: give all founding servers the same --restore file or ZooKeeper data, or start them " +
+					"all empty"
 			}
 		}
 	}

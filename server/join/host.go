@@ -184,8 +184,8 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 
 // closed returns the error for requests while reconfiguration is disabled.
 func (h *Host) closed() error {
-	return finalf("server %d has reconfigEnabled=false, so the membership cannot change: set it to true on all members and restart them one "+
-		"at a time",
+	return finalf("server %d has reconfigEnabled=false, so the membership cannot change: set reconfigEnabled=true on all members and "+
+		"restart them one at a time",
 		h.Status().ID)
 }
 

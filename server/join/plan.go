@@ -132,8 +132,8 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 	case 1:
 		return list[0], nil
 	}
-	return none, finalf("this server's id and address belong to different members, %d and %d, and it can replace only one: "+
-		"correct --myid, or remove the other with troupe leave", list[0].ID, list[1].ID)
+	return none, finalf("this server's id and address belong to different members, %d and %d, and it can replace only one: correct --myid, "+
+		"or remove the member that it should not replace with troupe leave", list[0].ID, list[1].ID)
 }
 
 // freeID returns the lowest unused id. It prefers ids that were never used, because a removed member may return.
@@ -223,8 +223,8 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 		return &messages.MembershipChange{Leaving: fmt.Sprint(d.ID), Expected: int64(m.Version)}, nil
 	}
 	return nil, problem{
-		text: fmt.Sprintf("server %d was not removed because no healthy quorum would remain: of the remaining voters %v, %v are unreachable or "+
-			"not in sync; start or remove those first", d.ID, others, unhealthy),
+		text: fmt.Sprintf("server %d was not removed because no healthy quorum would remain: the remaining voters would be %v, of which %v are "+
+			"unreachable or not in sync; start or remove those first", d.ID, others, unhealthy),
 		final: !slices.ContainsFunc(unhealthy, func(id messages.ServerID) bool { return !absent(id) }),
 	}
 }

@@ -287,8 +287,8 @@ func (d *decision) dataObstacle() string {
 	}
 	for i := range d.states {
 		if s := &d.states[i]; !d.otherEnsemble(s) && !d.empty(s) && !d.best.Mark.Continues(s.Mark) {
-			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide which one's "+
-				"data to keep, then stop the other one and leave it out of the command", d.best.ID, s.ID)
+			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide which server's "+
+				"data to keep, then stop the other server and leave it out of the command", d.best.ID, s.ID)
 		}
 	}
 	return ""

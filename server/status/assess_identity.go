@@ -64,7 +64,7 @@ func (a *assessment) otherServers() {
 		for _, l := range f.SecondLeaders {
 			if !a.has(SecondLeader, l.Server) {
 				a.find(SecondLeader, Degraded, l.Server, splitHelp, "the ensemble is split: server %d was removed by a recovery but serves clients "+
-					"at %s under another leader; stop it, after saving a backup from it if its writes are needed", l.Server, l.Address)
+					"at %s under another leader; save a backup from that server if you need its writes, then stop it", l.Server, l.Address)
 			}
 		}
 		for _, r := range f.Refusals {

@@ -32,7 +32,7 @@ func (r *Report) Reconcile(views []View) {
 	}
 	reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == TwoLeaders || f.Code == ServersDisagree })
 	if len(leaders) > 1 && !reported {
-		a.find(TwoLeaders, Degraded, 0, splitHelp, "the named servers are not one ensemble: %s are each a leader or standalone",
+		a.find(TwoLeaders, Degraded, 0, splitHelp, "the named servers are not one ensemble: more than one is a leader or standalone (%s)",
 			strings.Join(leaders, " and "))
 	}
 	for i := range r.Findings {
@@ -70,7 +70,7 @@ func (r *Report) difference(other *Report) string {
 	case r.roles() != other.roles():
 		return fmt.Sprintf("has the members [%s], not [%s]", other.roles(), r.roles())
 	case theirs != nil && ours != nil && (theirs.Host != ours.Host || theirs.ClientAddress != ours.ClientAddress):
-		return fmt.Sprintf("is not the server that responds under the same id at %s", ours.ClientAddress)
+		return fmt.Sprintf("is a different server than the one that responds with the same server id at %s", ours.ClientAddress)
 	}
 	return ""
 }

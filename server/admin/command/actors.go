@@ -10,7 +10,7 @@ type actorsCommand struct{}
 func (actorsCommand) about() Info {
 	return Info{
 		Names: []string{"actors"}, idle: true,
-		Help: "Busy time of each kind of actor. Actors that share an event loop share one CPU core.",
+		Help: "Busy time of each kind of actor. Actors that run on the same event loop share one CPU core.",
 	}
 }
 
