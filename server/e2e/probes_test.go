@@ -52,7 +52,8 @@ func TestProbes(t *testing.T) {
 		expect(n, "/safe-to-stop", 200, "ok\n")
 	}
 	expect(4, "/safe-to-stop?member=5", 400, "the members are 1, 2, 3, 4")
-	if status, text := ask(follower, http.MethodPost, "/restart"); status != 409 || !strings.Contains(text, "embedded in another application") {
+	if status, text := ask(follower, http.MethodPost, "/restart"); status != 409 ||
+		!strings.Contains(text, "embedded in another application") {
 		t.Errorf("an embedded server restarts: %d %s", status, text)
 	}
 
