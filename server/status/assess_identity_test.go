@@ -138,7 +138,7 @@ func TestReconcile(t *testing.T) {
 		"another id":            {func(o *Report) { o.EnsembleID = theirID }, "belongs to ensemble " + theirID},
 		"another leader":        {func(o *Report) { o.Leader = 3 }, "has server 3 as its leader"},
 		"other members":         {func(o *Report) { o.Members = o.Members[:2] }, "has the members [1 participant, 2 participant]"},
-		"a replaced machine":    {func(o *Report) { o.Members[1].Facts.Host = "old" }, "under the same id"},
+		"a replaced machine":    {func(o *Report) { o.Members[1].Facts.Host = "old" }, "with the same server id"},
 		"it alone sees a split": {func(o *Report) { o.Findings = []Finding{{Code: PeerRefused, Severity: Degraded, Text: "no"}} }, "no"},
 	} {
 		t.Run(name, func(t *testing.T) {
