@@ -11,8 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// printCleanupHint prints the command that deletes the znodes a run created. A run leaves them in place because the next run would have
-// to create them again.
+// printCleanupHint prints the command that deletes the znodes a run created. A run does not delete them itself, so that the next run
+// can reuse them.
 func (f *flags) printCleanupHint(c *cobra.Command) {
 	if !f.quiet {
 		fmt.Fprintf(c.ErrOrStderr(), "%s remains on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleanupCommand())

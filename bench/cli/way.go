@@ -85,7 +85,8 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	return report.Result.Err()
 }
 
-// adminPorts returns the admin ports listed in admin or, if it is empty, the admin port of one of the servers.
+// adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the admin port of one of the
+// servers under test.
 func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminport.Port, err error) {
 	o := adminport.Options{
 		Servers: strings.Join(f.cfg.Servers, ","),

@@ -69,7 +69,7 @@ func TestLatencyRejects(t *testing.T) {
 	}
 }
 
-// TestOldSpellings checks that `way` and --patience are still accepted as aliases, and that the help shows only --timeout.
+// TestOldSpellings checks that the `way` command and --patience are still accepted as aliases, and that the help shows only --timeout.
 func TestOldSpellings(t *testing.T) {
 	if c, _, err := New().Find([]string{"way"}); err != nil || c.Name() != "latency" {
 		t.Errorf("way runs %q (%v), want latency", c.Name(), err)

@@ -15,29 +15,27 @@ import (
 
 var be = binary.BigEndian
 
-// Client is a connection for the few calls that are not measured under
-// load: creating directories, asking whether a server is there, writing while
-// servers fail. It waits for each answer.
+// Client is a synchronous connection for the few calls outside the measured load: creating parent znodes, checking whether a server is
+// up, and writing during a failover. Each call waits for its reply.
 type Client struct {
 	conn    net.Conn
 	xid     int32
-	zxid    int64                // the newest seen, which a later connection must know
-	session wire.ConnectResponse // empty until one was opened
+	zxid    int64                // highest zxid seen; sent when the session is resumed
+	session wire.ConnectResponse // zero until a session has been opened
 	buf     []byte
-	// timeoutMS is the session timeout to ask for; 0: sessionTimeoutMS.
+	// timeoutMS is the session timeout to request, in milliseconds. Zero means sessionTimeoutMS.
 	timeoutMS int32
-	// Diagnose says that a server which does not answer the handshake is asked
-	// for what it is, which may take longer than the handshake itself.
+	// Diagnose makes the client probe a server that does not reply to the handshake, to find out whether it speaks another protocol. The
+	// probe may take longer than the handshake itself.
 	Diagnose bool
-	// Access is how each connection is secured, and who logs in on it.
+	// Access holds the TLS settings and credentials for each connection.
 	Access Access
 }
 
-// sessionTimeoutMS is the session timeout asked for, in milliseconds.
+// sessionTimeoutMS is the default session timeout to request, in milliseconds.
 const sessionTimeoutMS = 30_000
 
-// Dial opens a session; the timeout holds for each step of it and for each
-// later call.
+// Dial connects to a server and opens a session. The timeout applies separately to each step, such as connecting and the handshake.
 func Dial(address string, timeout time.Duration) (*Client, error) {
 	c := &Client{}
 	if err := c.Dial(address, timeout); err != nil {
@@ -46,8 +44,8 @@ func Dial(address string, timeout time.Duration) (*Client, error) {
 	return c, nil
 }
 
-// Dial connects to a server and opens a session, or resumes the one that the
-// client has. An error leaves the client without a connection.
+// Dial connects to a server and opens a session or, if the client already has a session, resumes it. After an error the client has no
+// connection.
 func (c *Client) Dial(address string, timeout time.Duration) error {
 	conn, err := net.DialTimeout("tcp", address, timeout)
 	if err != nil {
@@ -73,7 +71,7 @@ func (c *Client) attach(conn net.Conn, address string, timeout time.Duration) er
 	return nil
 }
 
-// IsOpen says that the client has a connection.
+// IsOpen reports whether the client has a connection.
 func (c *Client) IsOpen() bool { return c.conn != nil }
 
 // HangUp closes the connection but not the session.
@@ -104,7 +102,7 @@ func (c *Client) greet(timeout time.Duration) error {
 	return nil
 }
 
-// greeting reads the frame that answers the handshake, if it is one.
+// greeting reads the server's reply to the handshake. It returns an error if the first bytes do not look like a ZooKeeper reply.
 func (c *Client) greeting(timeout time.Duration) ([]byte, error) {
 	var first [64]byte
 	began := time.Now()
@@ -116,7 +114,7 @@ func (c *Client) greeting(timeout time.Duration) ([]byte, error) {
 	n, err := io.ReadAtLeast(c.conn, first[:], 4)
 	address := c.conn.RemoteAddr().String()
 	if n == 0 && timeout > wire.SilenceLimit && c.Diagnose && errors.Is(err, os.ErrDeadlineExceeded) && !wire.SpeaksHTTP(address) {
-		// A slow server, as far as one can tell.
+		// The server does not speak HTTP, so assume that it is only slow and keep waiting.
 		if err := c.conn.SetReadDeadline(began.Add(timeout)); err != nil {
 			return nil, err
 		}
@@ -140,13 +138,13 @@ func (c *Client) greeting(timeout time.Duration) ([]byte, error) {
 	return body, err
 }
 
-// frame reads one frame; the result is valid until the next call.
+// frame reads one frame. The result is valid until the next call.
 func (c *Client) frame() (body []byte, err error) {
 	c.buf, err = wire.ReadFrame(c.conn, c.buf)
 	return c.buf, err
 }
 
-// Call sends one request and waits for its answer.
+// Call sends one request and waits for its reply.
 func (c *Client) Call(op wire.Op, timeout time.Duration, record func([]byte) []byte) (code int32, answer []byte, err error) {
 	c.xid++
 	b, start := wire.BeginFrame(nil, c.xid, op)
@@ -174,8 +172,8 @@ func (c *Client) Call(op wire.Op, timeout time.Duration, record func([]byte) []b
 	return h.Code, answer, nil
 }
 
-// Close closes the session and the connection. A request closes the session, so
-// that the server need not keep it until it expires.
+// Close closes the session and the connection. It sends a close request, so that the server does not have to keep the session until it
+// expires.
 func (c *Client) Close() {
 	_, _, _ = c.Call(wire.OpClose, time.Second, nil)
 	_ = c.conn.Close()

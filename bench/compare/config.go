@@ -38,7 +38,7 @@ type Config struct {
 	Watchers, Kills int
 	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
-	// Say is called with each status line. Progress is the same as in [load.Config].
+	// Say is called with each status line. Progress has the same meaning as in [load.Config].
 	Say      func(string)
 	Progress func(load.Progress)
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 )
 
-// Goal is a performance target for Troupe, with the result that the last subject of a comparison achieved. Most goals are relative to
-// the bare server or to the first subject in the same round, so that they mean about the same on other machines.
+// Goal is a performance target for Troupe, together with the result that the last subject of a comparison achieved. Most goals are
+// relative to the bare server or to the first subject in the same round, so that they depend little on the speed of the machine.
 type Goal struct {
 	// Measure names a table row. Unit describes the quantity that the goal applies to.
 	Measure, Unit string
 	Figure        figure.Figure
-	// Bound is the minimum value that meets the goal or, if Lower is set, the maximum.
+	// Bound is the lowest value that meets the goal. If Lower is set, it is the highest such value instead.
 	Bound float64
 	Lower bool
 }
@@ -108,7 +108,8 @@ func (g Goal) atMost(bound float64) Goal {
 // judged returns the subject that the goals apply to.
 func (c *Comparison) judged() string { return c.Subjects[len(c.Subjects)-1] }
 
-// shareOfBare returns the subject's speed as a percentage of the bare server's. lower indicates that the measurement is a time.
+// shareOfBare returns the subject's speed as a percentage of the bare server's speed. Set lower if the measurement is a time, for which
+// lower values are better.
 func (c *Comparison) shareOfBare(measure string, lower bool) Goal {
 	shares := ratios(c.values(measure, BareSubject, sampleValue), c.values(measure, c.judged(), sampleValue), lower)
 	for round := range shares {
@@ -128,8 +129,8 @@ func (c *Comparison) aboveBare(measure string) Goal {
 	return Goal{Measure: measure, Unit: "us above bare", Figure: figure.OfRounds(more)}
 }
 
-// times returns the subject's result divided by the first subject's. what is a prefix for the unit that names the metric; it is empty
-// for the row's main metric.
+// times returns the subject's result divided by the first subject's result. The what argument names the metric and is prepended to the
+// unit; it is empty for the row's main metric.
 func (c *Comparison) times(measure, what string, of func(Sample) (float64, bool)) Goal {
 	column := ratios(c.values(measure, c.Subjects[0], of), c.values(measure, c.judged(), of), false)
 	return Goal{Measure: measure, Unit: what + "x " + c.Subjects[0], Figure: figure.OfRounds(column)}
@@ -141,13 +142,14 @@ func (c *Comparison) timesLower(measure string) Goal {
 	return Goal{Measure: measure, Unit: "speed, x " + c.Subjects[0], Figure: figure.OfRounds(column)}
 }
 
-// own returns the subject's absolute result divided by per.
+// own returns the subject's absolute result, divided by the per argument.
 func (c *Comparison) own(measure, unit string, per float64) Goal {
 	column := c.values(measure, c.judged(), func(s Sample) (float64, bool) { return s.Value / per, per > 0 })
 	return Goal{Measure: measure, Unit: unit, Figure: figure.OfRounds(column)}
 }
 
-// millionsFilled returns how many million znodes the fill created on the subject, or 0 if there was no fill.
+// millionsFilled returns the number of znodes, in millions, that the fill measurement created on the subject. It returns 0 if that
+// measurement was skipped.
 func (c *Comparison) millionsFilled() float64 {
 	for _, s := range c.Samples {
 		if s.Measure == measureFill && s.Subject == c.judged() && s.Result != nil {

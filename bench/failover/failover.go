@@ -13,17 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/bench/scenario"
 )
 
-// Outages that someone else causes: clients write until the time is over, and
-// whatever keeps them from it is noticed and timed.
+// This file measures outages that the caller causes. Clients write for a fixed duration, and every interruption of their writes is
+// detected and timed.
 
 // reportInterval is how often progress is reported.
 const reportInterval = 250 * time.Millisecond
 
-// Run lets clients write for cfg.Duration and reports what kept any of
-// them from it for longer than the threshold. The caller kills the servers. When
-// ctx is cancelled it ends early with what there is. The error comes with the
-// report if a session was lost, or a key does not hold its last acknowledged
-// write.
+// Run lets clients write for cfg.Duration and reports every outage that blocked a client for longer than threshold. The caller is
+// responsible for killing servers. If ctx is canceled, Run stops early and reports the results so far. It returns both the report and
+// an error if a session or an acknowledged write was lost.
 func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Duration) (*Report, error) {
 	if threshold < 2*outageBeat {
 		return nil, fmt.Errorf("invalid outage threshold %v: must be at least %v, twice the interval between writes", threshold, 2*outageBeat)
@@ -51,7 +49,7 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 	return report, o.Stop()
 }
 
-// watch waits for the end and reports progress meanwhile.
+// watch reports progress until the run ends. It returns true if the run ended early, because ctx was canceled or a client failed.
 func (o *Outage) watch(ctx context.Context, cfg load.Config) (interrupted bool) {
 	began := time.Now()
 	timer := time.NewTimer(cfg.Duration)

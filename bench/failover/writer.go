@@ -13,20 +13,20 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// writer is one client.
+// writer is a client that writes to its own key repeatedly.
 type writer struct {
 	outage  *Outage
 	client  client.Client
 	key     uint32
-	at      int    // server it is connected to, or tries next
-	sent    uint64 // number of the last value written
-	acked   uint64 // number of the last one acknowledged
-	vain    int    // attempts at a server since the last that succeeded
-	rest    int    // beats to let pass
-	trouble error  // why it has no connection, under the outage's lock
+	at      int    // index of the current server, or of the next server to try
+	sent    uint64 // sequence number of the last write sent
+	acked   uint64 // sequence number of the last write acknowledged
+	vain    int    // failed attempts since the last successful write
+	rest    int    // ticks to skip before the next attempt
+	trouble error  // why the writer is disconnected; guarded by Outage.mu
 }
 
-// run writes until it is stopped, then reads its key again.
+// run writes until the measurement stops, and then verifies the writer's key.
 func (w *writer) run() error {
 	ticker := time.NewTicker(outageBeat)
 	defer ticker.Stop()
@@ -50,7 +50,7 @@ func (w *writer) run() error {
 	}
 }
 
-// beat resumes the session if need be, and writes once.
+// writeOnce resumes the session if necessary, and performs one write.
 func (w *writer) beat() error {
 	cfg := &w.outage.cfg
 	if !w.client.IsOpen() {
@@ -82,7 +82,7 @@ func (w *writer) beat() error {
 	return nil
 }
 
-// moveOn gives up the connection and takes the next server.
+// tryNextServer closes the connection and selects the next server. After all servers have failed, the writer backs off.
 func (w *writer) moveOn(why error) {
 	if w.client.IsOpen() {
 		w.client.HangUp()
@@ -97,7 +97,7 @@ func (w *writer) moveOn(why error) {
 	w.outage.mu.Unlock()
 }
 
-// check reads the key: every acknowledged write must be there, and others may.
+// check reads the key and verifies that it holds the last acknowledged write, or a later write that was sent but not acknowledged.
 func (w *writer) check() error {
 	if w.acked == 0 {
 		return nil
@@ -117,7 +117,7 @@ func (w *writer) check() error {
 	return nil
 }
 
-// read gets the key from the first server that will answer.
+// read gets the key from the first server that replies successfully.
 func (w *writer) read() (answer []byte, err error) {
 	cfg := &w.outage.cfg
 	for range cfg.Servers {

@@ -16,16 +16,17 @@ import (
 type Config struct {
 	// Subjects are the servers under test, in the order in which they run.
 	Subjects []subject.Subject
-	// Largest maps the names of [Curves] to their last point. A curve is measured at the powers of ten below that value and at the value
-	// itself. A curve that is missing or 0 is skipped.
+	// Largest maps the name of each of the [Curves] to its maximum size. A curve is measured at the powers of ten below that size and at
+	// the size itself. A curve whose entry is missing or 0 is skipped.
 	Largest map[string]int
 	// Each measurement under load warms up for Warmup and lasts for Measure.
 	Warmup, Measure time.Duration
-	// Patience is the timeout for each point. If a subject exceeds it, its curve ends there. Zero means no timeout.
+	// Patience is the timeout for measuring one point. If a subject exceeds it, the subject's curve ends at that point. Zero means no
+	// timeout.
 	Patience time.Duration
 	// Dir holds the servers' data. LogDir receives their output.
 	Dir, LogDir string
-	// Say is called with each status line. Progress is the same as in [load.Config].
+	// Say is called with each status line. Progress has the same meaning as in [load.Config].
 	Say      func(string)
 	Progress func(load.Progress)
 }

@@ -5,5 +5,5 @@
 // point.
 //
 // Each curve varies one parameter and keeps the others fixed, so a server that scales well produces flat lines. If a subject fails or
-// times out, only its current curve ends, and a note records why.
+// times out, its current curve ends, a note records the reason, and the other curves are still measured.
 package grow

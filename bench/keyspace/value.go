@@ -6,15 +6,14 @@ import (
 	"fmt"
 )
 
-// A value names its key and the write that made it, and the rest follows from
-// the latter: a stale, torn or mixed-up value shows without a table of what was
-// written last.
+// A value starts with a header that holds its key and the sequence number of the write that produced it. The remaining bytes are
+// derived from that sequence number. A stale, torn or misdirected value can therefore be detected without a table of the latest writes.
 const (
 	valueKeyBytes  = 8
 	ValueHeadBytes = valueKeyBytes + 8
 	patternPeriod  = 256
 	patternBytes   = 64 << 10
-	// checkBytes are compared at once: so much of the pattern stays in a processor's first cache.
+	// checkBytes is the number of bytes compared at a time. That much of the pattern fits in the CPU's L1 cache.
 	checkBytes = 8 << 10
 )
 
@@ -31,8 +30,8 @@ var pattern = func() []byte {
 	return b
 }()
 
-// AppendValue appends the value of size bytes that write number seq gives to
-// the key. Values shorter than the head carry a part of it.
+// AppendValue appends the value that the write with sequence number seq stores in the key. The value is size bytes long. If size is
+// less than ValueHeadBytes, the value is a truncated header.
 func AppendValue(b []byte, key uint32, seq uint64, size int) []byte {
 	var head [ValueHeadBytes]byte
 	binary.LittleEndian.PutUint64(head[:], uint64(key))
@@ -45,11 +44,10 @@ func AppendValue(b []byte, key uint32, seq uint64, size int) []byte {
 	return b
 }
 
-// ValueSeq is the number of the write that gave a value of at least
-// ValueHeadBytes.
+// ValueSeq returns the sequence number of the write that produced v. v must be at least ValueHeadBytes long.
 func ValueSeq(v []byte) uint64 { return binary.LittleEndian.Uint64(v[valueKeyBytes:]) }
 
-// CheckValue returns an error when v is not a value of that key and size.
+// CheckValue returns an error unless v is a valid value for the given key and size.
 func CheckValue(v []byte, key uint32, size int) error {
 	if len(v) != size {
 		return fmt.Errorf("data has %d bytes, want %d", len(v), size)

@@ -10,10 +10,11 @@
 //   - A reply is counted only after it is checked: it must have the xid of the oldest outstanding request, a zxid that does not
 //     decrease, the expected error code, and data of the length and content that were written. A wrong reply fails the run, so a broken
 //     server never looks fast.
-//   - Every request is accounted for: it succeeds, fails with an error code, or is lost with its connection or at the end of the run.
+//   - Every request is accounted for: it succeeds, fails with an error code, or is counted as lost when its connection closes or the
+//     run ends.
 //   - The generator uses little CPU, because it usually shares the machine with the server. Each event loop is one goroutine with one
-//     poller and non-blocking sockets. One read call receives all frames that have arrived, and one write call sends the requests that
-//     replace them. Requests do not allocate.
+//     poller and non-blocking sockets. One read call receives all replies that have arrived, and one write call sends the next
+//     requests. Sending a request does not allocate memory.
 //
 // The driver moves the loops through the phases of a run. Each loop owns its sessions, so requests and replies touch no shared state.
 package load

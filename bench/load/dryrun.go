@@ -51,8 +51,8 @@ func NewDryRun(scenario Scenario, sessions int) (*DryRun, error) {
 	return d, nil
 }
 
-// Answer advances the clock by a millisecond, discards the session's outstanding requests and delivers a reply to the load.
-// [Session.Answer] returns record during that call.
+// Answer advances the clock by a millisecond, discards the session's outstanding requests and delivers a reply to the load. While the
+// load handles the reply, [Session.Answer] returns the record argument.
 func (d *DryRun) Answer(session int, op wire.Op, key uint32, code int32, record []byte) {
 	s := d.Sessions[session]
 	s.out, s.record = nil, record

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A request that becomes due after sendDue has run must not wait for socket activity, unless the windows are full and only a reply can
-// free a slot.
+// The loop must wake up when the next request is due, even if there is no socket activity. The exception is when all windows are full,
+// because then only a reply can free a slot.
 func TestLoopWaitsNoLongerThanUntilTheNextRequestIsDue(t *testing.T) {
 	t.Parallel()
 	const limit = time.Hour

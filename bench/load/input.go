@@ -68,8 +68,8 @@ func (l *loop) receive(s *Session) (more bool, err error) {
 	}
 }
 
-// keep saves a partial frame whose full size is need bytes. A frame that is too large for the loop's buffer is accumulated in place, in
-// a dedicated buffer of that size.
+// keep saves a partial frame. need is the size of the complete frame in bytes. A frame that is too large for the loop's buffer is
+// accumulated in a dedicated buffer of that size.
 func (s *Session) keep(rest []byte, need int) {
 	s.need = need
 	switch {

@@ -14,14 +14,14 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// Connections that use TLS or authentication need several round trips to open. A goroutine performs those, then hands the connection to
-// the loop and wakes it through a pipe.
+// Connections that use TLS or authentication need several round trips to open. A goroutine performs those round trips, then hands the
+// connection to the loop and wakes the loop through a pipe.
 
 // login is the outcome of a goroutine's attempt to open a session.
 type login struct {
 	session  *Session
 	raw      *socket.Conn
-	conn     net.Conn // raw itself, or a TLS connection on top of it
+	conn     net.Conn // the same as raw, or a TLS connection on top of raw
 	greeting wire.ConnectResponse
 	err      error
 }
@@ -106,7 +106,7 @@ func (l *loop) takeLogin(g login) error {
 	return s.flush()
 }
 
-// end waits for the login goroutines in the background and closes any connections that they still open.
+// end returns immediately. In the background, it waits for the login goroutines and closes any connections that they have opened.
 func (w *logins) end() {
 	if w == nil {
 		return

@@ -8,17 +8,16 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// Requests beyond get, set, create and delete of a key, and how their answers
-// are checked.
+// This file has the requests other than get, set, create and delete of a key, and the checks for their replies.
 
-// Exists asks for the Stat of a key, without a watch.
+// Exists requests the Stat of a key, without setting a watch.
 func (s *Session) Exists(key uint32) {
 	if b, start, ok := s.begin(wire.OpExists, key); ok {
 		s.out = wire.EndFrame(append(s.appendKey(b, key), 0), start)
 	}
 }
 
-// Children lists a directory of the keyspace, without a watch.
+// Children lists a directory of the keyspace, without setting a watch.
 func (s *Session) Children(dir uint32) {
 	b, start, ok := s.begin(wire.OpChildren, dir)
 	if !ok {
@@ -43,9 +42,8 @@ func (s *Session) Multi(keys ...uint32) {
 	s.out = wire.EndFrame(wire.AppendMultiHeader(b, -1, true), start)
 }
 
-// CreateAs creates the node of a key as that kind of node. A sequential one goes
-// below the keyspace's directory for them, and [Session.Number] tells its number
-// when it is answered.
+// CreateAs creates a key's node with the given kind. Sequential nodes are created in a separate directory of the keyspace. When the
+// reply arrives, [Session.Number] returns the sequence number.
 func (s *Session) CreateAs(key uint32, kind wire.CreateKind) {
 	op := wire.OpCreate
 	if kind.Numbered() {
@@ -72,10 +70,10 @@ func (s *Session) DeleteNumbered(key uint32, number int32) {
 	}
 }
 
-// Number is that of the sequential node whose creation was answered last.
+// Number returns the sequence number from the most recent reply to a sequential create.
 func (s *Session) Number() int32 { return s.number }
 
-// checkNode checks the record of an answer by what it was asked for.
+// checkNode checks the record of a reply according to the type of the request.
 func (s *Session) checkNode(p outstanding, record []byte) error {
 	keys := &s.loop.keys
 	switch p.op {
@@ -93,7 +91,7 @@ func (s *Session) checkNode(p outstanding, record []byte) error {
 		s.number = number
 		return err
 	case wire.OpRecipe:
-		s.record = record // what it must hold, the recipe knows
+		s.record = record // the recipe checks the contents itself
 		return nil
 	}
 	if len(record) != 0 {

@@ -35,8 +35,8 @@ func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 	f.Mu.Unlock()
 	cfg.SkipPrepare, cfg.Rate, cfg.Window, cfg.Sessions, cfg.Requests = true, 1000, 1, 1, 300
 	r := benchtest.Run(t, cfg, scenario.Read())
-	// In a closed loop only one of the 300 replies would be late. Here every request due during the pause is late, by half the pause on
-	// average.
+	// In a closed loop only one of the 300 replies would be late. In this open loop, every request that is due during the pause is late,
+	// on average by half the length of the pause.
 	if got := r.Of(wire.OpGet); r.Err() != nil || got.P50US < 50_000 {
 		t.Errorf("median %v us, want more than 50,000; %v", got.P50US, r.Err())
 	}

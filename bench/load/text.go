@@ -83,7 +83,7 @@ func (r *Result) Notes() string {
 	if r.Rate > 0 {
 		fmt.Fprintf(&b, "%s: open loop at %s/s; latency is measured from when each request was due\n", r.Scenario, figure.Value(r.Rate))
 	}
-	if float64(r.Unsent) > r.Rate/10 { // a backlog of up to 100 ms can be chance
+	if float64(r.Unsent) > r.Rate/10 { // a backlog of up to 100 ms can occur by chance
 		fmt.Fprintf(&b, "%s: %s requests were due but unsent at the end; the server could not keep up with the rate\n",
 			r.Scenario, figure.Count(float64(r.Unsent)))
 	}

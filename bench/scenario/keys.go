@@ -21,14 +21,15 @@ func FillFrom(first uint32) load.Scenario {
 	return s
 }
 
-// each is a load that sends one request for each key in its part of the keyspace, in order.
+// The each type is a load that sends one request per key in its part of the keyspace, in key order.
 type each struct {
 	*load.Window
 	next, step, end uint32
 	expected        int32
 }
 
-// newEach returns a load that calls send once for each key. Replies with the error code expected do not count as errors.
+// newEach returns a load that calls send once for each key. A reply whose error code equals the expected argument does not count as an
+// error.
 func newEach(p load.Part, expected int32, send func(*load.Session, uint32)) *each {
 	e := &each{next: uint32(p.Loop), step: uint32(p.Loops), end: uint32(p.Keys), expected: expected}
 	e.Window = load.NewWindow(p.Window, func(s *load.Session) {

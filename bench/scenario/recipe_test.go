@@ -30,7 +30,7 @@ func (r rig) answer(session int, tag uint32, code int32, record []byte) {
 	r.Answer(session, wire.OpRecipe, tag, code, record)
 }
 
-// wants checks the number of wrong replies so far, and that their error messages include text.
+// wants checks the number of wrong replies so far, and that their error messages include the given text.
 func (r rig) wants(t *testing.T, wrong int64, text string) {
 	t.Helper()
 	if count, why := r.Wrong(); count != wrong || !strings.Contains(strings.Join(why, "\n"), text) {
@@ -67,7 +67,7 @@ func TestQueueNoticesItemsTakenTwice(t *testing.T) {
 	r.answer(3, 8|queueDelete, wire.CodeOK, nil) // the item's creation is not acknowledged yet
 	r.answer(1, 8|queueDelete, wire.CodeOK, nil)
 	r.wants(t, 1, errTakenTwice.Error())
-	r.Tick(time.Hour) // and it is never acknowledged
+	r.Tick(time.Hour) // the creation is never acknowledged
 	r.wants(t, 2, errTakenTwice.Error())
 	r.answer(1, 9, wire.CodeOK, []byte("rubbish"))
 	r.wants(t, 3, "item 9 of the queue")

@@ -49,8 +49,8 @@ func (w *watchLoad) send(s *load.Session) {
 	}
 }
 
-// Answered sends the next request. The session that registered the last watch performs all the writes, using its window; the other
-// sessions send nothing more.
+// Answered sends the next request. The session that registered the last watch performs all the writes, with up to a window of them
+// outstanding. The other sessions send nothing more.
 func (w *watchLoad) Answered(s *load.Session, op wire.Op, _ uint32, code int32) {
 	if op == wire.OpWatch && code == wire.CodeOK {
 		if w.watched++; w.watched == w.part.Keys {

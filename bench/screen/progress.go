@@ -30,7 +30,8 @@ func NewProgress(out io.Writer) *Progress {
 	return &Progress{out: out, redraw: true, interval: redrawInterval, next: time.Now().Add(progressDelay)}
 }
 
-// ProgressFor is like NewProgress if out is a terminal. Otherwise the Progress prints a line every logInterval, or nothing if that is 0.
+// ProgressFor is like NewProgress if out is a terminal. Otherwise the Progress prints a line every logInterval, or nothing if
+// logInterval is 0.
 func ProgressFor(out io.Writer, logInterval time.Duration) *Progress {
 	switch {
 	case Width(out) > 0:
@@ -54,8 +55,8 @@ func (p *Progress) Show(format string, args ...any) {
 	}
 }
 
-// ShowNow prints an update immediately. A redrawn line is cut to the terminal's current width, because only the last row of a wrapped
-// line would be erased.
+// ShowNow prints an update immediately. On a terminal the line is truncated to the current width, because a redraw could erase only the
+// last row of a wrapped line.
 func (p *Progress) ShowNow(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 )
 
 // Conn adapts a socket to net.Conn, for crypto/tls and similar code. Initially its calls block and it can be used on any goroutine.
-// After Share, a poller does the waiting: Read returns ErrAgain if no data is available, and writes are buffered until Flush.
+// After a call to [Conn.Share] they no longer block: Read returns ErrAgain if no data is available, and writes are buffered until
+// Flush. The caller then waits with a poller.
 type Conn struct {
 	fd       int
 	addr     *net.TCPAddr
@@ -101,7 +102,7 @@ func (c *Conn) wait(event int16) error {
 		}
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(c.fd), Events: event}}, int(left/time.Millisecond)+1)
 		if n > 0 {
-			return nil // poll also signals errors; the next call returns them
+			return nil // poll also returns on a socket error, which the next read or write reports
 		}
 		if err != nil && !errors.Is(err, unix.EINTR) {
 			return err

@@ -19,7 +19,7 @@ func FirstRead(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 	began := time.Now()
 	ticker := time.NewTicker(retry)
 	defer ticker.Stop()
-	var why error // error of the last attempt that the time limit did not cut short
+	var why error // the last error, ignoring attempts that the time limit cut short
 	for {
 		err := readOnce(cfg, key, limit-time.Since(began))
 		if err == nil {
@@ -42,7 +42,8 @@ func FirstRead(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 
 // readOnce makes one attempt on a new connection.
 func readOnce(cfg load.Config, key uint32, limit time.Duration) error {
-	// A server may accept connections long before it starts serving, and then serve only the connections that arrive later.
+	// A server may accept connections long before it starts serving, and never reply on those early connections. Each attempt therefore
+	// has its own timeout.
 	const attempt = 2 * time.Second
 	limit = max(time.Millisecond, min(limit, attempt))
 	c := &client.Client{Access: cfg.Access}
@@ -58,8 +59,8 @@ func readOnce(cfg load.Config, key uint32, limit time.Duration) error {
 	return nil
 }
 
-// TimeStart starts a server and returns it with the time from the start of the
-// command to the first successful read of a key. The caller stops the server.
+// TimeStart starts a server. It returns the server's process and the time from starting the command to the first successful read of a
+// key. The caller must stop the server.
 func TimeStart(
 	ctx context.Context, cfg load.Config, key uint32, limit time.Duration, argv []string, dir, logPath string,
 ) (*Process, time.Duration, error) {

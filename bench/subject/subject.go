@@ -11,37 +11,36 @@ import (
 	"strconv"
 )
 
-// Subject is a server that can be compared.
+// Subject is a server implementation under test.
 type Subject struct {
-	// Name is a single word, for the table.
+	// Name is a single word that labels the subject in tables.
 	Name string
-	// Version is what the server says of itself.
+	// Version is the version that the server reports.
 	Version string
-	// Command writes the configuration of members[at] into the directory home,
-	// where that server also keeps its data, and returns the command that
-	// starts it. A second call starts it on the same data.
+	// Command writes the configuration for members[at] into the home directory, where the server also stores its data. It returns the
+	// command line that starts the server. Calling it again with the same directory restarts the server with its existing data.
 	Command func(home string, members []Member, at int) ([]string, error)
 }
 
-// EnsembleMax is the largest number of servers of an ensemble.
+// EnsembleMax is the maximum number of servers in an ensemble.
 const EnsembleMax = 9
 
-// Member is one server of a subject. All ports are of the loopback interface.
+// Member is one server of a subject. All of its ports are on the loopback interface.
 type Member struct {
-	// ID is its number in the ensemble, from 1.
+	// ID is the server id, starting at 1.
 	ID int
-	// ClientPort is where it serves.
+	// ClientPort is the port for client connections.
 	ClientPort int
-	// QuorumPort and ElectionPort are for the other servers, if there are any.
+	// QuorumPort and ElectionPort are the ports for connections from other members. A standalone server does not use them.
 	QuorumPort, ElectionPort int
-	// Observer says that it has no vote.
+	// Observer is true for a non-voting member.
 	Observer bool
 }
 
-// address is where clients find it.
+// address returns the member's client address.
 func (m Member) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(m.ClientPort)) }
 
-// follows is what it calls itself when another one leads.
+// learnerMode returns the mode that the member reports while another member is the leader.
 func (m Member) follows() string {
 	if m.Observer {
 		return "observer"
@@ -49,8 +48,8 @@ func (m Member) follows() string {
 	return "follower"
 }
 
-// Troupe compares a troupe program, logging warnings only as its peer
-// does. The arguments are put behind `serve` and the configuration.
+// Troupe returns the subject for a troupe binary. Like the ZooKeeper subject, it logs only warnings and errors. The arguments are
+// appended to the `troupe serve` command line.
 func Troupe(program string, arguments ...string) (Subject, error) {
 	path, err := exec.LookPath(program)
 	if err != nil {

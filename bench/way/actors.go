@@ -16,7 +16,7 @@ const (
 // partNames lists the stages of a write in order.
 var partNames = []string{"prep", "propose", "log", "fsync", "commit", "apply", "reply"}
 
-// between returns the work that a server's actors did between two samples.
+// between returns the work that a server's actors did between two samples of their counters.
 func between(before, after actorStats) Server {
 	s := Server{Writes: after.Writes - before.Writes}
 	each := func(us int64) float64 { return float64(us) / float64(max(s.Writes, 1)) }
@@ -39,8 +39,8 @@ func between(before, after actorStats) Server {
 	return s
 }
 
-// busiestLoop returns the loop with the most work per write, which is the first to saturate. actors must be sorted busiest first, so
-// that each loop is labeled with its busiest actor.
+// busiestLoop returns the loop with the most work per write, which is the first to saturate. The actors argument must be sorted busiest
+// first, so that each loop is labeled with its busiest actor.
 func busiestLoop(actors []Actor) (first Loop) {
 	var loops []Loop
 	for _, a := range actors {

@@ -14,13 +14,13 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// A server keeps the timings of only a few thousand batches. The sampler therefore polls it continuously for a few writes: the slowest
-// ones and some around the median.
+// A server keeps the timings of only the last few thousand batches. The sampler therefore polls continuously during the run. It fetches
+// the timings of the slowest writes and of some writes with a latency near the median.
 const (
 	sampleInterval = 100 * time.Millisecond
 	slowestSamples = 5
 	medianSamples  = 15
-	maxMedians     = 1000 // the most recent samples around the median are kept
+	maxMedians     = 1000 // maximum number of near-median samples; the most recent are kept
 )
 
 // sampler collects the replies to writes and fetches the stage timings of some of them.
@@ -41,8 +41,8 @@ func (s *sampler) record(r load.Reply) {
 	s.mu.Unlock()
 }
 
-// run polls until ctx is done, and then once more. The end of a run does not cancel a request in flight, because the replies that it
-// covers would be lost.
+// run polls until ctx is done, and then once more. The end of a run does not cancel an admin request in flight, because the sampled
+// writes in that request would be lost.
 func (s *sampler) run(ctx context.Context) {
 	requestCtx := context.WithoutCancel(ctx)
 	ticker := time.NewTicker(sampleInterval)
@@ -113,7 +113,7 @@ func (s *sampler) fetchTimings(ctx context.Context, sampled []load.Reply) []Writ
 	return writes
 }
 
-// median returns the sampled write whose latency is closest to us microseconds.
+// median returns the sampled write whose latency is closest to the given value, in microseconds.
 func (s *sampler) median(us float64) (nearest *Write) {
 	all := slices.Concat(s.medians, s.slowest)
 	off := func(w *Write) float64 { return max(us-float64(w.LatencyUS), float64(w.LatencyUS)-us) }

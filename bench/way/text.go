@@ -61,8 +61,8 @@ func (r *Report) stageTable() screen.Table {
 	return t
 }
 
-// addRemoteStages adds a server's timings for writes that clients sent to another server. They come from a different clock, so they
-// cannot be aligned with the other rows.
+// addRemoteStages adds the timings of a server that the client was not connected to. They come from a different clock, so they cannot
+// be aligned with the other rows.
 func (r *Report) addRemoteStages(s Server, row func(name string, value func(*Write) string)) {
 	of := func(w *Write) *Stages {
 		i := slices.IndexFunc(w.Servers, func(at Stages) bool { return at.Admin == s.Admin && !at.Own })

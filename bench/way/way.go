@@ -39,8 +39,8 @@ type Stages struct {
 	PartsUS map[string]int64 `json:"parts_us"`
 }
 
-// own returns the timings from the server that replied to the client. It returns nil if that server was not queried or no longer has
-// them.
+// own returns the timings from the server that replied to the client. It returns nil if that server was not queried or has already
+// discarded the timings.
 func (w *Write) own() *Stages {
 	if i := slices.IndexFunc(w.Servers, func(s Stages) bool { return s.Own }); i >= 0 {
 		return &w.Servers[i]

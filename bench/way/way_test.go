@@ -20,7 +20,8 @@ func actorStatsOf(t *testing.T, text string) (s actorStats) {
 	return s
 }
 
-// Actors that share a loop add up, the connections' time is divided among their loops, and waiting for the disk does not count as work.
+// TestBusiestLoop checks that the times of actors on the same loop are summed, that the time of the connection actors is divided among
+// their loops, and that waiting for the disk does not count as work.
 func TestBusiestLoop(t *testing.T) {
 	before := actorStatsOf(t, `{"writes": 100, "fsync_us": 1000, "actors": [{"actor": "prep", "loop": "stages", "loops": 1, "busy_us": 500}]}`)
 	after := actorStatsOf(t, `{"writes": 200, "fsync_us": 9000, "actors": [

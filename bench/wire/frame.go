@@ -95,8 +95,8 @@ func ReadFrame(r io.Reader, buf []byte) ([]byte, error) {
 	return buf, err
 }
 
-// NextFrame returns the body of the first frame in b and the remaining bytes. If the frame is incomplete, need is its total size, or 4
-// if the length prefix itself is incomplete.
+// NextFrame returns the body of the first frame in b and the remaining bytes. If the frame is incomplete, the need result is the
+// frame's total size, or 4 if the length prefix itself is incomplete.
 func NextFrame(b []byte) (body, rest []byte, need int, err error) {
 	if len(b) < 4 {
 		return nil, b, 4, nil

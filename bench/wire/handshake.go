@@ -16,8 +16,8 @@ func AppendConnectRequest(b []byte, timeoutMS int32) []byte {
 	return AppendReconnectRequest(b, timeoutMS, 0, ConnectResponse{})
 }
 
-// AppendReconnectRequest appends the frame that resumes a session on a new connection. A server that has not seen zxid yet must refuse
-// it.
+// AppendReconnectRequest appends the frame that resumes a session on a new connection. A server that has not yet seen the given zxid
+// must refuse the connection.
 func AppendReconnectRequest(b []byte, timeoutMS int32, zxid int64, session ConnectResponse) []byte {
 	start := len(b)
 	b = append(b, 0, 0, 0, 0)

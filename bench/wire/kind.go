@@ -2,11 +2,11 @@ package wire
 
 import "fmt"
 
-// CreateKind is what sort of node a create makes. It is the protocol's number.
+// CreateKind is the type of node to create. Its values are the protocol's create flags.
 type CreateKind uint32
 
-// The kinds of node. A sequential one gets a number from the server, an
-// ephemeral one goes with its session.
+// The node types. The server appends a sequence number to the name of a sequential node, and deletes an ephemeral node when its session
+// ends.
 const (
 	Persistent          CreateKind = 0
 	Ephemeral           CreateKind = 1
@@ -14,13 +14,12 @@ const (
 	EphemeralSequential CreateKind = 3
 )
 
-// createKinds names the kinds for the command line.
+// createKinds maps the names used on the command line to node types.
 var createKinds = map[string]CreateKind{
 	"plain": Persistent, "ephemeral": Ephemeral, "sequential": Sequential, "ephemeral-sequential": EphemeralSequential,
 }
 
-// ParseCreateKind understands plain, ephemeral, sequential and
-// ephemeral-sequential.
+// ParseCreateKind parses "plain", "ephemeral", "sequential" or "ephemeral-sequential".
 func ParseCreateKind(name string) (CreateKind, error) {
 	kind, ok := createKinds[name]
 	if !ok {
@@ -29,5 +28,5 @@ func ParseCreateKind(name string) (CreateKind, error) {
 	return kind, nil
 }
 
-// Numbered says that the server adds a number to the name.
+// Numbered reports whether the server appends a sequence number to the node's name.
 func (k CreateKind) Numbered() bool { return k&Sequential != 0 }

@@ -8,13 +8,12 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 )
 
-// What the records of successful answers must hold.
+// This file checks the records of successful replies.
 
-// NumberDigits is how many digits a server appends to the name of a sequential
-// node.
+// NumberDigits is the number of digits that a server appends to the name of a sequential node.
 const NumberDigits = 10
 
-// ParseNames reads a list and sorts it. What follows it is not looked at.
+// ParseNames decodes a list of child names and returns them sorted. It ignores any bytes after the list.
 func ParseNames(record []byte) ([]string, error) {
 	if len(record) < 4 {
 		return nil, fmt.Errorf("child list has %d bytes, too few for a count", len(record))
@@ -33,7 +32,7 @@ func ParseNames(record []byte) ([]string, error) {
 	return all, nil
 }
 
-// CheckData checks the record that answers a get.
+// CheckData checks the record in the reply to a get.
 func CheckData(record []byte, key uint32, size int) error {
 	if len(record) < 4+StatBytes {
 		return fmt.Errorf("reply to get has %d bytes, want %d", len(record), 4+size+StatBytes)
@@ -49,7 +48,7 @@ func CheckData(record []byte, key uint32, size int) error {
 	return CheckStat(record[4+size:], size)
 }
 
-// CheckStat checks the length of a Stat and the data length in it.
+// CheckStat checks that the record has the size of a Stat, and that its data length field equals size.
 func CheckStat(record []byte, size int) error {
 	if len(record) != StatBytes {
 		return fmt.Errorf("stat has %d bytes, want %d", len(record), StatBytes)
@@ -60,7 +59,7 @@ func CheckStat(record []byte, size int) error {
 	return nil
 }
 
-// CheckPath checks the path that answers a create.
+// CheckPath checks the path in the reply to a create.
 func CheckPath(record []byte, keys *keyspace.Keyspace, key uint32) error {
 	var buf [128]byte
 	want := keys.AppendPath(buf[:0], key)
@@ -70,7 +69,7 @@ func CheckPath(record []byte, keys *keyspace.Keyspace, key uint32) error {
 	return nil
 }
 
-// CheckChildren wants every key of the directory once, and nothing else.
+// CheckChildren checks that a child list contains every key of the directory exactly once, and no other names.
 func CheckChildren(record []byte, keys *keyspace.Keyspace, dir uint32) error {
 	first, count := keys.InDir(dir)
 	if len(record) < 4 || int(be.Uint32(record)) != count {
@@ -100,7 +99,7 @@ func CheckChildren(record []byte, keys *keyspace.Keyspace, dir uint32) error {
 	return nil
 }
 
-// CheckMulti wants a Stat for each set.
+// CheckMulti checks that the reply to a multi contains a valid Stat for each set.
 func CheckMulti(record []byte, count, size int) error {
 	const headerBytes = 4 + 1 + 4
 	if want := count*(headerBytes+StatBytes) + headerBytes; len(record) != want {
@@ -121,7 +120,7 @@ func CheckMulti(record []byte, count, size int) error {
 	return nil
 }
 
-// CheckNumbered checks the path of a sequential node and returns its number.
+// CheckNumbered checks the path of a new sequential node and returns its sequence number.
 func CheckNumbered(record []byte, prefix string) (int32, error) {
 	want := len(prefix) + NumberDigits
 	if len(record) != 4+want || int(be.Uint32(record)) != want || string(record[4:4+len(prefix)]) != prefix {

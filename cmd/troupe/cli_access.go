@@ -21,8 +21,8 @@ func listProfiles(out io.Writer, access *connect.Flags) error {
 	return nil
 }
 
-// otherContext returns a function that resolves the connection settings of a named context, in addition to the one that the flags
-// select.
+// otherContext returns a function that resolves the connection settings of a named context. The shell uses it to reach contexts other
+// than the one selected on the command line.
 func otherContext(access *connect.Flags) func(name string, ask bool) (*connect.Connection, error) {
 	return func(name string, ask bool) (*connect.Connection, error) {
 		f := *access
@@ -44,7 +44,7 @@ func contextNames(access *connect.Flags) func() []string {
 	}
 }
 
-// shownCredential returns a warning if words is an addauth command with a password on the command line.
+// shownCredential returns a warning if the command line is an addauth command that contains a password.
 func shownCredential(words []string) []string {
 	if len(words) == 3 && strings.EqualFold(words[0], "addauth") && connect.HoldsPassword(words[1], words[2]) {
 		return []string{connect.CommandLineNote(words[0])}

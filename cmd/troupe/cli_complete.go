@@ -75,8 +75,8 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 	return list, directive
 }
 
-// completeOptions completes the options of a cli subcommand, where cobra would offer the flags of cli itself. args are the program's
-// arguments. done reports whether they were such a completion request.
+// completeOptions completes the options of a command within `troupe cli`. Cobra would offer the flags of `troupe cli` itself instead.
+// args holds the process's arguments. The result reports whether they were such a completion request.
 func completeOptions(root *cobra.Command, args []string) (done bool) {
 	if len(args) < 4 || !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) || args[1] != "cli" ||
 		!strings.HasPrefix(args[len(args)-1], "-") {

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// bashScript is the completion script for bash. Cobra's script needs the bash-completion package, which many machines lack, and
-// evaluates the command line.
+// bashScript is the completion script for bash. It replaces cobra's script, which evaluates the user's command line and needs the
+// bash-completion package that many machines lack.
 //
 //go:embed completion.bash
 var bashScript string

@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// If `troupe ensemble` is killed, its servers keep running, and the next run stops them. A running ensemble locks its directory, so
-// that the servers of an ensemble in another terminal are not mistaken for leftovers.
+// If `troupe ensemble` is killed, its servers keep running, and the next run stops them. A running `troupe ensemble` locks its
+// directory, so that a second run does not mistake its servers for leftovers.
 
 // lock locks the directory until release is called. If another process holds the lock, the error names that process.
 func (l ensembleLayout) lock() (release func(), err error) {

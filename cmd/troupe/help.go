@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 )
 
-// maxPageWidth is the width of a manual page in a pipe, and its maximum width on a terminal.
+// maxPageWidth is the maximum width of a manual page on a terminal. It is also the width used when the output is not a terminal.
 const maxPageWidth = 100
 
 const helpLong = `Describes a command, or prints a page of the manual. For any other text, it lists the pages that contain the text.
@@ -51,7 +51,7 @@ func addHelp(root *cobra.Command) {
 	})
 }
 
-// help prints the page or describes the command that args names. A topic may be written with spaces instead of dashes.
+// help prints the manual page or the command description that args selects. A topic may be written with spaces instead of dashes.
 func help(c, root *cobra.Command, args []string) error {
 	if page, ok := findPage(strings.Join(args, "-")); ok {
 		return showPage(c.OutOrStdout(), page)
@@ -95,7 +95,7 @@ func showPage(out io.Writer, page manualPage) error {
 	if columns := terminal.Columns(); columns > 0 {
 		o.Width = min(columns, maxPageWidth)
 	}
-	// Ctrl-C belongs to the pager. If it ended this process, the shell and the pager would compete for the terminal.
+	// Let the pager handle Ctrl-C. If the signal terminated this process, the user's shell and the pager would compete for the terminal.
 	interrupts := make(chan os.Signal, 1)
 	pager := terminal.NewPager(terminal.NewScreen(out, true), true,
 		func() { signal.Notify(interrupts, os.Interrupt) }, func() { signal.Stop(interrupts) })

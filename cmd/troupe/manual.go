@@ -26,7 +26,7 @@ func manualPages() fs.FS {
 // manualPage is a Markdown file named after its topic. Its first line is "# " and the title.
 type manualPage struct{ topic, text string }
 
-// aliasComment lists the other topic names of a page. The console reads it too.
+// aliasComment matches the HTML comment that lists a page's alternative topic names. The console also parses that comment.
 var aliasComment = regexp.MustCompile(`(?m)^<!-- aliases: (.*) -->$`)
 
 // readManual returns all pages, sorted by topic.
@@ -72,7 +72,8 @@ func topics() (names []string) {
 	return names
 }
 
-// searchManual returns the topics of the pages that contain phrase, those with the most matches first. It ignores case and line breaks.
+// searchManual returns the topics of the pages that contain phrase, in descending order of the number of matches. It ignores case and
+// line breaks.
 func searchManual(phrase string) (found []string) {
 	normalize := func(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
 	if phrase = normalize(phrase); phrase == "" {

@@ -198,7 +198,7 @@ func TestServePrintsGoroutines(t *testing.T) {
 	}
 }
 
-// TestServeExitCodes checks the exit codes: a service manager restarts the server after 1, but not after 2.
+// TestServeExitCodes checks the exit codes: a service manager restarts the server after exit code 1, but not after exit code 2.
 func TestServeExitCodes(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

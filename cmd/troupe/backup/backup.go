@@ -45,7 +45,7 @@ type document struct {
 
 // timeline is a backup.Timeline with hexadecimal zxids.
 type timeline struct {
-	ID        string `json:"id"`         // its first zxid; 0x0 for the initial timeline
+	ID        string `json:"id"`         // the timeline's first zxid; 0x0 for the initial timeline
 	StartedBy string `json:"started_by"` // bootstrap, recover or restore
 	Parent    string `json:"parent,omitempty"`
 	Fork      string `json:"fork,omitempty"` // the last transaction on the parent before the fork, if known
@@ -74,7 +74,7 @@ func (t timeline) String() string {
 	return text
 }
 
-// incompleteText explains backup.Info.Incomplete.
+// incompleteText describes a backup for which backup.Info.Incomplete is set.
 const incompleteText = "possibly incomplete: saved without a quorum, it may lack acknowledged writes and contain unacknowledged ones"
 
 func documentOf(file string, i backup.Info) document {

@@ -107,7 +107,8 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-// TestSaveRejectsSpecialFile saves to a named pipe. Devices take the same path: a backup run as root must not replace /dev/null.
+// TestSaveRejectsSpecialFile saves to a named pipe. The same check rejects devices, so that a backup run as root cannot replace
+// /dev/null.
 func TestSaveRejectsSpecialFile(t *testing.T) {
 	asked := false
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))

@@ -40,8 +40,8 @@ func (r *restoreRun) warnAboutOrigin(ctx context.Context) error {
 	return nil
 }
 
-// originWarnings returns warnings that are each printed after the file name. target is the id of the target ensemble, or "" if it has
-// none.
+// originWarnings returns warnings about the origin of a backup. Each warning is phrased to follow the file name. target is the id of
+// the target ensemble, or "" if it has none.
 func originWarnings(info backup.Info, target string) (warnings []string) {
 	switch id := info.Ensemble.String(); {
 	case info.Ensemble == 0 && target != "":

@@ -255,8 +255,8 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error) (*restore.Rep
 	}
 }
 
-// unknownOutcome returns an error that explains how to check the ensemble's state. A restore is atomic, so only two states are
-// possible.
+// unknownOutcome returns an error that explains how to check whether the restore succeeded. A restore is atomic, so the ensemble has
+// either the previous data or the restored data.
 func (r *restoreRun) unknownOutcome(cause error) error {
 	what := "--at '" + r.flags.at + "'"
 	if r.file != "" {

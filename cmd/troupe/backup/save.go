@@ -77,7 +77,7 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	resp, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
-		// the server rejected the request before the backup handler could suggest the flag
+		// A server that is not serving rejects the request before the backup handler can suggest --allow-incomplete, so add that hint here.
 		if !allowIncomplete && strings.Contains(err.Error(), " serving") {
 			err = fmt.Errorf("%w. Without a quorum, --allow-incomplete saves this server's own, possibly incomplete data", err)
 		}
@@ -123,15 +123,15 @@ func destination(file string, resp *http.Response) (string, error) {
 	if err != nil || name == "." || name == string(filepath.Separator) {
 		return "", fmt.Errorf("%s is a directory, and the server did not suggest a name for the backup: specify a file", file)
 	}
-	// Two ensembles may save the same zxid to one directory in the same second.
+	// Backups of two ensembles can get the same name if they have the same zxid and are saved in the same second.
 	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
 		name = filepath.Base(id) + "-" + name
 	}
 	return filepath.Join(file, name), nil
 }
 
-// rejectSpecialFile rejects a device, pipe or socket. The finished backup is renamed over the destination, so root could otherwise
-// replace /dev/null.
+// rejectSpecialFile rejects a device, pipe or socket. The finished backup is renamed over the destination, so without this check a
+// backup run as root could replace /dev/null.
 func rejectSpecialFile(file string) error {
 	if file == "-" || !isSpecial(file) {
 		return nil

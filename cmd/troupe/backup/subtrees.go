@@ -17,7 +17,7 @@ type subtree struct {
 
 const (
 	subtreesShown = 10
-	// If one child's subtree holds more than this share of a subtree's bytes, only the child is listed.
+	// If a child's subtree holds more than this share of its parent's bytes, the child is listed instead of the parent.
 	dominantChildShare = 0.9
 )
 

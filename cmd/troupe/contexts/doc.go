@@ -1,3 +1,3 @@
-// Package contexts implements `troupe context`, which lists, selects and edits named connection settings for ensembles. All other
-// commands read contexts through server/connect. The command never prints a password.
+// Package contexts implements `troupe context`, which lists, selects and edits named connection settings for ensembles. It never prints
+// a password. All other commands read contexts through server/connect.
 package contexts

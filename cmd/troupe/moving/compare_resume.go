@@ -18,7 +18,7 @@ const (
 	// checkpointInterval is the minimum time between writes of the --resume file. Periodic writes preserve progress if the process is
 	// killed.
 	checkpointInterval = 5 * time.Second
-	// checkpointFactor lengthens the interval for large files: it is at least this multiple of the duration of the last write.
+	// checkpointFactor lengthens the interval for large files. The interval is at least checkpointFactor * (duration of the last write).
 	checkpointFactor = 50
 )
 

@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-// bothSides holds the connection flags for the two services. Each flag exists once for both sides and once for each side.
+// bothSides holds the connection flags for the two services. Each flag has three forms: unprefixed for both sides, and with the prefix
+// a- or b- for one side.
 type bothSides struct {
 	given map[string]*repeated
 	hosts []string // arguments without a port, which the user may have meant as context names
@@ -42,7 +43,7 @@ func addBothSides(cmd *cobra.Command) *bothSides {
 		connect.Add(own, nil)
 		own.VisitAll(func(f *pflag.Flag) {
 			if f.Name == contextFlag {
-				return // A and B can be context names themselves
+				return // the arguments A and B select contexts, so --context is not needed
 			}
 			value := &repeated{Value: f.Value}
 			f.Name, f.Value, f.Hidden = prefix+f.Name, value, prefix != ""
@@ -67,7 +68,7 @@ const (
 	serverFlag  = "server"
 )
 
-// options returns the client options for a side, which name specifies as a connection string or a context name.
+// options returns the client options for one side. The name argument is a connection string or a context name.
 func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client.Options, err error) {
 	letter := strings.ToUpper(prefixes[side][:1])
 	wrong := func(err error) (client.Options, error) {
@@ -128,7 +129,7 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 }
 
 // envFor returns the environment lookup for one side, in which TROUPE_A_AUTH overrides TROUPE_AUTH. A context selected by an unprefixed
-// variable is ignored, because its credentials would be sent to a service that they are not meant for.
+// variable is ignored, because its credentials would otherwise be sent to both services.
 func envFor(letter string) func(name string) string {
 	return func(name string) string {
 		rest, ours := strings.CutPrefix(name, "TROUPE_")

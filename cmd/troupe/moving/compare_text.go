@@ -18,7 +18,7 @@ type findingJSON struct {
 	Path    string          `json:"path"`
 	Verdict compare.Verdict `json:"verdict"`
 	What    string          `json:"what,omitempty"`
-	A       any             `json:"a"` // for an unreadable node, the error, or null if this side was readable
+	A       any             `json:"a"` // for an unreadable node: this side's error, or null if this side was readable
 	B       any             `json:"b"`
 }
 

@@ -59,7 +59,7 @@ type exportRun struct {
 	data         []string
 	myID         uint8
 	every        time.Duration
-	adminOptions adminport.Options // built once, because building them may prompt for a password
+	adminOptions adminport.Options // built only once, because building the options may prompt for a password
 	last         string            // path of the last snapshot written
 	before       backup.Info       // describes the last export
 	pace         pace
@@ -220,7 +220,8 @@ func (e *exportRun) once(ctx context.Context) (*exported, error) {
 	return d, nil
 }
 
-// load builds the tree in this process. The server only sends a snapshot, so the memory cost falls on the command.
+// load builds the tree in this process. The server only sends a snapshot, so the export uses this process's memory rather than the
+// server's.
 func (e *exportRun) load(ctx context.Context) (state, error) {
 	if len(e.data) > 0 {
 		return e.loadStopped()
@@ -252,7 +253,7 @@ func (e *exportRun) load(ctx context.Context) (state, error) {
 	return state{tree: t, at: info.Time, from: port.String(), ensemble: info.Ensemble}, err
 }
 
-// alreadyExported reports whether the state after transaction last was already written and its file still exists.
+// alreadyExported reports whether the state at the given zxid has already been exported and the exported file still exists.
 func (e *exportRun) alreadyExported(last messages.Zxid) bool {
 	if filepath.Base(e.last) != zookeeper.SnapshotName(last) {
 		return false

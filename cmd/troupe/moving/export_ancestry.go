@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 )
 
-// checkContinues returns an error if next must not replace the previous export. For the first export, before is the zero value.
+// checkContinues returns an error if the new export, next, must not replace the previous export, before. For the first export, before
+// is the zero value.
 func checkContinues(before, next backup.Info) error {
 	switch {
 	case differentEnsembles(before.Ensemble, next.Ensemble):
@@ -65,7 +66,8 @@ type historyEnd struct {
 	recovery *messages.RecoveryMark // the most recent recovery; nil if there was none
 }
 
-// supersedes returns an error if another history is neither an ancestor of this one nor a branch that this one abandoned.
+// supersedes returns nil if the other history is an ancestor of h, or a branch that h abandoned in a recovery. Otherwise it returns an
+// error.
 func (h historyEnd) supersedes(other historyEnd) error {
 	ours, theirs := h.recovery, other.recovery
 	switch {

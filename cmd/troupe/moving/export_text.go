@@ -132,7 +132,7 @@ func (d *exported) writeLine(w io.Writer) {
 	fmt.Fprintf(w, "%s exported up to transaction %s: %s, %s\n", now(), d.Zxid, operate.Count(d.Nodes, "node"), messages.FormatSize(d.Bytes))
 }
 
-// pace limits a periodic export to working half of the time, because the same machine may be serving clients.
+// pace limits a periodic export to a 50% duty cycle, because the same machine may be serving clients.
 type pace struct {
 	on   bool
 	last time.Time // when the last pause ended

@@ -49,7 +49,7 @@ type subject struct {
 	Bytes int    `json:"bytes"`
 }
 
-// reportOf builds the report. configured is true if c is the server's own configuration rather than the defaults.
+// reportOf builds the report. The configured argument is true if c is the server's own configuration rather than the defaults.
 func reportOf(p *persistence.Import, c *config.Config, configured bool, warnings []config.Warning) *importReport {
 	sum := p.Tree.Summary()
 	r := &importReport{
@@ -129,11 +129,11 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 	}
 }
 
-// advise adds advice about behavior that will differ and settings that are needed. lost is the number of ephemeral nodes without a
-// session.
+// advise adds advice about behavior that will differ and settings that are needed. The lost argument is the number of ephemeral nodes
+// without a session.
 func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int) {
 	if int64(r.Largest.Bytes) > c.Limits.FrameMax {
-		// The sizes are exact, because rounded ones could be equal.
+		// Print exact sizes, because the node size and the limit could look equal after rounding.
 		r.add("%s holds %d bytes, but requests are limited to %d bytes: to write nodes this large, set jute.maxbuffer to the value that "+
 			"ZooKeeper used", r.Largest.Path, r.Largest.Bytes, c.Limits.FrameMax)
 	}

@@ -38,7 +38,7 @@ func (i *importRun) configure() ([]config.Warning, error) {
 }
 
 // load reads a zoo.cfg. Relative paths are resolved against the working directory, as a server would do. If no data is found there,
-// load tries the file's own directory, where most servers are started.
+// load resolves them against the directory that contains zoo.cfg, because most servers are started from that directory.
 func (i *importRun) load(file string) (warnings []config.Warning, err error) {
 	file, err = filepath.Abs(file)
 	if err != nil {

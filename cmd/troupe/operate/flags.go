@@ -57,7 +57,8 @@ type Flags struct {
 	agreed    bool     // the change to the protected context has been confirmed
 }
 
-// Add registers the shared flags on cmd. If changes is true, the command requires confirmation and also gets --yes and --confirm.
+// Add registers the shared flags on cmd. If the changes argument is true, the command requires confirmation and also gets --yes and
+// --confirm.
 func Add(cmd *cobra.Command, changes bool) *Flags {
 	f := &Flags{changes: changes}
 	set := cmd.Flags()
@@ -142,7 +143,7 @@ func Context(cmd *cobra.Command) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 }
 
-// Print writes the result as indented JSON if --json is set, and otherwise calls text.
+// Print writes the result as indented JSON if --json is set. Otherwise it calls the text function.
 func (f *Flags) Print(cmd *cobra.Command, answer any, text func(w io.Writer)) error {
 	out := cmd.OutOrStdout()
 	if !f.JSON {

@@ -125,8 +125,9 @@ func (c *command) namedServers() []string {
 	return servers
 }
 
-// agree shows the surviving servers and reports whether to proceed. word returns the text that the user must type to confirm. check
-// queries the members and updates r; it runs again after the prompt, which may have been open for a long time.
+// agree shows the surviving servers and reports whether to proceed. The word callback returns the text that the user must type to
+// confirm. The check callback queries the members and updates r. It is called again after the prompt, because the user may have taken a
+// long time to answer.
 func (c *command) agree(ctx context.Context, r *recovery.Report, word func() string, check func() error) (bool, error) {
 	if err := check(); err != nil {
 		return false, err

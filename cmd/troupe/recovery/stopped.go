@@ -99,8 +99,8 @@ func (c *command) storeOrder(ctx context.Context, dirs []*dataDir) error {
 	})
 }
 
-// states returns the states of the data directories, of the members that respond at any known address, and of the servers listed in
-// --with.
+// states returns the recovery states from three sources: the data directories, the members that respond at any known address, and the
+// servers listed in --with.
 func (c *command) states(ctx context.Context, dirs []*dataDir, access adminport.Options) (states []recovery.State, err error) {
 	var book recovery.AddressBook
 	var conf *config.Config
@@ -124,7 +124,7 @@ func (c *command) states(ctx context.Context, dirs []*dataDir, access adminport.
 	return states, err
 }
 
-// defaultClientPort is assumed for members whose client port is given neither by their server line nor by a zoo.cfg.
+// defaultClientPort is used for a member if neither its server line nor a zoo.cfg specifies a client port.
 const defaultClientPort = 2181
 
 func stoppedOf(dirs []*dataDir) (all []*persistence.Stopped) {
@@ -139,7 +139,8 @@ type withdrawn struct {
 	Directories []string `json:"withdrawn"` // directories that held an order
 }
 
-// withdrawOrders removes stored orders. It fails if there is none, because the order is then elsewhere or has already run.
+// withdrawOrders removes stored recovery orders. It fails if it finds none, because that means that the order is in another directory
+// or has already been executed.
 func (c *command) withdrawOrders(dirs []*dataDir) error {
 	var done withdrawn
 	for _, f := range dirs {

@@ -21,7 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// survey queries the addresses from this machine. conf holds the credentials for election ports. If it is nil, election ports that
+// survey queries the addresses from this machine. conf holds the credentials for election ports. If conf is nil, election ports that
 // require credentials refuse the connection, and only client and admin ports respond.
 func survey(ctx context.Context, conf *config.Config, access adminport.Options, addresses []recovery.Address) ([]recovery.State, error) {
 	network, err := memberNetwork(conf, addresses)
@@ -66,7 +66,8 @@ func memberNetwork(conf *config.Config, addresses []recovery.Address) (link.Netw
 	return links.Network(hosts)
 }
 
-// adminPorts assumes that all members use the same admin port: the configured one, else the port of --admin, else the default.
+// adminPorts assumes that all members use the same admin port. It takes the port from the configuration or, failing that, from --admin,
+// and otherwise uses the default port.
 func adminPorts(conf *config.Config, access adminport.Options) recovery.AdminPorts {
 	p := recovery.AdminPorts{HTTP: access.HTTP, Scheme: "http", Port: adminport.DefaultPort}
 	if conf != nil {

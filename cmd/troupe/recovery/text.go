@@ -13,7 +13,8 @@ import (
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
-// show prints the recovery report. If next is true, no prompt follows, so it also explains how to proceed.
+// show prints the recovery report. If the next argument is true, no confirmation prompt follows, so the report also explains how to
+// proceed.
 func show(w io.Writer, r *recovery.Report, next bool) {
 	var stay, lost []string
 	for _, s := range r.Servers {

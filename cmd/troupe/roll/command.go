@@ -77,7 +77,8 @@ func New() *cobra.Command {
 	return cmd
 }
 
-// incomplete returns the error for a dry run that found an unreachable member, or no leader to report which members are in sync.
+// incomplete returns an error if a dry run found an unreachable member, or found no leader and so could not determine which members are
+// in sync.
 func incomplete(plan *probes.Plan) error {
 	if i := slices.IndexFunc(plan.Members, unreachable); i >= 0 {
 		return fmt.Errorf("server %d is unreachable: %s", plan.Members[i].ID, plan.Members[i].NotReady)

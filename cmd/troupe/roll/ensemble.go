@@ -15,7 +15,8 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// ensemble sends requests through any member that responds. That member is restarted too, so the next request may go to another one.
+// ensemble sends requests through any member that responds. That member is eventually restarted too, so consecutive requests may go to
+// different members.
 type ensemble struct {
 	flags *operate.Flags
 	cmd   *cobra.Command
@@ -55,7 +56,7 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 		return nil, errors.New("the server lists no members")
 	}
 	for i, m := range plan.Members {
-		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release reports no uptime; assume that its clock agrees with ours
+		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release reports no uptime; assume that the clocks agree
 			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
 		}
 	}

@@ -81,12 +81,12 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 	return done, fmt.Errorf("%w\n%s. Fix the problem, then run troupe roll again", err, summary)
 }
 
-// absenceChecks is the number of consecutive plans from which a member must be missing to abort the rolling restart. A busy member may
-// miss a single request.
+// absenceChecks is the number of consecutive polls in which a member must be missing before the rolling restart is aborted. One poll is
+// not enough, because a busy member may miss a single request.
 const absenceChecks = 3
 
-// next waits until the restarted members are in sync and the first remaining member is safe to stop, and returns that member. If it is
-// the leader, next transfers leadership first. It returns nil if no member remains.
+// next returns the next member to restart, or nil if no member remains. It first waits until the restarted members are in sync and the
+// next member is safe to stop. If that member is the leader, leadership is transferred first.
 func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err error) {
 	leads, absences := false, 0
 	err = r.until(ctx, func() error {
@@ -143,7 +143,8 @@ func (r *roller) absent(plan *probes.Plan, all progress) error {
 	return nil
 }
 
-// firstLeft returns the first member of the plan that has not been restarted, or an error while a restarted one is not in sync.
+// firstLeft returns the first member of the plan that has not been restarted. It returns an error if a member that was already
+// restarted is not in sync.
 func firstLeft(plan *probes.Plan, all progress) (first *probes.Planned, err error) {
 	for i, m := range plan.Members {
 		switch {
@@ -191,7 +192,7 @@ func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, e
 // startRestart requests that a member restart itself, or runs the hook.
 func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
 	if r.hook == "" {
-		return r.ensemble.restart(ctx, m.ID, !m.SafeToStop) // an unsafe restart implies --force or a single server
+		return r.ensemble.restart(ctx, m.ID, !m.SafeToStop) // an unsafe restart happens only with --force or on a single server
 	}
 	host := m.Host
 	if host == "" {
@@ -222,7 +223,7 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 		case now.StartedMs == 0 && before.StartedMs == 0:
 			return errors.New("it still runs an earlier release, which does not report whether it has restarted")
 		case now.StartedMs == before.StartedMs,
-			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // it was only unreachable
+			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // the member was unreachable, but did not restart
 			return errors.New("it has not restarted")
 		case !now.Ready:
 			return errors.New(now.NotReady)
@@ -234,12 +235,12 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 	return now, err
 }
 
-// finalError makes until return immediately instead of retrying.
+// finalError wraps an error that roller.until must return immediately instead of retrying.
 type finalError struct{ error }
 
 func final(err error) error { return finalError{err} }
 
-// until retries attempt until it succeeds or r.wait has elapsed. It returns only the last error.
+// The until method calls attempt repeatedly, and stops when it succeeds or r.wait has elapsed. Only the last error is returned.
 func (r *roller) until(ctx context.Context, attempt func() error) error {
 	for begun := r.now(); ; {
 		err := attempt()

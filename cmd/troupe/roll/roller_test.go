@@ -87,7 +87,7 @@ func TestRollOrder(t *testing.T) {
 	}
 }
 
-// TestRollSmallEnsembles checks that --force is required if no member can be spared, but not for a standalone server.
+// TestRollSmallEnsembles checks that --force is required if stopping any member would lose the quorum, but not for a standalone server.
 func TestRollSmallEnsembles(t *testing.T) {
 	f := newFake(2)
 	if out, err := f.roll(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "--force") || len(f.did) > 0 {

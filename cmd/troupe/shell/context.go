@@ -55,8 +55,8 @@ func (s *Shell) listContexts(env *commands.Env) error {
 	})
 }
 
-// other returns the connection settings of another context. If ask is true it may prompt for passwords, so the terminal's original mode
-// is restored meanwhile.
+// other returns the connection settings of another context. If the ask argument is true, it may prompt for passwords, and it restores
+// the terminal's original mode while it does so.
 func (s *Shell) other(name string, ask bool) (*connect.Connection, error) {
 	if s.opts.Other == nil {
 		return nil, errors.New("contexts are not available here")
@@ -97,7 +97,7 @@ func (s *Shell) enter(ctx context.Context, name string) error {
 	return nil
 }
 
-// leaves reports whether servers includes none of the context's servers, in which case the context's name no longer applies.
+// leaves reports whether connecting to the given servers leaves the current context, because none of them belongs to it.
 func (s *Shell) leaves(servers []string) bool {
 	own, _, err := client.ParseServers(s.opts.Servers)
 	return err != nil || !slices.ContainsFunc(servers, func(server string) bool { return slices.Contains(own, server) })

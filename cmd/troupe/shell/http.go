@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// httpProbeDelay is how long the shell waits for a server's reply before it checks whether the port speaks HTTP. An HTTP server keeps
-// waiting for the rest of what it takes to be a request, whereas a client port replies immediately.
+// httpProbeDelay is how long the shell waits for a server's reply before it checks whether the port speaks HTTP. A client port replies
+// to the handshake immediately. An HTTP server mistakes the handshake for an incomplete request and waits for the rest.
 const httpProbeDelay = 500 * time.Millisecond
 
 // allSpeakHTTP reports whether every server responds to an HTTP request.

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// place is the current node, against which relative paths are resolved. Only an interactive shell has one, because a script whose cd
-// failed would continue at the wrong node.
+// place is the current node, against which relative paths are resolved. Only an interactive shell has a current node, because a script
+// would continue at the wrong node after a failed cd.
 type place struct {
 	dir, before string // "" means the root
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 )
 
-// TestUntrustedTextOnTerminal checks that node contents cannot control a terminal, reach pipes unchanged, and never split a path across
-// lines. The script starts with a byte order mark, as Windows editors write it.
+// TestUntrustedTextOnTerminal checks that node contents are escaped on a terminal but unchanged in a pipe, and that a path is never
+// split across lines. The script starts with a byte order mark, as files from Windows editors do.
 func TestUntrustedTextOnTerminal(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	script := "\ufeffcreate /a\u202e\u2028b 'user\x1b[2K\u009b1Aok\r\x07'\n" + "get /a\u202e\u2028b\n" + "ls -R /a\u202e\u2028b\n" +

@@ -13,8 +13,8 @@ import (
 // morePrompt is the continuation prompt for a command with an open quote.
 const morePrompt = "...> "
 
-// prompt returns a prompt that shows where commands will act: the context's name in its color or, without a context, the server address
-// as in zkCli. It also shows any connection problem and the current node.
+// prompt returns a prompt that shows which ensemble commands will act on. It shows the context's name in the context's color or,
+// without a context, the server address as in zkCli. It also shows any connection problem and the current node.
 func (s *Shell) prompt() terminal.Prompt {
 	state := s.state()
 	of := s.opts.Context

@@ -42,7 +42,8 @@ func plainProposals(texts []string) (p proposals) {
 	return p
 }
 
-// propose returns the completions of word, given the preceding words of the command, starting with its name.
+// propose returns the completions of a partial word. The words argument holds the preceding words of the command, starting with the
+// command name.
 func (s *Shell) propose(ctx context.Context, words []commands.Word, word string) proposals {
 	p := s.possible(ctx, words, word)
 	p.list = slices.DeleteFunc(p.list, func(one proposal) bool {
@@ -137,8 +138,8 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	return p
 }
 
-// outliers finds children after the page that share a shorter prefix than those on it, so that the common prefix of all matches is
-// correct without reading them all.
+// outliers returns a few extra children that match prefix but sort after the given page. Each shares a shorter prefix with the names
+// found so far. Including them makes the common prefix of the candidates correct without reading every child.
 func outliers(ctx context.Context, c *client.Client, parent, prefix string, page []client.Child) (found []client.Child) {
 	if len(page) == 0 {
 		return nil
@@ -164,7 +165,7 @@ func commonPrefix(a, b string) string {
 	return strings.ToValidUTF8(a[:i], "")
 }
 
-// files returns the entries of a local directory. sign is prepended to each name.
+// files returns the entries of a local directory, with the sign argument prepended to each name.
 func files(sign, word string) (p proposals) {
 	dir, prefix := filepath.Split(word)
 	entries, err := os.ReadDir(cmp.Or(dir, "."))
@@ -200,7 +201,7 @@ const (
 )
 
 // Propose returns the completions of the last word of a `troupe cli` command line. Paths come from the server, if it replies in time.
-// Errors are ignored. more is a sentence about omitted candidates.
+// Errors are ignored. The second result is a sentence about omitted candidates.
 func Propose(ctx context.Context, o Options, arguments []string, word string) (list []Proposal, more string) {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
@@ -247,5 +248,5 @@ func connectForCompletion(ctx context.Context, o Options) *client.Client {
 func closeCompletionSession(c *client.Client) {
 	ctx, cancel := context.WithTimeout(context.Background(), completionCloseTimeout)
 	defer cancel()
-	_ = c.CloseSession(ctx) // otherwise the session expires
+	_ = c.CloseSession(ctx) // if this fails, the session expires on its own
 }

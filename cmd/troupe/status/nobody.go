@@ -39,7 +39,7 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 		fmt.Fprintf(out, "  %s\n", messages.Printable(strings.TrimRight(line, "\n")))
 	}
 	running := false
-	if c.Admin == "" || c.cmd.Flags().Changed("server") { // otherwise the default client port may belong to an unrelated server
+	if c.Admin == "" || c.cmd.Flags().Changed("server") { // with only --admin given, the default client port may belong to an unrelated server
 		for _, line := range c.probeClientPorts(ctx) {
 			running = running || line.running
 			fmt.Fprintf(out, "  %s\n", messages.Printable(line.text))

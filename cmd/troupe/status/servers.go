@@ -19,7 +19,7 @@ import (
 const viewTimeout = 3 * time.Second
 
 // fetch gets a report from any member and compares it with the view of each server in --server, because both sides of a split ensemble
-// may look healthy. If the first server has no quorum, a server on the other side of a partition may have a better report.
+// may look healthy. If the first server has no quorum, a server on the other side of the partition may have a more complete report.
 func (c *command) fetch(ctx context.Context) (*status.Report, error) {
 	var views []status.View
 	var both sync.WaitGroup

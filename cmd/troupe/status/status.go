@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// The exit codes. exitDown is also used if no member responds: the ensemble may be serving, but that cannot be confirmed.
+// The exit codes. exitDown is also used if no member responds, because the command then cannot confirm that the ensemble is serving.
 const (
 	exitDegraded = operate.ExitCode(1)
 	exitDown     = operate.ExitCode(2)

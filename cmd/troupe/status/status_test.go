@@ -36,7 +36,8 @@ func runStatus(t *testing.T, args ...string) (code int, out, errOut string) {
 	return code, stdout.String(), stderr.String()
 }
 
-// embed starts servers and waits until their status is ok. A leader publishes its phase periodically, so it serves before it reports that.
+// embed starts servers and waits until their status is ok. The wait is needed because a leader publishes its phase only periodically,
+// so its status can lag behind its actual state.
 func embed(t *testing.T, servers int) *server.Embedded {
 	t.Helper()
 	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: servers})

@@ -37,8 +37,8 @@ func headline(r *status.Report) string {
 	return r.Summary
 }
 
-// findings prints each finding with its suggested command. Unless the first finding is a note, it has already been printed as the
-// headline.
+// findings prints each finding with its suggested command. The text of the first finding is skipped because it is already in the
+// headline, unless that finding is only a note.
 func (c *command) findings(w io.Writer, list []status.Finding) {
 	lastNext := ""
 	if len(list) > 0 && list[0].Severity != status.Note {
@@ -140,7 +140,7 @@ func millis(ms float64) string {
 	return fmt.Sprintf("%.0f ms", ms)
 }
 
-// disk describes when the first member's disk will be full.
+// disk returns an estimate of how soon any member's disk will be full.
 func disk(r *status.Report) string {
 	if r.DiskFullHours != nil {
 		return "full in " + status.Span(time.Duration(min(*r.DiskFullHours, 24*365*100)*float64(time.Hour))) + " at this rate"

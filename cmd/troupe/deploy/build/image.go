@@ -105,7 +105,7 @@ func blobName(d descriptor) string { return "blobs/" + strings.Replace(d.Digest,
 func document(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // only plain values are passed
+		panic(err) // cannot happen: callers pass only values that can be encoded
 	}
 	return text
 }

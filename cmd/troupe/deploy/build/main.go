@@ -107,7 +107,8 @@ func mustAbs(path string) string {
 	return abs
 }
 
-// texts returns the binary's help and completion scripts, keyed by their arguments. It runs a binary for the host platform.
+// texts returns the binary's help text and completion scripts, keyed by the command-line arguments that print them. It obtains them by
+// running a binary for the host platform.
 func (r *release) texts() (map[string]string, error) {
 	program := filepath.Join(mustAbs(r.out), fmt.Sprintf("troupe-%s-%s-%s", r.version, runtime.GOOS, runtime.GOARCH))
 	args := []string{program}

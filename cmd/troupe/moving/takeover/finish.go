@@ -38,8 +38,8 @@ func (m *migration) undo(ctx context.Context, why error) error {
 	return fmt.Errorf("%w\nNothing has changed: ZooKeeper has resumed, and you can retry troupe takeover", why)
 }
 
-// thaw retries until all of the members respond. It trusts the probes rather than the hook's exit status, because a hook that fails may
-// also have failed to freeze anything.
+// thaw retries the thaw step until all of the members respond. It relies on probes rather than on the hook's exit status: if the hook
+// always fails, it may never have frozen the members, and they need no thawing.
 func (m *migration) thaw(ctx context.Context, members []zkMember) error {
 	for pause := thawBackoff; ; pause = min(2*pause, maxThawBackoff) {
 		err := m.act(ctx, Thaw, members, func(s Sight) bool { return s.Presence == Answers })
@@ -54,7 +54,7 @@ func (m *migration) thaw(ctx context.Context, members []zkMember) error {
 	}
 }
 
-// finish lets the Troupe servers take over once they have detected that ZooKeeper's leader is gone.
+// finish waits until the Troupe servers have detected that ZooKeeper's leader is gone, and then lets them take over.
 func (m *migration) finish(ctx context.Context, at takeover.Zxid) (r *takeover.Report, err error) {
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), finishTimeout, fmt.Errorf("timed out after %v", finishTimeout))
 	defer cancel()

@@ -36,11 +36,11 @@ func (s Step) signal() string {
 
 // A signaler sends SIGSTOP, SIGCONT and SIGKILL to ZooKeeper's processes, through a hook or by prompting the operator.
 type signaler interface {
-	// do applies a step to the members. It may return before the step has taken effect.
+	// The do method applies a step to the members. It may return before the step has taken effect.
 	do(ctx context.Context, step Step, members []zkMember) error
-	// automatic reports whether a step takes effect soon after do, rather than whenever the operator runs the command.
+	// automatic reports whether steps are performed without the operator, and so take effect soon after they are requested.
 	automatic() bool
-	// release indicates that no member needs to be thawed any longer.
+	// release is called when no member needs to be thawed any longer.
 	release()
 }
 
@@ -105,7 +105,7 @@ func (h *hook) one(ctx context.Context, step Step, k zkMember) error {
 	cmd.Env = environment(step, k)
 	out := &lockedWriter{h: h}
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C must reach only this process, which then undoes the steps
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // keep Ctrl-C from reaching the hook; this process handles it by undoing the steps
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
@@ -130,7 +130,8 @@ func environment(step Step, k zkMember) []string {
 	return all
 }
 
-// guard starts a process that thaws the member if the pipe from this process closes before a line has been written to it.
+// guard starts a process that reads from a pipe and thaws the member if this process dies. The guard detects that case when the pipe
+// closes before a line has been written to it.
 func (h *hook) guard(k zkMember) error {
 	cmd := exec.Command("/bin/sh", "-c", `read -r done || exec /bin/sh -c "$0"`, h.text)
 	cmd.Env = environment(Thaw, k)

@@ -60,8 +60,8 @@ type Sight struct {
 	Zxid     string   `json:"zxid"`
 }
 
-// A process counts as silent if it does not reply to a four-letter word within these timeouts. The short one applies while clients are
-// blocked. A member that must be frozen is probed several times.
+// A process counts as silent if it does not reply to a four-letter word within these timeouts. fastProbeTimeout applies while clients
+// are blocked. To confirm that a member is frozen, it is probed several times.
 const probeTimeout, fastProbeTimeout = 3 * time.Second, 250 * time.Millisecond
 
 // probe sends srvr to one member and waits for the reply until ctx is done.
@@ -82,8 +82,8 @@ func probe(ctx context.Context, address string) Sight {
 	return s
 }
 
-// presence classifies the error from a probe. A server that closes the connection is alive: it may have too many connections from this
-// host.
+// presence classifies the error from a probe. A server that closes the connection counts as alive, because it may only have reached its
+// connection limit for this host.
 func presence(err error) Presence {
 	var network net.Error
 	switch {
@@ -126,8 +126,8 @@ func settingsOf(ctx context.Context, address string) map[string]int64 {
 	return all
 }
 
-// findMembers returns the ZooKeeper members listed in flag or, if flag is empty, in the configuration that ZooKeeper's leader sent to a
-// Troupe server.
+// findMembers returns the ZooKeeper members listed in the --zookeeper flag. If the flag is empty, it takes them from the configuration
+// that ZooKeeper's leader sent to a Troupe server.
 func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 	reported := reportedMembers(r)
 	if flag == "" {
@@ -161,7 +161,8 @@ func findMembers(flag string, r *takeover.Report) ([]zkMember, error) {
 }
 
 // reportedMembers parses ZooKeeper's configuration, which may be unavailable. A server line usually has no client port if clientPort is
-// set. Such a member is assumed to use the same port as the others, unless it shares a host with another member; Client is then "".
+// set. Such a member is assumed to use the same client port as the others. If it shares a host with another member, that assumption
+// cannot hold, and its Client field is left empty.
 func reportedMembers(r *takeover.Report) (list []zkMember) {
 	var reported messages.Membership
 	for _, m := range r.Members {

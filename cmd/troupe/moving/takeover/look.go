@@ -43,9 +43,10 @@ func (l *Look) note(format string, args ...any) {
 }
 
 const (
-	// A server counts as in sync once several checks have found it caught up. The checks span more than one ping from ZooKeeper's leader.
+	// A server counts as in sync once it has been caught up in syncChecks checks. Together, the checks last longer than the ping interval
+	// of ZooKeeper's leader.
 	syncChecks, syncCheckInterval = 4, 400 * time.Millisecond
-	// syncTimeout is how long those checks may take under load.
+	// syncTimeout limits the total time for the sync checks, which can take longer under load.
 	syncTimeout = 10 * time.Second
 )
 
@@ -127,8 +128,8 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 	return l, nil
 }
 
-// reached reports whether a Troupe server has reached ZooKeeper's last zxid. A server that has not would refuse to take over at that
-// zxid.
+// reached reports whether any Troupe server has reached ZooKeeper's last zxid. A server that is behind would refuse to take over at
+// that zxid.
 func (l *Look) reached(end takeover.Zxid) bool {
 	return slices.ContainsFunc(l.Troupe.Members, func(one takeover.Member) bool {
 		return one.State != nil && one.State.Following != nil && one.State.Following.Zxid == end
@@ -216,7 +217,7 @@ func (m *migration) checkZooKeeper(l *Look, followed *takeover.Following) {
 	}
 }
 
-// sameTerm reports whether a leader with this zxid can be the one that the Troupe servers follow.
+// sameTerm reports whether a ZooKeeper leader that reports the given zxid could be the leader that the Troupe servers follow.
 func sameTerm(leader string, followed *takeover.Following) bool {
 	var z takeover.Zxid
 	return z.UnmarshalText([]byte(leader)) != nil || z == followed.Zxid || messages.Zxid(z).Epoch() == followed.Epoch

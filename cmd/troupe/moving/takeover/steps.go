@@ -27,7 +27,8 @@ const (
 	finishTimeout = time.Minute
 	// restartWindow is how long to watch for a supervisor restarting a killed process.
 	restartWindow, restartPollInterval = 3 * time.Second, 250 * time.Millisecond
-	// quietPings is the number of pings from ZooKeeper's leader, after the freeze, that prove that no transaction is in flight.
+	// quietPings is the number of pings without a new transaction that ZooKeeper's leader must send after the freeze. They prove that no
+	// transaction is in flight.
 	quietPings = 2
 )
 
@@ -38,8 +39,9 @@ type ensemble interface {
 	step(ctx context.Context, step string, at takeover.Zxid) (*takeover.Report, error)
 }
 
-// migration shuts down ZooKeeper and lets a Troupe ensemble take over. If a step fails, the earlier steps are undone, until ZooKeeper
-// has permanently lost its majority. After that, running the command again resumes the takeover.
+// migration shuts down ZooKeeper and lets a Troupe ensemble take over. If a step fails while ZooKeeper still has a majority, the
+// earlier steps are undone. If it fails after ZooKeeper has permanently lost its majority, running the command again resumes the
+// takeover.
 type migration struct {
 	troupe   ensemble
 	probe    func(ctx context.Context, address string) Sight
@@ -53,7 +55,7 @@ type migration struct {
 
 	mu           sync.Mutex
 	blockedSince time.Time         // when clients became blocked; zero if they are not
-	tooLong      func(cause error) // cancels the steps that must finish within limit
+	tooLong      func(cause error) // cancels the steps that are subject to the limit field
 }
 
 // printf prints a progress line. While clients are blocked, the line starts with the elapsed time.
@@ -90,10 +92,10 @@ var errTooLong = errors.New("timed out: ZooKeeper's leader will drop its followe
 
 var errInterrupted = errors.New("interrupted")
 
-// finalError makes until return immediately instead of retrying.
+// finalError wraps an error that the until function must return immediately instead of retrying.
 type finalError struct{ error }
 
-// until calls missing repeatedly until it returns nil or a finalError, or ctx is done.
+// The until function calls its callback repeatedly. It stops when the callback returns nil or a finalError, or when ctx is done.
 func until(ctx context.Context, missing func() error) error {
 	for {
 		err := missing()
@@ -172,8 +174,8 @@ func (m *migration) shutDownZooKeeper(ctx context.Context) (at takeover.Zxid, er
 	return at, nil
 }
 
-// freeze suspends the followers, without which the leader cannot commit, and waits until the Troupe servers have every committed
-// transaction.
+// freeze suspends ZooKeeper's followers, so that the leader can no longer commit. It then waits until the Troupe servers have every
+// committed transaction.
 func (m *migration) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	var followers []zkMember
 	for _, k := range m.others() {
@@ -205,8 +207,8 @@ func (m *migration) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	return at, err
 }
 
-// quiet checks whether a quorum of Troupe servers has every transaction that ZooKeeper committed. first holds each server's first state
-// after the freeze.
+// quiet checks whether a quorum of Troupe servers has every transaction that ZooKeeper committed. The map named first holds the
+// earliest state that each server reported after the freeze.
 func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeover.Following) (at takeover.Zxid, err error) {
 	var now *takeover.Report
 	var theirs []Sight
@@ -238,7 +240,8 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 	return at, nil
 }
 
-// quietAt returns the zxid of a quorum that has received quietPings pings without a transaction since the states in first.
+// quietAt returns the zxid at which a quorum of Troupe servers has received quietPings pings without a new transaction. Pings are
+// counted from the states in the map named first.
 func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Report) (at takeover.Zxid, ok bool) {
 	followed := now.Followed()
 	if followed == nil {
@@ -251,7 +254,7 @@ func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Repor
 		}
 		f := *m.State.Following
 		old, known := first[m.ID]
-		// it lost the leader in between
+		// Check whether the server lost its connection to the leader between the two reports.
 		if !known || old.Leader != f.Leader || old.Epoch != f.Epoch || f.Quiet < old.Quiet && f.Zxid == old.Zxid {
 			first[m.ID] = f
 			continue
@@ -268,15 +271,15 @@ func quietAt(first map[messages.ServerID]takeover.Following, now *takeover.Repor
 	return at, now.Quorum(func(m *takeover.Member) bool { return quiet[m.ID] && m.State.Following.Zxid == at })
 }
 
-// sameEnd compares the last zxid that ZooKeeper's leader reports with Troupe's. A leader that has committed nothing reports the start
-// of its epoch. If the leader reports no zxid, there is nothing to contradict Troupe's.
+// sameEnd reports whether ZooKeeper's leader and Troupe agree on the last zxid. A leader that has committed nothing reports the first
+// zxid of its epoch. If the leader reports no zxid, sameEnd returns true.
 func sameEnd(leader string, at takeover.Zxid) bool {
 	var z takeover.Zxid
 	return z.UnmarshalText([]byte(leader)) != nil || z == at || uint32(z) == 0 && z > at
 }
 
-// kill first kills ZooKeeper's leader, which clients notice, and then the other members, which would otherwise elect a new leader. The
-// context limited applies to the part that can still be undone.
+// kill first kills ZooKeeper's leader, which clients notice. It then kills the other members, which would otherwise elect a new leader.
+// The second context, limited, applies only to the part that can still be undone.
 func (m *migration) kill(ctx, limited context.Context) error {
 	m.printf("kill ZooKeeper's leader: %s", names([]zkMember{m.leader}))
 	if err := m.act(limited, Kill, []zkMember{m.leader}, isGone); err != nil {

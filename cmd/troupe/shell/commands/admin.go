@@ -36,7 +36,7 @@ var errNoAdmin = errors.New("cannot find this server's admin server")
 // errAdminRejects indicates that the admin server was found but rejected the caller.
 var errAdminRejects = errors.New("request rejected")
 
-// admin is one admin server. It may be ZooKeeper's, which has only the admin commands.
+// admin is one admin server. It may belong to ZooKeeper, which supports only the admin commands and none of Troupe's other routes.
 type admin struct {
 	port     *adminport.Port
 	commands string // the path of the admin commands (admin.commandURL)
@@ -60,7 +60,7 @@ func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
 }
 
 // findAdmin returns the admin server that --admin specifies. Without that flag, it probes the default admin port on the hosts of the
-// session's servers. If leads is true, the probe accepts only the leader.
+// session's servers. If the leads argument is true, only the leader's admin server is accepted.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if env.Admin != "" {
 		return env.adminAt(ctx, env.Admin)
@@ -85,8 +85,8 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	return admin{}, errors.Join(failed...)
 }
 
-// adminOf finds the admin server that belongs to the given client address. If a host runs several servers, the admin port may belong to
-// a different one.
+// adminOf finds the admin server that belongs to the given client address. It verifies the match, because on a host with several
+// servers the default admin port may belong to a different server.
 func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
@@ -127,7 +127,8 @@ func (a admin) checkLeader(ctx context.Context) error {
 	return nil
 }
 
-// ask runs an admin command and decodes the response into answer. If the response contains an error, ask returns it.
+// ask runs an admin command and decodes the response into the answer argument. If the response contains an error, ask returns that
+// error.
 func (a admin) ask(ctx context.Context, method, name string, arguments url.Values, answer any) error {
 	path := a.commands + "/" + name
 	unexpected := func(status int) error {
@@ -188,7 +189,8 @@ func (a admin) send(ctx context.Context, method, path string, query url.Values) 
 	return body, nil
 }
 
-// rejected reports whether an admin server denied access. An HTML page comes from some other web server.
+// rejected reports whether an admin server denied access. An HTML error page does not count, because it comes from some other web
+// server.
 func rejected(e *adminport.Error) bool {
 	return (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden) && !isHTML(e)
 }

@@ -52,7 +52,7 @@ type Env struct {
 	Ask func(question string) (string, error)
 	// Edit opens a file in the user's editor. It is nil if not interactive.
 	Edit func(file string) error
-	// Events redirects watch events from the screen to take, until end is called.
+	// Events sends watch events to the take callback instead of the screen, until the returned function is called.
 	Events func(take func(client.Event)) (end func())
 	// Pager returns a writer for colored text that may be longer than the screen. It is nil if Out is not a terminal.
 	Pager func() io.WriteCloser
@@ -110,7 +110,7 @@ func (c *Command) Argument(index int) string {
 		name := strings.Trim(word, "[]")
 		switch {
 		case strings.HasPrefix(name, "-"):
-			option = true // its value is the rest of the brackets or, outside brackets, the next word
+			option = true // the option's value is the rest of the bracketed text or, outside brackets, the next word
 		case option && depth == 0:
 			option = false
 		case !option && index == 0:

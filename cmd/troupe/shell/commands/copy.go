@@ -59,7 +59,7 @@ func runCopy(ctx context.Context, env *Env, a Arguments, moves bool) error {
 	denied := nodeReporter{env: env}
 	reading, named := from, false
 	reading.Denied = func(path string) {
-		if !named { // the source is read twice
+		if !named { // the source is read twice; report each denied node only once
 			denied.denied(path)
 		}
 	}
@@ -123,7 +123,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	}
 	here, _ := SplitPlace(source)
 	if there, _ := SplitPlace(place); here != there {
-		// already confirmed; prompt again only if the target context is protected
+		// The user has already confirmed the move. Prompt again only if the target context is protected.
 		change.Place, change.Forced, change.Deletes = place, true, false
 		if err := env.Consent(change); err != nil {
 			return err

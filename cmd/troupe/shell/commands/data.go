@@ -15,8 +15,8 @@ const dataForms = ". The data may be @FILE, or - for standard input. To pass eit
 // dataMax is the maximum data size in bytes. It is larger than any server accepts in one request.
 const dataMax = 64 << 20
 
-// data returns the data argument at index i. @file reads a file, - reads standard input, and a leading @@ stands for one @. Words that
-// were quoted or that follow "--" are taken literally.
+// data returns the data argument at index i. "@FILE" reads a file, "-" reads standard input, and a leading "@@" stands for a literal
+// "@". Words that were quoted or that follow "--" are taken literally.
 func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	word := a.rest[i]
 	name, isFile := strings.CutPrefix(word, "@")

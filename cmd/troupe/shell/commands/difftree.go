@@ -57,7 +57,7 @@ type nodeFingerprint struct {
 	data value // with -u
 }
 
-// comparison finds the differences between two subtrees. It keeps a hash of each node of the first.
+// comparison finds the differences between two subtrees. It keeps a hash of each node of the first subtree.
 type comparison struct {
 	values, semantic, acl bool
 	nodes                 map[string]nodeFingerprint
@@ -196,7 +196,7 @@ func (c *comparison) fingerprint(n *subtree.Node) nodeFingerprint {
 	return k
 }
 
-// add records a difference. was or now is nil if the node is missing on that side.
+// add records a difference. The fingerprints named was and now belong to sides a and b. Each is nil if the node is missing on its side.
 func (c *comparison) add(change, path string, was, now *nodeFingerprint, a, b *side) {
 	c.found[change]++
 	d := different{path: path, differentJSON: differentJSON{Change: change, Path: a.place(path)}}

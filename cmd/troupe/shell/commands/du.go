@@ -69,9 +69,10 @@ func (d duJSON) Rows() any {
 
 const (
 	duShown = 10
-	// duListed is how many subtrees are fetched as candidates for display. A subtree that has grown a lot is large, so it is among them.
+	// duListed is the number of largest subtrees that are fetched as candidates for display. A subtree that has grown a lot must be large,
+	// so these candidates also suffice for -against.
 	duListed = 1000
-	// duDominantShare is the share of a subtree's bytes above which a single descendant is shown instead of the subtree.
+	// If a descendant's subtree holds more than duDominantShare of a subtree's bytes, the descendant is listed instead.
 	duDominantShare = 0.9
 )
 
@@ -149,7 +150,7 @@ func (d *duJSON) against(file, chroot string, p *screen.Progress) error {
 			all = append(all, &list[i])
 		}
 	}
-	// descendants before their ancestors
+	// Sort descendants before their ancestors.
 	slices.SortStableFunc(all, func(a, b *usageJSON) int { return cmp.Compare(len(b.Path), len(a.Path)) })
 	for _, u := range all {
 		u.Grown = &grownJSON{u.Nodes, u.Bytes, u.Children}
@@ -166,7 +167,7 @@ func (d *duJSON) against(file, chroot string, p *screen.Progress) error {
 	return nil
 }
 
-// measureTree returns the size of a subtree, reusing the sizes in known.
+// measureTree returns the size of a subtree. It reuses the sizes that are already in the known map.
 func measureTree(n tree.Node, known map[tree.Node]grownJSON) grownJSON {
 	if sum, ok := known[n]; ok {
 		return sum

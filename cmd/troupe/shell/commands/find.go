@@ -95,7 +95,7 @@ type survey struct {
 	show     func() error
 	shown    time.Time
 	lost     error
-	pending  bool // there are results that show has not flushed yet
+	pending  bool // some results have not been flushed yet
 	seen     int
 	denied   deniedPaths
 	muted    bool
@@ -104,7 +104,8 @@ type survey struct {
 // flushInterval is how often streamed results are flushed, unless the buffer fills up sooner.
 const flushInterval = 200 * time.Millisecond
 
-// survey starts a survey. If show is not nil, it is called periodically to flush the results so far.
+// survey starts tracking the progress of a walk. If the show callback is not nil, it is called periodically to flush the results so
+// far.
 func (env *Env) survey(label string, show func() error) *survey {
 	return &survey{env: env, progress: screen.NewProgress(env.Progress), label: label, show: show}
 }
@@ -122,13 +123,14 @@ func (s *survey) result() error {
 	return s.lost
 }
 
-// mute stops progress output and warnings, so that only results reach the screen. Problems are then reported by end.
+// mute stops progress output and warnings, so that only results reach the screen. The end method then reports any problems.
 func (s *survey) mute() {
 	s.progress.Done()
 	s.progress, s.muted = screen.NewProgress(nil), true
 }
 
-// deny warns about a node that cannot be read. Beyond maxDeniedShown nodes, end reports only their number.
+// deny warns about a node that cannot be read. After maxDeniedShown warnings, further nodes are only counted, and the end method
+// reports the count.
 func (s *survey) deny(path string) {
 	if s.denied.add(path); len(s.denied.paths) <= maxDeniedShown && !s.muted {
 		s.progress.Done()
@@ -150,7 +152,7 @@ func (s *survey) step(seen int) {
 func (s *survey) done() { s.progress.Done() }
 
 // end returns the command's error: the walk's error, or else an error about the nodes that were skipped. If the walk was interrupted,
-// result describes the partial results.
+// the error includes the description of the partial results that the result callback returns.
 func (s *survey) end(ctx context.Context, err error, result func() string) error {
 	s.progress.Done()
 	switch left := len(s.denied.paths) - maxDeniedShown; {

@@ -93,7 +93,7 @@ func readSearch(a Arguments, now time.Time) (*search, error) {
 	s.Ephemeral = len(s.types) == 1 && s.types[0] == typeEphemeral
 	s.LeastBytes = s.minBytes
 	if s.maxBytes < math.MaxInt32 {
-		s.MostBytes = s.maxBytes // the server treats 0 as unset, so matches handles that case
+		s.MostBytes = s.maxBytes // the server treats 0 as no limit, so search.matches checks a limit of 0 locally
 	}
 	return s, nil
 }
@@ -159,8 +159,9 @@ func (s *search) readSize(text string) error {
 	return nil
 }
 
-// parseSize returns a size in bytes, and the range of sizes that it matches if it has no sign. As in find(1), 10k matches the sizes that
-// round up to it. A size as du and tree print it, such as "1.5 KiB", matches the sizes that are printed the same way.
+// parseSize returns a size in bytes. For a size without a sign, it also returns the range of sizes that match. As in find(1), 10k
+// matches the sizes that round up to 10k. A size in the format of the du and tree commands, such as "1.5 KiB", matches every size that
+// those commands print as that text.
 func parseSize(text string) (sign byte, n, low, high int64, err error) {
 	if lower := strings.ToLower(text); !strings.HasSuffix(lower, "ib") && !strings.HasSuffix(lower, " b") {
 		sign, n, unit, err := parseQuantity(text, sizeUnits)
@@ -182,7 +183,7 @@ var ageUnits = map[string]int64{
 	"": dayMillis, "s": 1000, "m": 60 * 1000, "min": 60 * 1000, "h": 60 * 60 * 1000, "d": dayMillis, "w": 7 * dayMillis,
 }
 
-// readAge parses an age. As in find(1), an age without a sign matches at least n units and less than n+1.
+// readAge parses an age. As in find(1), an age of n units without a sign matches ages in the range [n, n+1).
 func (s *search) readAge(text string, now time.Time) error {
 	sign, n, unit, err := parseQuantity(text, ageUnits)
 	if err != nil || n*unit > now.UnixMilli() {

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// TestFindSize checks the range of sizes that -size selects, and that a printed size finds the node that it was printed for.
+// TestFindSize checks the range of sizes that -size selects, and that searching for a node's printed size finds that node.
 func TestFindSize(t *testing.T) {
 	bounds := func(text string) [2]int {
 		s := search{maxBytes: math.MaxInt32}

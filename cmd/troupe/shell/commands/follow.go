@@ -64,7 +64,7 @@ func runWatch(ctx context.Context, env *Env, a Arguments) error {
 	}
 }
 
-// unwatch removes the watch, because the shell may keep running. Older servers support only the watcher type Any.
+// unwatch removes the watch, because the session may outlive the command. Older servers support only the watcher type Any.
 func (env *Env) unwatch(path string, kind messages.WatcherType) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

@@ -47,8 +47,8 @@ func (a *Arguments) add(text string, exact bool) {
 	a.exact = append(a.exact, exact)
 }
 
-// ParseAt is like Parse, but resolves relative paths, including . and .., against the current node dir. Paths in another context are
-// left unchanged.
+// ParseAt is like Parse, but resolves relative paths, including "." and "..", against dir, the path of the current node. Paths in
+// another context are left unchanged.
 func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 	a, err := c.parseWords(words)
 	if err == nil && c.Here && len(a.rest) == 0 {
@@ -66,7 +66,8 @@ func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 	return a, err
 }
 
-// Next returns the name of the word that follows words: an option's value, or a positional argument as named by Argument.
+// Next returns the name of the argument that would follow the given words: either an option's value, or a positional argument as named
+// by [Command.Argument].
 func (c *Command) Next(words []Word) string {
 	if last := len(words) - 1; last >= 0 && strings.HasPrefix(words[last].Text, "-") {
 		name := strings.TrimLeft(words[last].Text, "-")
@@ -85,8 +86,9 @@ func (c *Command) Next(words []Word) string {
 	return c.Argument(len(a.rest))
 }
 
-// IsPath reports whether text is a node path, given the argument's name in Usage. For @file|path, text is a file if it starts with @.
-// For other alternatives, such as path|session, text is a path only if it starts with a slash or a dot.
+// IsPath reports whether an argument is a node path. name is the argument's name in Usage, and text is its value. For the name
+// "@file|path", a value that starts with @ is a file. For other alternatives, such as "path|session", the value is a path only if it
+// starts with a slash or a dot.
 func IsPath(name, text string) bool {
 	path, other := false, false
 	for one := range strings.SplitSeq(name, "|") {
@@ -102,14 +104,14 @@ func IsPath(name, text string) bool {
 	return path && (!other || text != "" && (text[0] == '/' || text[0] == '.'))
 }
 
-// AbsolutePath resolves a relative path against the node dir.
+// AbsolutePath resolves a relative path against dir, the path of the current node.
 func AbsolutePath(dir, text string) string {
 	if text == "" || text[0] == '/' {
 		return text
 	}
 	whole := path.Join(dir, text)
 	if strings.HasSuffix(text, "/") && whole != messages.RootPath {
-		whole += "/" // a sequential node's name may consist of only its number
+		whole += "/" // keep the slash: a sequential node's name may consist of only its number
 	}
 	return whole
 }
@@ -200,7 +202,7 @@ func (a *Arguments) readForm() error {
 	return nil
 }
 
-// Form returns the output format that the options select, or usual if they select none.
+// Form returns the output format that the options select. If they select none, it returns the given default.
 func (a Arguments) Form(usual Form) Form { return cmp.Or(a.form, usual) }
 
 // commonOptions are accepted by every command.

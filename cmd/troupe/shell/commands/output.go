@@ -12,7 +12,7 @@ type Form string
 
 // The output formats.
 const (
-	Text  Form = "text"  // human-readable; the same as zkCli for commands that it has
+	Text  Form = "text"  // human-readable; the same as zkCli's output for the commands that zkCli has
 	Table Form = "table" // columns separated by spaces
 	JSON  Form = "json"  // one document per line
 	YAML  Form = "yaml"  // documents, each preceded by a --- line
@@ -39,15 +39,15 @@ func (f *Form) Type() string { return "form" }
 // ForPeople reports whether the format is human-readable text, which may be mixed with other lines.
 func (f Form) ForPeople() bool { return f == "" || f == Text }
 
-// Tabular is implemented by documents whose table form differs from their JSON form, for example to show readable times and sizes, or
-// the rows of a nested list.
+// Tabular is implemented by documents whose table form differs from their JSON form. For example, the table may show human-readable
+// times and sizes, or use a nested list as its rows.
 type Tabular interface {
 	// Rows returns either a slice of structs, whose JSON names become the columns, or a struct, whose fields are printed one per line.
 	Rows() any
 }
 
-// Show prints a result in the selected format. document is a struct, map or slice with JSON names, and is used for JSON, YAML and
-// tables. text prints the human-readable form; if it is nil, the table is printed instead.
+// Show prints a result in the selected format. The document argument is a struct, map or slice with JSON names, and is used for JSON,
+// YAML and tables. The text callback prints the human-readable form; if it is nil, the table is printed instead.
 func (env *Env) Show(document any, text func()) error {
 	switch {
 	case env.Output == JSON:
@@ -82,7 +82,7 @@ const (
 // List starts a list of results.
 func (env *Env) List() *List { return &List{env: env} }
 
-// Add prints one more result; see Show. If text is nil, the text format is also a table.
+// Add prints one more result; see [Env.Show]. If the text callback is nil, a table is printed in text format too.
 func (l *List) Add(document any, text func()) error {
 	env, first := l.env, !l.any
 	l.any = true

@@ -12,7 +12,8 @@ import (
 // Contexts gives commands access to ensembles by context name.
 type Contexts struct {
 	Own connect.Context // the context of the current session
-	// Open opens a session in another context, and end closes it. Open is nil if only the current context is available.
+	// Open opens a session in another context, and returns a function that closes the session. Open is nil if only the current context is
+	// available.
 	Open func(ctx context.Context, name string) (c *client.Client, of connect.Context, end func(), err error)
 	// Sure lists the contexts in which the user has confirmed changes in advance.
 	Sure []string
@@ -32,8 +33,8 @@ func SplitPlace(place string) (name, path string) {
 // CheckPath validates a path locally, before it is sent to a server.
 func CheckPath(path string) error { return checkPath(path) }
 
-// Open returns a session that can reach place, and the node's path in that session. place is a path with an optional context prefix,
-// such as "prod:/app". done closes any session that Open created.
+// Open returns a session for the given place, and the node's path in that session. A place is a path with an optional context prefix,
+// such as "prod:/app". The returned done function closes any session that Open created.
 func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path string, done func(), err error) {
 	name, path := SplitPlace(place)
 	if err := checkPath(path); err != nil {
@@ -55,7 +56,7 @@ func (env *Env) Open(ctx context.Context, place string) (c *client.Client, path 
 
 // Change describes a change that a command is about to make.
 type Change struct {
-	Place   string // one of the affected nodes, as passed to Open; Open must have been called if it is in another context
+	Place   string // one affected node, in the form that Env.Open accepts; a node in another context must have been opened first
 	Doing   string // such as "delete 120 nodes at and below /app"
 	Nodes   int    // the number of nodes to delete or change
 	Deletes bool   // at least one node is deleted
@@ -63,8 +64,8 @@ type Change struct {
 }
 
 // Consent asks for confirmation if a change needs it. If it returns an error, the caller must not change anything. In a protected
-// context, deleting any node or changing several requires the user to type the context's name, or a script to pass it in advance. In
-// other contexts, an interactive user is asked before more than manyNodes nodes are changed.
+// context, deleting any node or changing several nodes requires the context's name: the user types it, or a script passes it with
+// --confirm. In other contexts, an interactive user is asked before more than manyNodes nodes are changed.
 func (env *Env) Consent(c Change) error {
 	of := env.Contexts.Own
 	if name, _ := SplitPlace(c.Place); name != "" {

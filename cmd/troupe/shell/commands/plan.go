@@ -9,7 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
-// Commands that change many nodes share these options, and the helpers in this file that report planned, completed and skipped changes.
+// This file has the options that are shared by commands that change many nodes, and helpers that report planned, completed and skipped
+// changes.
 var (
 	dryRunOption = Option{"dry-run", "", "show what would happen without changing anything"}
 	forceOption  = Option{"f", "", "do not ask for confirmation"}
@@ -74,7 +75,7 @@ func (n *nodeReporter) err(text string) error {
 	return fmt.Errorf("%s %s", are(n.count, "node"), text)
 }
 
-// are is like counted, but appends "is" or "are".
+// The are function is like the counted function, but appends "is" or "are", as in "2 nodes are".
 func are(n int64, noun string) string { return counted(n, noun) + plural(n, " is", " are") }
 
 func plural(n int64, one, many string) string {

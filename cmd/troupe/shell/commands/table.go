@@ -19,7 +19,7 @@ const (
 	columnGap    = "  "
 	narrowColumn = 8   // cells are not truncated below this width
 	shortName    = 4   // headers are not truncated below this width
-	emptyCell    = "-" // a placeholder that keeps the field numbers of later columns stable
+	emptyCell    = "-" // placeholder for an empty cell, so that awk and cut still count columns correctly
 )
 
 // table prints rows in columns with a header. It has no borders, so that awk and cut can parse it.
@@ -73,7 +73,7 @@ func (env *Env) printTree(tree *yaml.Node) {
 }
 
 // rowsIn returns the rows of a document. If the document is a list, or has only scalar fields and one list, the rows are that list's
-// elements, and name is the list's field name. Otherwise each field is a row.
+// elements, and the name result is the list's field name. Otherwise each field is a row.
 func rowsIn(tree *yaml.Node) (rows *yaml.Node, name string) {
 	if tree.Kind != yaml.MappingNode {
 		return tree, ""
@@ -117,8 +117,8 @@ type field struct {
 	value *yaml.Node
 }
 
-// fieldsOf flattens a tree into its scalar values: {"a":{"b":1},"c":[2,3]} has the fields a.b, c and c. The times of a Stat are
-// formatted as dates.
+// fieldsOf flattens a tree into its scalar values. For example, {"a":{"b":1},"c":[2,3]} yields the field a.b and two fields named c.
+// The times in a Stat are formatted as dates.
 func fieldsOf(tree *yaml.Node, name string) []field {
 	if tree.Kind == yaml.ScalarNode {
 		if ms, err := strconv.ParseInt(tree.Value, 10, 64); err == nil && (strings.HasSuffix(name, "ctime") || strings.HasSuffix(name, "mtime")) {
@@ -198,7 +198,7 @@ func (t *table) measure(rows *yaml.Node, termWidth int) {
 }
 
 // fit narrows columns until the table fits or no column can shrink further. It first shortens headers that are wider than their values,
-// because a truncated session ID or address is useless, and then the widest column.
+// because a truncated value such as a session ID or an address is useless. Only then does it shorten the widest column.
 func (t *table) fit(termWidth int) {
 	total := -len(columnGap)
 	for _, c := range t.columns {

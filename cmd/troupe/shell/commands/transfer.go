@@ -23,7 +23,7 @@ type transfer struct {
 	moves    bool
 }
 
-// aclOption is for users who cannot use or cannot see the source's ACLs.
+// aclOption lets users set their own ACL if they cannot read the source's ACLs or cannot use them at the target.
 var aclOption = Option{"acl", "acl", "give all new nodes this ACL instead of the source's ACLs"}
 
 // withACL applies the -acl option to the source.
@@ -36,7 +36,7 @@ func (t *transfer) withACL() error {
 	return err
 }
 
-// hintACL returns text if the command has the -acl option, and "" otherwise.
+// hintACL returns the given hint if the command has the -acl option, and "" otherwise.
 func (t *transfer) hintACL(text string) string {
 	if t.a.cmd.option("acl") == nil {
 		return ""

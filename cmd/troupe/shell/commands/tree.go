@@ -69,7 +69,7 @@ type branch struct {
 	path, name string
 	stat       messages.Stat
 	owner      messages.Owner
-	below      chan struct{} // closed when page or err is set; nil if the children were not requested
+	below      chan struct{} // closed once the page or err field is set; nil if the children were not requested
 	page       *client.Page
 	err        error
 }
@@ -176,7 +176,8 @@ func (d *drawing) read(path string) (*client.Page, error) {
 	return page, err
 }
 
-// visit prints a node with the prefix first, and its descendants with the prefix rest.
+// visit prints a node and its descendants. The prefix named first starts the node's own line, and the prefix named rest starts the
+// lines of its descendants.
 func (d *drawing) visit(n *branch, level int, first, rest string) error {
 	if n.below != nil {
 		<-n.below

@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// watchesOf returns the number of watches, from all clients, that cover a node. Only the servers know this, so it returns nil if no
-// admin server was specified or if it gives no complete answer.
+// watchesOf returns the number of watches, from all clients, that cover a node. This requires an admin server. It returns nil if no
+// admin server was specified or if the response is incomplete.
 func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	name, path := SplitPlace(place)
 	if env.Admin == "" || name != "" {

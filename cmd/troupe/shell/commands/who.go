@@ -39,7 +39,7 @@ func runWho(ctx context.Context, env *Env, a Arguments) error {
 	return env.whoLine(ctx, server, a.rest[0], a.has("end"))
 }
 
-// whoLine prints the holders and waiters of the lock at path.
+// whoLine prints the holders and waiters of the lock at the given path.
 func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool) error {
 	if err := checkPath(path); err != nil {
 		return err
@@ -67,7 +67,7 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 	return fmt.Errorf("%s: %d sessions hold the lock. Specify the one to end: who %v -end", path, len(holders), holders[0].Session)
 }
 
-// serverPath returns the server-side path of a path, including the session's chroot.
+// serverPath returns the path as the server sees it, with the session's chroot prepended.
 func (env *Env) serverPath(path string) string {
 	if env.Chroot == "" || env.Chroot == "/" {
 		return path

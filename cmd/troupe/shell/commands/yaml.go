@@ -77,7 +77,7 @@ func readsAsBlock(text string) bool {
 	return text[0] != ' ' && messages.PrintableLines(text) == text
 }
 
-// printYAML prints a document or, if part is true, a continuation of the current document.
+// printYAML prints a document. If the part argument is true, it continues the current document instead of starting a new one.
 func printYAML(w io.Writer, value any, part bool) error {
 	tree, err := treeOf(value)
 	if err != nil {

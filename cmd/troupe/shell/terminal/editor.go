@@ -20,7 +20,7 @@ const markPastes, dontMarkPastes = "\x1b[?2004h", "\x1b[?2004l"
 // Completer returns completions for the word at pos, which is an offset into line in characters.
 type Completer func(line string, pos int) Completion
 
-// Completion holds the candidates for a word. The completed line is Head, one of Words, and Tail.
+// Completion holds the candidates for a word. The completed line is Head + one element of Words + Tail.
 type Completion struct {
 	Head  string
 	Words []string // a trailing slash indicates that the word can continue
@@ -32,7 +32,7 @@ type Completion struct {
 type keyboard interface {
 	source
 	Columns() int // 0 if unknown
-	// While Typing is on, Ctrl-C is read as a key. Otherwise it sends a signal, which stops the running command.
+	// Typing(true) makes Ctrl-C arrive as a key. After Typing(false), Ctrl-C sends a signal, which stops the running command.
 	Typing(on bool)
 	Close()
 }
@@ -46,21 +46,21 @@ type Editor struct {
 	history  history
 
 	prompt       Prompt
-	width        int // the terminal width at the last redraw; cursor is the cursor's column then
+	width        int // terminal width at the last redraw; the cursor field is the cursor's column at that time
 	cursor       int
 	line         input
 	draft        string // the line as typed before the user started browsing the history
-	historyIndex int    // index into the history; its length for the line being typed
+	historyIndex int    // index into the history; equal to the history's length for a new line
 	searched     *search
 	tabs         int // number of consecutive Tab presses
-	// slashed is true if Tab has appended a slash to a word. If the word ends there, the slash is removed and replaced with quote, the
-	// quote character that opened the word, if any.
+	// slashed is true if Tab has appended a slash to a word. If the user ends the word there, the slash is removed. If the word started
+	// with a quote character, which is stored in the quote field, the closing quote is inserted instead.
 	slashed bool
 	quote   string
 }
 
-// NewEditor takes control of the terminal until Close. It loads the history from file; "" disables saving. A failure to save the
-// history is not fatal and is reported to warnings. complete may be nil.
+// NewEditor takes control of the terminal until Close is called. It loads the history from the given file; an empty name disables
+// saving. A failure to save the history is not fatal and is reported to the warnings writer. The completer may be nil.
 func NewEditor(screen *Screen, file string, warnings io.Writer, complete Completer) *Editor {
 	return newEditor(screen, openKeyboard(), file, warnings, complete)
 }
@@ -131,7 +131,8 @@ func (e *Editor) Ask(prompt Prompt) (string, error) {
 	}
 }
 
-// Answer asks a question, using its last line as the prompt and without completion. It returns "" on Ctrl-C.
+// Answer asks a question and returns the user's reply, or "" on Ctrl-C. The last line of the question serves as the prompt. Completion
+// is disabled.
 func (e *Editor) Answer(question string) string {
 	question = messages.PrintableLines(question)
 	last := strings.LastIndexByte(question, '\n') + 1
@@ -250,7 +251,8 @@ func (e *Editor) visiblePrompt() (prompt string, room int) {
 	return shown.colored(), room
 }
 
-// leave finishes the line. If it was not fully visible, it is printed again in full, with its newlines, for the scrollback.
+// leave finishes editing the line. If the line was not fully visible, it is printed again in full, including its newlines, so that it
+// appears in the scrollback.
 func (e *Editor) leave(sign string) {
 	const longest = 4000
 	e.searched = nil

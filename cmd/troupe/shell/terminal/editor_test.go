@@ -93,8 +93,8 @@ func TestEditorPaste(t *testing.T) {
 	}
 }
 
-// TestEditorManyProposals checks that the question about listing all candidates consumes at most one key, and that no key there submits
-// the line.
+// TestEditorManyProposals checks that the question about listing all candidates consumes at most one key, and that no key pressed at
+// the question submits the line.
 func TestEditorManyProposals(t *testing.T) {
 	complete := func(line string, pos int) Completion {
 		var all []string

@@ -18,7 +18,8 @@ const (
 	lineEnd = "\x1e"
 )
 
-// history holds the entered lines, oldest first. Each entry is appended to the file immediately, after those of other shells.
+// history holds the entered lines, oldest first. Each entry is appended to the file immediately, so entries from concurrent shells are
+// preserved.
 type history struct {
 	file     string // "" disables saving
 	warnings io.Writer

@@ -27,7 +27,7 @@ func (in *input) insert(text []rune) {
 	in.at += len(text)
 }
 
-// remove deletes and returns the text between the cursor and position to.
+// remove deletes and returns the text between the cursor and the given position.
 func (in *input) remove(to int) []rune {
 	from, to := min(in.at, to), max(in.at, to)
 	gone := slices.Clone(in.text[from:to])
@@ -36,8 +36,8 @@ func (in *input) remove(to int) []rune {
 	return gone
 }
 
-// left returns the position one character before the cursor, and right the position one character after it. A combining accent counts
-// as part of the preceding letter.
+// The left and right methods return the position one character before and after the cursor. A combining accent counts as part of the
+// preceding letter.
 func (in *input) left() int {
 	at := in.at
 	for at > 0 {

@@ -17,8 +17,9 @@ type terminalKeys struct {
 	signals     chan os.Signal // signals that terminate the process
 }
 
-// Keys makes standard input deliver each key as it is pressed, until restore is called. Signals work as usual, and the caller must
-// restore the terminal if a signal terminates the process. keys is nil if standard input is not a terminal.
+// Keys makes standard input deliver each key as it is pressed, until the returned restore function is called. Signals work as usual,
+// and the caller must restore the terminal if a signal terminates the process. The returned reader is nil if standard input is not a
+// terminal.
 func Keys() (keys io.Reader, restore func()) {
 	k := takeTerminal()
 	if k == nil {
@@ -59,7 +60,7 @@ func (k *terminalKeys) restoreOnSignal() {
 		return
 	}
 	k.set(&k.before)
-	_, _ = os.Stdin.WriteString(dontMarkPastes) // writes to the terminal, which may be gone
+	_, _ = os.Stdin.WriteString(dontMarkPastes) // errors are ignored, because the terminal may be gone
 	signal.Reset(end)
 	_ = unix.Kill(os.Getpid(), end.(unix.Signal))
 }
@@ -69,10 +70,10 @@ func (k *terminalKeys) set(mode *unix.Termios) {
 	_ = unix.IoctlSetTermios(int(os.Stdin.Fd()), setMode, mode)
 }
 
-// Read implements source.
+// Read implements the source interface.
 func (k *terminalKeys) Read(p []byte) (int, error) { return os.Stdin.Read(p) }
 
-// ReadSoon implements source. The terminal driver waits for up to 100 ms.
+// ReadSoon implements the source interface. The terminal driver waits for up to 100 ms.
 func (k *terminalKeys) ReadSoon(p []byte) (int, error) {
 	soon := k.now
 	soon.Cc[unix.VMIN], soon.Cc[unix.VTIME] = 0, 1

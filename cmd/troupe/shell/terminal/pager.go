@@ -29,8 +29,8 @@ type Pager struct {
 	through       bool           // write directly to the screen
 }
 
-// NewPager returns a Pager. It calls before and after around the time that the pager process uses the terminal. If typing is false, the
-// shell is not interactive and no pager process is started.
+// NewPager returns a Pager. The Pager calls the before function when the pager process takes over the terminal, and the after function
+// when that process exits. If typing is false, the shell is not interactive and no pager process is started.
 func NewPager(screen *Screen, typing bool, before, after func()) *Pager {
 	return &Pager{
 		screen: screen, before: before, after: after, through: !typing || pagerName() == "",
@@ -84,8 +84,8 @@ func (p *Pager) release() error {
 // firstWord matches the program in a shell command line, including any quotes.
 var firstWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\.|[^\s|&;<>])+`)
 
-// findProgram returns an error if the program in a shell command line is not installed. The shell itself would start and then discard
-// its input.
+// findProgram returns an error if the program in a shell command line is not installed. Starting the command would not detect this: sh
+// would start successfully, and the text written to it would be lost.
 func findProgram(command string) error {
 	program, err := exec.Command("sh", "-c", "printf %s "+firstWord.FindString(command)).Output() // expands quotes, ~ and variables
 	if err == nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// readPlainLine reads a line using the terminal's own line editing. On Ctrl-C the terminal discards the typed text, so the signal only
-// needs to print a new prompt.
+// readPlainLine reads a line using the terminal's own line editing. On Ctrl-C the terminal discards the typed text, so the signal
+// handler only needs to print a new prompt.
 func (s *Screen) readPlainLine(in io.Reader, prompt string) (string, error) {
 	interrupts, done := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(interrupts, os.Interrupt)

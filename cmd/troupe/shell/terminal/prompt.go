@@ -23,7 +23,7 @@ type Prompt []Part
 type Part struct {
 	Text  string
 	Color string // a color name that the function Color accepts; "" for the default color
-	// GivesWay allows the start of the text to be cut off on a narrow terminal.
+	// GivesWay allows the start of the text to be truncated on a narrow terminal.
 	GivesWay bool
 }
 
@@ -43,7 +43,7 @@ func (p Prompt) fit(columns int) (short Prompt, ok bool) {
 	return short, runewidth.StringWidth(short.String()) <= room
 }
 
-// cut shortens the parts that allow it until the prompt fits in room columns, or cannot shrink further.
+// cut shortens the parts that have GivesWay set, until the prompt fits in the given number of columns or cannot shrink further.
 func (p Prompt) cut(room int) Prompt {
 	short := slices.Clone(p)
 	over := runewidth.StringWidth(p.String()) - room

@@ -45,8 +45,8 @@ func (e *Editor) completeWord() error {
 	return nil
 }
 
-// askForAll asks whether to show a long list and reads one key. Any key other than an answer is applied to the line as if there had
-// been no question, except that keys that would submit the line only dismiss the question.
+// askForAll asks whether to show a long list and reads one key. If the key is not an answer to the question, it is handled as normal
+// input. The exception is a key that would submit the line: it only dismisses the question.
 func (e *Editor) askForAll(n int) (bool, error) {
 	e.draw()
 	e.screen.Leave("")

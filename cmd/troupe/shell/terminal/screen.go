@@ -17,10 +17,10 @@ type Screen struct {
 	escape    bool // out is a terminal; set before first use
 	mu        sync.Mutex
 	out       io.Writer
-	promptOut io.Writer // receives prompts: out or, if that is not a terminal, another writer
+	promptOut io.Writer // receives prompts; the same as out, unless out is not a terminal
 	buf       []byte
 	row       string // the row that the line editor drew last
-	prompting bool   // that row is on the screen and has the cursor
+	prompting bool   // the editor's row is on the screen and contains the cursor
 	err       error  // the first write error since the last Flush
 }
 
@@ -85,8 +85,8 @@ func (s *Screen) writeStyled(text string) error {
 	return s.err
 }
 
-// Interrupt writes text, which must end with a newline, from outside the running command. The text follows the command's output so far
-// or replaces the prompt, which is then redrawn below it. Interrupt returns the first write error.
+// Interrupt prints text that does not come from the running command, such as a watch event. The text must end with a newline. It
+// appears after the command's output so far or, if a prompt is showing, above the prompt. Interrupt returns the first write error.
 func (s *Screen) Interrupt(text string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,8 +112,8 @@ func (s *Screen) Draw(row string) {
 	_, _ = io.WriteString(s.promptOut, emptyRow+row)
 }
 
-// Unwrap clears the drawn row after the terminal has shrunk and wrapped it. rows is how far the cursor is below the first of the
-// wrapped rows.
+// Unwrap clears the drawn row after the terminal has shrunk and wrapped that row. The argument is the distance in rows from the first
+// wrapped row down to the cursor.
 func (s *Screen) Unwrap(rows int) {
 	up := ""
 	if rows > 0 {
@@ -122,7 +122,7 @@ func (s *Screen) Unwrap(rows int) {
 	s.control(up + "\r\x1b[J")
 }
 
-// Leave appends sign to the row and moves to the next line.
+// Leave appends the given marker to the drawn row and moves to the next line.
 func (s *Screen) Leave(sign string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

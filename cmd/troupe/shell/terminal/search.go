@@ -46,7 +46,7 @@ func (e *Editor) seek(k key) bool {
 	return true
 }
 
-// find shows the newest matching entry whose index is less than before.
+// find shows the newest matching history entry whose index is less than the argument.
 func (e *Editor) find(before int) {
 	s := e.searched
 	if s.pattern == "" {
