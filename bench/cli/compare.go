@@ -39,9 +39,9 @@ func compareCommand() *cobra.Command {
 	f := &compareFlags{cfg: compare.DefaultConfig()}
 	c := &cobra.Command{
 		Use: "compare", Short: "Compare Troupe with Debian's ZooKeeper on this machine", Args: cobra.NoArgs,
-		Long: `Compare Troupe with Debian's ZooKeeper on this machine. The two take turns (A B A B), run
-one at a time and use the same configuration file. The report shows ratios and their spread.
-If ZooKeeper is missing and the command runs as root, it is installed with apt-get.
+		Long: `Compare Troupe with Debian's ZooKeeper on this machine. The two servers run alternately, one
+at a time, with the same configuration file. The report shows ratios and their spread.
+If ZooKeeper is missing and the command runs as root, ZooKeeper is installed with apt-get.
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill and startup measurements are then skipped, and the leader is killed a few times.
 With --both, standalone servers are compared first, then ensembles.

@@ -26,10 +26,10 @@ func growCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "grow", Short: "Measure how performance scales with connections, znodes, values, children, watches and servers", Args: cobra.NoArgs,
 		Long: `Measure how the cost of operations scales with the number of connections, znodes, children of one
-node, watches and ensemble members, and with the value size. Each curve is measured at powers of ten up to
-the maximum that its flag sets; 0 skips the curve. ZooKeeper and Troupe take turns, each on fresh servers.
-The raw data, an HTML report and a PNG image with a chart per curve go to --out. Ctrl-C stops the run
-early and saves the results so far.`,
+node, watches and ensemble members, and with the value size. Each of these parameters produces one curve,
+measured at powers of ten up to the maximum that its flag sets; 0 skips the curve. ZooKeeper and Troupe
+run alternately, each on fresh servers. The raw data, an HTML report and a PNG image with a chart per curve
+go to --out. Ctrl-C stops the run early and saves the results so far.`,
 		Example: `  troupe bench grow --troupe ./troupe
   troupe bench grow --only troupe --connections 10000 --znodes 10000000 --children 1000000 --watches 1000000 --servers 7`,
 	}
@@ -45,8 +45,8 @@ early and saves the results so far.`,
 	f.find.bindSubjects(set)
 	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement")
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
-	set.DurationVar(&f.cfg.Patience, "timeout", f.cfg.Patience, "time limit per point; the curve ends at a point that exceeds it (0 for no "+
-		"limit)")
+	set.DurationVar(&f.cfg.Patience, "timeout", f.cfg.Patience, "time limit for measuring one point of a curve; the curve ends at the first "+
+		"point that exceeds it (0 for no limit)")
 	set.DurationVar(&f.cfg.Patience, "patience", f.cfg.Patience, "alias for --timeout")
 	_ = set.MarkHidden("patience") // fails only if the flag does not exist
 	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")

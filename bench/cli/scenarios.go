@@ -141,9 +141,9 @@ func stormCommand() *cobra.Command {
 	watchers := 1000
 	c := &cobra.Command{
 		Use: "storm", Short: "Set a key that many sessions watch and time the notifications", Args: cobra.NoArgs,
-		Long: `Set a key that many sessions watch, and measure the latency of each watch event and of the last
-event of each set. Watchers immediately read the key again to renew their watch. The next set
-starts when all of them have done so.`,
+		Long: `Set a key that many sessions watch. Measure the latency of each watch event, and the time until the
+last watcher is notified. Watchers immediately read the key again to renew their watch. The key is
+set again when all watches have been renewed.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f.cfg.Sessions = watchers + 1

@@ -40,7 +40,7 @@ the client's server and of the leader. Each server times its own part with its o
 	f.bindLoad(c)
 	setDefault(c, "sessions", 1)
 	c.Flags().StringVar(&admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; defaults to port "+
-		adminport.DefaultPort+" of --servers")
+		adminport.DefaultPort+" on the hosts in --servers")
 	for _, unused := range []string{"html", "png"} {
 		_ = c.Flags().MarkHidden(unused) // fails only if the flag does not exist
 	}

@@ -71,7 +71,7 @@ func (c *comparer) again(ctx context.Context, what string, try func() error) err
 	if err == nil || !c.several() || ctx.Err() != nil || errors.Is(err, wire.ErrWrongAnswer) {
 		return err
 	}
-	c.out.Notes = append(c.out.Notes, fmt.Sprintf("%s was retried: %v", what, err))
+	c.out.Notes = append(c.out.Notes, fmt.Sprintf("%s was retried after an error: %v", what, err))
 	c.cfg.Say("  " + c.out.Notes[len(c.out.Notes)-1])
 	return try()
 }

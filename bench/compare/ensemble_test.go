@@ -156,7 +156,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 	if err := c.WriteText(&b); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median of the latency"} {
+	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median latency"} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())
 		}

@@ -99,13 +99,13 @@ type Row struct {
 // Tables returns all views that have figures: the main one first.
 func (c *Comparison) Tables() []Table {
 	views := []reportTable{
-		{"figures: median (lowest..highest)", "", sampleValue, true},
+		{"results: median (lowest..highest)", "", sampleValue, true},
 		{"server CPU per operation", "us/op", sampleServerCPU, true},
-		{"99th percentile of the latency", "us", samplePercentile99, true},
-		{"CPU of other programs; above 0.3 a run is not quiet", "cores", sampleForeign, false},
+		{"99th percentile latency", "us", samplePercentile99, true},
+		{"CPU of other programs; more than 0.3 cores may distort a result", "cores", sampleForeign, false},
 	}
 	if c.Ensemble > 0 {
-		views = slices.Insert(views, 2, reportTable{"median of the latency", "us", sampleMedian, true})
+		views = slices.Insert(views, 2, reportTable{"median latency", "us", sampleMedian, true})
 	}
 	var tables []Table
 	for _, v := range views {

@@ -55,8 +55,8 @@ func (c *comparer) underSnapshots(ctx context.Context, servers *subject.Servers,
 	ratio, ok := snapshotEffect(r.MeasuredFrom(), r.Series, busy)
 	if !ok {
 		c.out.Notes = append(c.out.Notes,
-			fmt.Sprintf("%s was writing snapshots either never or constantly during %v, so their effect is "+
-				"unknown", servers.Subject.Name, snapshotTime))
+			fmt.Sprintf("%s wrote snapshots either continuously or not at all during %v, so the effect of a snapshot could not be "+
+				"measured", servers.Subject.Name, snapshotTime))
 		return nil
 	}
 	c.add(measureSnapshot, servers.Subject.Name, 1, ratio, r)

@@ -92,7 +92,7 @@ func TestOutageNoticesALostWrite(t *testing.T) {
 	if _, err := o.Recovered(context.Background(), time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if err := o.Stop(); err == nil || !strings.Contains(err.Error(), "00000001 holds write 1, want one from") {
+	if err := o.Stop(); err == nil || !strings.Contains(err.Error(), "00000001 holds write 1, want a write between") {
 		t.Errorf("got %v", err)
 	}
 }

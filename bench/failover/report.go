@@ -49,7 +49,7 @@ func (f *Report) WriteText(w io.Writer) error {
 	if f.Interrupted {
 		ended = " (stopped early)"
 	}
-	fmt.Fprintf(&b, "%d clients wrote %s times in %.1f s%s; outages longer than %.0f ms: %d\n",
+	fmt.Fprintf(&b, "%d clients performed %s writes in %.1f s%s; outages longer than %.0f ms: %d\n",
 		f.Clients, figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
 	for i, k := range f.Breaks {
 		nobody := "other clients could still write"

@@ -111,7 +111,7 @@ func (w *writer) check() error {
 		return fmt.Errorf("read back %s: %w", keys.Path(w.key), err)
 	}
 	if got := keyspace.ValueSeq(answer[4:]); got < w.acked || got > w.sent {
-		return fmt.Errorf("%w: %s holds write %d, want one from %d (acknowledged) to %d (sent)",
+		return fmt.Errorf("%w: %s holds write %d, want a write between %d (last acknowledged) and %d (last sent)",
 			wire.ErrWrongAnswer, keys.Path(w.key), got, w.acked, w.sent)
 	}
 	return nil

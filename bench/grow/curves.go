@@ -31,11 +31,11 @@ func Curves() []Curve {
 	return []Curve{
 		{"connections", "connections, each with a session", 1, 1000, 50_000, (*grower).connections, false},
 		{"znodes", "znodes of 100 bytes", 1000, 100_000, keyspace.KeysMax, (*grower).znodes, false},
-		{"value", "bytes of each value", 10, 1_000_000, keyspace.ValueBytesMax, (*grower).values, false},
+		{"value", "value size in bytes", 10, 1_000_000, keyspace.ValueBytesMax, (*grower).values, false},
 		{"children", "children of one node", 1000, 100_000, 5_000_000, (*grower).children, false},
-		{"watches", "watches, on as many znodes", 1000, 100_000, keyspace.KeysMax, (*grower).watches, false},
-		{"servers", "servers of the ensemble", 1, 5, subject.EnsembleMax, (*grower).servers, true},
-		{"observers", "observers of an ensemble of three", 1, 2, subject.EnsembleMax, (*grower).observers, true},
+		{"watches", "watches, one per znode", 1000, 100_000, keyspace.KeysMax, (*grower).watches, false},
+		{"servers", "servers in the ensemble", 1, 5, subject.EnsembleMax, (*grower).servers, true},
+		{"observers", "observers added to a three-member ensemble", 1, 2, subject.EnsembleMax, (*grower).observers, true},
 	}
 }
 

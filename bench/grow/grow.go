@@ -100,7 +100,7 @@ func (g *grower) each(ctx context.Context, run *curveRun, use func(context.Conte
 		had := len(g.out.Points)
 		late, err := g.point(ctx, n, use)
 		if err != nil && run.curve.ensemble && !late && ctx.Err() == nil && !errors.Is(err, wire.ErrWrongAnswer) {
-			g.note(fmt.Sprintf("%s %d, %s was retried: %v", run.curve.Name, n, run.subject.Name, err))
+			g.note(fmt.Sprintf("%s %d, %s was retried after an error: %v", run.curve.Name, n, run.subject.Name, err))
 			g.out.Points = g.out.Points[:had]
 			_, err = g.point(ctx, n, use)
 		}
@@ -186,7 +186,7 @@ func (g *grower) add(run *curveRun, size int, metric, unit string, value float64
 		figure.Value(value), unit)
 	if !quiet(r) {
 		g.out.NotQuiet++
-		line += fmt.Sprintf(" (not quiet: other processes used %.1f CPU cores)", r.ForeignCores)
+		line += fmt.Sprintf(" (may be distorted: other processes used %.1f CPU cores)", r.ForeignCores)
 	}
 	g.cfg.Say(line)
 }

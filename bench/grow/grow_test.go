@@ -153,7 +153,7 @@ func TestGrowCountsWhatWasNotQuiet(t *testing.T) {
 	for _, r := range []*load.Result{nil, {Seconds: 2, ForeignCores: 0.1}, {Seconds: 0.1, ForeignCores: 1}, {Seconds: 2, ForeignCores: -1}} {
 		g.add(run, 1, "get", "ops/s", 1, r)
 	}
-	if g.out.NotQuiet != 0 || strings.Contains(said.String(), "not quiet") {
+	if g.out.NotQuiet != 0 || strings.Contains(said.String(), "may be distorted") {
 		t.Errorf("%d not quiet, %s", g.out.NotQuiet, said.String())
 	}
 	g.add(run, 1, "set", "ops/s", 1, &load.Result{Seconds: 2, ForeignCores: 0.9})

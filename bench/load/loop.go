@@ -240,11 +240,11 @@ func (l *loop) scan() {
 	for _, s := range l.sessions {
 		if s.state == stateDialing || s.state == stateGreeting {
 			if l.now-s.dialed > l.options.ReplyTimeout {
-				l.drop(s, fmt.Errorf("open a session with %v within %v: %w", s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
+				l.drop(s, fmt.Errorf("failed to open a session with %v within %v: %w", s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
 			}
 		} else if o, ok := s.waiting.oldest(); ok {
 			if l.now-max(o.sent, s.heard) > l.options.ReplyTimeout {
-				l.drop(s, fmt.Errorf("%s sent to %v within %v: %w", o.op, s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
+				l.drop(s, fmt.Errorf("%s request to %v timed out after %v: %w", o.op, s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
 			}
 		} else if s.state == stateOpen && s.timeout > 0 && l.now-max(s.dialed, s.answered) > s.timeout/2 {
 			s.keepAlive()

@@ -40,9 +40,10 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		}
 		p.Sections = append(p.Sections, more)
 	}
-	p.Lead = []string{"Each result is the median of the rounds, followed by the minimum and maximum. Ratios are computed within a round; " +
-		"above 1, the second server is better. The limit is what a minimal server achieved with the same load in the same run. That server " +
-		"only replies and makes each batch of sets durable with one sync. It has no tree, no sessions and no replayable log."}
+	p.Lead = []string{"Each result is the median of the rounds, followed by the minimum and maximum. Ratios are computed within a round; a " +
+		"ratio above 1 means that the second server is better. The limit is the result that a minimal server achieved with the same load in " +
+		"the same run. The minimal server only sends replies and makes each batch of writes durable with one fsync. It has no tree, no " +
+		"sessions and no replayable log."}
 	return p
 }
 

@@ -25,7 +25,7 @@ func recipe(name, title string, start func(load.Part, string) load.Load) load.Sc
 			case c.Sessions < 2:
 				return errors.New("a recipe requires at least 2 sessions")
 			case c.Threads != 1:
-				return errors.New("a recipe requires exactly 1 thread, which must see all clients")
+				return errors.New("a recipe requires exactly 1 thread, because its checks need the state of all clients")
 			case c.Duration == 0 && c.Requests == 0:
 				return errors.New("a recipe requires a duration or a number of requests")
 			}

@@ -22,7 +22,7 @@ func ParseNames(record []byte) ([]string, error) {
 	var all []string
 	for range count {
 		if len(rest) < 4 || len(rest)-4 < int(be.Uint32(rest)) {
-			return nil, fmt.Errorf("child list of %d names ends after %d", count, len(all))
+			return nil, fmt.Errorf("child list should have %d names, but is truncated after %d", count, len(all))
 		}
 		n := int(be.Uint32(rest))
 		all = append(all, string(rest[4:4+n]))

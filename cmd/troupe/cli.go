@@ -23,8 +23,8 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
-const cliLong = `Connects to a running Troupe or ZooKeeper ensemble. With a command, it runs the command and exits, with a non-zero exit
-code if the command failed. Without one, it reads commands from standard input: interactively, with history and
+const cliLong = `Connects to a running Troupe or ZooKeeper ensemble. If you specify a command, it runs that command and exits, with a
+non-zero exit code if the command failed. Otherwise it reads commands from standard input: interactively, with history and
 completion, or line by line from a script (the exit code is non-zero if any command failed).
 
 The commands, their options and their output match ZooKeeper's zkCli. "help" lists them, and "help create" describes one.
@@ -33,9 +33,9 @@ See also: troupe help command-line
 A value can come from a file ("set /x @FILE") or from standard input ("set /x -"). Arguments after -- are stored literally:
 "set /x -- -" stores a dash. Scripts should put -- before untrusted values: set /x -- "$name".
 
-Other users can see the command line, so passwords come from environment variables, files or a prompt. --tls-key-store has
-the variable $TROUPE_TLS_KEY_STORE, and so on; a flag overrides its variable. -client-configuration, CLIENT_JVMFLAGS and
-JVMFLAGS work as in zkCli.
+Other users can see the command line, so passwords come from environment variables, files or a prompt. Connection flags have
+matching environment variables, such as $TROUPE_TLS_KEY_STORE for --tls-key-store; a flag overrides its variable.
+-client-configuration, CLIENT_JVMFLAGS and JVMFLAGS work as in zkCli.
 
 @prod, or --context prod, selects the ensemble, TLS settings and credentials that "troupe context" saved under that name.`
 
@@ -65,10 +65,10 @@ func newCLICommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
-	flags.StringVarP(&o.Servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; also $TROUPE_SERVER")
-	flags.StringVar(&o.Admin, "admin", "", "admin server address for leader and move-leader: [https://]host:port[/path]; also $TROUPE_ADMIN "+
-		"(default: port 8080 of --server)")
-	flags.VarP((*milliseconds)(&o.Timeout), "timeout", "t", "session timeout, in milliseconds or as 10s")
+	flags.StringVarP(&o.Servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; or set $TROUPE_SERVER")
+	flags.StringVar(&o.Admin, "admin", "", "admin server address for commands such as leader and move-leader: [https://]host:port[/path]; "+
+		"or set $TROUPE_ADMIN (default: port 8080 on the hosts in --server)")
+	flags.VarP((*milliseconds)(&o.Timeout), "timeout", "t", "session timeout, in milliseconds or as a duration such as 10s")
 	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "allow connecting to a read-only server")
 	flags.BoolVarP(&o.Wait, "waitforconnection", "w", false, "retry until a server responds")
 	addOutputFlags(flags, &o)

@@ -19,7 +19,8 @@ import (
 // maxPageWidth is the maximum width of a manual page on a terminal. It is also the width used when the output is not a terminal.
 const maxPageWidth = 100
 
-const helpLong = `Describes a command, or prints a page of the manual. For any other text, it lists the pages that contain the text.
+const helpLong = `Describes a command, or prints a page of the manual. If the argument is neither a command nor a topic, it lists the
+pages that mention the argument.
 
 On a terminal, a long page is shown in $PAGER (default: less; PAGER=cat disables it). NO_COLOR=1 disables color.`
 

@@ -62,7 +62,7 @@ func newServeCommand() *cobra.Command {
 		Use:   "serve [zoo.cfg]",
 		Short: "Start a server",
 		Long: "Starts a server. Without a configuration file, it listens on 127.0.0.1:2181 and stores its data in ./troupe-data.\n" +
-			"An existing zoo.cfg works unchanged. If no file is given, it looks for one in $ZOO_CONF_DIR, $ZOOCFGDIR and /conf, as\n" +
+			"An existing zoo.cfg works unchanged. If no file is given, the server looks in $ZOO_CONF_DIR, $ZOOCFGDIR and /conf, as\n" +
 			"ZooKeeper's images do. Flags override TROUPE_* environment variables, which override ZOO_* variables and the file.\n\n" +
 			"SIGTERM and Ctrl-C stop the server, SIGHUP reopens log.file, and SIGQUIT prints goroutine stacks.\n" +
 			"Exit code: 0 stopped by a signal; 1 failed to start or fatal error; 2 invalid arguments or configuration.",

@@ -75,7 +75,8 @@ func (t timeline) String() string {
 }
 
 // incompleteText describes a backup for which backup.Info.Incomplete is set.
-const incompleteText = "possibly incomplete: saved without a quorum, it may lack acknowledged writes and contain unacknowledged ones"
+const incompleteText = "possibly incomplete: it was saved without a quorum, so it may lack acknowledged writes and contain " +
+	"unacknowledged writes"
 
 func documentOf(file string, i backup.Info) document {
 	d := document{

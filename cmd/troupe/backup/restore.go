@@ -31,8 +31,8 @@ continue above any value that clients have seen. All sessions expire. If a membe
 the old sessions have timed out. The ensemble's membership does not change.
 
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
---path restores only one subtree, node by node. Sessions and their ephemeral nodes are kept. If it is interrupted, run the command again to
-resume.
+--path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If a subtree restore is interrupted, run the
+command again to resume it.
 
 Exit codes: 0 restored, or previewed with --dry-run; 1 not restored; 2 usage error.`
 
@@ -190,8 +190,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 			phase.Show("%s", sum.Phase)
 			continue
 		}
-		text := fmt.Sprintf("restored; not all members are in sync, so new sessions must wait for the old ones to time out: %d "+
-			"s", next.WaitSeconds)
+		text := fmt.Sprintf("restored; not all members are in sync, so new sessions must wait %d s for the old sessions to time "+
+			"out", next.WaitSeconds)
 		if waiting {
 			p.Show("%s", text)
 		} else {

@@ -27,9 +27,9 @@ can be sent to any member and requires the admin role. The leader creates the ba
 
 The backup is renamed to FILE only after it is completely on disk and has been read back. Until then, and after any failure, an existing
 FILE is left unchanged. If FILE is a directory, a new file with a timestamp in its name is created there; the default is the current
-directory. With -, the backup is written to standard output and is not read back.
+directory. If FILE is "-", the backup is written to standard output and is not read back.
 
-A quorum confirms that the backup contains every write acknowledged before the command; otherwise nothing is saved. If the quorum is
+The backup is saved only if a quorum confirms that it contains every write acknowledged before the command started. If the quorum is
 lost, --allow-incomplete saves the contacted member's own data instead, marked as possibly incomplete.
 
 Exit codes: 0 saved; 1 not saved; 2 usage error.`

@@ -90,7 +90,8 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 	fmt.Fprintf(w, "Under %s, %d nodes %s added, %d changed and %d "+
 		"deleted.\n", messages.Printable(s.Path), s.Added, verb, s.Changed, s.Deleted)
 	if s.Kept > 0 {
-		fmt.Fprintf(w, "%d nodes that are not in the backup are kept: ephemeral nodes of clients and their ancestors.\n", s.Kept)
+		fmt.Fprintf(w, "%d nodes that are not in the backup are kept, because they are ephemeral nodes or ancestors of ephemeral "+
+			"nodes.\n", s.Kept)
 	}
 	for _, part := range s.Subtrees {
 		if part.Added+part.Changed+part.Deleted > 0 {

@@ -20,13 +20,14 @@ import (
 )
 
 const long = `A context is a named set of connection settings for an ensemble. "troupe cli @prod", or --context prod with any
-command, connects to the ensemble prod. "troupe context use prod" makes prod the current context, which commands use
+command, uses the context named prod. "troupe context use prod" makes prod the current context, which commands use
 unless a flag, $TROUPE_CONTEXT or $TROUPE_SERVER selects another ensemble.
 
 Contexts are stored as profiles in $XDG_CONFIG_HOME/troupe/profiles, by default ~/.config/troupe/profiles. "troupe context
 edit" opens that file. Keep passwords there or in a separate file, not on the command line.
 
-In a protected context, you must type the context's name to delete nodes or to change many. Scripts pass --confirm NAME.`
+In a protected context, you must type the context's name before a command deletes nodes or changes many nodes. Scripts pass
+--confirm NAME instead.`
 
 const example = `  troupe context add prod --server zk1:2281,zk2:2281,zk3:2281 --tls-trust-store ca.pem --sasl-user ann --protected
   troupe context add test --server localhost:2181 --color green

@@ -106,7 +106,7 @@ func tail(ctx context.Context, o *LogOptions, write func(*Txn) error) (findings,
 // report describes what a scan met and tells whether the log is whole.
 func (f *findings) report(w io.Writer) bool {
 	for _, n := range f.notices {
-		fmt.Fprintf(w, "notice: %v\n        (the next start makes this repair; if a server is running, a write is still in progress)\n", n)
+		fmt.Fprintf(w, "notice: %v\n        (the server repairs this at its next start; if it is running, a write is still in progress)\n", n)
 	}
 	if f.damage == nil {
 		return true

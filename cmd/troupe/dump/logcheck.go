@@ -144,7 +144,7 @@ func tellNeedless(ctx context.Context, fsys disk.FS, place Place, out io.Writer)
 		return err
 	}
 	_, err = fmt.Fprintf(out, "DO NOT CUT the log while %s is intact (see troupe snapshot check). The server starts from that\n"+
-		"snapshot, and the log after it is intact up to zxid %v (%s). Cutting at the earlier damage would lose that part.\n",
+		"snapshot, and the log after it is intact up to zxid %v (%s). Cutting at the earlier damage would lose those transactions.\n",
 		path.Base(name), last, zxidParts(last))
 	return err
 }

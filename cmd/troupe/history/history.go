@@ -25,9 +25,9 @@ import (
 const historyLong = `Lists the changes to a node, newest first, with the value, zxid, time, user and client address of each. It also
 works for deleted nodes. --all includes changes to the node's descendants.
 
-A member reads the history from its snapshots and transaction log, so it reaches back only to the oldest files that have not been purged;
-the last line of the output shows how far. Users and addresses come from the audit log (audit.enable=true and stage.audit.file). Without an
-audit log, the session id is shown instead.
+A member reads the history from its snapshots and transaction log, so the history starts at the oldest files that have not been purged.
+The last line of the output shows that starting point. Users and addresses come from the audit log (audit.enable=true and
+stage.audit.file). Without an audit log, the session id is shown instead.
 
 The command shows data regardless of ACLs and therefore requires the admin role; see "troupe help security".`
 

@@ -133,7 +133,8 @@ func printPlan(w io.Writer, u *admin.Undeletion) {
 			operate.Count(u.Existing, "node"))
 	}
 	if u.Behind > 0 {
-		fmt.Fprintf(w, "Sequence numbers to advance past those of the deleted nodes: under %s.\n", operate.Count(u.Behind, "node"))
+		fmt.Fprintf(w, "Sequence counters will be advanced on %s, so that the numbers of deleted nodes are not "+
+			"reused.\n", operate.Count(u.Behind, "node"))
 	}
 	if u.Missing == 0 {
 		fmt.Fprintln(w, "Nothing is missing.")

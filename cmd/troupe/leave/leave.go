@@ -15,9 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/server/admin"
 )
 
-const long = `Removes one member, identified by its id or its host (host or host:port), before it is stopped permanently or after it
-is lost. The command can be sent to any member. It refuses if no healthy quorum would remain, and exits with 0 once the change is
-committed. The other members need no configuration change. A server that was started with --join rejoins the next time it starts.`
+const long = `Removes one member, identified by its id or its address (host or host:port). Use it before you stop a server
+permanently, or after a server is lost. The command can be sent to any member. It refuses if no healthy quorum would remain, and exits
+with 0 once the change is committed. The other members need no configuration change. A server that was started with --join rejoins the
+next time it starts.`
 
 // New returns the leave command.
 func New() *cobra.Command {

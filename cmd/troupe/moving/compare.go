@@ -24,8 +24,9 @@ Each difference is printed as "path: field: value in A ≠ value in B". If a nod
 The services may be in use during the comparison: a node that differs is read again after one second, and a node that changes between all
 reads is reported as "still changing". A node that you have no permission to read is reported as "unreadable".
 
-Each service's internal nodes are allowed to differ: /zookeeper/config and the quota usage counters. A copy that a client made node by node
-has its own versions, zxids and timestamps; use --only data,acl to compare the rest. Clients cannot see container types or TTLs.
+Each service's internal nodes are allowed to differ: /zookeeper/config and the quota usage counters. If a client copied the tree node by
+node, the versions, zxids and timestamps differ; use --only data,acl to ignore them. Clients cannot see container types or TTLs, so those
+are not compared.
 
 The command sends only reads, over one connection per side, for at most --rate nodes per second; every 16 KiB of data counts as one more
 node. The default rate uses about a fifth of a core on a ZooKeeper server and takes 17 minutes per million nodes. Ctrl-C stops the
@@ -82,8 +83,8 @@ func NewCompare() *cobra.Command {
 	set.StringVar(&c.path, "path", "/", "compare only the subtree at this `PATH`")
 	set.StringSliceVar(&c.only, "only", nil, "compare only node existence and these `FIELDS`: "+
 		strings.Join(compare.WhatNames(), ", "))
-	set.StringArrayVar(&c.ignore, "ignore", nil, "ignore the subtree at this `PATH`, in which * matches any one name, or fields as for "+
-		"--only; can be repeated")
+	set.StringArrayVar(&c.ignore, "ignore", nil, "ignore the subtree at this `PATH` (* matches one path element), or ignore a field that "+
+		"--only accepts; can be repeated")
 	set.IntVar(&c.rate, "rate", compare.DefaultRate, "maximum number of `NODES` per second; 0 means as fast as both sides reply")
 	set.Int64Var(&c.limit, "limit", 1000, "stop after this `NUMBER` of differences; 0 means no limit")
 	set.StringVar(&c.resume, "resume", "", "save progress in this `FILE`, and resume from it if it exists")

@@ -32,11 +32,11 @@ command wrote earlier.
 
 Without --data, the export is fetched from any member of a running ensemble, without blocking clients; this requires the admin role. Later
 writes are not included, and ZooKeeper rejects clients that have seen a higher zxid than its own. To migrate back, therefore, stop all
-servers and export the final state from their data directories with --data. If you specify several, they must belong to the same ensemble,
-and the one with the newest history is used.
+servers and export the final state from their data directories with --data. If you specify several directories, they must belong to the
+same ensemble, and the directory with the newest history is used.
 
-A session survives only if ZooKeeper accepts its password. That applies to sessions opened on ZooKeeper, and to sessions opened on Troupe
-with session.passwords=zookeeper, which is the usual setting when the data came from ZooKeeper.
+A session survives only if ZooKeeper accepts its password. ZooKeeper accepts sessions that were opened on ZooKeeper, and sessions that were
+opened on Troupe with session.passwords=zookeeper, which is the usual setting when the data came from ZooKeeper.
 
 --every keeps the directory up to date until you press Ctrl-C. This shows that a rollback is possible, and leaves a copy in case all servers
 are lost. Errors are reported and the export is retried. The previous snapshot is kept until the new one is on disk.

@@ -16,7 +16,8 @@ func checkContinues(before, next backup.Info) error {
 		return fmt.Errorf("the server belongs to ensemble %v, but the last export came from ensemble %v: check --server, or export to another "+
 			"directory", next.Ensemble, before.Ensemble)
 	case next.Zxid < before.Zxid:
-		return fmt.Errorf("the server's history ends at %v, before the last export at %v: it is on another branch, see troupe status",
+		return fmt.Errorf("the server's history ends at zxid %v, before the last export at zxid %v: it is on another branch of the history; "+
+			"see troupe status",
 			next.Zxid, before.Zxid)
 	}
 	return nil
@@ -48,7 +49,7 @@ func (e *exportRun) loadStopped() (best state, err error) {
 			return state{}, err
 		}
 		if m := chosen.recovery; m != nil && end.last > m.LastZxid && end.last.Epoch() < m.Epoch {
-			e.warn(fmt.Sprintf("%s continues to %v on a branch that a recovery abandoned after %v; those transactions are not exported",
+			e.warn(fmt.Sprintf("%s continues to %v on a branch that a recovery abandoned after zxid %v; those transactions are not exported",
 				end.from, end.last, m.LastZxid))
 		}
 	}
@@ -75,7 +76,8 @@ func (h historyEnd) supersedes(other historyEnd) error {
 		return fmt.Errorf("%s belongs to ensemble %v and %s to ensemble %v: pass --data for one ensemble only",
 			h.from, h.ensemble, other.from, other.ensemble)
 	case theirs != nil && (ours == nil || theirs.Epoch != ours.Epoch && theirs.Epoch > ours.LastZxid.Epoch()):
-		return fmt.Errorf("%s and %s have different histories since a recovery after %v: pass --data only for the one to keep",
+		return fmt.Errorf("%s and %s have different histories since a recovery after %v: pass --data only for the directory whose history you "+
+			"want to keep",
 			h.from, other.from, theirs.LastZxid)
 	}
 	return nil

@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-const importLong = `Imports the data of ZooKeeper 3.4 to 3.9 into a Troupe server. The first "troupe serve" does this automatically;
-this command does it in advance, and with --dry-run only reports what it finds.
+const importLong = `Imports the data of ZooKeeper 3.4 to 3.9 into a Troupe server. The first "troupe serve" imports the data
+automatically. Use this command to import it in advance, or with --dry-run to see what would be imported.
 
 Specify the server's zoo.cfg, which gives the location of the data and shows whether the server is an ensemble member. If you specify a
 directory instead, it is treated as a member's directory if it contains a myid file.
@@ -27,7 +27,7 @@ ZooKeeper's files are only read. Troupe writes to a subdirectory named troupe in
 undoes the import. Stop ZooKeeper first, except for a --dry-run. Ctrl-C leaves everything unchanged.
 
 If the files indicate that transactions may be missing, most often because dataLogDir is not set or not mounted, this command and
-"troupe serve" refuse them. --allow-partial imports the available data, after which "troupe serve" starts.
+"troupe serve" refuse to import them. --allow-partial imports the available data anyway, so that "troupe serve" can start.
 
 Exit codes: 0 imported, or can be imported; 1 cannot be imported; 2 usage error; 130 Ctrl-C.`
 

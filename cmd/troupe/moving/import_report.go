@@ -113,7 +113,7 @@ func (r *importReport) add(format string, args ...any) {
 // compareLimits adds advice about data that conflicts with the configuration.
 func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 	if r.TTLNodes > 0 && !c.Nodes.ExtendedTypes {
-		r.add("%s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
+		r.add("found %s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
 			operate.Count(r.TTLNodes, "node"))
 	}
 	outside := 0
@@ -123,7 +123,7 @@ func (r *importReport) compareLimits(p *persistence.Import, c *config.Config) {
 		}
 	}
 	if outside > 0 {
-		r.add("%s with a timeout outside the range %v to %v: reconnecting clients get a timeout in that range; see minSessionTimeout and "+
+		r.add("found %s with a timeout outside the range %v to %v: reconnecting clients get a timeout in that range; see minSessionTimeout and "+
 			"maxSessionTimeout",
 			operate.Count(outside, "session"), c.Session.MinTimeout, c.Session.MaxTimeout)
 	}
@@ -138,7 +138,7 @@ func (r *importReport) advise(p *persistence.Import, c *config.Config, lost int)
 			"ZooKeeper used", r.Largest.Path, r.Largest.Bytes, c.Limits.FrameMax)
 	}
 	if lost > 0 {
-		r.add("%s without a session: deleted at startup, as ZooKeeper would do", operate.Count(lost, "ephemeral node"))
+		r.add("found %s without a session: such nodes are deleted at startup, as in ZooKeeper", operate.Count(lost, "ephemeral node"))
 	}
 	var foreign []string
 	for _, list := range p.Tree.ACLs {

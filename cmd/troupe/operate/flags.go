@@ -62,9 +62,9 @@ type Flags struct {
 func Add(cmd *cobra.Command, changes bool) *Flags {
 	f := &Flags{changes: changes}
 	set := cmd.Flags()
-	set.StringVarP(&f.Servers, "server", "s", DefaultServer, "ensemble members: host:port[,host:port…]; also $TROUPE_SERVER")
-	set.StringVar(&f.Admin, "admin", "", "admin address of one member: [https://]host:port; also $TROUPE_ADMIN; defaults to port "+
-		adminport.DefaultPort+" of --server")
+	set.StringVarP(&f.Servers, "server", "s", DefaultServer, "ensemble members: host:port[,host:port…]; or set $TROUPE_SERVER")
+	set.StringVar(&f.Admin, "admin", "", "admin address of one member: [https://]host:port; or set $TROUPE_ADMIN; defaults to port "+
+		adminport.DefaultPort+" on the hosts in --server")
 	set.BoolVar(&f.JSON, "json", false, "print the result as JSON")
 	if changes {
 		set.BoolVarP(&f.Yes, "yes", "y", false, "do not prompt for confirmation")

@@ -23,15 +23,16 @@ import (
 const long = `Recovers an ensemble that has permanently lost a majority of its servers. The command compares the surviving servers and
 reports which one has the newest data and which writes may be missing. After you confirm, the survivors become the ensemble, with that
 server's data. Clients keep their sessions. The command first contacts every current and former member at every known address, from
-this machine and from the survivor. If one of them has a leader, or a majority responds, it changes nothing and reports why.
+this machine and from the survivor. If any member has a leader, or a majority responds, the command changes nothing and reports why.
 
 The lost servers cannot rejoin with their old data. A server that returns with an empty data directory copies the data and votes again.
-First make sure that the lost servers are off: a majority of them that can reach each other, but none of the survivors, would continue as a
-separate ensemble.
+Before you recover, make sure that the lost servers are off. If a majority of the old ensemble is still running and is only cut off from the
+survivors, it continues as a separate ensemble.
 
 Specify running servers with --server. For stopped servers, specify the data directory or zoo.cfg of each. If the directories are on
-several machines, run the command on each machine, then run it once more with --with on the one that has the newest data. This stores a
-recovery order, which the server checks again and executes at its next start. --withdraw removes the order.
+several machines, run the command on each machine. Then run it again on the machine with the newest data, and list the other survivors in
+--with. This stores a recovery order in the data directory. At its next start, the server checks the order again and executes it.
+--withdraw removes the order.
 
 Exit codes: 0 recovered, or recovery is possible; 1 recovery is not possible; 2 usage error.`
 

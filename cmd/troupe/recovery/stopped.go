@@ -95,7 +95,8 @@ func (c *command) storeOrder(ctx context.Context, dirs []*dataDir) error {
 		fmt.Fprintf(w, "\nThe recovery order is stored in %s. Leave every zoo.cfg unchanged, start server %d with this release, then start the "+
 			"other survivors.\n",
 			best.data, best.id)
-		fmt.Fprintln(w, "The server tries the lost members again before it executes the order. Until it starts, --withdraw removes the order.")
+		fmt.Fprintln(w, "The server tries to contact the lost members again before it executes the order. Until it starts, --withdraw removes "+
+			"the order.")
 	})
 }
 

@@ -16,9 +16,8 @@ import (
 )
 
 const long = `Restarts the members one at a time: unready members first and the leader last. The leader transfers leadership before it
-restarts. Before the next member restarts, the previous one must be back in sync and the next one must be safe to stop. If a member
-does not come back, or another member is missing, the rolling restart stops. The exit code is 0 only if every member has restarted and
-is in sync at the end.
+restarts. A member restarts only when it is safe to stop and the previous member is back in sync. If a member does not come back, or
+another member is missing, the rolling restart stops. The exit code is 0 only if every member has restarted and is in sync at the end.
 
 Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. To restart members in
 another way, specify a command with --hook. It runs in a shell with the environment variables MEMBER_ID, MEMBER_HOST and

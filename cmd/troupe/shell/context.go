@@ -16,8 +16,8 @@ import (
 func (s *Shell) contextCommand() *commands.Command {
 	return &commands.Command{
 		Name: "context", Usage: "[name]", Most: 1, Local: true,
-		About: "switches to another context with a new session, or lists the contexts. Use \"troupe context\" to edit them or to set the one " +
-			"that new shells start in",
+		About: "switches to another context with a new session, or lists the contexts. Use \"troupe context\" to edit contexts or to choose " +
+			"the context in which new shells start",
 		Example: "context prod",
 		Run: func(ctx context.Context, env *commands.Env, a commands.Arguments) error {
 			if name := a.Word(0); name != "" {

@@ -47,7 +47,7 @@ func (s *Shell) runRedo(ctx context.Context, _ *commands.Env, a commands.Argumen
 	}
 	again := s.log[n]
 	if again.words[0].Text == "redo" {
-		return errors.New("Command index is redo: it would loop forever")
+		return errors.New("Cannot redo a redo command: it would loop forever")
 	}
 	s.log[len(s.log)-1] = again
 	return s.Run(ctx, again.words)

@@ -27,7 +27,8 @@ func (p *place) move(dir string) { p.dir, p.before = dir, p.String() }
 func (s *Shell) cdCommand() *commands.Command {
 	return &commands.Command{
 		Name: "cd", Usage: "[path]", Most: 1,
-		About:   "changes the current node, where relative paths start. prod:/app also switches the context, and - returns to the previous node",
+		About: "changes the current node, against which relative paths are resolved. \"cd prod:/app\" also switches the context, and \"cd " +
+			"-\" returns to the previous node",
 		Example: "cd /services",
 		Run:     s.runCd,
 	}

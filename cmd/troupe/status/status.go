@@ -37,8 +37,8 @@ type command struct {
 	target string // the flags that select the ensemble
 }
 
-const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the reason, and the command to run next.
-Given the id or host of a member, it shows that member in detail.
+const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the cause of any problem, and the
+command to run next. Given the id or host of a member, it shows that member in detail.
 
 Exit codes: 0 ok; 1 degraded: clients are served, but fault tolerance is reduced or a resource is running out; 2 down, or no
 member responds.`

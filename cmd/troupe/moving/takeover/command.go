@@ -24,12 +24,12 @@ sessions, ephemeral nodes and watches. Troupe's clients see a pause of a few sec
  4. Kill ZooKeeper's leader, then the other members.
  5. Take over.
 
-If a step fails or you press Ctrl-C before step 4 has killed a majority, the followers are thawed and ZooKeeper resumes. After that point,
-or if this command was killed, run it again to resume the takeover. Make sure that no supervisor restarts the killed processes.
+If a step fails or you press Ctrl-C before step 4 has killed a majority, the followers are thawed and ZooKeeper resumes. If the command
+fails later, or is killed, run it again to resume the takeover. Make sure that no supervisor restarts the killed ZooKeeper processes.
 
-Without --hook, the command prints what to run on ZooKeeper's machines and continues as soon as it detects the effect. With --hook, it runs
-your command in a shell, once per step and member, several concurrently. The hook must return when the step is done. It receives these
-environment variables:
+Without --hook, the command prints what you must run on ZooKeeper's machines, and continues as soon as it detects that you have done so.
+With --hook, it runs your command in a shell, once per step and member, for several members concurrently. The hook must return when the
+step is done. It receives these environment variables:
 
   STEP           freeze, thaw or kill
   SIGNAL         the signal for that step: STOP, CONT or KILL
@@ -64,11 +64,11 @@ func New() *cobra.Command {
 	}
 	c.Flags = operate.Add(c.cmd, true)
 	set := c.cmd.Flags()
-	set.StringVar(&c.zookeeper, "zookeeper", "", "client addresses of all ZooKeeper members: host:port,…; 3.5 and later may report them "+
-		"automatically")
+	set.StringVar(&c.zookeeper, "zookeeper", "", "client addresses of all ZooKeeper members: host:port,…; optional if ZooKeeper (3.5 or "+
+		"later) lists them in its configuration")
 	set.StringVar(&c.hook, "hook", "", "shell command that freezes, thaws or kills a ZooKeeper member")
 	set.BoolVar(&c.dryRun, "dry-run", false, "only check readiness; change nothing")
-	set.StringVar(&c.zxid, "zxid", "", "ZooKeeper's last zxid (0x…), if it was stopped without this command")
+	set.StringVar(&c.zxid, "zxid", "", "ZooKeeper's last zxid (0x…); needed only if ZooKeeper was stopped without this command")
 	return c.cmd
 }
 

@@ -199,8 +199,8 @@ func (m *migration) checkZooKeeper(l *Look, followed *takeover.Following) {
 			l.note("%s is not running: make sure that it stays down", s.Client)
 		}
 		if s.Mode == "leader" && !sameTerm(s.Zxid, followed) {
-			l.obstacle("%s is the leader at %s, but the Troupe servers follow %s at %v: this is a different ZooKeeper ensemble, or an election is "+
-				"in progress",
+			l.obstacle("ZooKeeper's leader is %s (zxid %s), but the Troupe servers follow %s (zxid %v): this is a different ZooKeeper ensemble, "+
+				"or an election is in progress",
 				s.Client, s.Zxid, followed.Leader, followed.Zxid)
 		}
 		if s.Version != "" && s.Version != l.ZooKeeper[0].Version {
@@ -246,8 +246,8 @@ func (m *migration) settings(ctx context.Context, l *Look) {
 		ours int64
 	}{{"minSessionTimeout", ours.MinSessionMs}, {"maxSessionTimeout", ours.MaxSessionMs}} {
 		if value, ok := theirs[key.name]; ok && value != key.ours {
-			l.note("%s is %d ms in ZooKeeper and %d ms in Troupe: sessions that request a timeout beyond this limit will get a different "+
-				"one", key.name, value, key.ours)
+			l.note("%s is %d ms in ZooKeeper and %d ms in Troupe: sessions that request a timeout beyond this limit will get a different timeout "+
+				"after the takeover", key.name, value, key.ours)
 		}
 	}
 }

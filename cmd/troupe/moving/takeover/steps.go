@@ -235,7 +235,7 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 	case !ok:
 		return 0, errors.New("too few Troupe servers have received two pings from ZooKeeper's leader without a transaction")
 	case !sameEnd(leader, at):
-		return 0, fmt.Errorf("ZooKeeper's leader is at %s, but the Troupe servers are at %v", leader, at)
+		return 0, fmt.Errorf("ZooKeeper's leader is at zxid %s, but the Troupe servers are at zxid %v", leader, at)
 	}
 	return at, nil
 }

@@ -217,7 +217,7 @@ func TestUndone(t *testing.T) {
 		},
 		"no pings come":           {func(w *world) { w.mute = true }, errTooLong.Error(), 9 * time.Second},
 		"too few have everything": {func(w *world) { w.behind[1], w.behind[2] = true, true }, errTooLong.Error(), 9 * time.Second},
-		"another ZooKeeper":       {func(w *world) { w.theirs = last + 7 }, "ZooKeeper's leader is at 0x500000017", 9 * time.Second},
+		"another ZooKeeper":       {func(w *world) { w.theirs = last + 7 }, "ZooKeeper's leader is at zxid 0x500000017", 9 * time.Second},
 		"the leader can't be killed": {
 			func(w *world) { w.fails["kill zk1:2181"] = errors.New("not permitted") }, "not permitted", 0,
 		},

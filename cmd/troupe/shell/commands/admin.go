@@ -106,11 +106,12 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 		return admin{}, err
 	}
 	if strconv.Itoa(conf.ClientPort) != port && env.Secure {
-		return admin{}, fmt.Errorf("%w at %s: the one there reports client port %d, and cannot confirm that TLS port %s is its own",
+		return admin{}, fmt.Errorf("%w at %s: that admin port reports client port %d, so it is unknown whether it belongs to the server with "+
+			"TLS port %s",
 			errNoAdmin, address, conf.ClientPort, port)
 	}
 	if strconv.Itoa(conf.ClientPort) != port {
-		return admin{}, fmt.Errorf("%w at %s: the one there belongs to another server, with client port %d instead of %s",
+		return admin{}, fmt.Errorf("%w at %s: that admin port belongs to another server, with client port %d instead of %s",
 			errNoAdmin, address, conf.ClientPort, port)
 	}
 	return found, nil

@@ -9,8 +9,8 @@ import (
 )
 
 // dataForms is the help text that explains how to pass data to a command.
-const dataForms = ". The data may be @FILE, or - for standard input. To pass either as literal text, put -- before it or, inside this " +
-	"shell, quote it"
+const dataForms = ". The data may be @FILE, or - for standard input. To store such an argument literally, put -- before it, or quote it " +
+	"at the shell's prompt"
 
 // dataMax is the maximum data size in bytes. It is larger than any server accepts in one request.
 const dataMax = 64 << 20

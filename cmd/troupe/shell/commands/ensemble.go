@@ -152,7 +152,8 @@ func readMembers(file string) (string, error) {
 
 func leaderCommand() *Command {
 	return &Command{
-		Name: "leader", About: "prints the current leader, as reported by the admin server at --admin or else on the hosts of --server",
+		Name: "leader", About: "prints the current leader, as reported by an admin server: the one given with --admin, or one found on the " +
+			"hosts in --server",
 		Example: "leader", Local: true, Run: runLeader,
 	}
 }

@@ -16,8 +16,8 @@ import (
 func exportCommand() *Command {
 	return &Command{
 		Name: "export", Usage: "path [file]", Least: 1, Most: 2,
-		About: "saves a subtree as JSON lines for import, including ACLs, versions, times and counters. Without a file, or with -, it writes " +
-			"to standard output",
+		About: "saves a subtree as JSON lines for the import command, including ACLs, versions, times and counters. If the file name is " +
+			"omitted or is -, it writes to standard output",
 		Example: "export /services services.jsonl",
 		Run:     runExport,
 	}

@@ -18,13 +18,14 @@ func findCommand() *Command {
 		About:   "searches a subtree and prints the paths of the nodes that match all options, as they are found",
 		Example: "find /services -name 'host*' -mtime -1h",
 		Options: []Option{
-			{"name", "pattern", "the last path element matches; * matches any text, ? one character, [a-z] one character of a set"},
+			{"name", "pattern", "the node's name matches this pattern; * matches any text, ? one character, [a-z] one character of a set"},
 			{"value", "text", "the value contains this text"},
 			{"type", "types", "persistent, ephemeral, container or ttl; separate several with commas"},
-			{"size", "n", "value size in bytes, or with k, M, G, KiB or MiB: +10k is larger, -1M is smaller, 0 is empty"},
-			{"mtime", "age", "time since the last write in days, or with s, m, h or d: -1h is newer, +7d is older"},
+			{"size", "n", "value size in bytes, or with the unit k, M, G, KiB or MiB: +10k means larger than 10k, -1M smaller than 1M, 0 empty"},
+			{"mtime", "age", "time since the last write, in days or with the unit s, m, h or d: -1h means less than an hour ago, +7d more than 7 " +
+				"days ago"},
 			{"ephemeral", "", "the same as -type ephemeral"},
-			{"owner", "session", "ephemeral nodes of this session, written as in stat: 0x1000a2b3c4d0001"},
+			{"owner", "session", "ephemeral nodes of this session; write the ID as stat prints it: 0x1000a2b3c4d0001"},
 			{"maxdepth", "n", "at most this many levels below the path; 0 is the node itself"},
 			{"print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"},
 		},

@@ -16,8 +16,8 @@ import (
 func importCommand() *Command {
 	return &Command{
 		Name: "import", Usage: "[-skip|-overwrite] [-delete] file path", Least: 2, Most: 2,
-		About: "creates the nodes of an export file under a path; - reads standard input. If existing nodes differ, it fails before changing " +
-			"anything, unless -skip or -overwrite is given. Repeat the command to resume an interrupted import",
+		About: "creates the nodes of an export file under a path; the file name - means standard input. If existing nodes differ, it fails " +
+			"before changing anything, unless -skip or -overwrite is given. Repeat the command to resume an interrupted import",
 		Example: "import -dry-run services.jsonl /services",
 		Options: []Option{
 			dryRunOption, {"skip", "", "leave existing nodes that differ " +

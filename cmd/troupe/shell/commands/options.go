@@ -182,7 +182,7 @@ func (a Arguments) checkCount() error {
 		return c.missingArguments()
 	}
 	if len(a.rest) > c.Most {
-		return a.Misuse("Too many arguments: %q is one more than %s takes; put quotes around data with spaces", a.rest[c.Most], c.Name)
+		return a.Misuse("Too many arguments: unexpected %q for %s; put quotes around data with spaces", a.rest[c.Most], c.Name)
 	}
 	return nil
 }

@@ -66,8 +66,8 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 		err = fmt.Errorf("Nothing was changed: %w%s", subtree.ErrMasked, t.hintACL(", or give all new nodes one ACL with -acl"))
 	}
 	if err == nil && p.Counters && strings.Contains(t.a.value("acl"), messages.SchemeAuth+"::") {
-		err = errors.New("-acl: write out the identity instead of using the auth scheme, because your privileges make this command restore " +
-			"nodes exactly as given")
+		err = errors.New("-acl: specify the identity explicitly instead of using the auth scheme: with your privileges, this command stores " +
+			"ACLs exactly as given and does not expand that scheme")
 	}
 	if err != nil || each == nil {
 		return p, err

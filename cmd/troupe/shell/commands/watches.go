@@ -11,8 +11,8 @@ func addWatchCommand() *Command {
 		Name: "addWatch",
 		Usage: "[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - " +
 			"default is PERSISTENT_RECURSIVE", Least: 1, Most: 1,
-		About: "sets a persistent watch that reports every change until removewatches or, when run as a single command (troupe cli addWatch " +
-			"/config), until Ctrl-C",
+		About: "sets a persistent watch that reports every change until you run removewatches. When run as a single command (troupe cli " +
+			"addWatch /config), it prints changes until Ctrl-C",
 		Example: "addWatch -m PERSISTENT /config/limits",
 		Options: []Option{{"m", "mode", "PERSISTENT watches the node and its list of children; PERSISTENT_RECURSIVE also watches all " +
 			"descendants"}},
