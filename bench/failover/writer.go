@@ -15,15 +15,15 @@ import (
 
 // writer is a client that writes to its own key repeatedly.
 type writer struct {
-	outage  *Outage
-	client  client.Client
-	key     uint32
-	at      int    // index of the current server, or of the next server to try
-	sent    uint64 // sequence number of the last write sent
-	acked   uint64 // sequence number of the last write acknowledged
-	vain    int    // failed attempts since the last successful write
-	rest    int    // ticks to skip before the next attempt
-	trouble error  // why the writer is disconnected; guarded by Outage.mu
+	outage   *Outage
+	client   client.Client
+	key      uint32
+	at       int    // index of the current server, or of the next server to try
+	sent     uint64 // sequence number of the last write sent
+	acked    uint64 // sequence number of the last write acknowledged
+	failures int    // failed attempts since the last successful write
+	backoff  int    // ticks to skip before the next attempt
+	trouble  error  // why the writer is disconnected; guarded by Outage.mu
 }
 
 // run writes until the measurement stops, and then verifies the writer's key.
@@ -36,22 +36,22 @@ func (w *writer) run() error {
 			return w.check()
 		case <-ticker.C:
 		}
-		if w.rest > 0 {
-			w.rest--
+		if w.backoff > 0 {
+			w.backoff--
 			continue
 		}
-		err := w.beat()
+		err := w.writeOnce()
 		if errors.Is(err, wire.ErrRefusedSession) || errors.Is(err, wire.ErrWrongAnswer) {
 			return err
 		}
 		if err != nil {
-			w.moveOn(err)
+			w.tryNextServer(err)
 		}
 	}
 }
 
 // writeOnce resumes the session if necessary, and performs one write.
-func (w *writer) beat() error {
+func (w *writer) writeOnce() error {
 	cfg := &w.outage.cfg
 	if !w.client.IsOpen() {
 		if err := w.client.Dial(cfg.Servers[w.at], outageDial); err != nil {
@@ -77,20 +77,20 @@ func (w *writer) beat() error {
 	if err := wire.CheckStat(answer, cfg.Keys.ValueBytes); err != nil {
 		return fmt.Errorf("%w: %w", wire.ErrWrongAnswer, err)
 	}
-	w.acked, w.vain = w.sent, 0
+	w.acked, w.failures = w.sent, 0
 	w.outage.acknowledged(w, begun)
 	return nil
 }
 
 // tryNextServer closes the connection and selects the next server. After all servers have failed, the writer backs off.
-func (w *writer) moveOn(why error) {
+func (w *writer) tryNextServer(why error) {
 	if w.client.IsOpen() {
 		w.client.HangUp()
 	}
 	servers := len(w.outage.cfg.Servers)
 	w.at = (w.at + 1) % servers
-	if w.vain++; w.vain%servers == 0 {
-		w.rest = outageRest
+	if w.failures++; w.failures%servers == 0 {
+		w.backoff = outageRest
 	}
 	w.outage.mu.Lock()
 	w.trouble = why
@@ -136,7 +136,7 @@ func (w *writer) read() (answer []byte, err error) {
 		if err == nil {
 			return answer, nil
 		}
-		w.moveOn(err)
+		w.tryNextServer(err)
 	}
 	return nil, err
 }

@@ -155,8 +155,8 @@ func (s *Servers) Leader() (int, error) {
 			return 0, fmt.Errorf("both server %d and server %d report being the leader", s.Members[found].ID, m.ID)
 		case mode == "leader":
 			found = i
-		case mode != m.follows():
-			return 0, fmt.Errorf("server %d is in mode %q, want leader or %s", m.ID, mode, m.follows())
+		case mode != m.learnerMode():
+			return 0, fmt.Errorf("server %d is in mode %q, want leader or %s", m.ID, mode, m.learnerMode())
 		}
 	}
 	if found < 0 {

@@ -41,7 +41,7 @@ type Member struct {
 func (m Member) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(m.ClientPort)) }
 
 // learnerMode returns the mode that the member reports while another member is the leader.
-func (m Member) follows() string {
+func (m Member) learnerMode() string {
 	if m.Observer {
 		return "observer"
 	}
