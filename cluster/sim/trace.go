@@ -194,7 +194,7 @@ func describe(msg any) string {
 		return cut(fmt.Sprintf("%s %+v", name, m))
 	}
 	for _, quiet := range []string{"Drained", "chunk", "Wrote", "linkRead", "Tick", "Look", "KeepAlive", "Ping", "Pong", "Started",
-		"Touch", "Bucket", "Watch", "Output", "ConnClosed", "checkSpace", "Packed"} {
+		"Touch", "Bucket", "Watch", "Output", "ConnClosed", "checkSpace", "followCheck", "Packed"} {
 		if strings.Contains(name, quiet) {
 			return ""
 		}

@@ -124,8 +124,8 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 func (s *Service) checkFreeSpace(bytes int64) error {
 	free, err := s.o.FS.Free(s.o.Dir)
 	if need := bytes + spareBytes; err == nil && free < need {
-		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %d MB free, but the restore needs %d MB: free up disk space on the "+
-			"leader, server %d", s.o.Dir, free>>20, need>>20, s.o.Members.Self()))
+		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %s free, but the restore needs %s: free up disk space on the "+
+			"leader, server %d", s.o.Dir, messages.FormatSize(free), messages.FormatSize(need), s.o.Members.Self()))
 	}
 	return err
 }
