@@ -38,6 +38,7 @@ type Server struct {
 	log        zerolog.Logger
 	authorizer *access.Authorizer
 	prober     *probes.Prober
+	served     http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
 	ports      []*httpPort
 	main       *httpPort // nil when admin.enableServer is false
 	stopFeed   func()    // closes the change feed streams; nil if there is no feed
@@ -82,6 +83,7 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 }
 
 func (a *Server) start(feed *stages.Feed) error {
+	a.served = a.handler(a.registry(), feed)
 	if a.env.Config.Admin.Enabled {
 		if err := a.openMain(feed); err != nil {
 			return err
@@ -99,7 +101,7 @@ func (a *Server) openMain(feed *stages.Feed) error {
 	secure, err := a.adminTLS()
 	var p *httpPort
 	if err == nil {
-		p, err = a.listen("admin.serverPort", c.Address, c.Port, a.handler(a.registry(), feed), c.IdleTimeout, secure)
+		p, err = a.listen("admin.serverPort", c.Address, c.Port, a.served, c.IdleTimeout, secure)
 	}
 	switch {
 	case err == nil:

@@ -80,6 +80,18 @@ func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Reque
 		return r, &Rejection{Status: http.StatusForbidden, Text: "Not authorized: use HTTPS with a client certificate"}
 	}
 	c := z.identify(r)
+	c.Role = z.role(c.IDs)
+	if acl, _ := z.rootACL(r); c.authenticated && z.ownsRoot(r, &c, acl) || z.trusts(r) {
+		c.Role = Admin
+	} else if !z.o.Closed && !AtClientPort(r) {
+		c.Role = max(c.Role, Viewer)
+	}
+	if AtClientPort(r) {
+		always = !z.trusts(r)
+		if r.Method == http.MethodGet && (r.URL.Path == "/status" || r.URL.Path == "/members") {
+			need = Nobody
+		}
+	}
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 	if need != Nobody && (always || z.o.Closed) {
 		if wait := z.attempts.wait(c.tried); c.tried != "" && wait > 0 {

@@ -18,6 +18,8 @@ import (
 type Caller struct {
 	Address string              // without a port
 	IDs     []messages.Identity // the address, followed by the authenticated identities
+	// Role is the caller's effective role. On an admin port that is open to everyone, it is at least Viewer.
+	Role Role
 
 	authenticated bool // authenticated by credentials or a certificate
 	refused       bool // credentials were provided but rejected
@@ -40,6 +42,12 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 	c := Caller{Address: address.ID, IDs: []messages.Identity{address}}
 	if peer.Certificate != nil && z.o.Auth.Has(auth.SchemeX509) {
 		z.authenticate(&c, peer, auth.SchemeX509, nil)
+	}
+	proven, _ := r.Context().Value(clientPortKey{}).([]messages.Identity)
+	for _, id := range proven {
+		if id.Scheme != address.Scheme && !slices.Contains(c.IDs, id) {
+			c.IDs, c.authenticated = append(c.IDs, id), true
+		}
 	}
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
 	if header == "" {
