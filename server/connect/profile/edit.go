@@ -1,11 +1,14 @@
 package profile
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config/properties"
@@ -15,6 +18,7 @@ import (
 type Text struct {
 	lines []string
 	end   string // line terminator
+	err   error  // the first value that Set could not store
 }
 
 // ParseText splits the contents of a file into an editable Text.
@@ -60,8 +64,8 @@ func (t *Text) Add(name string) error {
 	if t.section(name) != nil {
 		return nil
 	}
-	if name == "" || strings.ContainsAny(name, " []=:/\\@") || name != messages.Printable(name) {
-		return fmt.Errorf("invalid context name %q: it must not be empty or contain spaces or any of []=:/\\@", name)
+	if name == "" || strings.ContainsAny(name, "[]=:/\\@") || strings.ContainsFunc(name, unicode.IsSpace) || name != messages.Printable(name) {
+		return fmt.Errorf("invalid context name %q: it must not be empty or contain spaces, control characters or any of []=:/\\@", name)
 	}
 	if len(t.lines) > 0 {
 		t.lines = append(t.lines, "")
@@ -71,7 +75,7 @@ func (t *Text) Add(name string) error {
 }
 
 // Set replaces the values of a profile's setting. Only repeatable keys may have more than one value, and passing none removes the
-// setting. Set does nothing if the profile does not exist.
+// setting. Set does nothing if the profile does not exist. If a value would not be read back unchanged, Write fails.
 func (t *Text) Set(name, key string, values ...string) {
 	found := t.section(name)
 	if found == nil {
@@ -86,9 +90,50 @@ func (t *Text) Set(name, key string, values ...string) {
 	}
 	added := make([]string, len(values))
 	for i, value := range values {
-		added[i] = key + " = " + strings.ReplaceAll(value, `\`, `\\`)
+		added[i] = key + " = " + escapeValue(value)
 	}
 	t.lines = slices.Insert(t.lines, at, added...)
+	if t.err == nil {
+		t.err = t.checkStored(name, key, values)
+	}
+}
+
+// escapeValue returns a value in properties syntax, on one line and without control characters.
+func escapeValue(value string) string {
+	var b strings.Builder
+	for _, r := range value {
+		switch {
+		case r == '\\':
+			b.WriteString(`\\`)
+		case r < ' ':
+			fmt.Fprintf(&b, `\u%04x`, r)
+		default:
+			b.WriteString(messages.Printable(string(r))) // its escapes for these characters have the form \uXXXX
+		}
+	}
+	return b.String()
+}
+
+// checkStored returns an error if a setting does not have the given values. The error omits the values, which may be passwords.
+func (t *Text) checkStored(name, key string, values []string) error {
+	var stored []string
+	for _, e := range t.section(name) {
+		if e.Key == key {
+			stored = append(stored, e.Value)
+		}
+	}
+	if slices.Equal(stored, values) {
+		return nil
+	}
+	cause := "the line before it ends with a backslash; remove that with troupe context edit"
+	for _, value := range values {
+		if value != strings.TrimSpace(value) {
+			cause = "the file format does not keep whitespace at the start or end of a value"
+		} else if !utf8.ValidString(value) {
+			cause = "the value is not valid UTF-8"
+		}
+	}
+	return fmt.Errorf("cannot store %s in context %s: %s", key, name, cause)
 }
 
 // Remove deletes a profile. Comments above it are kept, because they may refer to other profiles.
@@ -108,6 +153,9 @@ func (t *Text) Remove(name string) {
 
 // Write atomically replaces the file with one that only its owner can read. A symbolic link is followed and preserved.
 func (t *Text) Write(path string) error {
+	if t.err != nil {
+		return t.err
+	}
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -120,10 +168,7 @@ func (t *Text) Write(path string) error {
 	}
 	defer os.Remove(f.Name())
 	_, err = f.Write(t.Bytes())
-	if closed := f.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return os.Rename(f.Name(), path)
