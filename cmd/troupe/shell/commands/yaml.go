@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -39,20 +40,15 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 			if err != nil {
 				return nil, err
 			}
-			if v == '{' && i%2 == 0 {
-				inner.Style &^= yaml.LiteralStyle
+			if v == '{' && i%2 == 0 && inner.Style == yaml.LiteralStyle {
+				inner.Style = yaml.DoubleQuotedStyle
 			}
 			n.Content = append(n.Content, inner)
 		}
 		_, err = d.Token()
 		return n, err
 	case string:
-		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!str", v
-		if strings.Contains(v, "\n") {
-			if n.Style = yaml.DoubleQuotedStyle; readsAsBlock(v) {
-				n.Style = yaml.LiteralStyle
-			}
-		}
+		n.Kind, n.Tag, n.Value, n.Style = yaml.ScalarNode, "!!str", v, styleOf(v)
 	case json.Number:
 		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!int", v.String()
 		if _, err := v.Int64(); err != nil {
@@ -64,6 +60,29 @@ func readTree(d *json.Decoder) (*yaml.Node, error) {
 		n.Kind, n.Tag, n.Value = yaml.ScalarNode, "!!null", "null"
 	}
 	return n, nil
+}
+
+// otherType matches the plain scalars that some reader does not take for a string. The encoder knows only the rules of YAML 1.2, but
+// PyYAML, SnakeYAML and Ruby follow YAML 1.1 (https://yaml.org/type/), each with its own extensions.
+var otherType = regexp.MustCompile(`^(?i:` + strings.Join([]string{
+	`y|n|yes|no|on|off|true|false|null|~|=|<<`,
+	`[-+]?\.(inf|nan)`,
+	`[-+]?0[box][0-9a-f_,]+`,
+	`[-+]?([0-9_][0-9_,]*(:[0-9_]+)*(\.[0-9._]*)?|\.[0-9._]*)(e[-+]?[0-9]+)?`, // includes base 60, as in 1:30
+	`-?[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}([t ].*)?`,
+	`:.+`, // a symbol in Ruby
+}, "|") + `)$`)
+
+// styleOf returns a style in which every reader reads text back unchanged. The zero style leaves the choice to the encoder, which
+// quotes text that contains YAML syntax. Control characters need double quotes, because their escapes are valid only there.
+func styleOf(text string) yaml.Style {
+	switch {
+	case strings.Contains(text, "\n") && readsAsBlock(text):
+		return yaml.LiteralStyle
+	case messages.Printable(text) != text, otherType.MatchString(text):
+		return yaml.DoubleQuotedStyle
+	}
+	return 0
 }
 
 // readsAsBlock reports whether text can be written as a literal block. Text with leading or trailing whitespace, or with characters
