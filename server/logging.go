@@ -43,6 +43,7 @@ type logOutput struct {
 	logger zerolog.Logger
 	out    *output.Writer
 	file   string // "": standard error
+	parsed bool   // the lines are JSON and do not go to a terminal, so a program probably reads them
 	recent output.Recent
 }
 
@@ -52,6 +53,7 @@ func openLog(c config.Logging, now func() time.Time) (*logOutput, error) {
 	if c.File == "" {
 		terminal = isatty.IsTerminal(os.Stderr.Fd())
 	}
+	l.parsed = !terminal && c.Format != "console"
 	// A line on lost lines is of the log's own format, and no level leaves it out.
 	var line bytes.Buffer
 	always := c

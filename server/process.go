@@ -63,7 +63,18 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 		return err
 	}
 	s.restart = r
-	return s.serveUntil(stop, func() { started(output.Stdout(), s) })
+	return s.serveUntil(stop, func() { started(bannerOutput(log, s), s) })
+}
+
+// bannerOutput returns the writer for the plain text that a server prints once it has started. If standard output also carries the
+// JSON log, that text would break the log's parser, so bannerOutput logs the addresses instead and the text is discarded.
+func bannerOutput(log *logOutput, s *Server) io.Writer {
+	if !log.parsed || log.out != output.Stdout() {
+		return output.Stdout()
+	}
+	s.log.Info().Str("version", Version).Str("clients", s.ClientAddress()).Str("secureClients", s.SecureClientAddress()).
+		Str("admin", s.AdminAddress()).Msg("the server has started")
+	return io.Discard
 }
 
 // joinUntil finds the ensemble of a server that is configured to join one. If stop is closed first, it returns the options unchanged.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/output"
 )
 
 // printScreen tells, once the server serves, what a newcomer needs to know.
@@ -68,9 +70,13 @@ func reachable(address string) string {
 	return net.JoinHostPort("127.0.0.1", port)
 }
 
-// recoveryProgress reports on a recovery that takes more than a second, once a second. w also carries the log. It does not
-// count as a terminal, so each report is a line of its own.
-func recoveryProgress(w io.Writer) func(persistence.Progress) {
+// recoveryProgress reports once a second on a recovery that takes longer than that. Each report is a line of its own on standard error.
+// If standard error carries the log and is not a terminal, the lines have the log's format.
+func recoveryProgress(c config.Logging) func(persistence.Progress) {
+	var w io.Writer = output.Stderr()
+	if logger, err := server.NewLogger(w, c, false, time.Now); err == nil && c.File == "" && !isTerminal(os.Stderr) {
+		w = server.Component(logger, "recovery")
+	}
 	line := screen.ProgressFor(w, time.Second)
 	return func(p persistence.Progress) {
 		line.Show("recovering: %s %d%%, %d records", p.Phase, 100*min(p.Done, p.Total)/max(p.Total, 1), p.Records)

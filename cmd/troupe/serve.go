@@ -18,7 +18,6 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/output"
 )
 
 // serveFlags are the flags that have a name of their own; every key of the configuration can be set with --set.
@@ -107,7 +106,7 @@ func (f *serveFlags) run(cmd *cobra.Command, args []string) error {
 	if err := servePprof(f.pprof, conf.Admin); err != nil {
 		return err
 	}
-	o := server.Options{Config: conf, Restore: f.restore, Progress: recoveryProgress(output.Stderr()), Manual: manualPages()}
+	o := server.Options{Config: conf, Restore: f.restore, Progress: recoveryProgress(conf.Logging), Manual: manualPages()}
 	return server.Serve(o, warnings, func(out io.Writer, s *server.Server) { printScreen(out, s, conf) })
 }
 
