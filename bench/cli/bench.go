@@ -118,7 +118,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	if err := f.check(scenarios); err != nil {
 		return err
 	}
-	clear := f.progress()
+	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
 	var failed error
 	for _, scenario := range scenarios {
@@ -194,11 +194,11 @@ func (f *flags) countInstead(c *cobra.Command) {
 }
 
 // progress arranges for a progress line if standard error is a terminal.
-func (f *flags) progress() (clear func()) {
-	if f.quiet || screen.Width(os.Stderr) == 0 {
+func (f *flags) progress(stderr io.Writer) (clear func()) {
+	if f.quiet || screen.Width(stderr) == 0 {
 		return func() {}
 	}
-	f.cfg.Progress, clear = load.ProgressLine(os.Stderr)
+	f.cfg.Progress, clear = load.ProgressLine(stderr)
 	return clear
 }
 

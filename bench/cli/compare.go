@@ -130,8 +130,8 @@ func (f *compareFlags) run(c *cobra.Command) error {
 func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, stop func()) {
 	ctx, stop = signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	clear = func() {}
-	if !f.quiet && screen.Width(os.Stderr) > 0 {
-		f.cfg.Progress, clear = load.ProgressLine(os.Stderr)
+	if !f.quiet && screen.Width(c.ErrOrStderr()) > 0 {
+		f.cfg.Progress, clear = load.ProgressLine(c.ErrOrStderr())
 	}
 	f.cfg.Say = func(line string) {
 		clear()

@@ -179,7 +179,7 @@ sessions on the next server in the list. The run fails if a session or an acknow
 		if err := f.check(nil); err != nil {
 			return err
 		}
-		clear := f.progress()
+		clear := f.progress(c.ErrOrStderr())
 		report, err := failover.Run(ctx, f.cfg, clients, threshold)
 		clear()
 		if report == nil {
@@ -273,7 +273,7 @@ func cleanCommand() *cobra.Command {
 		if err := f.check(nil); err != nil {
 			return err
 		}
-		clear := f.progress()
+		clear := f.progress(c.ErrOrStderr())
 		defer clear()
 		return scenario.Clean(ctx, f.cfg)
 	}

@@ -65,7 +65,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	if err != nil {
 		return err
 	}
-	clear := f.progress()
+	clear := f.progress(c.ErrOrStderr())
 	report, err := way.Run(ctx, f.cfg, ports)
 	clear()
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 const (
@@ -64,7 +66,7 @@ func (p *Progress) ShowNow(text string) {
 	switch {
 	case p.out == nil:
 	case p.redraw:
-		fmt.Fprint(p.out, "\r"+Cut(text, Width(p.out))+eraseRest)
+		fmt.Fprint(Raw(p.out), "\r"+Cut(messages.Printable(text), Width(p.out))+eraseRest)
 		p.drawn = true
 	default:
 		fmt.Fprintln(p.out, text)
@@ -76,7 +78,7 @@ func (p *Progress) Done() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.drawn {
-		fmt.Fprint(p.out, "\r"+eraseRest)
+		fmt.Fprint(Raw(p.out), "\r"+eraseRest)
 		p.drawn = false
 	}
 }

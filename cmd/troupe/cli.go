@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -102,15 +101,15 @@ func newCLICommand() *cobra.Command {
 		o.Auth, o.TLS, o.SASL, o.Ask = to.Auth, to.TLS, to.SASL, access.Ask
 		o.Context, o.Other, o.Contexts = to.Context, otherContext(access), contextNames(access)
 		for _, note := range append(to.Notes, shownCredential(flags.Args())...) {
-			fmt.Fprintln(os.Stderr, "warning:", note)
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 		}
 		if o.Admin == "" && !flags.Changed("server") { // no server was named
 			o.Admin = commands.DefaultAdmin
 		}
-		o.Version, o.Out, o.Err, o.In = cliVersion(), os.Stdout, os.Stderr, os.Stdin
+		o.Version, o.Out, o.Err, o.In = cliVersion(), cmd.OutOrStdout(), cmd.ErrOrStderr(), os.Stdin
 		o.Terminal, o.OutTerminal, o.History = isTerminal(os.Stderr), isTerminal(os.Stdout), historyFile()
 		o.Color = os.Getenv("NO_COLOR") == ""
-		o.Typing = isatty.IsTerminal(os.Stdin.Fd()) && (o.OutTerminal || o.Terminal)
+		o.Typing = isTerminal(os.Stdin) && (o.OutTerminal || o.Terminal)
 		if code := runShell(cmd.Context(), o, flags.Args()); code != 0 {
 			return operate.ExitCode(code)
 		}
@@ -188,8 +187,6 @@ func historyFile() string {
 	}
 	return filepath.Join(dir, "troupe", "cli_history")
 }
-
-func isTerminal(f *os.File) bool { return isatty.IsTerminal(f.Fd()) }
 
 // cliVersion is the program's version with the commit it was built from, where that is known.
 func cliVersion() string {

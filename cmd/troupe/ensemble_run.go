@@ -154,13 +154,13 @@ func (e *ensemble) draw() {
 	}
 	width, height := screen.Size(e.out)
 	if e.drawn > 0 && width != e.width { // the terminal has wrapped the old lines anew, so that nobody knows where they are
-		fmt.Fprint(e.out, eraseScreen)
+		fmt.Fprint(screen.Raw(e.out), eraseScreen)
 		e.drawn = 0
 		e.introduce()
 	}
 	e.width = width
 	lines := fitView(append(renderEnsemble(e.rows, e.selected), ""), width, height)
-	fmt.Fprint(e.out, redraw(lines, e.drawn))
+	fmt.Fprint(screen.Raw(e.out), redraw(lines, e.drawn))
 	e.drawn = len(lines)
 }
 

@@ -107,7 +107,7 @@ const eraseScreen = "\x1b[H\x1b[2J"
 func fitView(lines []string, width, height int) []string {
 	fit := make([]string, 0, len(lines))
 	for _, line := range lines[:min(len(lines), max(height-1, 1))] {
-		fit = append(fit, screen.Cut(line, width))
+		fit = append(fit, screen.Cut(messages.Printable(line), width))
 	}
 	return fit
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/internal/markdown"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
@@ -83,12 +84,12 @@ func listTopics(out io.Writer) {
 	for _, p := range readManual() {
 		fmt.Fprintf(table, "  %s\t%s\n", p.topic, p.title())
 	}
-	_ = table.Flush() // checkedOutput reports write errors
+	_ = table.Flush() // executeWithOutput reports write errors
 }
 
 // showPage renders a page. On a terminal it uses the terminal's width, color and the pager.
 func showPage(out io.Writer, page manualPage) error {
-	if stdout, ok := out.(*checkedOutput); !ok || !isTerminal(stdout.File) {
+	if screen.Width(out) == 0 {
 		_, err := io.WriteString(out, markdown.Render([]byte(page.text), markdown.Options{Width: maxPageWidth}))
 		return err
 	}

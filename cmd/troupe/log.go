@@ -89,11 +89,9 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return false, err
 		}
-		out, done := dumpOutput(cmd)
-		defer done()
 		return dump.Log(ctx, dump.LogOptions{
 			FS: disk.OSFS{}, Place: place, Filter: filter, Style: f.style.style(), Tail: f.tail,
-			Out: out, Err: cmd.ErrOrStderr(),
+			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
 	})
 }

@@ -4,18 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"syscall"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -161,16 +158,6 @@ func reading(cmd *cobra.Command, run func(ctx context.Context) (whole bool, err 
 		return operate.Interrupted
 	}
 	return verdict(whole, err)
-}
-
-// dumpOutput is where a dump goes. On a terminal, characters that it would obey are shown as escapes, also in JSON; done writes the rest.
-func dumpOutput(cmd *cobra.Command) (out io.Writer, done func()) {
-	out = cmd.OutOrStdout()
-	if f, ok := out.(*checkedOutput); !ok || !isatty.IsTerminal(f.Fd()) {
-		return out, func() {}
-	}
-	screen := terminal.NewScreen(out, true)
-	return screen, func() { _ = screen.Flush() }
 }
 
 // verdict turns the outcome into an exit code: 1 is for damage alone, so that a script can rely on it.

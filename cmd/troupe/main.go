@@ -34,10 +34,7 @@ func run(args []string) int {
 	if err != nil {
 		return exitWith(err)
 	}
-	out := &checkedOutput{File: os.Stdout}
-	root := newRoot()
-	root.SetOut(out)
-	return exitWith(out.orFailed(execute(root, args)))
+	return exitWith(executeWithOutput(newRoot(), args))
 }
 
 // newRoot makes the program's command with all below it.
@@ -85,7 +82,8 @@ func execute(root *cobra.Command, args []string) error {
 	return root.Execute()
 }
 
-// exitWith says what went wrong, unless that has been done, and returns the exit code.
+// exitWith prints the error, unless the command has already done so, and returns the exit code. The message may be the last line of a
+// server's log, so it is escaped and written like a log line, even to a file.
 func exitWith(err error) int {
 	if err != nil && !errors.As(err, new(operate.ExitCode)) {
 		fmt.Fprintln(output.Stderr(), "troupe:", messages.PrintableLines(err.Error()+operate.Hint(err)))

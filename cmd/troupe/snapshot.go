@@ -76,11 +76,9 @@ func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return false, err
 		}
-		out, done := dumpOutput(cmd)
-		defer done()
 		return dump.Snapshot(ctx, dump.SnapshotOptions{
 			FS: disk.OSFS{}, Place: place, Filter: filter, Style: f.style.style(), Sort: f.sort, Summary: f.summary,
-			Out: out, Err: cmd.ErrOrStderr(),
+			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
 	})
 }

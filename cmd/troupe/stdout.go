@@ -5,32 +5,24 @@ import (
 	"fmt"
 	"os"
 	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/screen"
 )
 
-// checkedOutput wraps standard output and remembers the first write error, so that the command can fail when it ends. This is needed
-// because much output, such as help, is printed by code that ignores write errors.
-type checkedOutput struct {
-	*os.File
-	failed error
-}
-
-// Write implements io.Writer.
-func (o *checkedOutput) Write(p []byte) (int, error) {
-	n, err := o.File.Write(p)
-	if err != nil && o.failed == nil {
-		o.failed = err
+// executeWithOutput runs a command line with standard output and standard error behind the output layer, screen.Writer. A command that
+// succeeds but cannot write its output fails. A closed pipe is not a failure, because readers such as head(1) stop early.
+func executeWithOutput(root *cobra.Command, args []string) error {
+	stdout, stderr := screen.NewWriter(os.Stdout, isTerminal(os.Stdout)), screen.NewWriter(os.Stderr, isTerminal(os.Stderr))
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	err := execute(root, args)
+	_ = stderr.Flush() // there is no other stream on which to report this error
+	if failed := stdout.Flush(); err == nil && failed != nil && !errors.Is(failed, syscall.EPIPE) {
+		return fmt.Errorf("failed to write the output: %w", failed)
 	}
-	return n, err
+	return err
 }
 
-// WriteString implements io.StringWriter.
-func (o *checkedOutput) WriteString(s string) (int, error) { return o.Write([]byte(s)) }
-
-// orFailed returns err if it is not nil, and otherwise the first write error. A closed pipe is not an error, because readers such as
-// head(1) stop early.
-func (o *checkedOutput) orFailed(err error) error {
-	if err != nil || o.failed == nil || errors.Is(o.failed, syscall.EPIPE) {
-		return err
-	}
-	return fmt.Errorf("failed to write the output: %w", o.failed)
-}
+func isTerminal(f *os.File) bool { return screen.Width(f) > 0 }

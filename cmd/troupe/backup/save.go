@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
@@ -60,7 +59,7 @@ func newSave() *cobra.Command {
 }
 
 func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file string, allowIncomplete bool) error {
-	if file == "-" && isatty.IsTerminal(os.Stdout.Fd()) {
+	if file == "-" && screen.Width(cmd.OutOrStdout()) > 0 {
 		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
 			"with | or >")}
 	}

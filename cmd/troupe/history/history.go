@@ -56,7 +56,7 @@ func New() *cobra.Command {
 	set.IntVar(&query.limit, "limit", 20, fmt.Sprintf("maximum number of changes to list, up to %d", history.MostChanges))
 	set.StringVar(&query.since, "since", "", "list only changes since this time: 2h, 03:12, 2026-01-31 03:12, or a zxid such as 0x100000005")
 	set.BoolVar(&query.diff, "diff", false, "show the difference between the values at two zxids")
-	set.StringVar(&query.value, "value", "", "write the raw value at this zxid to standard output")
+	set.StringVar(&query.value, "value", "", "print the value at this zxid; in a file or a pipe it is unchanged")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := checkPath(args[0]); err != nil {
 			return err
@@ -146,8 +146,7 @@ func difference(ctx context.Context, w io.Writer, port *adminport.Port, path, fr
 	case !utf8.ValidString(values[0]) || !utf8.ValidString(values[1]):
 		fmt.Fprintf(w, "the values differ and are binary: %d and %d bytes; use --value ZXID to fetch each one\n", len(values[0]), len(values[1]))
 	default:
-		text := udiff.Unified(messages.Printable(path+" "+from), messages.Printable(path+" "+to), values[0], values[1])
-		fmt.Fprint(w, messages.PrintableLines(text))
+		fmt.Fprint(w, udiff.Unified(messages.Printable(path+" "+from), messages.Printable(path+" "+to), values[0], values[1]))
 	}
 	return nil
 }

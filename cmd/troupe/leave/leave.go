@@ -1,6 +1,7 @@
 package leave
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/url"
@@ -13,6 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 const long = `Removes one member, identified by its id or its address (host or host:port). Use it before you stop a server
@@ -45,7 +48,11 @@ func run(cmd *cobra.Command, f *operate.Flags, member string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Confirm(cmd, "Remove server "+member+" from its ensemble?"); err != nil {
+	name := "server " + member
+	if !f.Yes {
+		name = describe(ctx, port, member)
+	}
+	if err := f.Confirm(cmd, "Remove "+messages.Printable(name)+" from its ensemble?"); err != nil {
 		return err
 	}
 	var left admin.Left
@@ -62,6 +69,23 @@ func run(cmd *cobra.Command, f *operate.Flags, member string) error {
 		}
 		fmt.Fprintln(w, "If it is still running, stop it now: it continues to serve its clients but does not vote.")
 	})
+}
+
+// describe names a member for the prompt, with its host: --join assigns ids in order of arrival, so server 3 need not be zk3.
+func describe(ctx context.Context, port *adminport.Port, member string) string {
+	id, err := strconv.Atoi(member)
+	if err != nil {
+		return "the server at " + member
+	}
+	var report status.Report
+	if err := port.Get(ctx, "/status", nil, &report); err == nil { // the removal does not depend on the status
+		for _, m := range report.Members {
+			if int(m.ID) == id && len(m.Addresses) > 0 {
+				return fmt.Sprintf("server %d at %s", id, m.Addresses[0])
+			}
+		}
+	}
+	return fmt.Sprintf("server %d (address unknown)", id)
 }
 
 func list(ids []messages.ServerID) string {

@@ -26,6 +26,8 @@ func TestLeave(t *testing.T) {
 	}
 	if _, err := runLeave("3"); err == nil || !strings.Contains(err.Error(), "--yes") {
 		t.Errorf("nobody was asked: %v", err)
+	} else if !strings.Contains(err.Error(), "Remove server 3 at 127.0.0.1:") {
+		t.Errorf("the question does not name the host: %v", err)
 	}
 	if _, err := runLeave("127.0.0.1", "--yes"); err == nil || !strings.Contains(err.Error(), "matches 3 members") {
 		t.Errorf("a host of three members: %v", err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/compare"
 )
@@ -204,5 +203,5 @@ func (c *compareRun) unfinished(err error) error {
 // notify prints a human-readable message to standard error.
 func (c *compareRun) notify(format string, args ...any) {
 	c.terminal.Done()
-	fmt.Fprintln(c.cmd.ErrOrStderr(), "troupe:", messages.PrintableLines(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(c.cmd.ErrOrStderr(), "troupe:", fmt.Sprintf(format, args...))
 }

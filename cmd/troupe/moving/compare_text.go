@@ -69,7 +69,7 @@ func (c *compareRun) document(v any) {
 		c.fail(err)
 		return
 	}
-	c.print("%s", messages.PrintableLines(text.String()))
+	c.print("%s", text.String())
 }
 
 func (c *compareRun) print(format string, args ...any) {

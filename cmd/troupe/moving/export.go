@@ -162,7 +162,7 @@ func (e *exportRun) repeat(ctx context.Context) error {
 			return err // retrying cannot help
 		case err != nil:
 			fmt.Fprintf(e.cmd.ErrOrStderr(), "%s export failed; retrying in %v: %s\n", now(), e.every,
-				messages.PrintableLines(err.Error()+operate.Hint(err)))
+				err.Error()+operate.Hint(err))
 			continue
 		}
 		print := d.writeLine
@@ -302,5 +302,5 @@ func (e *exportRun) loadDir(name string) (state, error) {
 
 func (e *exportRun) warn(text string) {
 	e.line.Done()
-	fmt.Fprintln(e.cmd.ErrOrStderr(), "warning:", messages.PrintableLines(text))
+	fmt.Fprintln(e.cmd.ErrOrStderr(), "warning:", text)
 }

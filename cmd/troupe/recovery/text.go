@@ -32,7 +32,7 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		fmt.Fprintf(w, "The majority is lost: %d of %d servers %s left. Server %d has the newest "+
 			"data.\n", len(stay), len(r.Servers), are, r.DataOf)
 	} else {
-		fmt.Fprintf(w, "%s.\n", messages.PrintableLines(r.Obstacle))
+		fmt.Fprintf(w, "%s.\n", r.Obstacle)
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
 	fmt.Fprintln(t, "\nserver\trole\tstate\tepoch\tlast zxid\twritten at")

@@ -1,17 +1,20 @@
 package roll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
@@ -96,7 +99,9 @@ type outcome struct {
 func question(plan *probes.Plan) string {
 	order := make([]string, len(plan.Members))
 	for i, m := range plan.Members {
-		order[i] = fmt.Sprint(m.ID)
+		if order[i] = fmt.Sprint(m.ID); m.Host != "" {
+			order[i] += " (" + messages.Printable(m.Host) + ")"
+		}
 	}
 	if len(order) == 1 {
 		return "Restart the only server? Its clients will be blocked until it is back."
@@ -104,16 +109,28 @@ func question(plan *probes.Plan) string {
 	return fmt.Sprintf("Restart servers %s, one at a time in this order?", strings.Join(order, ", "))
 }
 
-// printPlan prints the restart order, one member per line.
+// printPlan prints the restart order as a table, followed by the obstacles.
 func printPlan(w io.Writer, plan *probes.Plan) {
 	if plan.Error != "" {
 		fmt.Fprintf(w, "Cannot determine which members are in sync: %s\n\n", plan.Error)
 	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "order\tserver\thost\tclient address\tstate\tsafe to stop\tversion")
+	cell := func(text string) string { return cmp.Or(messages.Printable(text), "-") }
+	var obstacles strings.Builder
 	for i, m := range plan.Members {
-		fmt.Fprintf(w, "%d. server %-3d %-12s %s\n", i+1, m.ID, state(plan, m), strings.TrimSpace(m.Client+"  "+version(m)))
-		if why := obstacle(m); why != "" && plan.Error == "" {
-			fmt.Fprintf(w, "   %s\n", why)
+		safe := "no"
+		if m.SafeToStop {
+			safe = "yes"
 		}
+		fmt.Fprintf(table, "%d\t%d\t%s\t%s\t%s\t%s\t%s\n", i+1, m.ID, cell(m.Host), cell(m.Client), cell(state(plan, m)), safe, cell(version(m)))
+		if why := obstacle(m); why != "" && plan.Error == "" {
+			fmt.Fprintf(&obstacles, "server %d: %s\n", m.ID, messages.Printable(why))
+		}
+	}
+	_ = table.Flush() // the command's output records write errors
+	if obstacles.Len() > 0 {
+		fmt.Fprintf(w, "\n%s", &obstacles)
 	}
 }
 

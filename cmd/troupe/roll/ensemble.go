@@ -3,6 +3,7 @@ package roll
 import (
 	"context"
 	"errors"
+	"net"
 	"net/url"
 	"strconv"
 	"time"
@@ -56,11 +57,22 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 		return nil, errors.New("the server lists no members")
 	}
 	for i, m := range plan.Members {
+		plan.Members[i].Client = clientAddress(m)
 		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release reports no uptime; assume that the clocks agree
 			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
 		}
 	}
 	return plan, nil
+}
+
+// clientAddress returns an address at which a client can reach a member. A member reports the address that it listens on, which is
+// usually 0.0.0.0.
+func clientAddress(m probes.Planned) string {
+	host, port, err := net.SplitHostPort(m.Client)
+	if err != nil || m.Host == "" || host != "" && !net.ParseIP(host).IsUnspecified() {
+		return m.Client
+	}
+	return net.JoinHostPort(m.Host, port)
 }
 
 func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool) error {

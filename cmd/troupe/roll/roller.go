@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
@@ -200,7 +201,7 @@ func (r *roller) startRestart(ctx context.Context, m probes.Planned) error {
 	}
 	cmd := exec.Command("/bin/sh", "-c", r.hook)
 	cmd.Env = append(os.Environ(), fmt.Sprintf("MEMBER_ID=%d", m.ID), "MEMBER_HOST="+host, "MEMBER_CLIENT="+m.Client)
-	cmd.Stdout, cmd.Stderr = r.out, r.out
+	cmd.Stdout, cmd.Stderr = screen.Raw(r.out), screen.Raw(r.out)
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("--hook failed for server %d: %w", m.ID, err)
 	}

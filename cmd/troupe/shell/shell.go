@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
 )
@@ -83,6 +83,9 @@ var errQuit = errors.New("quit")
 
 // New makes a Shell that is not connected.
 func New(opts Options) *Shell {
+	if opts.Terminal {
+		opts.Err = screen.NewWriter(opts.Err, true)
+	}
 	s := &Shell{
 		opts: opts, screen: terminal.NewScreen(opts.Out, opts.OutTerminal), commands: map[string]*commands.Command{}, lost: make(chan error, 1),
 	}
@@ -319,11 +322,7 @@ func (s *Shell) complainAt(place string, err error) {
 	if errors.As(err, new(commands.Status)) {
 		return
 	}
-	text := place + commands.Explain(err)
-	if s.opts.Terminal {
-		text = messages.PrintableLines(text)
-	}
-	fmt.Fprintln(s.opts.Err, text)
+	fmt.Fprintln(s.opts.Err, place+commands.Explain(err))
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if why := commands.Denied(ctx, s.client, err); why != "" {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -20,7 +21,7 @@ import (
 
 // writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) writeBundle(ctx context.Context) error {
-	if c.bundle == "-" && isTerminal(c.cmd.OutOrStdout()) {
+	if c.bundle == "-" && screen.Width(c.cmd.OutOrStdout()) > 0 {
 		return operate.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
 			"| …")}
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -67,7 +69,8 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 		c.write(&text, r)
 	}
 	fmt.Fprintf(&text, "\n%s, every %v; press Ctrl-C to stop\n", time.Now().Format(time.TimeOnly), c.every)
-	_, err := io.WriteString(out, home+strings.ReplaceAll(text.String(), "\n", restOfLine+"\n")+restOfScreen)
+	lines := strings.ReplaceAll(messages.PrintableLines(text.String()), "\n", restOfLine+"\n")
+	_, err := io.WriteString(screen.Raw(out), home+lines+restOfScreen)
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"os"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -67,12 +68,18 @@ type process struct {
 	Leader    messages.ServerID `json:"leader"` // its leader (itself on the leader), or 0 if it has none
 	Ready     bool              `json:"ready"`
 	NotReady  string            `json:"not_ready,omitempty"` // the reason, if it is not ready
+	Host      string            `json:"host,omitempty"`      // the machine's host name
+	Client    string            `json:"client,omitempty"`    // the address that it listens on for clients
 }
 
 func (p *Prober) process() process {
 	x := process{
 		StartedMs: p.started.UnixMilli(), UptimeMs: max(time.Since(p.started).Milliseconds(), 1),
 		Release: p.env.Build.Version, Commit: p.env.Build.Commit, Ready: true,
+	}
+	x.Host, _ = os.Hostname() // empty on failure
+	if p.env.ClientAddress != nil {
+		x.Client = p.env.ClientAddress()
 	}
 	if s, member := p.env.Ensemble(); member && s.State != messages.Looking {
 		x.Leader = s.Leader

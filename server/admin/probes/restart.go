@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -23,8 +24,8 @@ type Plan struct {
 // Planned is one member of a Plan.
 type Planned struct {
 	Member
-	Host      string `json:"host"`       // as the other members know it
-	Client    string `json:"client"`     // client host:port; empty if its server line has none
+	Host      string `json:"host"`       // as the other members know it, or else its own host name
+	Client    string `json:"client"`     // host:port that it listens on for clients; empty if unknown
 	Ready     bool   `json:"ready"`      // it serves clients
 	StartedMs int64  `json:"started_ms"` // Unix time; 0 if not reported
 	Release   string `json:"release"`    // empty if not reported
@@ -71,6 +72,10 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	line, listed := now.Members.Member(one.ID)
 	if listed {
 		x.Role, x.Client, x.Host = line.Role.String(), line.Client(), line.Addresses[0].Host
+	}
+	x.Client = cmp.Or(x.Client, one.Value.Client)
+	if x.Host == "" || net.ParseIP(x.Host).IsUnspecified() { // containers often list themselves as 0.0.0.0
+		x.Host = cmp.Or(one.Value.Host, x.Host)
 	}
 	switch m := s.member(one.ID); {
 	case m != nil:

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
@@ -60,7 +61,7 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	keys, restore := terminal.Keys()
 	defer restore()
 	for wait := topFirstInterval; !waitOrQuit(ctx, keys, wait); wait = topInterval {
-		fmt.Fprint(env.Progress, eraseScreen)
+		fmt.Fprint(screen.Raw(env.Progress), eraseScreen)
 		if err := env.showClients(ctx, server, query); err != nil && ctx.Err() == nil {
 			return err
 		}

@@ -6,7 +6,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/bench/screen"
 )
 
 // screenBuffer is the number of bytes of output that are buffered before they are written.
@@ -14,10 +14,9 @@ const screenBuffer = 32 << 10
 
 // Screen buffers command output and writes whole lines, so that an asynchronous event always appears between lines.
 type Screen struct {
-	escape    bool // out is a terminal; set before first use
 	mu        sync.Mutex
-	out       io.Writer
-	promptOut io.Writer // receives prompts; the same as out, unless out is not a terminal
+	out       io.Writer // receives untrusted text
+	promptOut io.Writer // receives prompts and control sequences, unescaped
 	buf       []byte
 	row       string // the row that the line editor drew last
 	prompting bool   // the editor's row is on the screen and contains the cursor
@@ -27,17 +26,17 @@ type Screen struct {
 // NewScreen returns a Screen that writes to out. If out is a terminal, control characters other than newlines and tabs are escaped,
 // because node contents are untrusted. Otherwise the output is unchanged.
 func NewScreen(out io.Writer, isTerminal bool) *Screen {
-	return &Screen{out: out, promptOut: out, escape: isTerminal}
+	if isTerminal {
+		out = screen.NewWriter(out, true)
+	}
+	return &Screen{out: out, promptOut: screen.Raw(out)}
 }
 
 // PromptAt sends prompts and typed text to w instead of the results writer.
-func (s *Screen) PromptAt(w io.Writer) { s.promptOut = w }
+func (s *Screen) PromptAt(w io.Writer) { s.promptOut = screen.Raw(w) }
 
 // put writes untrusted text.
 func (s *Screen) put(text string) {
-	if s.escape {
-		text = messages.PrintableLines(text)
-	}
 	if _, err := io.WriteString(s.out, text); s.err == nil {
 		s.err = err
 	}
@@ -62,6 +61,9 @@ func (s *Screen) Flush() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.flush()
+	if w, ok := s.out.(*screen.Writer); ok {
+		_ = w.Flush() // its error may belong to an earlier command
+	}
 	err := s.err
 	s.err = nil
 	return err
@@ -79,7 +81,7 @@ func (s *Screen) writeStyled(text string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.flush()
-	if _, err := io.WriteString(s.out, text); s.err == nil {
+	if _, err := io.WriteString(screen.Raw(s.out), text); s.err == nil {
 		s.err = err
 	}
 	return s.err
