@@ -74,7 +74,8 @@ func (e *Env) After(d time.Duration, f func() []Item) engine.Timer {
 }
 
 // Counter returns a counter of the stage's own, which is shown with its status and in the metrics as stage_<id>_<name>. It
-// keeps its value over failures and new pipelines. name has lower case letters and underscores.
+// keeps its value over failures and new pipelines. name has lower case letters and underscores. A stage has at most 1,000
+// counters; further names, and names that cannot be metric labels, share the counter "(others)".
 func (e *Env) Counter(name string) *engine.Counter { return e.stats.counter(name) }
 
 // Read calls f with this server's tree, which doesn't change during the call. f must be short, because the pipeline waits

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/engine/metric"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -128,10 +129,14 @@ func (s *Stats) fail(err error, wallMs int64) {
 	s.failure, s.failed = err.Error(), wallMs
 }
 
+// maxCounters is the number of counters that a stage can define. Each of them is a series in the metrics.
+const maxCounters = 1000
+
 // counter finds or makes one of the stage's own counters.
 func (s *Stats) counter(name string) *engine.Counter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	name = metric.Key(s.counters, name, maxCounters)
 	c := s.counters[name]
 	if c == nil {
 		c = &engine.Counter{}

@@ -19,7 +19,11 @@ type namespaces struct {
 // knownNamespaces limits the number of cached summaries, so that the summaries of deleted nodes are not kept forever.
 const knownNamespaces = 1024
 
-// `count` adds a request to the totals for its path's namespace. The root has no namespace.
+// maxCachedPath limits the memory of the cache, whose keys refer to the paths that they were cut from.
+const maxCachedPath = 4096
+
+// `count` adds a request to the totals for its path's namespace. The root has no namespace. The path must be that of a node, because
+// its namespace becomes a metric label.
 func count[P string | []byte](s *namespaces, path P, bytes int) {
 	if len(path) < 2 {
 		return
@@ -42,7 +46,9 @@ func (s *namespaces) find(path string) {
 			s.known = map[string]*engine.Summary{}
 		}
 		s.of = s.set.Of(name)
-		s.known[name] = s.of
+		if len(path) <= maxCachedPath {
+			s.known[name] = s.of
+		}
 	}
 	s.name = name
 }

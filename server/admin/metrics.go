@@ -71,7 +71,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	s := metricSources{env: c.env, metrics: c.env.Runtime.Metrics}
 	send := func(rows []metricRow) {
 		for _, r := range rows {
-			ch <- prometheus.MustNewConstMetric(r.desc, r.kind, r.value(&s), r.labels...)
+			ch <- series(r.desc, r.kind, r.value(&s), r.labels...)
 		}
 	}
 	send(serverMetrics)
@@ -79,16 +79,16 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	for _, r := range summaryMetrics {
 		ch <- r.metric(s.metrics)
 	}
-	ch <- prometheus.MustNewConstMetric(buildInfoDesc, prometheus.GaugeValue, 1,
+	ch <- series(buildInfoDesc, prometheus.GaugeValue, 1,
 		c.env.Build.Version, c.env.Build.ZooKeeper, c.env.Build.Commit, runtime.Version())
 	snapshots, logs := c.env.Sizes()
-	ch <- prometheus.MustNewConstMetric(sizeDesc, prometheus.GaugeValue, float64(snapshots), "snapshots")
-	ch <- prometheus.MustNewConstMetric(sizeDesc, prometheus.GaugeValue, float64(logs), "log")
+	ch <- series(sizeDesc, prometheus.GaugeValue, float64(snapshots), "snapshots")
+	ch <- series(sizeDesc, prometheus.GaugeValue, float64(logs), "log")
 	if free, err := c.env.DiskFree(); err == nil {
-		ch <- prometheus.MustNewConstMetric(freeDesc, prometheus.GaugeValue, float64(free))
+		ch <- series(freeDesc, prometheus.GaugeValue, float64(free))
 	}
 	if id := c.env.EnsembleID(); id != 0 {
-		ch <- prometheus.MustNewConstMetric(ensembleInfoDesc, prometheus.GaugeValue, 1, id.String())
+		ch <- series(ensembleInfoDesc, prometheus.GaugeValue, 1, id.String())
 	}
 	if status, ok := c.env.Ensemble(); ok {
 		s.status = status
@@ -100,7 +100,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	collectStages(ch, c.env.Runtime)
 	for kind, busy := range s.metrics.Busy.Each() {
-		ch <- prometheus.MustNewConstMetric(busyDesc, prometheus.CounterValue, float64(busy.Load())/1e6, kind)
+		ch <- series(busyDesc, prometheus.CounterValue, float64(busy.Load())/1e6, kind)
 	}
 	c.collectEnds(ch)
 	if c.env.View() == nil {
@@ -109,7 +109,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	s.facts = c.env.Tree()
 	send(treeMetrics)
 	if w, err := c.env.Watches(false); err == nil {
-		ch <- prometheus.MustNewConstMetric(watchesDesc, prometheus.GaugeValue, float64(w.All))
+		ch <- series(watchesDesc, prometheus.GaugeValue, float64(w.All))
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *metricsCollector) collectEnds(ch chan<- prometheus.Metric) {
 		}
 	}
 	for key, at := range ends {
-		ch <- prometheus.MustNewConstMetric(certificateDesc, prometheus.GaugeValue, float64(at.Unix()), key[0], key[1])
+		ch <- series(certificateDesc, prometheus.GaugeValue, float64(at.Unix()), key[0], key[1])
 	}
 }
 
@@ -174,5 +174,5 @@ func (r summaryRow) metric(m *engine.Metrics) prometheus.Metric {
 			}
 		}
 	}
-	return prometheus.MustNewConstSummary(r.desc, uint64(v.Count), float64(v.Sum)/r.unit, quantiles, r.labels...)
+	return summarySeries(r.desc, uint64(v.Count), float64(v.Sum)/r.unit, quantiles, r.labels...)
 }

@@ -92,6 +92,6 @@ func collectExclusions(ch chan<- prometheus.Metric, s cluster.Status) {
 		cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedOlderEnsemble, cluster.ExcludedDigest,
 	} {
 		excluded := s.Excluded != nil && s.Excluded.Kind == kind
-		ch <- prometheus.MustNewConstMetric(excludedDesc, prometheus.GaugeValue, oneIf(excluded), strconv.Itoa(int(s.ID)), string(kind))
+		ch <- series(excludedDesc, prometheus.GaugeValue, oneIf(excluded), strconv.Itoa(int(s.ID)), string(kind))
 	}
 }

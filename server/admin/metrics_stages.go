@@ -30,7 +30,7 @@ func describeStages(ch chan<- *prometheus.Desc) {
 func collectStages(ch chan<- prometheus.Metric, rt *engine.Runtime) {
 	d := &stageDescs
 	send := func(desc *prometheus.Desc, kind prometheus.ValueType, value float64, labels ...string) {
-		ch <- prometheus.MustNewConstMetric(desc, kind, value, labels...)
+		ch <- series(desc, kind, value, labels...)
 	}
 	for _, s := range custom.BoardOf(rt).All() {
 		status, up := s.Status(), 0.0

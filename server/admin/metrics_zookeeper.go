@@ -38,13 +38,13 @@ func zooKeeperMetric(m command.Measurement) prometheus.Metric {
 	}
 	desc := prometheus.NewDesc(m.Name, m.Name, labels, nil)
 	if s := m.Summary; s != nil {
-		return prometheus.MustNewConstSummary(desc, s.Count, s.Sum, s.Quantiles, values...)
+		return summarySeries(desc, s.Count, s.Sum, s.Quantiles, values...)
 	}
 	kind := prometheus.GaugeValue
 	if m.Counter {
 		kind = prometheus.CounterValue
 	}
-	return prometheus.MustNewConstMetric(desc, kind, m.Value, values...)
+	return series(desc, kind, m.Value, values...)
 }
 
 // beginPeriods periodically expires old observations from the quantiles of summaries, until stop is called.
@@ -97,7 +97,7 @@ var jvmPools = []struct{ name, sample string }{
 // Collect implements prometheus.Collector.
 func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, value float64, labels ...string) {
-		ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
+		ch <- series(desc, prometheus.GaugeValue, value, labels...)
 	}
 	samples := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/free:bytes"},
@@ -128,5 +128,5 @@ func (jvmCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(threads, at(3))
 	var stats debug.GCStats
 	debug.ReadGCStats(&stats)
-	ch <- prometheus.MustNewConstSummary(garbage, uint64(stats.NumGC), stats.PauseTotal.Seconds(), nil, "go")
+	ch <- summarySeries(garbage, uint64(stats.NumGC), stats.PauseTotal.Seconds(), nil, "go")
 }

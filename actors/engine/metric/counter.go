@@ -18,14 +18,14 @@ type CounterSet struct {
 	counts map[string]int64
 }
 
-// Inc adds one to the named counter.
+// Inc adds one to the named counter. Invalid and excess names share one counter; see Key.
 func (c *CounterSet) Inc(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.counts == nil {
 		c.counts = map[string]int64{}
 	}
-	c.counts[name]++
+	c.counts[Key(c.counts, name, maxKeys)]++
 }
 
 // Load returns a copy of all counters.

@@ -13,25 +13,15 @@ type SummarySet struct {
 	all map[string]*Summary
 }
 
-// A set has at most maxKeys keys, because each key uses memory in this process and in Prometheus. All further keys are merged into
-// otherKeys.
-const (
-	maxKeys   = 256
-	otherKeys = "(others)"
-)
-
-// Of returns the summary for a key, creating it if necessary.
+// Of returns the summary for a key, creating it if necessary. Invalid and excess keys share one summary; see Key.
 func (s *SummarySet) Of(key string) *Summary {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.all == nil {
 		s.all = map[string]*Summary{}
 	}
+	key = Key(s.all, key, maxKeys)
 	one := s.all[key]
-	if one == nil && len(s.all) >= maxKeys {
-		key = otherKeys
-		one = s.all[key]
-	}
 	if one == nil {
 		one = &Summary{}
 		s.all[key] = one

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/engine/metric"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -18,12 +19,15 @@ type namespaceNumber struct {
 
 func (n namespaceNumber) field() field { return field{n.namespace + "_" + n.name, n.value} }
 
+// maxQuotaNamespaces is the number of namespaces whose quotas are reported separately. It is high because operators alert on each quota.
+const maxQuotaNamespaces = 10_000
+
 // quotaNumbers are what mntr has for namespaces with a quota. A namespace is the first name of a path; quotas
 // of several subtrees in it add up, as their subtrees never overlap.
 func quotaNumbers(t *tree.Tree) (f []namespaceNumber) {
 	sums := map[string]*namespaceQuota{}
 	eachQuota(t, messages.QuotaPath, func(q tree.Quota) {
-		name := messages.Namespace(q.Root)
+		name := metric.Key(sums, messages.Namespace(q.Root), maxQuotaNamespaces)
 		if sums[name] == nil {
 			sums[name] = &namespaceQuota{}
 		}
