@@ -3,6 +3,7 @@ package messages
 import (
 	"bytes"
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -25,10 +26,11 @@ type UsageReport struct {
 // UsageCounter builds a UsageReport from nodes visited in depth-first preorder. However many nodes there are, it stores only the
 // ancestors of the current node and the lists of the report.
 type UsageCounter struct {
-	depth, limit int
-	path         []byte // path of the last node
-	open         []openUsage
-	report       UsageReport
+	depth           int
+	path            []byte // path of the last node
+	open            []openUsage
+	largest, widest ranking
+	report          UsageReport
 }
 
 // openUsage is a node whose subtree has not been completely counted yet.
@@ -40,18 +42,34 @@ type openUsage struct {
 // NewUsageCounter returns a counter whose report lists at most `limit` subtrees. Only subtrees rooted at most `depth` levels below the
 // first node are listed. A depth of 0 means any depth.
 func NewUsageCounter(depth, limit int) *UsageCounter {
-	return &UsageCounter{depth: depth, limit: limit}
+	return &UsageCounter{
+		depth:   depth,
+		largest: ranking{limit: limit, by: func(u Usage) int64 { return u.Bytes }},
+		widest:  ranking{limit: limit, by: func(u Usage) int64 { return int64(u.Children) }},
+	}
 }
 
-// Add counts a node. The path of the root is empty.
-func (c *UsageCounter) Add(path []byte, s *Stat) {
-	for len(c.open) > 0 {
+// Leave finishes counting the subtrees that do not contain path, or all subtrees if path is nil, and reports whether it is done. It
+// subtracts its work, in units of about a nanosecond, from *budget and stops when that is used up, but always finishes at least one
+// subtree. Add and Report do the same without a limit, so only a caller that must bound its work needs Leave.
+func (c *UsageCounter) Leave(path []byte, budget *int) (done bool) {
+	for first := true; len(c.open) > 0; first = false {
 		end := c.open[len(c.open)-1].end
 		if len(path) > end && path[end] == '/' && bytes.Equal(path[:end], c.path[:end]) {
 			break
 		}
-		c.close()
+		if *budget <= 0 && !first {
+			return false
+		}
+		*budget -= c.close()
 	}
+	return true
+}
+
+// Add counts a node. The path of the root is empty.
+func (c *UsageCounter) Add(path []byte, s *Stat) {
+	unlimited := math.MaxInt
+	c.Leave(path, &unlimited)
 	c.path = append(c.path[:0], path...)
 	c.open = append(c.open, openUsage{len(path), Usage{Nodes: 1, Bytes: int64(s.DataLength), Children: int(s.NumChildren)}})
 }
@@ -59,38 +77,59 @@ func (c *UsageCounter) Add(path []byte, s *Stat) {
 // Deny records a subtree that cannot be counted.
 func (c *UsageCounter) Deny() { c.report.Denied++ }
 
-// close finishes counting the subtree of the deepest open node.
-func (c *UsageCounter) close() {
+// close finishes counting the subtree of the deepest open node and returns the work done.
+func (c *UsageCounter) close() (work int) {
 	last := len(c.open) - 1
 	u := c.open[last]
 	if c.open = c.open[:last]; last > 0 {
 		c.open[last-1].Nodes += u.Nodes
 		c.open[last-1].Bytes += u.Bytes
 	}
-	name := func() string { return cmp.Or(string(c.path[:u.end]), RootPath) }
+	path := c.path[:u.end]
 	if last == 0 {
 		c.report.Total = u.Usage
-		c.report.Total.Path = name()
+		c.report.Total.Path = cmp.Or(string(path), RootPath)
 	} else if c.depth == 0 || last <= c.depth {
-		c.report.Largest = keepLargest(c.report.Largest, c.limit, u.Usage, name, func(u *Usage) int64 { return u.Bytes })
+		work += c.largest.add(u.Usage, path)
 	}
 	if u.Children > 0 {
-		c.report.Widest = keepLargest(c.report.Widest, c.limit, u.Usage, name, func(u *Usage) int64 { return int64(u.Children) })
+		work += c.widest.add(u.Usage, path)
 	}
+	return work + closeWork + len(path)/8
 }
 
-// keepLargest inserts u into list if u is among the `limit` largest entries. The list is sorted in descending order, and ties are
-// sorted by path. When the list is full, a new entry does not replace an existing entry of equal size.
-func keepLargest(list []Usage, limit int, u Usage, name func() string, by func(*Usage) int64) []Usage {
-	if len(list) == limit && (limit == 0 || by(&list[limit-1]) >= by(&u)) {
-		return list
+const (
+	// closeWork is the work of finishing a subtree, apart from handling its path and listing it.
+	closeWork = 32
+	// maxRankingBytes limits the total length of the paths in one list of a report. A list of very long paths has fewer entries.
+	maxRankingBytes = 1 << 20
+)
+
+// ranking holds the largest subtrees in descending order. Ties are sorted by path.
+type ranking struct {
+	list  []Usage
+	limit int
+	bytes int // total length of the paths
+	by    func(Usage) int64
+}
+
+// add inserts u if it is among the largest entries, and returns the work done. When the list is full, a new entry does not replace an
+// existing entry of equal size.
+func (r *ranking) add(u Usage, path []byte) (work int) {
+	if len(r.list) == r.limit && (r.limit == 0 || r.by(r.list[r.limit-1]) >= r.by(u)) {
+		return 0
 	}
-	u.Path = name()
-	at, _ := slices.BinarySearchFunc(list, u, func(a, b Usage) int { return cmp.Or(cmp.Compare(by(&b), by(&a)), cmp.Compare(a.Path, b.Path)) })
-	if list = slices.Insert(list, at, u); len(list) > limit {
-		list = list[:limit]
+	u.Path = cmp.Or(string(path), RootPath)
+	at, _ := slices.BinarySearchFunc(r.list, u, func(a, b Usage) int {
+		return cmp.Or(cmp.Compare(r.by(b), r.by(a)), cmp.Compare(a.Path, b.Path))
+	})
+	r.list = slices.Insert(r.list, at, u)
+	r.bytes += len(u.Path)
+	for last := len(r.list) - 1; last >= r.limit || r.bytes > maxRankingBytes && last > 0; last-- {
+		r.bytes -= len(r.list[last].Path)
+		r.list, r.limit = slices.Delete(r.list, last, last+1), last // a smaller subtree must not take the position of a dropped one
 	}
-	return list
+	return len(path) + 2*len(r.list)
 }
 
 // Report finishes counting and returns the report.
@@ -98,5 +137,6 @@ func (c *UsageCounter) Report() *UsageReport {
 	for len(c.open) > 0 {
 		c.close()
 	}
+	c.report.Largest, c.report.Widest = c.largest.list, c.widest.list
 	return &c.report
 }

@@ -17,6 +17,10 @@ const (
 	maxPageSize     = 1000 // maximum children per page
 	sortAtOnce      = 2500 // sort steps done within a page request; enough for 1,000 children
 	sortStep        = 1000 // sort steps done between other requests; about 0.5 milliseconds
+	sortStepWork    = 500  // units of work per sort step
+	// pageWork is the budget of a page. A byte of a name counts as one unit. A page of very long names or ACLs has fewer children than
+	// requested.
+	pageWork = 4 * walkWork
 	// orderUnused is how long a sorted order is kept after its last use, in microseconds.
 	orderUnused = 60e6
 )
@@ -44,7 +48,7 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	}
 	q.Limit = min(q.Limit, maxPageSize)
 	order, done, keep := f.orderOf(n)
-	p := page{f: f, r: r, q: &q, first: -1, matching: -1}
+	p := page{budget: f.newBudget(r, pageWork), q: &q, first: -1, matching: -1}
 	start := f.ok(c, r)
 	stat := n.Stat()
 	p.dst = jute.AppendInt(jute.AppendStat(c.pending.Frames, &stat), int32(order.Len()))
@@ -59,7 +63,9 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	for i, v := range []int32{p.first, p.matching, p.found} {
 		binary.BigEndian.PutUint32(p.dst[at+4*i:], uint32(v))
 	}
+	f.spend(c, (pageWork-p.work)/workPerCost)
 	if !keep {
+		f.spend(c, order.Len()*sortStepWork/workPerCost)
 		order.Close()
 	}
 	c.pending.Frames = p.dst
@@ -111,8 +117,7 @@ func (f *Processor) DropOrders(nowUs int64) (others bool) {
 
 // page is a reply under construction.
 type page struct {
-	f                      *Processor
-	r                      *messages.Request
+	budget
 	q                      *jute.ChildrenPageRequest
 	dst                    []byte
 	first, matching, found int32
@@ -130,7 +135,7 @@ func (p *page) sorted(order *tree.ChildOrder) {
 	limit := int(p.q.Limit)
 	if p.q.Before != "" {
 		to = min(to, order.Before(p.q.Before))
-		from = max(from, to-limit)
+		from = p.firstAffordable(order, max(from, to-limit), to)
 	}
 	from = min(from, end)
 	p.first, p.matching = int32(from-begin), int32(end-begin)
@@ -139,8 +144,27 @@ func (p *page) sorted(order *tree.ChildOrder) {
 	}
 	order.From(from, func(name []byte, child tree.Node) bool {
 		p.add(name, child)
-		return int(p.found) < to-from
+		return int(p.found) < to-from && (p.work > 0 || p.q.Before != "")
 	})
+}
+
+// firstAffordable returns the index at which a page must start so that it ends before the index `to` and stays within the budget. The
+// result is at least `from`.
+func (p *page) firstAffordable(order *tree.ChildOrder, from, to int) int {
+	if from >= to {
+		return from
+	}
+	children := make([]tree.Node, 0, to-from)
+	order.From(from, func(_ []byte, child tree.Node) bool {
+		children = append(children, child)
+		return len(children) < to-from
+	})
+	for trial := p.budget; to > from && trial.work > 0; to-- {
+		child := children[to-from-1]
+		trial.mayRead(child)
+		trial.work -= len(child.Name())
+	}
+	return to
 }
 
 // `unsorted` appends children in the order in which the tree stores them.
@@ -152,13 +176,15 @@ func (p *page) unsorted(n tree.Node) {
 			p.add(name, child)
 		}
 		visited++
-		return p.found < p.q.Limit && visited < maxPageSize
+		p.work -= len(name) / bytesPerWork
+		return p.found < p.q.Limit && visited < maxPageSize && p.work > 0
 	})
 }
 
 func (p *page) add(name []byte, child tree.Node) {
 	p.found++
-	if !p.f.auth.Allowed(child.ACL(), messages.PermRead, p.r.Identities) {
+	p.work -= len(name)
+	if !p.mayRead(child) {
 		p.dst = jute.AppendChildEntry(p.dst, name, true, 0, &messages.Stat{})
 		return
 	}

@@ -12,19 +12,27 @@ import (
 
 // A walk step blocks all other requests, so it is limited to about 0.2 milliseconds. A step ends when one of these budgets is used up.
 const (
-	walkNodes  = 500       // nodes visited
-	walkSearch = 256 << 10 // bytes of node data searched
-	walkReply  = 64 << 10  // bytes of the reply; a larger node is sent by itself
+	walkNodes = 500       // nodes visited
+	walkWork  = 256 << 10 // units of work for ACL checks, name patterns, value searches and usage reports; see budget
+	walkReply = 64 << 10  // bytes of the reply; a larger node is sent by itself
 )
 
 const (
-	// maxWalks is the maximum number of concurrent walks per connection. Starting another one closes the least recently used.
+	// maxWalks is the maximum number of concurrent walks per connection. The server refuses to start another one, with a reply that has
+	// Lost set. Every client handles that reply by trying again and eventually using standard requests.
 	maxWalks = 16
+	// walkAbandoned is the time without a step, in microseconds, after which a walk may be closed to make room for a new one.
+	walkAbandoned = 60e6
 	// maxUsages is the maximum number of subtrees in one list of a usage report.
 	maxUsages = 1000
-	// The server does not match patterns or names that exceed these lengths, because the matching time grows with the product of the two
-	// lengths. It returns such nodes unfiltered, and the client filters them.
-	maxPatternLen, maxMatchedNameLen = 256, 4096
+	// maxPatternWork limits the work of matching one name, which grows with the product of the lengths of pattern and name. Above the limit
+	// the server returns the node unfiltered, and the client filters it.
+	maxPatternWork = walkWork / 2
+	// searchPrefix is the number of leading bytes of a value that a search scans for. The rest is compared separately at each occurrence,
+	// because the time that bytes.Index takes for a long value is not linear.
+	searchPrefix = 32
+	// minSearch is the number of bytes that a step searches even if its budget is used up, so that the walk always advances.
+	minSearch = 4 << 10
 )
 
 // walk is a client's incremental traversal of a subtree.
@@ -34,6 +42,7 @@ type walk struct {
 	walker *tree.Walker
 	usage  *messages.UsageCounter // nil if the client wants the nodes themselves
 	seen   int64
+	used   int64 // time of the last step, in monotonic microseconds
 
 	searched   int           // bytes of a node's data already searched without a match
 	searchNode tree.Node     // the node being searched
@@ -43,18 +52,14 @@ type walk struct {
 // walkStep is the state of one walk request.
 type walkStep struct {
 	*walk
-	f      *Processor
-	c      *connState
-	r      *messages.Request
-	q      jute.WalkRequest
-	start  int // offset of the node list in the frames
-	found  int32
-	nodes  int // nodes that may still be visited
-	search int // bytes that may still be searched
-
-	acl     uint32 // ACL id of the previous node
-	allowed bool   // whether the client may read nodes with that ACL
-	known   bool
+	budget
+	f     *Processor
+	c     *connState
+	r     *messages.Request
+	q     jute.WalkRequest
+	start int // offset of the node list in the frames
+	found int32
+	nodes int // nodes that may still be visited
 }
 
 func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
@@ -69,34 +74,43 @@ func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
 			f.fail(c, r, code)
 			return
 		}
-		w = f.beginWalk(&q)
+		if c.admitWalk(f.now) {
+			w = f.beginWalk(&q)
+		}
 	}
 	start := f.ok(c, r)
-	s := walkStep{walk: w, f: f, c: c, r: r, q: q, start: len(c.pending.Frames), nodes: walkNodes, search: walkSearch}
+	s := walkStep{walk: w, budget: f.newBudget(r, walkWork), f: f, c: c, r: r, q: q, start: len(c.pending.Frames), nodes: walkNodes}
 	c.pending.Frames = jute.AppendInt(c.pending.Frames, 0)
-	end := jute.WalkReply{Lost: w == nil && !q.End}
-	switch {
-	case w == nil:
-	case q.End:
-		w.walker.Close()
-		end.Seen = w.seen
-		if w.usage != nil {
-			end.Usage = w.usage.Report()
-		}
-	default:
-		if w.walker.Visit(s.visit) {
-			end.Cursor = w.id
-			c.keepWalk(w)
-		} else if w.usage != nil {
-			end.Usage = w.usage.Report()
-		}
-		end.Seen = w.seen
-		f.spend(c, (walkNodes-s.nodes)*nodeCost)
+	end := jute.WalkReply{Lost: !q.End}
+	if w != nil {
+		end = s.run()
 	}
 	binary.BigEndian.PutUint32(c.pending.Frames[s.start:], uint32(s.found))
 	c.pending.Frames = jute.AppendWalkEnd(c.pending.Frames, &end)
-	count(&f.nsReads, q.Path, len(c.pending.Frames)-start+f.lent)
+	if w != nil { // otherwise the path has not been checked and must not become a metric label
+		count(&f.nsReads, w.path, len(c.pending.Frames)-start+f.lent)
+	}
 	f.end(c, r, start)
+}
+
+// run performs the step, charges its work to the connection, and returns the end of the reply.
+func (s *walkStep) run() (end jute.WalkReply) {
+	if s.q.End {
+		s.walker.Close()
+	}
+	more := s.walker.Visit(s.visit)
+	if !more && s.usage != nil {
+		if more = !s.usage.Leave(nil, &s.work); !more {
+			end.Usage = s.usage.Report()
+		}
+	}
+	if more && !s.q.End {
+		end.Cursor, s.used = s.id, s.f.now
+		s.c.walks = append(s.c.walks, s.walk)
+	}
+	end.Seen = s.seen
+	s.f.spend(s.c, (walkNodes-s.nodes)*nodeCost+(walkWork-s.work)/workPerCost)
+	return end
 }
 
 func (f *Processor) beginWalk(q *jute.WalkRequest) *walk {
@@ -120,18 +134,20 @@ func (c *connState) takeWalk(id int64, path string) *walk {
 	return w
 }
 
-func (c *connState) keepWalk(w *walk) {
-	if len(c.walks) == maxWalks {
+// admitWalk reports whether the connection may start another walk. At the limit, it closes the least recently used walk if the client
+// has abandoned it.
+func (c *connState) admitWalk(nowUs int64) bool {
+	if len(c.walks) == maxWalks && nowUs-c.walks[0].used >= walkAbandoned {
 		c.walks[0].walker.Close()
 		c.walks = slices.Delete(c.walks, 0, 1)
 	}
-	c.walks = append(c.walks, w)
+	return len(c.walks) < maxWalks
 }
 
 // visit processes one node and reports whether the step has budget for another.
 func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.nodes--
-	more := s.nodes > 0
+	s.work -= len(path) / bytesPerWork
 	if !s.mayRead(n) {
 		s.seen++
 		s.walker.Skip()
@@ -141,13 +157,17 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 			s.c.pending.Frames = jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), true)
 			s.found++
 		}
-		return more && s.hasRoom(0)
+		return s.hasBudget()
 	}
 	stat := n.Stat()
 	if s.usage != nil {
+		if !s.usage.Leave(path, &s.work) {
+			s.walker.Stay()
+			return false
+		}
 		s.seen++
 		s.usage.Add(path, &stat)
-		return more
+		return s.hasBudget()
 	}
 	fits := s.q.Find.FitsStat(&stat) && s.fitsName(path)
 	if fits && len(s.q.Find.Value) > 0 {
@@ -159,7 +179,7 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	}
 	if !fits {
 		s.seen++
-		return more && s.search > 0
+		return s.hasBudget()
 	}
 	data := n.Data()
 	if !s.q.Data {
@@ -171,22 +191,23 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	}
 	s.seen++
 	s.appendNode(path, n, &stat, data)
-	return more && s.search > 0 && s.hasRoom(0)
+	return s.hasBudget()
 }
 
-// mayRead reports whether the client may read n. It reuses the result for consecutive nodes with the same ACL.
-func (s *walkStep) mayRead(n tree.Node) bool {
-	if id := n.ACLID(); !s.known || id != s.acl {
-		s.acl, s.known = id, true
-		s.allowed = s.f.auth.Allowed(n.ACL(), messages.PermRead, s.r.Identities)
-	}
-	return s.allowed
-}
+// hasBudget reports whether the step may visit another node.
+func (s *walkStep) hasBudget() bool { return s.nodes > 0 && s.work > 0 && s.hasRoom(0) }
 
 func (s *walkStep) fitsName(path []byte) bool {
-	pattern := &s.q.Find
+	if s.q.Find.Name == "" {
+		return true
+	}
 	name := path[bytes.LastIndexByte(path, '/')+1:]
-	return pattern.Name == "" || len(pattern.Name) > maxPatternLen || len(name) > maxMatchedNameLen || pattern.FitsName(string(name))
+	work := patternWork * int64(len(s.q.Find.Name)) * int64(len(name)+1)
+	if work > maxPatternWork {
+		return true
+	}
+	s.work -= int(work)
+	return s.q.Find.FitsName(string(name))
 }
 
 // fitsValue searches the node's data as far as this step's budget allows. The result `known` is false if part of the data remains to be
@@ -195,15 +216,22 @@ func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
 	if s.searchNode != n || s.version != n.Mzxid() || s.searched > len(n.Data()) { // a restore can change a node's data but keep an old zxid
 		s.searched, s.searchNode, s.version = 0, n, n.Mzxid()
 	}
-	wanted, data := s.q.Find.Value, n.Data()[s.searched:]
-	part := data[:min(len(data), max(s.search, 0)+len(wanted)-1)]
-	s.search -= len(part)
-	if bytes.Contains(part, wanted) || len(part) == len(data) {
-		s.searchNode = tree.Node{}
-		return bytes.Contains(part, wanted), true
+	wanted, data := s.q.Find.Value, n.Data()
+	prefix := wanted[:min(len(wanted), searchPrefix)]
+	for first := true; !fits && s.searched+len(wanted) <= len(data); first = false {
+		if s.work <= 0 && !first {
+			return false, false
+		}
+		starts := min(len(data)-len(wanted)+1-s.searched, max(s.work, minSearch))
+		if at := bytes.Index(data[s.searched:][:starts+len(prefix)-1], prefix); at >= 0 {
+			fits, starts = bytes.HasPrefix(data[s.searched+at:], wanted), at+1
+			s.work -= candidateWork + len(wanted)/bytesPerWork
+		}
+		s.searched += starts
+		s.work -= starts
 	}
-	s.searched += len(part) - len(wanted) + 1
-	return false, false
+	s.searchNode = tree.Node{}
+	return fits, true
 }
 
 // hasRoom reports whether size more bytes fit into the reply.
@@ -217,6 +245,7 @@ func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, dat
 	var acl []messages.ACL
 	if s.q.ACL {
 		acl = s.f.shownACL(s.r, n.ACL())
+		s.chargeACL(acl)
 	}
 	s.c.pending.Frames = jute.AppendACL(dst, acl)
 	s.f.value(s.c, n, data)

@@ -20,6 +20,7 @@ type kit struct {
 	*testing.T
 	f    *Processor
 	zxid messages.Zxid
+	now  int64
 }
 
 func newKit(t *testing.T) *kit {
@@ -49,12 +50,12 @@ func (k *kit) create(path, data string, perms messages.Perm) {
 func (k *kit) ask(conn messages.ConnID, op messages.OpCode, body []byte) (messages.ErrCode, jute.Decoder) {
 	k.Helper()
 	r := messages.Request{Conn: conn, Xid: 1, Op: op, Body: body}
-	if _, err := k.f.Deliver([]messages.Delivery{{Request: r}}, 0); err != nil {
+	if _, err := k.f.Deliver([]messages.Delivery{{Request: r}}, k.now); err != nil {
 		k.Fatal(err)
 	}
 	for _, m := range k.f.Flush() {
 		if o, ok := m.Msg.(*messages.Output); ok {
-			k.f.Written(&messages.OutputWritten{Conn: conn}, 0)
+			k.f.Written(&messages.OutputWritten{Conn: conn}, k.now)
 			var reply []byte
 			at := 0
 			for _, p := range o.Pieces {
@@ -134,7 +135,7 @@ func TestWalkInSteps(t *testing.T) {
 func TestWalkSearchesLargeValuesInPieces(t *testing.T) {
 	k := newKit(t)
 	k.create("/a", "", messages.PermAll)
-	filler := strings.Repeat("-", walkSearch-3)
+	filler := strings.Repeat("-", walkWork-3)
 	k.create("/a/across", filler+"needle"+filler, messages.PermAll)
 	k.create("/a/none", filler+filler+filler, messages.PermAll)
 	k.create("/a/last", filler+filler+"needle", messages.PermAll)
@@ -165,18 +166,29 @@ func TestWalkKeepsToTheACLs(t *testing.T) {
 	}
 }
 
-// Walks leave no cursors in the tree after their connection closes.
+// A connection has a limited number of walks, which leave no cursors in the tree after it closes.
 func TestWalksEndWithTheirConnection(t *testing.T) {
 	k := newKit(t)
 	for i := range 2 * walkNodes {
 		k.create(fmt.Sprintf("/%d", i), "", messages.PermAll)
 	}
 	first := k.step(&jute.WalkRequest{Path: "/"})
-	for range maxWalks {
+	second := k.step(&jute.WalkRequest{Path: "/"})
+	for range maxWalks - 2 {
 		k.step(&jute.WalkRequest{Path: "/"})
 	}
-	if r := k.step(&jute.WalkRequest{Path: "/", Cursor: first.Cursor}); !r.Lost {
-		t.Fatal("a connection may have any number of walks")
+	if r := k.step(&jute.WalkRequest{Path: "/"}); !r.Lost || r.Cursor != 0 || r.Seen != 0 {
+		t.Fatalf("a walk beyond the limit was not refused: cursor %d, %d seen", r.Cursor, r.Seen)
+	}
+	if r := k.step(&jute.WalkRequest{Path: "/", Cursor: first.Cursor}); r.Lost {
+		t.Fatal("a new walk evicted a running one")
+	}
+	k.now = walkAbandoned
+	if r := k.step(&jute.WalkRequest{Path: "/"}); r.Lost {
+		t.Fatal("abandoned walks block a new one")
+	}
+	if r := k.step(&jute.WalkRequest{Path: "/", Cursor: second.Cursor}); !r.Lost {
+		t.Fatal("the least recently used walk was kept")
 	}
 	k.f.ConnClosed(&messages.ConnClosed{Conn: 1})
 	if k.f.tree.HasCursors() {

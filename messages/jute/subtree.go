@@ -103,7 +103,7 @@ func DecodeWalkRequest(d *Decoder) WalkRequest {
 type WalkReply struct {
 	Nodes  []WalkEntry
 	Cursor int64 // for the next step; 0 when the walk is complete
-	Lost   bool  // the server does not know the cursor, so the walk must be restarted
+	Lost   bool  // the server does not know the cursor, or the connection has too many walks; the walk must be restarted
 	Seen   int64 // nodes visited since the start of the walk
 	Usage  *messages.UsageReport
 }

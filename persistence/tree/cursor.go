@@ -249,19 +249,26 @@ func (o *ChildOrder) Close() {
 	o.list, o.changed, o.done = order.Builder{}, nil, true
 }
 
+// stepBytes is the number of bytes of a name that one step of a build copies and compares.
+const stepBytes = 256
+
 // Build performs up to the given number of short steps and reports whether more remain. A complete build takes at most three steps per
-// child.
+// child, but a step for a long name counts once more for every stepBytes bytes.
 func (o *ChildOrder) Build(steps int) (more bool) {
 	for ; steps > 0 && !o.done; steps-- {
 		switch {
 		case o.next != none:
-			o.list.Add(o.name(o.next), o.next)
+			name := o.name(o.next)
+			o.list.Add(name, o.next)
+			steps -= len(name) / stepBytes
 			o.got++
 			o.next = o.t.nodes.at(o.next).next
 		case o.list.Merge():
+			steps -= o.list.MergedBytes() / stepBytes
 		case len(o.changed) > 0:
 			last := len(o.changed) - 1
 			o.correct(o.changed[last])
+			steps -= len(o.changed[last]) / stepBytes
 			o.changed = o.changed[:last]
 		default:
 			o.done, o.changed = true, nil

@@ -20,6 +20,7 @@ type Client struct {
 	ready  chan struct{}      // closed when the first connection stands, or none is to be had
 	done   chan struct{}      // closed when run has ended
 	wake   chan struct{}      // tells the writer that there is something in out; one token is enough
+	walks  chan struct{}      // holds a token for each running walk
 
 	mu       sync.Mutex
 	state    State
@@ -60,7 +61,7 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 	running, cancel := context.WithCancel(context.Background())
 	c := &Client{
 		opts: opts, cancel: cancel, session: opts.Session, password: opts.Password, timeout: opts.Timeout,
-		ready: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1),
+		ready: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1), walks: make(chan struct{}, maxWalks),
 	}
 	if c.writable = c.session != 0; !c.writable {
 		c.password = make([]byte, messages.PasswordLength)

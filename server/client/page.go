@@ -17,7 +17,7 @@ type PageOptions struct {
 	Prefix string // only names with this prefix
 	After  string // only names after this one, usually the last of the previous page; it need not exist
 	Before string // only the last names before this one, for paging backward
-	Limit  int    // 0 means DefaultPage; capped at MostPage
+	Limit  int    // 0 means DefaultPage; capped at MostPage; a page of very long names or ACLs is shorter, see Page.More
 	// If Now is set, ChildrenPage returns immediately instead of waiting for the server to sort the children. For a node with very many
 	// children, the first page may then be incomplete and unordered; see Page.Sorted.
 	Now bool

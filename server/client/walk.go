@@ -38,7 +38,7 @@ type Walked struct {
 
 // Walk calls f for a node and all of its descendants that the user may read, depth first with parents before children. It stops at the
 // first error from f and returns that error. Nodes that are created or deleted during the walk may or may not be visited. The server
-// works in small steps and serves other clients in between.
+// works in small steps and serves other clients in between. A client runs up to 16 walks concurrently, and further ones wait.
 //
 // If the session moves to another server, the walk restarts there, but f is never called twice for the same node.
 func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*Walked) error) error {
@@ -109,13 +109,34 @@ func (t *visitedSet) first(path string) bool {
 // errPlain means that the server does not support walks.
 var errPlain = errors.New("the server does not support this operation")
 
-// maxRestarts is the number of restarts after which a walk falls back to standard requests. A walk restarts when the session has more
-// concurrent walks than the server keeps state for.
+// maxRestarts is the number of restarts after which a walk falls back to standard requests. A walk restarts when the connection is lost
+// or the server has no state for it.
 const maxRestarts = 10
 
-// steps sends the requests of a walk, keeping one in flight ahead of the caller, and calls f with each reply. restarted is true for the
-// first reply after a restart. steps returns errPlain if the server does not support walks.
+const (
+	// maxWalks is the number of concurrent walks that a server allows per connection. Further walks wait for one of them to finish.
+	maxWalks = 16
+	// walkQueueTimeout is the time after which a waiting walk falls back to standard requests. Waiting longer could deadlock, because the
+	// callback of a running walk may itself be the caller.
+	walkQueueTimeout = 10 * time.Second
+)
+
+// steps waits until the connection can take another walk and then runs it; see runSteps.
 func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f func(restarted bool, r *jute.WalkReply) error) error {
+	select {
+	case c.walks <- struct{}{}:
+		defer func() { <-c.walks }()
+		return c.runSteps(ctx, root, q, f)
+	case <-time.After(walkQueueTimeout):
+		return errPlain
+	case <-ctx.Done():
+		return &Error{Op: messages.OpWalk, Path: root, Err: ctx.Err()}
+	}
+}
+
+// runSteps sends the requests of a walk, keeping one in flight ahead of the caller, and calls f with each reply. restarted is true for
+// the first reply after a restart. runSteps returns errPlain if the caller must use standard requests instead.
+func (c *Client) runSteps(ctx context.Context, root string, q *jute.WalkRequest, f func(restarted bool, r *jute.WalkReply) error) error {
 	q.Path = c.serverPath(root)
 	var next *Call
 	l, begun := losses{}, false
@@ -158,10 +179,21 @@ func (c *Client) steps(ctx context.Context, root string, q *jute.WalkRequest, f 
 		}
 		if q.Cursor != 0 {
 			c.endSteps(ctx, root, q, f)
+		} else if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+			go c.endAfterReply(context.WithoutCancel(ctx), call, q.Path)
 		}
 		return err
 	}
 	return errPlain
+}
+
+// endAfterReply ends a walk that was canceled during its first step, when its cursor was not yet known. Otherwise the walk would count
+// against the connection's limit.
+func (c *Client) endAfterReply(ctx context.Context, first *Call, path string) {
+	var r jute.WalkReply
+	if c.await(ctx, first, path, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }) == nil && r.Cursor != 0 {
+		c.Send(messages.OpWalk, &jute.WalkRequest{Path: path, Cursor: r.Cursor, End: true})
+	}
 }
 
 // partialUsageTimeout is the time to wait for a partial usage report.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"time"
@@ -19,12 +20,18 @@ import (
 const (
 	maxResults       = 2000                   // maximum number of results of one search
 	findEvery        = 100 * time.Millisecond // results are batched for this long
-	findWriteTimeout = 10 * time.Second       // timeout for sending a batch to the page
+	findWriteTimeout = 10 * time.Second       // total time that one search may wait for the page to accept its results
+	// maxSearches is the number of concurrent searches. It leaves some of a connection's walks for the console's other requests.
+	maxSearches = 8
+	// searchQueueTimeout is how long a search waits for its turn before it is refused.
+	searchQueueTimeout = 10 * time.Second
 )
 
 // findRoutes returns the route for searching a subtree.
 func (s *Service) findRoutes() []Route {
-	return []Route{{Pattern: "GET /console/api/find", Need: access.Viewer, Handler: s.find}}
+	slots := make(chan struct{}, maxSearches)
+	find := func(w http.ResponseWriter, r *http.Request) { s.find(w, r, slots) }
+	return []Route{{Pattern: "GET /console/api/find", Need: access.Viewer, Handler: find}}
 }
 
 // Found is a line of a search response that holds one matching node.
@@ -51,9 +58,9 @@ type Searched struct {
 }
 
 // find streams JSON lines (application/x-ndjson) until it has searched the whole subtree or the page disconnects.
-func (s *Service) find(w http.ResponseWriter, r *http.Request) {
+func (s *Service) find(w http.ResponseWriter, r *http.Request, slots chan struct{}) {
 	f := &search{r: &Request{r, access.CallerOf(r.Context()), s}, w: w, control: http.NewResponseController(w), limit: maxResults}
-	if err := f.run(r.Context()); err != nil && !f.started {
+	if err := f.run(r.Context(), slots); err != nil && !f.started {
 		s.answer(func(*Request) (any, error) { return nil, err })(w, r)
 	}
 }
@@ -69,7 +76,8 @@ type search struct {
 	started bool // the response header has been sent
 	lines   bytes.Buffer
 	sent    time.Time
-	kept    time.Time // when the user's session was last used; an idle session is closed
+	kept    time.Time     // when the user's session was last used; an idle session is closed
+	blocked time.Duration // total time spent sending
 	found   int
 	state   Searched
 }
@@ -77,7 +85,7 @@ type search struct {
 // errResultLimit stops the walk at the result limit.
 var errResultLimit = errors.New("result limit reached")
 
-func (f *search) run(ctx context.Context) error {
+func (f *search) run(ctx context.Context, slots chan struct{}) error {
 	root, err := pathOf(f.r.Request)
 	if err != nil {
 		return err
@@ -94,6 +102,14 @@ func (f *search) run(ctx context.Context) error {
 		if f.limit, err = strconv.Atoi(text); err != nil || f.limit < 1 || f.limit > maxResults {
 			return badRequest("invalid limit %q: must be between 1 and %d", text, maxResults)
 		}
+	}
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-time.After(searchQueueTimeout):
+		return &problem{http.StatusServiceUnavailable, fmt.Errorf("cannot search now: %d other searches are running; try again", maxSearches)}
+	case <-ctx.Done():
+		return nil
 	}
 	c, err := f.r.Client()
 	if err != nil {
@@ -161,7 +177,8 @@ func (f *search) send(now bool) error {
 	if err := json.NewEncoder(&f.lines).Encode(f.state); err != nil {
 		return err
 	}
-	if err := f.control.SetWriteDeadline(at.Add(findWriteTimeout)); err != nil {
+	defer func() { f.blocked += time.Since(at) }()
+	if err := f.control.SetWriteDeadline(at.Add(findWriteTimeout - f.blocked)); err != nil {
 		return err
 	}
 	if _, err := f.lines.WriteTo(f.w); err != nil {

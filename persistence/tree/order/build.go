@@ -8,11 +8,15 @@ import (
 // maxRun is the number of names that are sorted together. It is small enough for them to stay in the CPU cache.
 const maxRun = 512
 
+// maxRunBytes ends a run of long names early, because a run is sorted in one step.
+const maxRunBytes = 128 << 10
+
 // Builder builds a large List in short steps. It sorts runs of names as they are added, and then merges the runs.
 type Builder struct {
 	List
 	runs []head // min-heap, ordered by each run's next name
 	open *run   // the run that Add appends to
+	last int    // length of the name that was merged last
 }
 
 // run is a chunk that is read sequentially.
@@ -35,7 +39,7 @@ func (b *Builder) Add(name string, id uint32) {
 	r := b.open
 	r.text = append(r.text, name...)
 	r.ids, r.ends = append(r.ids, id), append(r.ends, uint32(len(r.text)))
-	if len(r.ids) == maxRun {
+	if len(r.ids) == maxRun || len(r.text) >= maxRunBytes {
 		b.close()
 	}
 }
@@ -71,6 +75,7 @@ func (b *Builder) Merge() bool {
 	}
 	r := &b.runs[0]
 	b.append(r.first, r.ids[r.next])
+	b.last = len(r.first)
 	if r.next++; r.next == len(r.ids) {
 		last := len(b.runs) - 1
 		b.runs[0], b.runs[last] = b.runs[last], head{}
@@ -81,6 +86,9 @@ func (b *Builder) Merge() bool {
 	b.sink()
 	return true
 }
+
+// MergedBytes returns the length of the name that Merge moved last.
+func (b *Builder) MergedBytes() int { return b.last }
 
 // sink moves the first run down to its position in the heap.
 func (b *Builder) sink() {
