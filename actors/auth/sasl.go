@@ -62,6 +62,28 @@ func (s *SASL) identities(user string) ([]messages.Identity, error) {
 	return ids, nil
 }
 
+// Login returns the identities that a SASL exchange with this user name and password would prove, or none if it would fail. It also
+// reports whether the mechanism has a password for the user. A nil *SASL has no users. Login may read the JAAS file, so an actor must not
+// call it.
+func (s *SASL) Login(user, password string) (ids []messages.Identity, known bool) {
+	if s == nil {
+		return nil, false
+	}
+	checker, ok := s.Mechanism.(sasl.PasswordChecker)
+	if !ok {
+		return nil, false
+	}
+	known, correct := checker.CheckPassword(user, password)
+	if !correct {
+		return nil, known
+	}
+	ids, err := s.identities(user)
+	if err != nil {
+		return nil, true
+	}
+	return ids, true
+}
+
 // SASL returns the provider of the "sasl" scheme, or nil if there is none or it is not a *SASL.
 func (r *Registry) SASL() *SASL {
 	s, _ := r.providers[SchemeSASL].(*SASL)

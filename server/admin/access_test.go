@@ -102,8 +102,8 @@ func TestOpenPortsAreNamed(t *testing.T) {
 	var log bytes.Buffer
 	env := idleEnvironment(t)
 	a := &Server{env: env, log: zerolog.New(&log)}
-	a.warnOpen(&httpPort{listener: remoteListener{}}, "admin.serverAddress", a.anonymousAccess(true))
-	for _, part := range []string{"10.0.0.1:8080", "/feed", "admin.auth=true", "admin.serverAddress=127.0.0.1"} {
+	a.warnOpen(&httpPort{listener: remoteListener{}}, "admin.serverAddress", a.anonymousAccess())
+	for _, part := range []string{"10.0.0.1:8080", "sessions", "admin.auth=true", "admin.serverAddress=127.0.0.1"} {
 		if !strings.Contains(log.String(), part) {
 			t.Errorf("no %s in %s", part, &log)
 		}

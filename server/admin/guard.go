@@ -9,15 +9,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// A loopback port needs no password, because only users with an account on the machine can reach it. However, a browser on that machine
-// runs pages from anywhere and could give outsiders access. Two rules prevent that:
+// A port without a login trusts callers because of where they are: on this machine, or in this network. However, a browser in such a
+// place runs pages from anywhere and could give outsiders access. Two rules prevent that:
 //
 //   - To read a response, a page must have the same origin as the server. A malicious page can achieve this by making its own host name
 //     resolve to 127.0.0.1 after it has loaded (DNS rebinding). Only the Host header reveals this attack, so a loopback port accepts
-//     only loopback names and configured names in that header.
+//     only loopback names and configured names in that header. On other ports, the console and the local owner's rights need a safe name.
 //   - A page can change the server's state without reading the response. State-changing requests from a page of another origin are
 //     therefore refused, on all addresses.
 
@@ -43,23 +44,32 @@ func isKnown(name string, known []string) bool {
 	return slices.Contains(known, "*") || slices.ContainsFunc(known, func(k string) bool { return hostName(k) == name })
 }
 
+// safeHosts returns a function that reports whether a Host header is a name that a malicious page cannot control.
+func safeHosts(c config.Admin, machine string) func(host string) bool {
+	short, _, _ := strings.Cut(machine, ".")
+	known := append([]string{machine, short, c.Address}, c.AllowedHosts...)
+	return func(host string) bool {
+		name := hostName(host)
+		_, err := netip.ParseAddr(name)
+		return err == nil || name == "" || config.IsLoopback(name) || isKnown(name, known)
+	}
+}
+
 // onlySafeNames protects routes that need no login against DNS rebinding on non-loopback ports. In that attack, a malicious page makes
 // its own host name resolve to this server, so the browser treats the page as same-origin. The Host header must therefore be an IP
 // address, the machine's name or a configured name. The check is unnecessary if a login is required, because the malicious page has no
 // credentials.
 func onlySafeNames(c config.Admin, machine string, next http.HandlerFunc) http.HandlerFunc {
-	short, _, _ := strings.Cut(machine, ".")
-	known := append([]string{machine, short}, c.AllowedHosts...)
+	safe := safeHosts(c, machine)
 	return func(w http.ResponseWriter, r *http.Request) {
-		name := hostName(r.Host)
-		if _, err := netip.ParseAddr(name); err == nil || name == "" || config.IsLoopback(name) || isKnown(name, known) {
+		if safe(r.Host) || access.AtClientPort(r) { // browsers cannot reach the client port
 			next(w, r)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusMisdirectedRequest)
 		_ = json.NewEncoder(w).Encode(map[string]string{"error": fmt.Sprintf("the console does not accept the host name %q (protection against "+
-			"DNS rebinding). Use the server's IP address, add the name to admin.allowedHosts, or set admin.auth=true", name)})
+			"DNS rebinding). Use the server's IP address, add the name to admin.allowedHosts, or set admin.auth=true", hostName(r.Host))})
 	}
 }
 

@@ -84,7 +84,7 @@ func TestNamesElsewhere(t *testing.T) {
 // operator and curl can.
 func TestCrossOrigin(t *testing.T) {
 	env := idleEnvironment(t)
-	commands := &httpCommands{env: env, authorizer: (&Server{env: env}).newAuthorizer(false), base: "/commands"}
+	commands := &httpCommands{env: env, base: "/commands"}
 	browser := "Mozilla/5.0 (X11; Linux x86_64)"
 	for _, c := range []struct {
 		from    string

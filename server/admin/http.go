@@ -14,11 +14,10 @@ import (
 
 // httpCommands is the front end of the commands over HTTP.
 type httpCommands struct {
-	env        *command.Environment
-	authorizer *access.Authorizer
-	base       string // path of the list, without a slash at its end
-	log        zerolog.Logger
-	streams    map[string]http.HandlerFunc // commands whose answer isn't a JSON document
+	env     *command.Environment
+	base    string // path of the list, without a slash at its end
+	log     zerolog.Logger
+	streams map[string]http.HandlerFunc // commands whose answer isn't a JSON document
 }
 
 // allow answers a request of another method than those given, and tells whether it did not have to.
@@ -35,17 +34,8 @@ func allow(w http.ResponseWriter, r *http.Request, methods ...string) bool {
 func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	about, _ := command.Find(name)
-	r, rejection := h.authorizer.Check(r, roleOf(about), about.Guarded)
 	caller := access.CallerOf(r.Context())
 	by := command.Operator{Address: caller.Address, IDs: caller.IDs}
-	if rejection != nil {
-		if rejection.Status == http.StatusForbidden {
-			command.Audit(h.env, about, by, true)
-		}
-		body, err := command.RejectionJSON(name, rejection.Text)
-		h.write(w, name, body, err, func() { rejection.Header(w) })
-		return
-	}
 	methods := []string{http.MethodGet, http.MethodHead}
 	if about.Post {
 		methods = []string{http.MethodPost}
@@ -64,17 +54,11 @@ func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	h.write(w, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })
 }
 
-// roleOf is who may run a command.
-func roleOf(about command.Info) access.Role {
-	switch {
-	case about.Probe:
-		return access.Nobody
-	case about.Guarded:
-		return access.Admin
-	case about.Post || about.Changes:
-		return access.Operator
-	}
-	return access.Viewer
+// reject sends a rejection in the format of a command's response.
+func (h *httpCommands) reject(w http.ResponseWriter, r *http.Request, rejection *access.Rejection) {
+	name := r.PathValue("name")
+	body, err := command.RejectionJSON(name, rejection.Text)
+	h.write(w, name, body, err, func() { rejection.Header(w) })
 }
 
 // write sends an answer; status writes its own headers and the status.

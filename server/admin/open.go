@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net"
+	"os"
 
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
@@ -9,19 +10,27 @@ import (
 
 // newAuthorizer creates an Authorizer from the configuration. With needCert, it admits only callers with a client certificate.
 func (a *Server) newAuthorizer(needCert bool) *access.Authorizer {
-	c := a.env.Config.AdminAccess
-	return access.New(access.Options{
-		Certificate: needCert,
-		Auth:        a.env.Auth, RootACL: a.env.RootACL, Closed: c.Required, ForwardedFor: c.ForwardedFor, Runtime: a.env.Runtime, Log: a.log,
-		StoredRootACL: a.storedRootACL,
+	o := a.accessOptions()
+	o.Certificate = needCert
+	return access.New(o)
+}
+
+func (a *Server) accessOptions() access.Options {
+	all, c := a.env.Config, a.env.Config.AdminAccess
+	machine, _ := os.Hostname() // IP addresses still work without a host name
+	return access.Options{
+		Auth: a.env.Auth, RootACL: a.env.RootACL, StoredRootACL: a.storedRootACL, Closed: c.Required, ForwardedFor: c.ForwardedFor,
 		Roles: access.Roles{
 			Viewers: config.Identities(c.Viewers), Operators: config.Identities(c.Operators), Admins: config.Identities(c.Admins),
 		},
-	})
+		Superuser:       all.Access.SuperDigest+all.SASL.SuperUser+all.ClientCerts.SuperUser != "" || len(all.SASL.SuperUsers) > 0,
+		RequiredSchemes: all.Access.RequiredSchemes(), SafeHost: safeHosts(all.Admin, machine),
+		Audit: a.env.Audit.Operator, Runtime: a.env.Runtime, Log: a.log,
+	}
 }
 
 // anonymousAccess describes what unauthenticated clients can do on an admin port that requires no role.
-func (a *Server) anonymousAccess(feed bool) string {
+func (a *Server) anonymousAccess() string {
 	what := "read paths, sessions, client addresses and settings"
 	switch {
 	case a.console == nil:
@@ -29,12 +38,6 @@ func (a *Server) anonymousAccess(feed bool) string {
 		what += ", read and change nodes in the console (subject to ACLs)"
 	default:
 		what += ", read nodes in the console (subject to ACLs)"
-	}
-	if feed {
-		what += ", read all data at /feed regardless of ACLs"
-	}
-	if a.env.MoveLeader != nil {
-		what += ", transfer leadership, remove members"
 	}
 	return what + " and reset statistics"
 }

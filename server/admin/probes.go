@@ -21,7 +21,7 @@ func (a *Server) probeRoutes() []route {
 		{pattern: "GET /readyz", need: access.Nobody, handler: a.probeHandler("readyz", a.prober.Ready)},
 		{pattern: "GET /safe-to-stop", need: access.Nobody, handler: a.safeToStopRoute, parameters: []string{"member", "wait", "verbose"}},
 		{pattern: "GET /restart", need: access.Viewer, handler: a.restartPlanRoute},
-		{pattern: "POST /restart", need: access.Operator, remote: true, changes: true, handler: a.restartRoute,
+		{pattern: "POST /restart", need: access.Operator, changes: true, handler: a.restartRoute,
 			parameters: []string{"member", "force"}},
 		{pattern: "POST /move-leader", need: access.Operator, changes: true, handler: a.moveLeaderRoute, parameters: []string{"to"}},
 	}

@@ -10,47 +10,94 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
-// route is an endpoint of the admin port other than a command. Its pattern is an http.ServeMux pattern that includes the method.
-type route struct {
-	pattern string
-	need    access.Role
-	always  bool // the role is required even if the port is open to everyone
-	remote  bool // the role is required of remote callers even if the port is open to everyone
-	changes bool // cross-origin requests are rejected
-	handler http.HandlerFunc
-	// parameters lists the allowed query parameters. A POST with any other parameter is rejected. A GET is checked in the same way only if
-	// the list is not nil.
-	parameters []string
-}
-
-// routes returns all routes.
+// routes returns the table of all routes, each with the role that it requires.
 func (a *Server) routes() []route {
 	return slices.Concat([]route{
-		{pattern: "POST /restore", need: access.Admin, always: true, changes: true, handler: a.restoreRoute,
-			parameters: []string{"dry_run", "at_ms", "at_zxid", "progress"}},
-		{pattern: "GET /restore", need: access.Viewer, handler: a.restoredRoute},
-		{pattern: "GET /members", need: access.Viewer, handler: a.membersRoute},
-		{pattern: "GET /history", need: access.Admin, always: true, changes: true, handler: a.historyRoute},
-		{pattern: "GET /history/value", need: access.Admin, always: true, changes: true, handler: a.historyValueRoute},
-		{pattern: "POST /undelete", need: access.Admin, always: true, changes: true, handler: a.undeleteRoute,
-			parameters: []string{"path", "as", "at", "dry_run"}},
-		{pattern: "POST /restore/subtree", need: access.Admin, always: true, changes: true, handler: a.subtreeRoute,
-			parameters: []string{"path", "dry_run", "at_ms", "at_zxid"}},
+		{pattern: "GET /members", need: access.Viewer, summary: true, handler: a.membersRoute},
+		{pattern: "GET /status", need: access.Viewer, summary: true, handler: a.statusRoute},
+		{pattern: "GET /status/bundle", need: access.Operator, changes: true, handler: a.bundleRoute},
 		{pattern: "POST /leave", need: access.Operator, changes: true, handler: a.leaveRoute, parameters: []string{"member"}},
-		{pattern: "GET /status", need: access.Viewer, handler: a.statusRoute},
-		{pattern: "GET /status/bundle", need: access.Operator, remote: true, changes: true, handler: a.bundleRoute},
-		{pattern: "GET /backup", need: access.Admin, always: true, changes: true, handler: a.backupRoute},
+		{pattern: "GET /restore", need: access.Viewer, handler: a.restoredRoute},
 		{pattern: "GET /recovery", need: access.Viewer, handler: a.env.Recovery.Look(a.writeJSON)},
 		{pattern: "POST /recovery", need: access.Admin, changes: true, handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
 			parameters: []string{"agreed"}},
 		{pattern: "GET /takeover", need: access.Viewer, handler: a.takeover.Look(a.writeJSON)},
 		{pattern: "POST /takeover", need: access.Admin, changes: true, handler: a.takeover.Act(a.writeJSON, a.auditAs("takeover")),
 			parameters: []string{takeover.ParameterStep, takeover.ParameterZxid}},
-	}, a.probeRoutes(), a.clientRoutes(), a.consoleRoutes())
+		{pattern: "/", need: access.Viewer, handler: http.NotFound},
+	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), a.consoleRoutes())
+}
+
+// dataRoutes returns the routes that read or replace data regardless of ACLs. History counts as a snapshot, because it reveals the same
+// values.
+func (a *Server) dataRoutes() []route {
+	c := a.env.Config.Admin
+	data := func(pattern string, h http.HandlerFunc, parameters []string) route {
+		return route{pattern: pattern, need: access.Admin, always: true, data: true, changes: true, handler: h, parameters: parameters}
+	}
+	reads := func(pattern string, h http.HandlerFunc) route {
+		return data(pattern, ifEnabled(c.SnapshotEnabled, "admin.snapshot.enabled", h), nil)
+	}
+	replaces := func(pattern string, h http.HandlerFunc, parameters ...string) route {
+		return data(pattern, ifEnabled(c.RestoreEnabled, "admin.restore.enabled", h), parameters)
+	}
+	return []route{
+		reads("GET /backup", a.backupRoute),
+		reads("GET /history", a.historyRoute),
+		reads("GET /history/value", a.historyValueRoute),
+		replaces("POST /restore", a.restoreRoute, "dry_run", "at_ms", "at_zxid", "progress"),
+		replaces("POST /restore/subtree", a.subtreeRoute, "path", "dry_run", "at_ms", "at_zxid"),
+		replaces("POST /undelete", a.undeleteRoute, "path", "as", "at", "dry_run"),
+	}
+}
+
+// commandRoutes returns the routes of the admin commands.
+func (a *Server) commandRoutes() []route {
+	base := "/" + strings.Trim(a.env.Config.Admin.CommandURL, "/")
+	commands := &httpCommands{env: a.env, base: base, log: a.log, streams: a.streams()}
+	return []route{
+		{pattern: base, need: access.Viewer, handler: commands.list},
+		{pattern: base + "/{$}", need: access.Viewer, handler: commands.list},
+		{pattern: base + "/{name}", ruleFor: commandRule, reject: commands.reject, handler: commands.command},
+		{pattern: "/healthz", need: access.Nobody, handler: commands.health},
+	}
+}
+
+// commandRule returns the rule for the command that a request names. As in ZooKeeper, anyone who can reach an open admin port may reset
+// statistics and set the trace mask.
+func commandRule(r *http.Request) access.Rule {
+	about, known := command.Find(r.PathValue("name"))
+	rule := access.Rule{Need: access.Viewer, Exempt: access.Everyone}
+	switch {
+	case about.Probe:
+		rule.Need = access.Nobody
+	case about.Guarded:
+		rule = access.Rule{Need: access.Admin, Exempt: access.OwnerWithAnyUser, Data: true}
+	case about.Post:
+		rule = access.Rule{Need: access.Operator, Exempt: access.Owner}
+	case about.Changes:
+		rule.Need = access.Operator
+	}
+	if known {
+		rule.Name = about.Names[0]
+	}
+	return rule
+}
+
+// optionalRoutes returns the routes of the change feed and the metrics, if they are enabled.
+func (a *Server) optionalRoutes() (list []route) {
+	if a.feed != nil {
+		list = append(list, route{pattern: "/feed", need: access.Admin, data: true, changes: true, handler: a.feed.ServeHTTP})
+	}
+	if a.env.Config.Admin.Metrics {
+		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: metricsHandler(a.registry()).ServeHTTP})
+	}
+	return list
 }
 
 // clientRoutes returns the routes that show the ensemble's clients to the shell and to scripts.
@@ -92,30 +139,6 @@ func (a *Server) auditAs(operation string) func(r *http.Request, failed bool) {
 		caller := access.CallerOf(r.Context())
 		a.env.Audit.Operator(caller.IDs, caller.Address, operation, failed)
 	}
-}
-
-func (a *Server) addRoutes(mux *http.ServeMux) {
-	for _, r := range a.routes() {
-		mux.Handle(r.pattern, a.guarded(&r))
-	}
-}
-
-// guarded wraps a route's handler with its access checks.
-func (a *Server) guarded(r *route) http.Handler {
-	h := http.Handler(r.handler)
-	if r.parameters != nil || strings.HasPrefix(r.pattern, http.MethodPost) {
-		h = a.onlyParameters(r.parameters, h)
-	}
-	if r.changes {
-		h = sameOriginOnly(h)
-	}
-	switch {
-	case r.always:
-		return a.authorizer.WrapAlways(r.need, h)
-	case r.remote:
-		return a.authorizer.WrapRemote(r.need, h)
-	}
-	return a.authorizer.Wrap(r.need, h)
 }
 
 // writeJSON sends a JSON response.

@@ -2,131 +2,241 @@ package admin
 
 import (
 	"context"
-	"encoding/base64"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/stages"
 )
 
-// rule describes who may use a route: the minimum role, and which callers need that role even when no users are configured. A route
-// rejects cross-origin requests unless it serves a web page or only returns data that browsers hide from other origins.
-type rule struct {
-	role access.Role
-	// asks names the callers that need the role on an open port: "nobody", "remote" or "all". "all" includes local callers, unless
-	// everyone has all permissions on /.
-	asks string
-}
+// class is a group of routes with the same access rules. Its value is the letter that stands for it in the tests.
+type class string
 
-// rules lists every route, so that adding one forces a decision about who may use it.
-func rules() map[string]rule {
-	all := map[string]rule{}
-	add := func(d rule, method string, paths ...string) {
+const (
+	probeClass    class = "p" // needs no role
+	summaryClass  class = "s" // viewer, but open to everyone on the client port
+	viewClass     class = "v" // viewer
+	resetClass    class = "z" // operator, but open to everyone on an open admin port, as in ZooKeeper
+	operateClass  class = "o" // operator
+	endClass      class = "e" // operator; the owner needs an open ACL on /
+	repairClass   class = "r" // admin
+	feedClass     class = "f" // admin; the owner needs a login if clients do
+	dataClass     class = "d" // like feedClass, and the owner needs an open ACL on /
+	snapshotClass class = "n" // like dataClass, and the owner must send some user name
+)
+
+// classes lists every route and command, so that adding one forces a decision about who may use it.
+func classes() map[string]class {
+	all := map[string]class{}
+	add := func(c class, prefix string, paths ...string) {
 		for _, path := range paths {
-			all[method+" "+path] = d
+			all[prefix+path] = c
 		}
 	}
-	add(rule{access.Nobody, "nobody"}, "GET", "/livez", "/readyz", "/safe-to-stop")
-	viewer := rule{access.Viewer, "nobody"}
-	add(viewer, "GET", "/{$}", "/console/{page}", "/console/web/{file...}", "/console/api/me", "/console/api/overview",
+	add(probeClass, "GET ", "/livez", "/readyz", "/safe-to-stop")
+	add(probeClass, "", "/healthz", "/commands/ruok")
+	add(summaryClass, "GET ", "/members", "/status")
+	add(viewClass, "", "/", "/metrics", "/commands", "/commands/{$}", "/commands/{name}")
+	add(viewClass, "GET ", "/{$}", "/console/{page}", "/console/web/{file...}", "/console/api/me", "/console/api/overview",
 		"/console/api/manual", "/console/manual/{picture}", "/console/api/settings",
-		"/restore", "/members", "/status", "/recovery", "/takeover", "/restart")
+		"/restore", "/recovery", "/takeover", "/restart")
 	// These reveal paths and sessions, like the wchp and dump commands.
-	add(viewer, "GET", "/sessions", "/sessions/{id}", "/sessions/{id}/legacy", "/locks", "/watchers", "/console/api/clients",
+	add(viewClass, "GET ", "/sessions", "/sessions/{id}", "/sessions/{id}/legacy", "/locks", "/watchers", "/console/api/clients",
 		"/console/api/watchers", "/console/api/locks", "/console/api/session", "/console/api/session/legacy")
 	// These use the user's own session, so ACLs apply.
-	add(viewer, "GET", "/console/api/children", "/console/api/nearest", "/console/api/find", "/console/api/changes", "/console/api/node",
+	add(viewClass, "GET ", "/console/api/children", "/console/api/nearest", "/console/api/find", "/console/api/changes", "/console/api/node",
 		"/console/api/node/wait", "/console/api/node/below")
-	add(viewer, "POST", "/console/api/node/set", "/console/api/node/create", "/console/api/node/delete", "/console/api/node/acl/preview",
+	add(viewClass, "POST ", "/console/api/node/set", "/console/api/node/create", "/console/api/node/delete", "/console/api/node/acl/preview",
 		"/console/api/node/acl", "/console/api/check")
-	add(rule{access.Operator, "nobody"}, "POST", "/leave", "/move-leader")
-	add(rule{access.Operator, "remote"}, "POST", "/restart")
-	add(rule{access.Operator, "remote"}, "GET", "/status/bundle")
-	add(rule{access.Operator, "all"}, "POST", "/sessions/{id}/end", "/console/api/session/end")
-	add(rule{access.Admin, "nobody"}, "POST", "/recovery", "/takeover")
-	add(rule{access.Admin, "all"}, "POST", "/restore", "/restore/subtree", "/undelete")
-	add(rule{access.Admin, "all"}, "GET", "/history", "/history/value", "/backup")
+	add(viewClass, "/commands/", "actors", "configuration", "connections", "dirs", "dump", "environment", "get_trace_mask", "hash",
+		"initial_configuration", "is_read_only", "last_snapshot", "leader", "monitor", "observers", "server_stats",
+		"slow_writes", "stages", "stats", "system_properties", "voting_view", "watch_summary", "watches",
+		"watches_by_path", "zabstate")
+	add(resetClass, "/commands/", "stat_reset", "connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask")
+	add(operateClass, "", "POST /leave", "POST /move-leader", "POST /restart", "GET /status/bundle", "/commands/move_leader")
+	add(endClass, "POST ", "/sessions/{id}/end", "/console/api/session/end")
+	add(repairClass, "POST ", "/recovery", "/takeover")
+	add(feedClass, "", "/feed")
+	add(dataClass, "POST ", "/restore", "/restore/subtree", "/undelete")
+	add(dataClass, "GET ", "/history", "/history/value", "/backup")
+	add(snapshotClass, "/commands/", "snapshot", "restore")
 	return all
 }
 
-// TestRoles requests every route as every kind of caller.
+// origin describes how a request reaches the server.
+type origin struct {
+	remote, otherUser, unknownUser, clientPort bool
+	host, user, header, value                  string
+}
+
+// request creates a request for a route's pattern. On the client port, the connection proves the user.
+func (o origin) request(pattern string, id func(user string) []messages.Identity) *http.Request {
+	method, path, found := strings.Cut(pattern, " ")
+	if !found {
+		method, path = http.MethodGet, pattern
+	}
+	q := httptest.NewRequest(method, strings.NewReplacer("{$}", "", "{", "", "...}", "", "}", "").Replace(path), http.NoBody)
+	at, ctx := "127.0.0.1", q.Context()
+	if o.remote {
+		at = "10.0.0.1"
+	}
+	q.Host, q.RemoteAddr = at, at+":1234"
+	if o.host != "" {
+		q.Host = o.host
+	}
+	if o.header != "" {
+		q.Header.Set(o.header, o.value)
+	}
+	switch {
+	case o.clientPort && o.user != "":
+		ctx = access.WithClientPort(ctx, id(o.user))
+	case o.clientPort:
+		ctx = access.WithClientPort(ctx, nil)
+	case o.user != "":
+		q.SetBasicAuth(o.user, "pw")
+	}
+	return q.WithContext(context.WithValue(ctx, http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(at)}))
+}
+
+func (o origin) peerUser(_, _ netip.AddrPort) (int, error) {
+	switch {
+	case o.unknownUser:
+		return 0, errors.New("the socket is closed")
+	case o.otherUser:
+		return os.Geteuid() + 1, nil
+	}
+	return os.Geteuid(), nil
+}
+
+const everything = "psvzoerfdn"
+
+// callers lists the classes of routes that each kind of caller may use in four configurations: the default, with an ACL on / that names
+// only ada, with required SASL authentication, and with role lists. The last three make ada an admin in different ways.
+var callers = map[string]struct {
+	origin
+	open, rootACL, sasl, roles string
+}{
+	"owner":                     {origin{}, "psvzoerfd", "psvzorf", "psvzoer", "p"},
+	"owner with a made-up user": {origin{user: "guest"}, everything, "psvzorf", "psvzoer", "p"},
+	"owner by localhost":        {origin{host: "localhost:8080"}, "psvzoerfd", "psvzorf", "psvzoer", "p"},
+	"owner by an allowed name":  {origin{host: "proxy.example"}, "psvzoerfd", "psvzorf", "psvzoer", "p"},
+	"foreign Host":              {origin{host: "page.example", user: "guest"}, "psvz", "psvz", "psvz", "p"},
+	"proxied":                   {origin{header: "X-Forwarded-For", value: "10.0.0.1", user: "guest"}, "psvz", "psvz", "psvz", "p"},
+	"other local user":          {origin{otherUser: true}, "psvz", "psvz", "psvz", "p"},
+	"other local, made-up user": {origin{otherUser: true, user: "guest"}, "psvz", "psvz", "psvz", "p"},
+	"unknown local user":        {origin{unknownUser: true, user: "guest"}, "psvz", "psvz", "psvz", "p"},
+	"remote":                    {origin{remote: true}, "psvz", "psvz", "psvz", "p"},
+	"remote, made-up user":      {origin{remote: true, user: "guest"}, "psvz", "psvz", "psvz", "p"},
+	"viewer":                    {origin{remote: true, user: "vera"}, "psvz", "psvz", "psvz", "psv"},
+	"operator":                  {origin{remote: true, user: "otto"}, "psvz", "psvz", "psvz", "psvzoe"},
+	"admin":                     {origin{remote: true, user: "ada"}, "psvz", everything, everything, everything},
+
+	"client port, owner":            {origin{clientPort: true, host: "page.example"}, "psvzoerfd", "psvzorf", "psvzoer", "ps"},
+	"client port, other local user": {origin{clientPort: true, otherUser: true, user: "guest"}, "ps", "ps", "ps", "ps"},
+	"client port, remote":           {origin{clientPort: true, remote: true}, "ps", "ps", "ps", "ps"},
+	"client port, made-up user":     {origin{clientPort: true, remote: true, user: "guest"}, "ps", "ps", "ps", "ps"},
+	"client port, viewer":           {origin{clientPort: true, remote: true, user: "vera"}, "ps", "ps", "ps", "psv"},
+	"client port, operator":         {origin{clientPort: true, remote: true, user: "otto"}, "ps", "ps", "ps", "psvzoe"},
+	"client port, admin":            {origin{clientPort: true, remote: true, user: "ada"}, "ps", everything, everything, everything},
+}
+
+// TestRoles requests every route and command as every kind of caller.
 func TestRoles(t *testing.T) {
 	env := idleEnvironment(t)
+	env.Config.Admin.Enabled, env.Config.Admin.AllowedHosts = false, []string{"proxy.example"}
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	one := func(user string) []messages.Identity {
+	id := func(user string) []messages.Identity {
 		return []messages.Identity{{Scheme: "digest", ID: digest.ID(user + ":pw")}}
 	}
-	root := messages.WorldACL(messages.PermAll)
+	a, err := Start(env, stages.NewFeed())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	all, routes, passed := classes(), a.routes(), false
+	served := map[string]bool{}
+	for i := range routes {
+		routes[i].handler = func(http.ResponseWriter, *http.Request) { passed = true }
+		served[routes[i].pattern] = true
+	}
+	for _, about := range command.List() {
+		served["/commands/"+about.Names[0]] = true
+	}
+	for pattern := range served {
+		if all[pattern] == "" {
+			t.Errorf("%s is missing from classes(): decide who may use it", pattern)
+		}
+	}
+	h := a.handler(routes)
+	admits := func(o access.Options, from origin, pattern string) bool {
+		o.PeerUser, passed = from.peerUser, false
+		a.authorizer = access.New(o) // resets the count of failed logins
+		h.ServeHTTP(httptest.NewRecorder(), from.request(pattern, id))
+		return passed
+	}
+	open := a.accessOptions()
+	open.RootACL = func() ([]messages.ACL, bool) { return messages.WorldACL(messages.PermAll), true }
+	rootACL, sasl, roles := open, open, open
+	rootACL.RootACL = func() ([]messages.ACL, bool) {
+		return []messages.ACL{{Perms: messages.PermAll, ID: id("ada")[0]}}, true
+	}
+	sasl.RequiredSchemes, sasl.Roles.Admins = []string{"sasl"}, id("ada")
+	roles.Closed, roles.Roles = true, access.Roles{Viewers: id("vera"), Operators: id("otto"), Admins: id("ada")}
+	for pattern, class := range all {
+		if !served[pattern] {
+			t.Errorf("%s is in classes(), but is not served", pattern)
+		}
+		for name, c := range callers {
+			for _, setup := range []struct {
+				name, allowed string
+				o             access.Options
+			}{{"default", c.open, open}, {"ACL on /", c.rootACL, rootACL}, {"SASL", c.sasl, sasl}, {"roles", c.roles, roles}} {
+				if got, want := admits(setup.o, c.origin, pattern), strings.Contains(setup.allowed, string(class)); got != want {
+					t.Errorf("%s as %q with %s: admitted %v, want %v", pattern, name, setup.name, got, want)
+				}
+			}
+		}
+		sensitive := strings.HasPrefix(pattern, "POST ") || !strings.Contains("psv", string(class))
+		if sensitive && !strings.HasPrefix(pattern, "/commands/") && // the commands' handler checks the origin itself
+			admits(roles, origin{user: "ada", header: "Sec-Fetch-Site", value: "cross-site"}, pattern) {
+			t.Errorf("%s admits pages of other origins", pattern)
+		}
+	}
+}
+
+// TestDisabledRoutes checks that the settings for ZooKeeper's snapshot and restore commands also cover the equivalent routes.
+func TestDisabledRoutes(t *testing.T) {
+	env := idleEnvironment(t)
+	env.Config.Admin.Enabled, env.Config.Admin.SnapshotEnabled, env.Config.Admin.RestoreEnabled = false, false, false
 	a, err := Start(env, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer a.Close()
-	users := map[string]access.Role{
-		"": access.Nobody, "guest": access.Nobody, "vera": access.Viewer, "otto": access.Operator, "ada": access.Admin,
-	}
-	all, passed := rules(), false
-	ask := func(r route, at, user, site string) bool {
-		method, path, _ := strings.Cut(r.pattern, " ")
-		path = strings.NewReplacer("{$}", "", "{id}", "0x1", "{page}", "nodes", "{file...}", "app.js").Replace(path)
-		q := httptest.NewRequest(method, path, http.NoBody)
-		q.RemoteAddr = at + ":1234"
-		q = q.WithContext(context.WithValue(q.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(at)}))
-		if user != "" {
-			q.Header.Set("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user+":pw")))
+	for pattern, class := range classes() {
+		if class != dataClass {
+			continue
 		}
-		if site != "" {
-			q.Header.Set("Sec-Fetch-Site", site)
+		key := "admin.snapshot.enabled"
+		if strings.HasPrefix(pattern, "POST ") {
+			key = "admin.restore.enabled"
 		}
-		r.handler = func(http.ResponseWriter, *http.Request) { passed = true }
-		passed = false
-		a.guarded(&r).ServeHTTP(httptest.NewRecorder(), q)
-		return passed
-	}
-	seen := map[string]bool{}
-	for _, closed := range []bool{true, false} {
-		o := access.Options{
-			Auth: env.Auth, Runtime: env.Runtime, Log: env.Runtime.Log, Closed: closed,
-			RootACL: func() ([]messages.ACL, bool) { return root, true },
-		}
-		if closed {
-			o.Roles = access.Roles{Viewers: one("vera"), Operators: one("otto"), Admins: one("ada")}
-		}
-		for _, r := range a.routes() {
-			a.authorizer = access.New(o) // resets the count of failed logins
-			seen[r.pattern] = true
-			d, ok := all[r.pattern]
-			if !ok {
-				t.Errorf("%s isn't in the list of rules: who may ask for it?", r.pattern)
-				continue
-			}
-			for _, at := range []string{"127.0.0.1", "10.0.0.1"} {
-				for user, role := range users {
-					want := role >= d.role
-					if !closed {
-						want = d.asks == "nobody" || at == "127.0.0.1"
-					}
-					if got := ask(r, at, user, ""); got != want {
-						t.Errorf("%s at %s as %q, port closed %v: lets in %v, want %v", r.pattern, at, user, closed, got, want)
-					}
-				}
-			}
-			if changes := strings.HasPrefix(r.pattern, "POST ") || d.asks != "nobody"; changes && ask(r, "127.0.0.1", "ada", "cross-site") {
-				t.Errorf("%s lets in pages of other origins", r.pattern)
-			}
-		}
-	}
-	for pattern := range all {
-		if !seen[pattern] {
-			t.Errorf("%s is in the list of rules, but isn't served", pattern)
+		q, w := origin{remote: true}.request(pattern, nil), httptest.NewRecorder()
+		q.SetBasicAuth("super", "secret")
+		if a.served.ServeHTTP(w, q); w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), key) {
+			t.Errorf("%s: %d %s, want 503 with %s", pattern, w.Code, w.Body, key)
 		}
 	}
 }

@@ -40,9 +40,10 @@ type Server struct {
 	prober     *probes.Prober
 	served     http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
 	ports      []*httpPort
-	main       *httpPort // nil when admin.enableServer is false
-	stopFeed   func()    // closes the change feed streams; nil if there is no feed
-	stopTimer  func()    // stops the timer of beginPeriods
+	main       *httpPort    // nil when admin.enableServer is false
+	feed       http.Handler // nil if there is no change feed
+	stopFeed   func()       // closes the change feed streams; nil if there is no feed
+	stopTimer  func()       // stops the timer of beginPeriods
 	status     *status.Collector
 	takeover   *takeover.Service // nil if standalone
 	console    *console.Service  // nil if the console is disabled
@@ -83,9 +84,12 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 }
 
 func (a *Server) start(feed *stages.Feed) error {
-	a.served = a.handler(a.registry(), feed)
+	if feed != nil {
+		a.feed = a.feedHandler(feed)
+	}
+	a.served = a.handler(a.routes())
 	if a.env.Config.Admin.Enabled {
-		if err := a.openMain(feed); err != nil {
+		if err := a.openMain(); err != nil {
 			return err
 		}
 	}
@@ -96,7 +100,7 @@ func (a *Server) start(feed *stages.Feed) error {
 }
 
 // openMain opens the admin port.
-func (a *Server) openMain(feed *stages.Feed) error {
+func (a *Server) openMain() error {
 	c := a.env.Config.Admin
 	secure, err := a.adminTLS()
 	var p *httpPort
@@ -108,7 +112,7 @@ func (a *Server) openMain(feed *stages.Feed) error {
 		a.main = p
 		a.status.SetAdmin(a.Address())
 		a.log.Info().Msgf("commands at %s://%s%s", secure.scheme(), p.listener.Addr(), c.CommandURL)
-		a.warnOpen(p, "admin.serverAddress", a.anonymousAccess(feed != nil))
+		a.warnOpen(p, "admin.serverAddress", a.anonymousAccess())
 		return nil
 	case !a.portOptional("admin.serverPort"):
 		return fmt.Errorf("%w, or disable the admin server with admin.enableServer=false", err)
@@ -157,27 +161,6 @@ func (a *Server) openMetricsPort(key string, port int, h http.Handler, secure *p
 // portOptional reports whether the server keeps running if the port with the given key cannot be opened.
 func (a *Server) portOptional(key string) bool {
 	return a.env.Config.Ensemble.Distributed() || !a.env.Config.IsSet(key)
-}
-
-// handler serves the admin port.
-func (a *Server) handler(registry *prometheus.Registry, feed *stages.Feed) http.Handler {
-	mux := http.NewServeMux()
-	base := "/" + strings.Trim(a.env.Config.Admin.CommandURL, "/")
-	commands := &httpCommands{env: a.env, authorizer: a.authorizer, base: base, log: a.log, streams: a.streams()}
-	list := a.authorizer.Wrap(access.Viewer, http.HandlerFunc(commands.list))
-	mux.Handle(base, list)
-	mux.Handle(base+"/{$}", list)
-	mux.HandleFunc(base+"/{name}", commands.command)
-	mux.HandleFunc("/healthz", commands.health)
-	a.addRoutes(mux)
-	mux.Handle("/", a.authorizer.Wrap(access.Viewer, http.NotFoundHandler()))
-	if feed != nil {
-		mux.Handle("/feed", a.authorizer.Wrap(access.Admin, sameOriginOnly(a.feedHandler(feed))))
-	}
-	if a.env.Config.Admin.Metrics {
-		mux.Handle("/metrics", a.authorizer.Wrap(access.Viewer, metricsHandler(registry)))
-	}
-	return forbidTrace(mux)
 }
 
 // registry returns a registry with all of this server's metrics.

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 // portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.
@@ -118,7 +119,7 @@ type connKey struct{}
 
 // rememberConn stores the connection in the context of its requests.
 func rememberConn(ctx context.Context, c net.Conn) context.Context {
-	return context.WithValue(ctx, connKey{}, c)
+	return context.WithValue(access.WithConnection(ctx), connKey{}, c)
 }
 
 // secured sets r.TLS for requests over TLS. The HTTP server does that itself only for a *tls.Conn, not for a sniffConn that wraps one.

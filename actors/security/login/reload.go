@@ -65,6 +65,17 @@ func (r *reloading) Start(host string) (sasl.Exchange, error) {
 	return &lazyExchange{from: r, host: host}, nil
 }
 
+// CheckPassword implements sasl.PasswordChecker. No user is known while the file configures Kerberos.
+func (r *reloading) CheckPassword(user, password string) (known, correct bool) {
+	if r.due() {
+		r.reload()
+	}
+	if m, ok := (*r.now.Load()).(sasl.PasswordChecker); ok {
+		return m.CheckPassword(user, password)
+	}
+	return false, false
+}
+
 func (r *reloading) reload() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -24,3 +24,9 @@ type Exchange interface {
 	// User returns the authenticated peer once the exchange is done. On a client it returns the client's own name.
 	User() string
 }
+
+// PasswordChecker is implemented by server mechanisms that can verify a password without an exchange.
+type PasswordChecker interface {
+	// CheckPassword reports whether the user exists, and whether the password is that user's. Its duration reveals neither.
+	CheckPassword(user, password string) (known, correct bool)
+}

@@ -1,17 +1,17 @@
 package access
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"net/http"
-	"strconv"
-	"time"
+	"net/netip"
 
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/peeruser"
 )
 
 // Options configures an Authorizer.
@@ -19,192 +19,135 @@ type Options struct {
 	Auth *auth.Registry
 	// RootACL returns the ACL of the root node, or false while the server is not serving.
 	RootACL func() ([]messages.ACL, bool)
-	// StoredRootACL returns the ACL of / as stored on disk. It is used instead of RootACL for local requests while the server is not
+	// StoredRootACL returns the ACL of / as stored on disk. It is used instead of RootACL for the owner's requests while the server is not
 	// serving. It returns false unless the request is for the data on disk, which that ACL protects. It may be nil.
 	StoredRootACL func(*http.Request) ([]messages.ACL, bool)
 	// Closed means that the port is not open to everyone: every caller must have the role that the route requires.
 	Closed bool
 	Roles  Roles
+	// Superuser reports whether a superuser is configured. It affects only how rejections are explained.
+	Superuser bool
+	// RequiredSchemes lists the schemes of which clients must use one. It is empty if authentication is optional on the client port.
+	RequiredSchemes []string
 	// Certificate restricts the port to callers that presented a client certificate. The TLS handshake already requires a certificate, but
 	// the port may also accept plaintext requests, which have no handshake.
 	Certificate bool
 	// ForwardedFor makes the Authorizer trust the client address that a proxy reports (IPAuthenticationProvider.usexforwardedfor).
 	ForwardedFor bool
-	Runtime      *engine.Runtime
-	Log          zerolog.Logger
+	// SafeHost reports whether a Host header rules out DNS rebinding. If it is nil, the HTTP server must check the header itself.
+	SafeHost func(host string) bool
+	// PeerUser returns the user id of the local socket from client to server. If it is nil, the operating system is queried.
+	PeerUser func(client, server netip.AddrPort) (int, error)
+	// Audit records rejected requests. It may be nil.
+	Audit   func(ids []messages.Identity, address, operation string, failed bool)
+	Runtime *engine.Runtime
+	Log     zerolog.Logger
 }
 
 // Authorizer admits requests whose callers have the required role. It is safe for concurrent use.
 type Authorizer struct {
 	o        Options
-	attempts attempts
+	attempts attempts // failed logins
+	audited  attempts // rejections in the audit log
 }
 
 // New creates an Authorizer.
 func New(o Options) *Authorizer {
-	return &Authorizer{o: o, attempts: attempts{now: o.Runtime.Clock.MonoUs, expiry: map[string]int64{}}}
-}
-
-// Rejection is the response to an unauthorized request. Text starts with ZooKeeper's wording.
-type Rejection struct {
-	Status int
-	Text   string
-	Wait   time.Duration // with StatusTooManyRequests, the delay before the next attempt
-
-	ownLogin bool // the web page has its own login form
-}
-
-// ownLoginHeader is a request header sent by web pages that have their own login form. Rejections of such requests avoid the usual
-// WWW-Authenticate challenge. Otherwise the browser would show its own password prompt, while the page kept sending the credentials
-// from its form.
-const ownLoginHeader = "X-Troupe-Login"
-
-// Header writes the status code and its headers. The caller writes the body.
-func (f *Rejection) Header(w http.ResponseWriter) {
-	switch f.Status {
-	case http.StatusUnauthorized:
-		if f.ownLogin {
-			break
-		}
-		w.Header().Set("WWW-Authenticate", `Basic realm="troupe", charset="UTF-8"`)
-	case http.StatusTooManyRequests:
-		w.Header().Set("Retry-After", strconv.Itoa(int(f.Wait.Seconds())+1))
+	if o.PeerUser == nil {
+		o.PeerUser = peeruser.Lookup
 	}
-	w.WriteHeader(f.Status)
+	now := o.Runtime.Clock.MonoUs
+	return &Authorizer{o: o, attempts: attempts{now: now, expiry: map[string]int64{}}, audited: attempts{now: now, expiry: map[string]int64{}}}
 }
 
-// Check identifies the caller and verifies that it has the required role. If always is set, the role is required even on a port that is
-// open to everyone. The returned request carries the caller in its context, whether or not it is authorized.
-func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Request, *Rejection) {
-	if need != Nobody && z.o.Certificate && certificate(r) == nil {
-		return r, &Rejection{Status: http.StatusForbidden, Text: "Not authorized: use HTTPS with a client certificate"}
-	}
+// Authorize identifies the caller and applies a rule. The returned request carries the caller in its context, whether or not it is
+// authorized.
+func (z *Authorizer) Authorize(r *http.Request, rule Rule) (*http.Request, *Rejection) {
 	c := z.identify(r)
-	c.Role = z.role(c.IDs)
-	if acl, _ := z.rootACL(r); c.authenticated && z.ownsRoot(r, &c, acl) || z.trusts(r) {
-		c.Role = Admin
-	} else if !z.o.Closed && !AtClientPort(r) {
-		c.Role = max(c.Role, Viewer)
+	var f *Rejection
+	if rule.Need != Nobody { // probes must stay cheap, and must not reveal whether a password is correct
+		f = z.decide(r, &c, rule)
 	}
-	if AtClientPort(r) {
-		always = !z.trusts(r)
-		if r.Method == http.MethodGet && (r.URL.Path == "/status" || r.URL.Path == "/members") {
-			need = Nobody
-		}
+	if f != nil {
+		f.ownLogin = r.Header.Get(ownLoginHeader) != ""
+		z.audit(&c, cmp.Or(rule.Name, r.Pattern))
 	}
-	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
-	if need != Nobody && (always || z.o.Closed) {
-		if wait := z.attempts.wait(c.tried); c.tried != "" && wait > 0 {
-			return r, &Rejection{Status: http.StatusTooManyRequests, Text: "Not authenticated: too many failed login attempts", Wait: wait}
-		}
-		if f := z.reject(r, &c, need); f != nil {
-			return r, f
-		}
-	}
-	return r, nil
+	return r.WithContext(context.WithValue(r.Context(), callerKey{}, c)), f
 }
 
-type storedRootKey struct{}
-
-// withStoredRootACL reads the ACL of / from disk, once per request, and stores it in the request's context. The read is expensive, so
-// it is done only for local callers.
-func (z *Authorizer) withStoredRootACL(r *http.Request) *http.Request {
-	if z.o.StoredRootACL == nil || !fromThisMachine(r) {
-		return r
+// decide determines the caller's role. It returns nil if the caller is authorized.
+func (z *Authorizer) decide(r *http.Request, c *Caller, rule Rule) *Rejection {
+	summary := rule.Summary && c.clientPort
+	if z.o.Certificate && certificate(r) == nil && (!c.clientPort || !c.has(auth.SchemeX509)) {
+		if summary {
+			return nil
+		}
+		return &Rejection{Status: http.StatusForbidden, Text: "Not authorized: use TLS with a client certificate (admin.needClientAuth)"}
 	}
-	if acl, ok := z.o.StoredRootACL(r); ok {
-		return r.WithContext(context.WithValue(r.Context(), storedRootKey{}, acl))
+	z.authenticateHeader(r, c)
+	if c.owner, c.obstacle = z.fromOwner(r); c.owner && c.tried != "" {
+		c.tried = "owner " + c.tried // other local users must not be able to lock out the owner
 	}
-	return r
-}
-
-// rootACL returns the ACL of / that applies to a request, or false if it is unknown.
-func (z *Authorizer) rootACL(r *http.Request) ([]messages.ACL, bool) {
-	if acl, serving := z.o.RootACL(); serving {
-		return acl, true
+	open := rule.Exempt == Everyone && z.exempt(c, rule)
+	if wait := z.attempts.wait(c.tried); c.tried != "" && wait > 0 && (!open || c.passwordUser) {
+		return &Rejection{Status: http.StatusTooManyRequests, Text: "Not authenticated: too many failed login attempts", Wait: wait}
 	}
-	acl, ok := r.Context().Value(storedRootKey{}).([]messages.ACL)
-	return acl, ok
-}
-
-// reject returns the reason why a caller is not authorized, or nil if it is authorized.
-// troupe backup save matches the word "serving" in these texts.
-func (z *Authorizer) reject(r *http.Request, c *Caller, need Role) *Rejection {
-	acl, serving := z.rootACL(r)
-	byAddress := z.role(c.IDs[:1]) // the role that the address alone grants
-	has := z.role(c.IDs)
-	if c.authenticated && z.ownsRoot(r, c, acl) {
-		has = Admin
+	c.rootACL = z.rootACL(r, c)
+	if c.wrongPassword && z.grant(c, c.fromHeader) <= z.listed(c, nil) { // the digest identity of that name is unknown too
+		z.loginFailed(c)
+		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated: the user name or password is wrong"}
 	}
-	switch {
-	case has >= need:
+	c.granted = z.grant(c, c.IDs)
+	c.Role = z.effectiveRole(c)
+	if c.granted >= rule.Need || z.exempt(c, rule) || summary {
 		return nil
-	case !c.authenticated && !c.refused:
-		text := "Auth info is missing for the command: it requires the role " + need.String() + ", so provide a user name and password"
-		if !serving { // tell callers that normally need no credentials why they need them now
-			text += ". The server is not serving, so it cannot check permissions on /: see `troupe status`"
-		}
-		return &Rejection{Status: http.StatusUnauthorized, Text: text}
-	case has > byAddress: // the credentials are valid
-		z.log("admin role", c).Stringer("role", has).Stringer("needed", need).Msg("rejected an HTTP request: insufficient role")
-		return &Rejection{Status: http.StatusForbidden,
-			Text: "Not authorized: this requires the role " + need.String() + ", but the caller has the role " + has.String()}
 	}
-	z.attempts.failed(c.tried)
-	z.log("admin credentials", c).Msg("rejected an HTTP request: invalid credentials")
-	switch {
-	case !serving && !c.refused:
-		return &Rejection{
-			Status: http.StatusServiceUnavailable,
-			Text:   "This ZooKeeper instance is not currently serving requests, so it cannot check permissions on /",
-		}
-	case c.refused || c.basic: // a 401 makes a browser prompt for another password
-		return &Rejection{Status: http.StatusUnauthorized, Text: "Not authenticated"}
-	}
-	return &Rejection{Status: http.StatusForbidden, Text: "Not authorized: this requires the " +
-		"role " + need.String() + " or all permissions on /"}
+	return z.explain(c, rule)
 }
 
-// log starts a log entry for a rejected request. It omits the user name, which could be a password typed into the wrong field.
-func (z *Authorizer) log(reason string, c *Caller) *zerolog.Event {
-	return engine.Limited(z.o.Runtime).On(&z.o.Log, zerolog.WarnLevel, reason).Str("client", c.Address)
+// rootACL returns the ACL of / that applies to a request, or nil if it is unknown. Reading it from disk is expensive, so that is done
+// only for the owner.
+func (z *Authorizer) rootACL(r *http.Request, c *Caller) []messages.ACL {
+	acl, known := z.o.RootACL()
+	if !known && c.owner && z.o.StoredRootACL != nil {
+		acl, known = z.o.StoredRootACL(r)
+	}
+	if !known {
+		return nil
+	}
+	return acl
 }
 
-// Wrap restricts a handler to callers with the given role, unless the port is open to everyone.
+// Check is Authorize with the exemption Everyone or, if always is set, OwnerWithAnyUser.
+func (z *Authorizer) Check(r *http.Request, need Role, always bool) (*http.Request, *Rejection) {
+	if always {
+		return z.Authorize(r, Rule{Need: need, Exempt: OwnerWithAnyUser, Data: need == Admin})
+	}
+	return z.Authorize(r, Rule{Need: need, Exempt: Everyone})
+}
+
+// Wrap restricts a handler to callers with the given role, with the exemption Everyone.
 func (z *Authorizer) Wrap(need Role, next http.Handler) http.Handler {
-	return z.wrap(need, false, next)
+	return z.wrap(Rule{Need: need, Exempt: Everyone}, next)
 }
 
-// WrapAlways restricts a handler to callers with the given role, even on a port that is open to everyone. As an exception, a local
-// caller needs no credentials if the ACL of / grants all permissions to everyone, because the caller could then get the role with any
-// made-up user name.
+// WrapAlways restricts a handler to callers with the given role, with the exemption OwnerOfOpenRoot.
 func (z *Authorizer) WrapAlways(need Role, next http.Handler) http.Handler {
-	return z.wrap(need, true, next)
+	return z.wrap(Rule{Need: need, Exempt: OwnerOfOpenRoot, Data: need == Admin}, next)
 }
 
-// WrapRemote acts like WrapAlways for remote requests and like Wrap for local ones.
+// WrapRemote restricts a handler to callers with the given role, with the exemption Owner.
 func (z *Authorizer) WrapRemote(need Role, next http.Handler) http.Handler {
-	here, elsewhere := z.wrap(need, false, next), z.wrap(need, true, next)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if fromThisMachine(r) {
-			here.ServeHTTP(w, r)
-			return
-		}
-		elsewhere.ServeHTTP(w, r)
-	})
+	return z.wrap(Rule{Need: need, Exempt: Owner}, next)
 }
 
-func (z *Authorizer) wrap(need Role, always bool, next http.Handler) http.Handler {
+func (z *Authorizer) wrap(rule Rule, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r = z.withStoredRootACL(r)
-		r, rejection := z.Check(r, need, always && !z.trusts(r))
-		if rejection == nil {
-			next.ServeHTTP(w, r)
+		r, rejection := z.Authorize(r, rule)
+		if rejection != nil {
+			rejection.ServeHTTP(w, r)
 			return
 		}
-		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		rejection.ownLogin = r.Header.Get(ownLoginHeader) != ""
-		rejection.Header(w)
-		fmt.Fprintln(w, rejection.Text)
+		next.ServeHTTP(w, r)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -60,6 +61,7 @@ func newSetup(t *testing.T, change func(*Options)) *setup {
 		}
 		return s.root, true
 	}}
+	o.PeerUser = func(_, _ netip.AddrPort) (int, error) { return 0, nil }
 	if change != nil {
 		change(&o)
 	}
@@ -71,13 +73,17 @@ func newSetup(t *testing.T, change func(*Options)) *setup {
 func (s *setup) ask(t *testing.T, from, at string, headers ...string) int {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/", nil)
-	r.RemoteAddr = from + ":1234"
+	r.RemoteAddr = net.JoinHostPort(from, "1234")
 	r = r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(at)}))
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Add(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	s.authorizer.wrap(s.need, s.always, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	wrap := s.authorizer.Wrap
+	if s.always {
+		wrap = s.authorizer.WrapAlways
+	}
+	wrap(s.need, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if c := CallerOf(r.Context()); len(c.IDs) == 0 || c.Address == "" {
 			t.Errorf("the handler doesn't know who asks: %+v", c)
 		}

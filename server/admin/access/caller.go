@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/base64"
-	"net"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -18,13 +17,40 @@ import (
 type Caller struct {
 	Address string              // without a port
 	IDs     []messages.Identity // the address, followed by the authenticated identities
-	// Role is the caller's effective role. On an admin port that is open to everyone, it is at least Viewer.
+	// Role is the caller's effective role. On an admin port that is open to everyone, it is at least Viewer. The owner of such a server is at
+	// least an Operator, and an Admin if it may read all data. The role is not determined for routes that require none.
 	Role Role
+
+	granted    Role           // the role without exemptions
+	rootACL    []messages.ACL // the ACL of / that applies to the request; nil if it is unknown
+	clientPort bool           // the request arrived at the client port
+	owner      bool           // see Authorizer.fromOwner
+	obstacle   string         // see Authorizer.fromOwner
 
 	authenticated bool // authenticated by credentials or a certificate
 	refused       bool // credentials were provided but rejected
-	basic         bool // HTTP Basic authentication, as used by browsers and curl -u
-	tried         string
+
+	// The remaining fields describe the Authorization header.
+	fromHeader    []messages.Identity // the identities that its own scheme derives from it
+	basic         bool                // HTTP Basic authentication, as used by browsers and curl -u
+	passwordUser  bool                // it names a SASL user
+	verified      bool                // it has that user's password
+	wrongPassword bool                // it has another password
+	tried         string              // the key for counting failed logins
+}
+
+func (c *Caller) has(scheme string) bool {
+	return slices.ContainsFunc(c.IDs, func(id messages.Identity) bool { return id.Scheme == scheme })
+}
+
+// add records authenticated identities.
+func (c *Caller) add(ids ...messages.Identity) {
+	for _, id := range ids {
+		c.authenticated = true
+		if !slices.Contains(c.IDs, id) {
+			c.IDs = append(c.IDs, id)
+		}
+	}
 }
 
 type callerKey struct{}
@@ -35,23 +61,32 @@ func CallerOf(ctx context.Context) Caller {
 	return c
 }
 
-// identify authenticates the caller. Rejected credentials add no identity.
+func (z *Authorizer) peer(r *http.Request) auth.Peer {
+	return auth.Peer{Remote: z.remote(r), Certificate: certificate(r)}
+}
+
+// identify returns the caller with the identities that its connection proves.
 func (z *Authorizer) identify(r *http.Request) Caller {
-	peer := auth.Peer{Remote: z.remote(r), Certificate: certificate(r)}
+	peer := z.peer(r)
 	address := auth.PeerIdentity(peer)
-	c := Caller{Address: address.ID, IDs: []messages.Identity{address}}
-	if peer.Certificate != nil && z.o.Auth.Has(auth.SchemeX509) {
+	proven, clientPort := r.Context().Value(clientPortKey{}).([]messages.Identity)
+	c := Caller{Address: address.ID, IDs: []messages.Identity{address}, clientPort: clientPort}
+	if !clientPort && peer.Certificate != nil && z.o.Auth.Has(auth.SchemeX509) {
 		z.authenticate(&c, peer, auth.SchemeX509, nil)
 	}
-	proven, _ := r.Context().Value(clientPortKey{}).([]messages.Identity)
 	for _, id := range proven {
-		if id.Scheme != address.Scheme && !slices.Contains(c.IDs, id) {
-			c.IDs, c.authenticated = append(c.IDs, id), true
+		if id.Scheme != address.Scheme {
+			c.add(id)
 		}
 	}
+	return c
+}
+
+// authenticateHeader adds the identities that the Authorization header proves. Rejected credentials add no identity.
+func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
 	if header == "" {
-		return c
+		return
 	}
 	scheme, credentials, _ := strings.Cut(header, " ")
 	scheme, credentials = strings.ToLower(scheme), strings.TrimSpace(credentials)
@@ -59,23 +94,29 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 		text, err := base64.StdEncoding.DecodeString(credentials)
 		if err != nil {
 			c.refused = true
-			return c
+			return
 		}
 		c.basic, scheme, credentials = true, messages.SchemeDigest, string(text)
 	}
-	user, _, whole := strings.Cut(credentials, ":")
+	user, password, whole := strings.Cut(credentials, ":")
 	if scheme == messages.SchemeDigest && !whole { // possibly a bare password, which the audit log would record as a user name
 		c.refused = true
-		return c
+		return
 	}
 	c.tried = network(c.Address) + " " + scheme + " " + user
-	z.authenticate(&c, peer, scheme, []byte(credentials))
-	return c
+	c.fromHeader = z.authenticate(c, z.peer(r), scheme, []byte(credentials))
+	if scheme == messages.SchemeDigest {
+		var ids []messages.Identity
+		ids, c.passwordUser = z.o.Auth.SASL().Login(user, password)
+		c.add(ids...)
+		c.verified, c.wrongPassword = len(ids) > 0, c.passwordUser && len(ids) == 0
+	}
 }
 
-// remote returns the source of a request as ip:port or, if X-Forwarded-For is trusted, the last IP address in that header.
+// remote returns the source of a request as ip:port or, if X-Forwarded-For is trusted, the last IP address in that header. The header
+// is never trusted on the client port, which is not behind the HTTP proxy.
 func (z *Authorizer) remote(r *http.Request) string {
-	if !z.o.ForwardedFor {
+	if !z.o.ForwardedFor || AtClientPort(r) {
 		return r.RemoteAddr
 	}
 	chain := strings.Join(r.Header.Values("X-Forwarded-For"), ",")
@@ -86,19 +127,15 @@ func (z *Authorizer) remote(r *http.Request) string {
 	return last
 }
 
-// authenticate adds the identities that the credentials prove to c.
-func (z *Authorizer) authenticate(c *Caller, peer auth.Peer, scheme string, credentials []byte) {
+// authenticate adds the identities that the credentials prove to c, and returns them.
+func (z *Authorizer) authenticate(c *Caller, peer auth.Peer, scheme string, credentials []byte) []messages.Identity {
 	ids, err := z.o.Auth.Authenticate(peer, nil, scheme, credentials)
 	if err != nil || len(ids) == 0 {
 		c.refused = true
-		return
+		return nil
 	}
-	c.authenticated = true
-	for _, id := range ids {
-		if !slices.Contains(c.IDs, id) {
-			c.IDs = append(c.IDs, id)
-		}
-	}
+	c.add(ids...)
+	return ids
 }
 
 // certificate returns the caller's verified client certificate, or nil.
@@ -117,10 +154,4 @@ func network(address string) string {
 		}
 	}
 	return address
-}
-
-// fromThisMachine reports whether the request can only have come from a local process. A proxied request may come from anywhere.
-func fromThisMachine(r *http.Request) bool {
-	at, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return ok && at.IP.IsLoopback() && r.Header.Get("X-Forwarded-For") == "" && r.Header.Get("Forwarded") == "" && r.Header.Get("Via") == ""
 }

@@ -1,7 +1,7 @@
 package access
 
 import (
-	"net/http"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
@@ -27,47 +27,59 @@ type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
 
-// role returns the highest role that the configured lists grant to any of ids.
-func (z *Authorizer) role(ids []messages.Identity) Role {
-	switch {
-	case z.o.Auth.Listed(z.o.Roles.Admins, ids):
+// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /.
+func (z *Authorizer) grant(c *Caller, ids []messages.Identity) Role {
+	if c.authenticated && z.ownsRoot(c.rootACL, ids, false) {
 		return Admin
-	case z.o.Auth.Listed(z.o.Roles.Operators, ids):
-		return Operator
-	case z.o.Auth.Listed(z.o.Roles.Viewers, ids):
-		return Viewer
+	}
+	return z.listed(c, ids)
+}
+
+// listed returns the highest role that the configured lists grant to any of ids. On the client port, world:anyone covers only the owner,
+// because that entry is meant for the callers that can reach the admin port.
+func (z *Authorizer) listed(c *Caller, ids []messages.Identity) Role {
+	for role := Admin; role > Nobody; role-- {
+		list := z.o.Roles.of(role)
+		if c.clientPort && !c.owner {
+			list = slices.DeleteFunc(slices.Clone(list), func(id messages.Identity) bool { return id.Scheme == messages.SchemeWorld })
+		}
+		if z.o.Auth.Listed(list, ids) {
+			return role
+		}
 	}
 	return Nobody
 }
 
-// ownsRoot reports whether a caller has all permissions on /. ACL entries for world:anyone count only for local callers on a port that
-// is open to everyone, as in ZooKeeper. For other callers these entries are ignored, because anyone can make up a user name and the
-// nodes below / may have stricter ACLs.
-func (z *Authorizer) ownsRoot(r *http.Request, c *Caller, acl []messages.ACL) bool {
-	if auth.IsSuper(c.IDs) {
+func (r Roles) of(role Role) []messages.Identity {
+	return [...][]messages.Identity{Viewer: r.Viewers, Operator: r.Operators, Admin: r.Admins}[role]
+}
+
+// hasUsers reports whether the configuration grants at least the given role to any identity.
+func (z *Authorizer) hasUsers(need Role) bool {
+	for role := need; role <= Admin; role++ {
+		if len(z.o.Roles.of(role)) > 0 {
+			return true
+		}
+	}
+	return z.o.Superuser
+}
+
+// ownsRoot reports whether ids have all permissions in the ACL of /. Entries for world:anyone count only if world is set. They must not
+// count for callers in general, because anyone can make up a user name and the nodes below / may have stricter ACLs.
+func (z *Authorizer) ownsRoot(acl []messages.ACL, ids []messages.Identity, world bool) bool {
+	if auth.IsSuper(ids) {
 		return true
 	}
-	anybody := !z.o.Closed && fromThisMachine(r)
 	for bit := messages.Perm(1); bit <= messages.PermAll; bit <<= 1 {
 		var named []messages.Identity
 		for _, entry := range acl {
-			if entry.Perms&bit != 0 && (anybody || entry.ID.Scheme != messages.SchemeWorld) {
+			if entry.Perms&bit != 0 && (world || entry.ID.Scheme != messages.SchemeWorld) {
 				named = append(named, entry.ID)
 			}
 		}
-		if !z.o.Auth.Listed(named, c.IDs) {
+		if !z.o.Auth.Listed(named, ids) {
 			return false
 		}
 	}
 	return true
-}
-
-// trusts reports whether a request may proceed without credentials, which is the case if the credentials of any made-up user would
-// authorize it.
-func (z *Authorizer) trusts(r *http.Request) bool {
-	if z.o.Closed || !fromThisMachine(r) || r.Header.Get("Authorization") != "" {
-		return false
-	}
-	acl, serving := z.rootACL(r)
-	return serving && z.ownsRoot(r, &Caller{}, acl)
 }

@@ -1,6 +1,7 @@
 package digestmd5
 
 import (
+	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -37,6 +38,16 @@ func (*Server) Slow() bool { return false }
 
 // Start implements sasl.Mechanism.
 func (s *Server) Start(string) (sasl.Exchange, error) { return &serverExchange{server: s}, nil }
+
+// CheckPassword implements sasl.PasswordChecker. It compares hashes, so that the password's length stays secret too.
+func (s *Server) CheckPassword(user, password string) (known, correct bool) {
+	expected, known := s.password(user)
+	if !known {
+		expected = s.dummyPassword
+	}
+	got, want := sha256.Sum256([]byte(password)), sha256.Sum256([]byte(expected))
+	return known, subtle.ConstantTimeCompare(got[:], want[:]) == 1 && known
+}
 
 type serverExchange struct {
 	server *Server
