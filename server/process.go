@@ -72,8 +72,8 @@ func bannerOutput(log *logOutput, s *Server) io.Writer {
 	if !log.parsed || log.out != output.Stdout() {
 		return output.Stdout()
 	}
-	s.log.Info().Str("version", Version).Str("clients", s.ClientAddress()).Str("secureClients", s.SecureClientAddress()).
-		Str("admin", s.AdminAddress()).Msg("the server has started")
+	s.log.Info().Str(componentField, "server").Str("version", Version).Str("clients", s.ClientAddress()).
+		Str("secureClients", s.SecureClientAddress()).Str("admin", s.AdminAddress()).Msg("the server has started")
 	return io.Discard
 }
 

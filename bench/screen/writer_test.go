@@ -15,7 +15,9 @@ import (
 
 // TestWriterIgnoresWriteBoundaries checks that the output is the same however the text is split into writes.
 func TestWriterIgnoresWriteBoundaries(t *testing.T) {
-	pieces := rapid.SampledFrom([]string{"a", "\n", "\t", "\r", "\x1b", "\x7f", "\u009b", "\u202e", "é", "😀", "\xc2", "\x9b", "\xe2\x80", "\xf0"})
+	pieces := rapid.SampledFrom([]string{
+		"a", "\n", "\t", "\r", "\x1b", "\x7f", "\u009b", "\u202e", "é", "😀", "\xc2", "\x9b", "\xe2\x80", "\xf0",
+	})
 	rapid.Check(t, func(t *rapid.T) {
 		text, terminal := strings.Join(rapid.SliceOf(pieces).Draw(t, "text"), ""), rapid.Bool().Draw(t, "terminal")
 		var out strings.Builder

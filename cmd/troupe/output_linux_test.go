@@ -89,7 +89,8 @@ func TestHostileDataOnTerminal(t *testing.T) {
 		checkEscaped(t, args, runOnTerminal(t, variables, args...))
 	}
 	var node struct{ Data string }
-	if out := runOnTerminal(t, variables, "cli", "--json", "get", path); json.Unmarshal([]byte(out), &node) != nil || node.Data != hostileValue {
+	out := runOnTerminal(t, variables, "cli", "--json", "get", path)
+	if json.Unmarshal([]byte(out), &node) != nil || node.Data != hostileValue {
 		t.Errorf("the JSON on a terminal has another meaning: %q", out)
 	}
 	if out := runProgram(t, variables, "history", path+"2", "--value", zxids[path+"2"]); out != binary {

@@ -7,6 +7,8 @@ import (
 	"os/signal"
 
 	"golang.org/x/term"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // ErrInterrupted means that the user pressed Ctrl-C at a prompt.
@@ -37,7 +39,7 @@ func promptPassword(question string) (string, error) {
 	interrupted := make(chan os.Signal, 1)
 	signal.Notify(interrupted, os.Interrupt)
 	defer signal.Stop(interrupted)
-	fmt.Fprint(tty, question)
+	fmt.Fprint(tty, messages.PrintableLines(question)) // the question contains a user name
 	type answer struct {
 		text []byte
 		err  error
