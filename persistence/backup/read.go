@@ -69,6 +69,9 @@ func withBackupRemedy(err error) error {
 // Info returns the contents of the header.
 func (r *Reader) Info() Info { return r.info }
 
+// Limit bounds the memory for the contents of the backup; see snapshot.Reader.Limit.
+func (r *Reader) Limit(bytes int64) { r.snapshot.Limit(bytes) }
+
 // Directory returns the id of the data directory that the backup's snapshot came from.
 func (r *Reader) Directory() messages.DirectoryID {
 	return messages.DirectoryID(r.snapshot.Info().DatabaseID)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math"
 	"path"
 	"sort"
 	"strings"
@@ -38,6 +39,7 @@ type Reader struct {
 	rest   []byte // records of the block that are still to come
 	left   uint32 // their number
 	zstd   *zstd.Decoder
+	limit  int64 // see Limit
 }
 
 // Open opens a snapshot and checks its header. databaseID must match it; 0
@@ -54,7 +56,7 @@ func Open(fsys disk.FS, name string, databaseID uint64) (*Reader, error) {
 // OpenBehind is Open for the file name, which is open and read up to the offset at which the snapshot begins. The reader closes it, also
 // if there is an error.
 func OpenBehind(f Source, name string, offset int64, databaseID uint64) (*Reader, error) {
-	r := &Reader{file: f, info: Info{Path: name}, off: offset}
+	r := &Reader{file: f, info: Info{Path: name}, off: offset, limit: math.MaxInt64}
 	if err := r.readHeader(databaseID); err != nil {
 		_ = f.Close()
 		return nil, err
@@ -97,6 +99,16 @@ func (r *Reader) readHeader(databaseID uint64) error {
 	r.off += headerSize
 	return nil
 }
+
+// ErrTooLarge means that a snapshot exceeds the limit set with Reader.Limit. The file may be valid.
+var ErrTooLarge = errors.New("the decompressed contents are too large")
+
+// recordOverhead is a lower bound on the memory that a record takes in a tree in addition to its size in the file.
+const recordOverhead = 32
+
+// Limit makes Next fail with ErrTooLarge before it reads a block that would bring the memory needed for all records so far, plus the
+// block's buffer, above the given number of bytes. Use it to load a file from an untrusted source.
+func (r *Reader) Limit(bytes int64) { r.limit = bytes }
 
 // Info returns what the header says; Records and RawBytes count what was read so
 // far and are complete when Next has returned io.EOF.
@@ -147,6 +159,9 @@ func (r *Reader) nextBlock() error {
 	if stored > r.info.FileBytes-r.off-blockHeaderSize {
 		return r.damage(fmt.Sprintf("block of %d bytes extends past the end of the file", stored))
 	}
+	if int64(r.info.RawBytes)+raw+(int64(r.info.Records)+int64(count))*recordOverhead+max(raw, stored) > r.limit {
+		return fmt.Errorf("read %s at byte %d: %w: they need more than %s", r.info.Path, r.off, ErrTooLarge, messages.FormatSize(r.limit))
+	}
 	r.stored = grow(r.stored, stored)
 	if err := r.readFull(r.stored, "block"); err != nil {
 		return err
@@ -168,6 +183,9 @@ func (r *Reader) nextBlock() error {
 	return nil
 }
 
+// zstdSlack is the spare capacity that lets the decoder use its fast path, which writes past the end of the output.
+const zstdSlack = 64
+
 // unpack makes r.raw the payload of the block in r.stored.
 func (r *Reader) unpack(raw int64) error {
 	if raw > maxBlockBytes {
@@ -181,19 +199,19 @@ func (r *Reader) unpack(raw int64) error {
 		return nil
 	}
 	if r.zstd == nil {
-		dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlockBytes))
+		dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlockBytes),
+			zstd.WithDecodeAllCapLimit(true))
 		if err != nil {
 			return fmt.Errorf("snapshot %s: %w", r.info.Path, err)
 		}
 		r.zstd = dec
 	}
-	// The frame states its own size. Comparing it with the header's first means that
-	// nothing larger than announced is ever unpacked.
+	// The first frame states its own size. More frames could follow it, so the capacity of the buffer limits the output as well.
 	var frame zstd.Header
 	if err := frame.Decode(r.stored); err != nil || !frame.HasFCS || frame.FrameContentSize != uint64(raw) {
 		return r.damage("the size in the compressed frame does not match the block header")
 	}
-	out, err := r.zstd.DecodeAll(r.stored, r.raw[:0])
+	out, err := r.zstd.DecodeAll(r.stored, grow(r.raw, raw+zstdSlack)[:0])
 	if err != nil || int64(len(out)) != raw {
 		return r.damage(fmt.Sprintf("block does not decompress to %d bytes", raw))
 	}

@@ -8,16 +8,12 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
 )
-
-// backupWriteTimeout is how long a client may stall while downloading a backup before it is disconnected.
-const backupWriteTimeout = time.Minute
 
 // streams returns the handlers of the commands whose response is not a JSON document, keyed by each command's primary name.
 func (a *Server) streams() map[string]http.HandlerFunc {
@@ -32,7 +28,14 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	stream, err := a.takeBackup(w, r, allowIncomplete)
+	if err := a.slots.backups.acquire(r.Context()); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	defer a.slots.backups.release()
+	w, finish := pacedResponse(w)
+	defer finish()
+	stream, err := a.takeBackup(r, allowIncomplete)
 	if err != nil {
 		http.Error(w, err.Error(), backupStatus(err))
 		return
@@ -50,6 +53,10 @@ func (a *Server) storedRootACL(r *http.Request) ([]messages.ACL, bool) {
 	if allowed, err := flag(r.URL.Query(), "allow_incomplete"); err != nil || !allowed {
 		return nil, false
 	}
+	if a.slots.storedACL.acquire(r.Context()) != nil { // the caller is not authorized yet, and each read loads the whole tree
+		return nil, false
+	}
+	defer a.slots.storedACL.release()
 	t, err := a.env.Store.ReadTree()
 	if err != nil || t.LastZxid() == 0 {
 		return nil, false
@@ -71,10 +78,7 @@ func (a *Server) ensembleRoute(w http.ResponseWriter) {
 }
 
 // takeBackup takes a backup without a time limit and records the caller in the audit log.
-func (a *Server) takeBackup(w http.ResponseWriter, r *http.Request, allowIncomplete bool) (*backup.Stream, error) {
-	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
-		return nil, err
-	}
+func (a *Server) takeBackup(r *http.Request, allowIncomplete bool) (*backup.Stream, error) {
 	stream, err := (*backup.Stream)(nil), backup.ErrNoLeader
 	if !allowIncomplete || a.env.View() != nil { // the stored ACL of / authorizes access only to the stored data
 		stream, err = a.env.Backups.Take(r.Context())
@@ -115,14 +119,10 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 		h.Set("Troupe-Possibly-Incomplete", "true")
 	}
 	backupHeaders(h, stream)
-	control := http.NewResponseController(w)
 	part := make([]byte, 256<<10)
 	for {
 		n, err := stream.Read(part)
 		if n > 0 {
-			if control.SetWriteDeadline(time.Now().Add(backupWriteTimeout)) != nil {
-				return
-			}
 			if _, err := w.Write(part[:n]); err != nil {
 				return
 			}
@@ -163,7 +163,14 @@ func (a *Server) snapshotCommand() http.HandlerFunc {
 					"limit", limit.interval))
 			return
 		}
-		stream, err := a.takeBackup(w, r, false)
+		if err := a.slots.backups.acquire(r.Context()); err != nil {
+			a.writeCommand(w, about, http.StatusServiceUnavailable, err.Error())
+			return
+		}
+		defer a.slots.backups.release()
+		w, finish := pacedResponse(w)
+		defer finish()
+		stream, err := a.takeBackup(r, false)
 		if err != nil {
 			a.writeCommand(w, about, backupStatus(err), err.Error())
 			return

@@ -20,23 +20,19 @@ import (
 
 const (
 	historyCall         = "audited-sessions" // looks up the owners of sessions on a member
-	historyTimeout      = time.Hour          // timeout for one response; reading a long log is slow
 	auditTimeout        = 20 * time.Second   // timeout for the members to search their audit logs
 	defaultHistoryLimit = 50                 // number of changes, unless the caller sets a limit
 )
 
-// historySlots limits the number of concurrent history reads.
-var historySlots = make(chan struct{}, 2)
-
-// acquireHistorySlot waits for a free slot and extends the response's write deadline.
-func acquireHistorySlot(w http.ResponseWriter, r *http.Request) (release func(), ok bool) {
-	select {
-	case historySlots <- struct{}{}:
-	case <-r.Context().Done():
-		return nil, false
+// acquireHistorySlot waits for a free slot and returns the writer for the response. If the server stays busy, it sends an error and
+// returns false.
+func (a *Server) acquireHistorySlot(w http.ResponseWriter, r *http.Request) (paced http.ResponseWriter, release func(), ok bool) {
+	if err := a.slots.history.acquire(r.Context()); err != nil {
+		a.fail(w, http.StatusServiceUnavailable, err)
+		return nil, nil, false
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(historyTimeout))
-	return func() { <-historySlots }, true
+	paced, finish := pacedResponse(w)
+	return paced, func() { finish(); a.slots.history.release() }, true
 }
 
 // source returns the source of this server's history. If the server is not serving, it sends an error and returns false.
@@ -65,7 +61,7 @@ func (a *Server) historyRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := acquireHistorySlot(w, r)
+	w, release, ok := a.acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -128,7 +124,7 @@ func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := acquireHistorySlot(w, r)
+	w, release, ok := a.acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -69,7 +68,7 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := acquireHistorySlot(w, r)
+	w, release, ok := a.acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -174,7 +173,7 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	release, ok := acquireHistorySlot(w, r)
+	w, release, ok := a.acquireHistorySlot(w, r)
 	if !ok {
 		return
 	}
@@ -223,7 +222,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 		ms, err = strconv.ParseInt(text, 10, 64)
 		when.Time = time.UnixMilli(ms)
 	} else {
-		return a.receivedTree(r.Context(), &idleTimeoutBody{r.Body, http.NewResponseController(w)})
+		return a.receivedTree(r.Context(), pacedUpload(w, r))
 	}
 	if err != nil {
 		return nil, err
@@ -268,9 +267,6 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 		return nil, fmt.Errorf("%s has only %s free, which is not enough for the backup: free up space or use another member",
 			dir, messages.FormatSize(int64(free)))
 	}
-	then, _, err := backup.LoadTree(a.env.FS, name, nil)
-	if err != nil {
-		err = restore.AboutSent(err, name)
-	}
+	then, _, err := restore.LoadUpload(a.env.FS, name)
 	return then, err
 }

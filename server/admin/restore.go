@@ -17,9 +17,6 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// restoreReadTimeout is how long a client may stall while uploading a backup before it is disconnected.
-const restoreReadTimeout = time.Minute
-
 // restoreRoute restores the backup in the request body. ?dry_run only reports what would change. With ?progress, each of the leader's
 // reports is streamed as a JSON line. Otherwise they are merged into one document.
 func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
@@ -37,6 +34,8 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	w, finish := pacedResponse(w)
+	defer finish()
 	if !progress {
 		sum := &restore.Report{}
 		err := a.restore(w, r, wanted, sum.Add)
@@ -90,12 +89,8 @@ func parseRestorePoint(query url.Values, q *restore.Request) (err error) {
 
 // restore forwards the request body to the restore service and records the caller in the audit log.
 func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Request, notify func(*restore.Report)) error {
-	control := http.NewResponseController(w)
-	if err := control.SetWriteDeadline(time.Time{}); err != nil {
-		return err
-	}
 	q.Bytes = max(r.ContentLength, 0)
-	body := &idleTimeoutBody{r.Body, control}
+	body := pacedUpload(w, r)
 	last, err := a.env.Restores.Restore(r.Context(), q, body, notify)
 	if err != nil {
 		_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
@@ -113,24 +108,6 @@ func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Reque
 		a.log.Warn().Err(err).Msg("the requested restore failed")
 	}
 	return err
-}
-
-// idleTimeoutBody applies the read timeout to each read instead of to the whole body.
-type idleTimeoutBody struct {
-	io.Reader
-	control *http.ResponseController
-}
-
-// Read implements io.Reader.
-func (b *idleTimeoutBody) Read(p []byte) (int, error) {
-	if err := b.control.SetReadDeadline(time.Now().Add(restoreReadTimeout)); err != nil {
-		return 0, err
-	}
-	n, err := b.Reader.Read(p)
-	if err != nil { // the body is finished, and the restore itself has no time limit
-		_ = b.control.SetReadDeadline(time.Time{})
-	}
-	return n, err
 }
 
 // restoredRoute reports whether the restore with ?zxid has been applied. It is for clients that lost their connection during the
@@ -179,6 +156,8 @@ func (a *Server) restoreCommand() http.HandlerFunc {
 					"limit", limit.interval))
 			return
 		}
+		w, finish := pacedResponse(w)
+		defer finish()
 		sum, began := &restore.Report{}, time.Now()
 		if err := a.restore(w, r, restore.Request{Once: true}, sum.Add); err != nil {
 			a.env.Runtime.Metrics.RestoreErrors.Inc()

@@ -38,6 +38,7 @@ type Server struct {
 	log        zerolog.Logger
 	authorizer *access.Authorizer
 	prober     *probes.Prober
+	slots      expensiveSlots
 	served     http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
 	ports      []*httpPort
 	main       *httpPort    // nil when admin.enableServer is false
@@ -66,6 +67,7 @@ type httpPort struct {
 func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env)}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
+	a.slots = newExpensiveSlots()
 	a.stopTimer = beginPeriods(env.Runtime.Metrics)
 	a.status = status.Start(env, a.metricsText)
 	env.ExpectedVoters = a.status.ExpectedVoters

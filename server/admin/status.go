@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"net/http"
 	"strconv"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -32,14 +31,17 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// bundleTimeout limits the time to create and download a support bundle.
-const bundleTimeout = 5 * time.Minute
-
 // bundleRoute sends a support bundle as a gzipped tar archive. The bundle contains the servers' logs and takes a few seconds to
 // produce.
 func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
+	if err := a.slots.bundles.acquire(r.Context()); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	defer a.slots.bundles.release()
+	w, finish := pacedResponse(w)
+	defer finish()
 	answer := http.NewResponseController(w)
-	_ = answer.SetWriteDeadline(time.Now().Add(bundleTimeout)) // fails only if deadlines are unsupported, and then none applies
 	w.Header().Set("Content-Type", "application/gzip")
 	w.Header().Set("Content-Disposition", `attachment; filename="troupe-status.tar.gz"`)
 	w.Header().Set("Cache-Control", "no-store")

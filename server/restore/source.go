@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"path"
@@ -51,9 +52,9 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, em
 		}
 	}
 	emit(&Report{Phase: PhaseVerify})
-	restored, info, err := file.LoadTree(s.o.FS, received, nil)
+	restored, info, err := LoadUpload(s.o.FS, received)
 	if err != nil {
-		return nil, problem(http.StatusBadRequest, AboutSent(err, received))
+		return nil, err
 	}
 	return &source{tree: restored, info: info, sum: sum}, nil
 }
@@ -80,14 +81,22 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.o.Release, "")}, nil
 }
 
-// receive writes a backup to a file and returns its hash.
+// receive writes a backup to a file and returns its hash. It stops before the disk is full, because a caller need not announce the size.
 func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
+	free, err := s.o.FS.Free(s.o.Dir)
+	if err != nil {
+		return 0, err
+	}
 	f, err := disk.CreateFresh(s.o.FS, name)
 	if err != nil {
 		return 0, err
 	}
-	hash := xxhash.New()
-	_, err = io.CopyBuffer(io.MultiWriter(&disk.SteadyWriter{File: f}, hash), struct{ io.Reader }{body}, make([]byte, 256<<10))
+	hash, limited := xxhash.New(), &io.LimitedReader{R: body, N: max(free-spareBytes, 0) + 1}
+	_, err = io.CopyBuffer(io.MultiWriter(&disk.SteadyWriter{File: f}, hash), limited, make([]byte, 256<<10))
+	if err == nil && limited.N == 0 {
+		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %s free, which is not enough for the uploaded backup: free up disk "+
+			"space on the leader, server %d", s.o.Dir, messages.FormatSize(free), s.o.Members.Self()))
+	}
 	return hash.Sum64(), errors.Join(err, f.Close())
 }
 

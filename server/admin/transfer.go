@@ -1,0 +1,146 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// An expensive request holds a slot, and often a snapshot or a tree, until its transfer ends. The work itself has no time limit, but
+// the client must keep up: it may fall behind minTransferRate by at most maxTransferLag.
+const (
+	minTransferRate = 64 << 10 // bytes per second
+	maxTransferLag  = time.Minute
+	transferChunk   = 64 << 10 // bytes written under one deadline
+	// slotTimeout is how long a request waits for a slot before it is refused.
+	slotTimeout = 30 * time.Second
+)
+
+// slots limits the number of concurrent requests of one kind.
+type slots struct {
+	what    string // the kind of request, as a plural noun
+	taken   chan struct{}
+	timeout time.Duration
+}
+
+func newSlots(what string, n int) slots { return slots{what, make(chan struct{}, n), slotTimeout} }
+
+// expensiveSlots holds the slots for each kind of expensive request.
+type expensiveSlots struct{ history, backups, bundles, storedACL slots }
+
+func newExpensiveSlots() expensiveSlots {
+	return expensiveSlots{
+		history: newSlots("history reads, undeletes and subtree restores", 2), backups: newSlots("backup downloads", 4),
+		bundles: newSlots("support bundles", 1), storedACL: newSlots("reads of the stored data", 1),
+	}
+}
+
+// acquire waits for a free slot. Unless it returns an error, the caller must call release.
+func (s slots) acquire(ctx context.Context) error {
+	select {
+	case s.taken <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(s.timeout):
+		return fmt.Errorf("this server is busy with other %s (limit %d); try again later, or use another member", s.what, cap(s.taken))
+	}
+}
+
+func (s slots) release() { <-s.taken }
+
+// lag is how far a client has fallen behind minTransferRate. Only the time spent waiting for the client counts.
+type lag time.Duration
+
+// deadline returns the time by which the next read or write must finish.
+func (l lag) deadline(now time.Time) time.Time { return now.Add(maxTransferLag - time.Duration(l)) }
+
+// after returns the lag after a transfer of n bytes. A fast start earns no credit for later.
+func (l lag) after(n int, took time.Duration) lag {
+	return max(l+lag(took-time.Duration(n)*time.Second/minTransferRate), 0)
+}
+
+// pacedWriter is a response without an overall time limit, whose writes fail if the client reads too slowly.
+type pacedWriter struct {
+	http.ResponseWriter
+	control *http.ResponseController
+	lag     lag
+}
+
+// pacedResponse wraps w in a pacedWriter. The handler must call finish before it returns.
+func pacedResponse(w http.ResponseWriter) (paced http.ResponseWriter, finish func()) {
+	p := &pacedWriter{ResponseWriter: w, control: http.NewResponseController(w)}
+	p.setDeadline(time.Time{})
+	return p, func() { p.setDeadline(p.lag.deadline(time.Now())) } // net/http still has to send its buffer
+}
+
+// setDeadline ignores errors, which mean that the connection is closed or has no deadlines.
+func (p *pacedWriter) setDeadline(t time.Time) { _ = p.control.SetWriteDeadline(t) }
+
+// timed runs one write under a deadline.
+func (p *pacedWriter) timed(write func() (int, error)) (int, error) {
+	start := time.Now()
+	p.setDeadline(p.lag.deadline(start))
+	n, err := write()
+	if p.lag = p.lag.after(n, time.Since(start)); err == nil {
+		p.setDeadline(time.Time{})
+	}
+	return n, err
+}
+
+// Write implements io.Writer.
+func (p *pacedWriter) Write(b []byte) (written int, err error) {
+	for written < len(b) && err == nil {
+		var n int
+		n, err = p.timed(func() (int, error) { return p.ResponseWriter.Write(b[written:min(len(b), written+transferChunk)]) })
+		written += n
+	}
+	return written, err
+}
+
+// FlushError is called by http.ResponseController.Flush.
+func (p *pacedWriter) FlushError() error {
+	_, err := p.timed(func() (int, error) { return 0, p.control.Flush() })
+	return err
+}
+
+// Unwrap gives http.ResponseController access to the connection.
+func (p *pacedWriter) Unwrap() http.ResponseWriter { return p.ResponseWriter }
+
+// pacedBody is a request body without an overall time limit, whose reads fail if the client sends too slowly.
+type pacedBody struct {
+	body    io.Reader
+	control *http.ResponseController
+	mu      sync.Mutex // after a failed restore, the handler drains the body while the call to the leader may still be reading it
+	lag     lag
+}
+
+func pacedUpload(w http.ResponseWriter, r *http.Request) *pacedBody {
+	return &pacedBody{body: r.Body, control: http.NewResponseController(w)}
+}
+
+// Read implements io.Reader.
+func (b *pacedBody) Read(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	start := time.Now()
+	if err := b.control.SetReadDeadline(b.lag.deadline(start)); err != nil {
+		return 0, err
+	}
+	n, err := b.body.Read(p)
+	b.lag = b.lag.after(n, time.Since(start))
+	switch {
+	case errors.Is(err, io.EOF): // an expired deadline would cancel the request
+		_ = b.control.SetReadDeadline(time.Time{})
+	case err != nil && time.Duration(b.lag) >= maxTransferLag:
+		err = fmt.Errorf("the upload stalled or was slower than %s per second; send it from a machine closer to the server: %w",
+			messages.FormatSize(minTransferRate), err)
+	}
+	return n, err
+}

@@ -1,0 +1,84 @@
+package admin
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestLagEndsSlowTransfersOnly(t *testing.T) {
+	for rate, wantEnded := range map[int]bool{0: true, 1: true, minTransferRate / 2: true, minTransferRate: false} {
+		l, now := lag(0).after(1<<30, time.Second), time.Now() // a fast start must not help
+		for range 200 {
+			l = l.after(rate, time.Second)
+		}
+		if ended := !l.deadline(now).After(now); ended != wantEnded {
+			t.Errorf("%d bytes per second: ended is %v", rate, ended)
+		}
+	}
+}
+
+func TestStalledClientIsDisconnected(t *testing.T) {
+	const almost = lag(maxTransferLag - time.Millisecond)
+	for name, transfer := range map[string]func(http.ResponseWriter, *http.Request) error{
+		"upload": func(w http.ResponseWriter, r *http.Request) error {
+			body := pacedUpload(w, r)
+			body.lag = almost
+			_, err := io.Copy(io.Discard, body)
+			return err
+		},
+		"download": func(w http.ResponseWriter, _ *http.Request) (err error) {
+			w.Header().Set("Connection", "close") // otherwise net/http waits for the request body
+			for p := (&pacedWriter{ResponseWriter: w, control: http.NewResponseController(w)}); err == nil; {
+				p.lag = almost
+				_, err = p.Write(make([]byte, transferChunk))
+			}
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			result := make(chan error, 1)
+			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { result <- transfer(w, r) }))
+			defer s.Close()
+			conn, err := net.Dial("tcp", s.Listener.Addr().String())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			if _, err := io.WriteString(conn, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n"); err != nil {
+				t.Fatal(err)
+			}
+			if err := <-result; !errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("the transfer ended with %v", err)
+			}
+		})
+	}
+}
+
+func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
+	a := &Server{env: idleEnvironment(t), slots: newExpensiveSlots()}
+	for _, s := range []*slots{&a.slots.history, &a.slots.backups, &a.slots.bundles} {
+		for range cap(s.taken) {
+			if err := s.acquire(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.timeout = 0
+	}
+	for name, handler := range map[string]http.HandlerFunc{
+		"history": a.historyRoute, "value": a.historyValueRoute, "undelete": a.undeleteRoute, "subtree": a.subtreeRoute,
+		"backup": a.backupRoute, "snapshot": a.snapshotCommand(), "bundle": a.bundleRoute,
+	} {
+		w := httptest.NewRecorder()
+		handler(w, httptest.NewRequest(http.MethodGet, "/?path=/a&zxid=0x1", nil))
+		if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "is busy") {
+			t.Errorf("%s: %d %s", name, w.Code, w.Body)
+		}
+	}
+}

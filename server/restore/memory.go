@@ -1,0 +1,73 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"net/http"
+	"os"
+	"runtime/metrics"
+	"strconv"
+	"strings"
+
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// LoadUpload builds the tree of an uploaded backup that is stored in a temporary file. A small compressed file can expand to any size,
+// so LoadUpload fails as soon as the contents exceed the available memory.
+func LoadUpload(fsys disk.FS, name string) (*tree.Tree, file.Info, error) {
+	return loadWithin(fsys, name, availableMemory(os.DirFS("/"), readRuntimeMemory()))
+}
+
+func loadWithin(fsys disk.FS, name string, memory int64) (*tree.Tree, file.Info, error) {
+	r, err := file.Open(fsys, name)
+	if err != nil {
+		return nil, file.Info{}, problem(http.StatusBadRequest, AboutSent(err, name))
+	}
+	r.Limit(memory)
+	t, info, err := r.Tree(name, nil)
+	switch {
+	case errors.Is(err, snapshot.ErrTooLarge):
+		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%w, which is the memory available to this server: free up or add memory",
+			AboutSent(err, name)))
+	case err != nil:
+		err = problem(http.StatusBadRequest, AboutSent(err, name))
+	}
+	return t, info, err
+}
+
+// runtimeMemory is the memory that this process has obtained from the system, in bytes.
+type runtimeMemory struct{ live, reusable int64 }
+
+func readRuntimeMemory() runtimeMemory {
+	samples := []metrics.Sample{
+		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/gc/heap/live:bytes"},
+	}
+	metrics.Read(samples)
+	held, live := int64(samples[0].Value.Uint64()-samples[1].Value.Uint64()), int64(samples[2].Value.Uint64())
+	return runtimeMemory{live: live, reusable: max(held-live, 0)}
+}
+
+// availableMemory estimates how many more bytes this process can use, given the machine's free memory and the limit of its container.
+// It returns math.MaxInt64 on a system that reports neither. GOMEMLIMIT is ignored, because a process can exceed it.
+func availableMemory(root fs.FS, own runtimeMemory) int64 {
+	available := int64(math.MaxInt64)
+	text, _ := fs.ReadFile(root, "proc/meminfo") // exists only on Linux
+	for line := range strings.Lines(string(text)) {
+		var kib int64
+		if _, err := fmt.Sscanf(line, "MemAvailable: %d kB", &kib); err == nil {
+			available = kib<<10 + own.reusable
+		}
+	}
+	for _, name := range []string{"sys/fs/cgroup/memory.max", "sys/fs/cgroup/memory/memory.limit_in_bytes"} {
+		text, _ := fs.ReadFile(root, name) // at most one of them exists
+		if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
+			available = min(available, max(limit-own.live, 0))
+		}
+	}
+	return available
+}
