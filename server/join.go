@@ -20,7 +20,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
-	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/join"
@@ -198,7 +197,7 @@ func (s *Server) standing() join.Standing {
 // data. All founders must have the same seed, because otherwise two empty servers could outvote the server that has the data.
 func (s *Server) seed() (string, error) {
 	if s.o.Restore != "" {
-		t, _, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
+		t, _, err := s.o.loadRestore()
 		if err != nil {
 			return "", fmt.Errorf("start from a backup: %w", err)
 		}

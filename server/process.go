@@ -38,6 +38,11 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 var errRestart = errors.New("the server is restarting")
 
 func serve(r *restart.Restarter, o Options, warnings []config.Warning, started func(out io.Writer, s *Server)) error {
+	closeRestore, err := o.openRestore()
+	if err != nil {
+		return err
+	}
+	defer closeRestore()
 	log, err := openLog(o.Config.Logging, time.Now)
 	if err != nil {
 		return err
@@ -63,7 +68,10 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 		return err
 	}
 	s.restart = r
-	return s.serveUntil(stop, func() { started(bannerOutput(log, s), s) })
+	return s.serveUntil(stop, func() {
+		closeRestore()
+		started(bannerOutput(log, s), s)
+	})
 }
 
 // bannerOutput returns the writer for the plain text that a server prints once it has started. If standard output also carries the

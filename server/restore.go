@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/restore"
@@ -35,12 +38,38 @@ func (s *Server) restores(backups *backup.Service) *restore.Service {
 	})
 }
 
+// openRestore opens the backup of --restore, which may be a pipe or compressed, so that it can be read more than once. It is called
+// before the process handles signals, so Ctrl-C terminates a process that is waiting for a pipe. The function done may be called twice.
+func (o *Options) openRestore() (done func(), err error) {
+	if o.Restore == "" || o.FS != nil {
+		return func() {}, nil
+	}
+	o.restoreInput, err = userfile.Source{Name: o.Restore, Stdin: os.Stdin}.Open(context.Background(), userfile.Backup)
+	if err != nil {
+		return nil, fmt.Errorf("start from a backup: %w", err)
+	}
+	return o.restoreInput.Close, nil
+}
+
+// loadRestore builds the tree from the backup that Restore names.
+func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
+	in := o.restoreInput
+	if in == nil {
+		return file.LoadTree(o.FS, o.Restore, nil)
+	}
+	r, err := file.OpenSource(in.Reader(context.Background()), in.Name)
+	if err != nil {
+		return nil, file.Info{}, err
+	}
+	return r.Tree(in.Name, nil)
+}
+
 // startFromBackup loads a backup as the server's initial data. A server that already has data is left unchanged and fails to start.
 func (s *Server) startFromBackup() error {
 	if s.o.Restore == "" {
 		return nil
 	}
-	restored, info, err := file.LoadTree(s.o.FS, s.o.Restore, nil)
+	restored, info, err := s.o.loadRestore()
 	if err == nil {
 		err = s.store.BeginWith(restored, !s.config.Ensemble.Distributed(), s.o.Clock.MonoUs)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -59,6 +60,8 @@ type Options struct {
 	RecentLog func() []byte
 	// Manual has the manual's pages in Markdown, for the console; nil: it says where to read them.
 	Manual fs.FS
+
+	restoreInput *userfile.Input // the open file that Restore names; nil unless Serve has opened it
 }
 
 // Server is one Troupe server. New makes it, Start lets it serve, Stop ends it.

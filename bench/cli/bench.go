@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -135,7 +134,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 		}
 	}
 	if len(results) > 0 {
-		if err := f.write(c.OutOrStdout(), results); err != nil {
+		if err := f.write(c, results); err != nil {
 			return err
 		}
 		if slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Prepare != nil }) {
@@ -147,6 +146,9 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 
 // connect finds out which servers are meant, and how to reach them.
 func (f *flags) connect(c *cobra.Command) error {
+	if err := f.checkResultFiles(c); err != nil {
+		return wrongUse(err)
+	}
 	if f.access != nil {
 		f.access.Ask = connect.AskAtTerminal()
 		to, err := f.access.Connection()
@@ -203,32 +205,19 @@ func (f *flags) progress(stderr io.Writer) (clear func()) {
 }
 
 // write prints the table, or the JSON in its place or beside it.
-func (f *flags) write(w io.Writer, results []*load.Result) error {
+func (f *flags) write(c *cobra.Command, results []*load.Result) error {
+	w := c.OutOrStdout()
 	if f.json != "-" {
 		if err := load.WriteTextWithin(w, results, screen.Width(w)); err != nil {
 			return err
 		}
 	}
 	if f.json != "" {
-		if err := writeJSON(w, f.json, results); err != nil {
+		if err := writeJSON(c, f.json, results); err != nil {
 			return err
 		}
 	}
-	return page.OfResults(results).Save(f.html, f.png)
-}
-
-// writeJSON writes v to a file, or to w for "-".
-func writeJSON(w io.Writer, path string, v any) error {
-	b, err := json.MarshalIndent(v, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode the results: %w", err)
-	}
-	b = append(b, '\n')
-	if path == "-" {
-		_, err = w.Write(b)
-		return err
-	}
-	return os.WriteFile(path, b, 0o644)
+	return writePage(c, page.OfResults(results), f.html, f.png)
 }
 
 // second is the unit of the figures that start-up prints.

@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/subject"
+	"github.com/troupekeeper/troupe/internal/userfile"
 )
 
 // compareFlags are what the comparison has beyond its configuration.
@@ -215,16 +216,9 @@ func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Compariso
 		if f.both && comparison.Ensemble > 0 {
 			prefix = "ensemble-"
 		}
-		table, err := os.Create(filepath.Join(f.out, prefix+"table.txt"))
-		if err != nil {
-			return fmt.Errorf("write the table: %w", err)
-		}
-		err = comparison.WriteText(table)
-		if err := errors.Join(err, table.Close()); err != nil {
-			return fmt.Errorf("write the table: %w", err)
-		}
-		failed = errors.Join(failed, writeJSON(c.OutOrStdout(), filepath.Join(f.out, prefix+"results.json"), comparison))
+		failed = errors.Join(failed, writeResult(c, filepath.Join(f.out, prefix+"table.txt"), userfile.Text, comparison.WriteText),
+			writeJSON(c, filepath.Join(f.out, prefix+"results.json"), comparison))
 	}
 	html, png := filepath.Join(f.out, "results.html"), filepath.Join(f.out, "results.png")
-	return errors.Join(failed, page.OfComparisons(comparisons...).Save(html, png))
+	return errors.Join(failed, writePage(c, page.OfComparisons(comparisons...), html, png))
 }

@@ -81,7 +81,7 @@ func (f *growFlags) run(c *cobra.Command) error {
 		failed = errors.New("interrupted; the output directory contains the results so far")
 	}
 	in := func(name string) string { return filepath.Join(f.find.out, name) }
-	err = errors.Join(writeJSON(c.OutOrStdout(), in("growth.json"), growth), page.OfGrowth(growth).Save(in("growth.html"), in("growth.png")))
+	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), in("growth.png")))
 	if err == nil {
 		fmt.Fprintf(c.OutOrStdout(), "%d results; see %s, and growth.png and growth.json in the same "+
 			"directory\n", len(growth.Points), in("growth.html"))

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"strconv"
@@ -186,7 +185,7 @@ sessions on the next server in the list. The run fails if a session or an acknow
 			return err
 		}
 		defer f.printCleanupHint(c)
-		return errors.Join(f.writeFailOver(c.OutOrStdout(), report), err)
+		return errors.Join(f.writeFailOver(c, report), err)
 	}
 	f.bind(c)
 	f.cfg.Duration = time.Minute
@@ -197,18 +196,18 @@ sessions on the next server in the list. The run fails if a session or an acknow
 }
 
 // writeFailOver prints the report in each form that was asked for.
-func (f *flags) writeFailOver(w io.Writer, report *failover.Report) error {
+func (f *flags) writeFailOver(c *cobra.Command, report *failover.Report) error {
 	if f.json != "-" {
-		if err := report.WriteText(w); err != nil {
+		if err := report.WriteText(c.OutOrStdout()); err != nil {
 			return err
 		}
 	}
 	if f.json != "" {
-		if err := writeJSON(w, f.json, report); err != nil {
+		if err := writeJSON(c, f.json, report); err != nil {
 			return err
 		}
 	}
-	return page.OfFailOver(report).Save(f.html, f.png)
+	return writePage(c, page.OfFailOver(report), f.html, f.png)
 }
 
 func fillCommand() *cobra.Command {
@@ -319,7 +318,7 @@ func startCommand() *cobra.Command {
 			}
 		}
 		if f.json != "" {
-			return writeJSON(c.OutOrStdout(), f.json, s)
+			return writeJSON(c, f.json, s)
 		}
 		return nil
 	}

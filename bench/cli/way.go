@@ -78,7 +78,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 		}
 	}
 	if f.json != "" {
-		if err := writeJSON(c.OutOrStdout(), f.json, report); err != nil {
+		if err := writeJSON(c, f.json, report); err != nil {
 			return err
 		}
 	}

@@ -1,13 +1,14 @@
 package page
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"html/template"
 	"io"
-	"os"
 
 	"github.com/troupekeeper/troupe/bench/chart"
+	"github.com/troupekeeper/troupe/internal/userfile"
 )
 
 // Page is what is shown, from top to bottom.
@@ -90,7 +91,7 @@ func (p *Page) WritePNG(w io.Writer) error {
 }
 
 // Save writes the page to an HTML file, a PNG file or both; an empty name
-// leaves one out.
+// leaves one out. An existing file is replaced only by a complete one.
 func (p *Page) Save(htmlFile, pngFile string) error {
 	return errors.Join(save(htmlFile, p.WriteHTML), save(pngFile, p.WritePNG))
 }
@@ -99,9 +100,5 @@ func save(name string, write func(io.Writer) error) error {
 	if name == "" {
 		return nil
 	}
-	f, err := os.Create(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(write(f), f.Close())
+	return userfile.Target{Name: name, Mode: 0o644, Existing: userfile.Overwrite}.Write(context.Background(), write)
 }

@@ -86,23 +86,24 @@ func filesOf(packages ...string) []string {
 // DefaultPolicy returns the rules of this repository.
 func DefaultPolicy() *Policy {
 	return &Policy{
-		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
+		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "internal", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
 			"Dockerfile", "LICENSE", "Makefile", "README.md", "go.mod", "go.sum"},
 		Designed: []string{"actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 
 		MayImport: map[string][]string{
 			"messages":    {"messages"},
+			"internal":    {"internal", "messages"},
 			"persistence": {"persistence", "messages"},
 			"actors":      {"actors", "persistence", "messages"},
 			// Both sides of a connection use it, so it knows no actors.
 			"actors/security": {"actors/security", "messages"},
 			"cluster":         {"cluster", "actors", "persistence", "messages"},
 			"cluster/sim":     {"cluster", "actors", "persistence", "messages"},
-			"server":          {"server", "cluster", "actors", "persistence", "messages"},
+			"server":          {"server", "cluster", "actors", "persistence", "internal", "messages"},
 			"server/client":   {"server/client", "actors/security", "messages"},
-			"bench":           {"bench", "messages", "actors/security", "server/client", "server/connect", "server/freeport"},
-			"cmd":             {"cmd", "bench", "server", "cluster", "actors", "persistence", "messages"},
+			"bench":           {"bench", "internal", "messages", "actors/security", "server/client", "server/connect", "server/freeport"},
+			"cmd":             {"cmd", "bench", "server", "cluster", "actors", "persistence", "internal", "messages"},
 		},
 		TestsMayImport: map[string][]string{
 			"server/client": {"server"},

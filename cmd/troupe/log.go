@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -23,6 +24,7 @@ A multi has an extra line for each of its operations, and a closed session has o
 ACLs other than world:anyone:cdrwa are shown. The command only reads, so the server may be running.
 
 FILE|DIR is a dataDir or dataLogDir, its troupe subdirectory, or one segment. The default is the configured log.
+A segment may come from a pipe or "-" (standard input), and may be compressed with gzip.
 
 Exit code: 0 success; 1 the log is corrupt, and the records before the damage were printed; 2 the log cannot be read.
 
@@ -85,12 +87,13 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return operate.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
-		place, err := f.where.log(args)
+		in, err := f.where.open(ctx, cmd, args, userfile.Log)
 		if err != nil {
 			return false, err
 		}
+		defer in.close()
 		return dump.Log(ctx, dump.LogOptions{
-			FS: disk.OSFS{}, Place: place, Filter: filter, Style: f.style.style(), Tail: f.tail,
+			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Tail: f.tail,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
 	})
@@ -132,11 +135,12 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 		return operate.UsageError{Err: errors.New("--yes requires --cut")}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
-		place, err := f.where.log(args)
+		in, err := f.where.open(ctx, cmd, args, userfile.Log)
 		if err != nil {
 			return false, err
 		}
-		return dump.CheckLog(ctx, disk.OSFS{}, place, style, cmd.OutOrStdout())
+		defer in.close()
+		return dump.CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -28,28 +29,38 @@ func (f *whereFlags) add(c *cobra.Command) {
 
 func (f *whereFlags) isSet() bool { return f.config != "" || f.dataDir != "" || f.dataLogDir != "" }
 
-func (f *whereFlags) log(args []string) (dump.Place, error) {
-	dataDir := ""
-	name, err := f.folder(args, func(c *config.Config) string {
-		dataDir = c.Data.Dir
-		return c.Data.LogDir
-	})
-	if err != nil {
-		return dump.Place{}, err
-	}
-	place, err := dump.FindLog(disk.OSFS{}, name)
-	if err == nil && dataDir != "" {
-		place = place.WithDataDir(dataDir)
-	}
-	return place, err
+// stored is a log or a set of snapshots that is open for reading.
+type stored struct {
+	fs    disk.FS
+	place dump.Place
+	close func()
 }
 
-func (f *whereFlags) snapshots(args []string) (dump.Place, error) {
-	name, err := f.folder(args, func(c *config.Config) string { return c.Data.Dir })
-	if err != nil {
-		return dump.Place{}, err
+// open locates the log or the snapshots, depending on kind.
+func (f *whereFlags) open(ctx context.Context, cmd *cobra.Command, args []string, kind userfile.Kind) (s stored, err error) {
+	find, dataDir := dump.FindSnapshots, ""
+	dir := func(c *config.Config) string { return c.Data.Dir }
+	if kind == userfile.Log {
+		find, dir = dump.FindLog, func(c *config.Config) string {
+			dataDir = c.Data.Dir
+			return c.Data.LogDir
+		}
 	}
-	return dump.FindSnapshots(disk.OSFS{}, name)
+	name, err := f.folder(args, dir)
+	if err != nil {
+		return s, err
+	}
+	if s.fs, name, s.close, err = openStored(ctx, cmd, name, kind); err != nil {
+		return s, err
+	}
+	if s.place, err = find(s.fs, name); err != nil {
+		s.close()
+		return s, err
+	}
+	if dataDir != "" {
+		s.place = s.place.WithDataDir(dataDir)
+	}
+	return s, nil
 }
 
 // folder is the argument, or what the configuration that serve would use says.

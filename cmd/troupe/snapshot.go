@@ -7,14 +7,14 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/internal/userfile"
 )
 
 const snapshotDumpLong = `Prints a snapshot: its header, ACLs and sessions, one line per node, and totals. Node ACLs other than
 world:anyone:cdrwa are shown. The command only reads, so the server may be running.
 
 FILE|DIR is a dataDir, its troupe subdirectory, or one snapshot. For a directory, the newest snapshot is used. The default
-is the configured dataDir.
+is the configured dataDir. A snapshot may come from a pipe or "-" (standard input), and may be compressed with gzip.
 
 Exit code: 0 success; 1 the snapshot is corrupt, and the records before the damage were printed; 2 it cannot be read.
 
@@ -72,12 +72,13 @@ func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 		return operate.UsageError{Err: err}
 	}
 	return reading(cmd, func(ctx context.Context) (bool, error) {
-		place, err := f.where.snapshots(args)
+		in, err := f.where.open(ctx, cmd, args, userfile.Snapshot)
 		if err != nil {
 			return false, err
 		}
+		defer in.close()
 		return dump.Snapshot(ctx, dump.SnapshotOptions{
-			FS: disk.OSFS{}, Place: place, Filter: filter, Style: f.style.style(), Sort: f.sort, Summary: f.summary,
+			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Sort: f.sort, Summary: f.summary,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		})
 	})
@@ -93,11 +94,12 @@ func newSnapshotCheckCommand() *cobra.Command {
 		Args:  atMostOneArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return reading(cmd, func(ctx context.Context) (bool, error) {
-				place, err := where.snapshots(args)
+				in, err := where.open(ctx, cmd, args, userfile.Snapshot)
 				if err != nil {
 					return false, err
 				}
-				return dump.CheckSnapshots(ctx, disk.OSFS{}, place, dump.Style{Location: location(utc)}, cmd.OutOrStdout())
+				defer in.close()
+				return dump.CheckSnapshots(ctx, in.fs, in.place, dump.Style{Location: location(utc)}, cmd.OutOrStdout())
 			})
 		},
 	}

@@ -23,6 +23,8 @@ type File struct {
 
 	name  string
 	open  func() (io.ReadCloser, error)
+	seed  maphash.Seed
+	sum   uint64  // hash of the text that was validated; 0 before the first complete read
 	nodes []*Node // the nodes, parents first, if the lines are out of order; otherwise nil
 }
 
@@ -51,19 +53,22 @@ var (
 	ErrPart     = errors.New("some nodes could not be read during the export")
 )
 
+var errReread = errors.New("the contents changed while the export was being read: use a regular file that is not being written")
+
 // maxLineBytes exceeds the length of any line whose data a server would accept.
 const maxLineBytes = 128 << 20
 
 // OpenFile reads a whole export and validates it. The open function must return a reader positioned at the start of the text; it is
-// called again each time the File is read. The name appears in errors.
+// called again each time the File is read. A later read fails at its end if the text differs from the validated one, as it does for a
+// pipe. The name appears in errors.
 func OpenFile(ctx context.Context, name string, open func() (io.ReadCloser, error)) (*File, error) {
-	f := &File{name: name, open: open}
+	f := &File{name: name, open: open, seed: maphash.MakeSeed()}
 	return f, f.check(ctx)
 }
 
 func (f *File) check(ctx context.Context) error {
 	// Hashes of the paths take less memory than the paths.
-	seed := maphash.MakeSeed()
+	seed := f.seed
 	lines := map[uint64]int{}
 	early := map[string]int{} // parents not seen yet, with the line that first needed each
 	headed, ended := false, false
@@ -188,7 +193,9 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 		return err
 	}
 	defer in.Close()
-	s := bufio.NewScanner(messages.NewTextReader(in)) // some editors write UTF-16 or a byte order mark
+	var hash maphash.Hash
+	hash.SetSeed(f.seed)
+	s := bufio.NewScanner(messages.NewTextReader(io.TeeReader(in, &hash))) // some editors write UTF-16 or a byte order mark
 	s.Buffer(make([]byte, 0, 1<<16), maxLineBytes)
 	number := 0
 	for s.Scan() {
@@ -213,6 +220,11 @@ func (f *File) lines(ctx context.Context, visit func(number int, l *anyLine) err
 	}
 	if s.Err() != nil {
 		return f.fail(number+1, s.Err())
+	}
+	if f.sum == 0 {
+		f.sum = hash.Sum64()
+	} else if f.sum != hash.Sum64() {
+		return f.fail(0, errReread)
 	}
 	return nil
 }

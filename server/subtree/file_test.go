@@ -3,6 +3,7 @@ package subtree_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -43,6 +44,16 @@ func TestFileAsPeopleSaveIt(t *testing.T) {
 		if fmt.Sprint(got) != `[="" a="1" a/b="\xff"]` || f.Source != "/app" || f.Whole() != nil {
 			t.Errorf("%s: %v", name, got)
 		}
+	}
+}
+
+// TestFileThatChanges checks that a second read which finds nothing, as with a pipe, is not taken for an export without nodes.
+func TestFileThatChanges(t *testing.T) {
+	once := io.NopCloser(strings.NewReader(head + top + a + ab + end))
+	f, err := subtree.OpenFile(t.Context(), "pipe", func() (io.ReadCloser, error) { return once, nil })
+	must(t, err)
+	if err := f.Nodes(t.Context(), func(*subtree.Node) error { return nil }); err == nil || !strings.Contains(err.Error(), "changed") {
+		t.Fatal(err)
 	}
 }
 

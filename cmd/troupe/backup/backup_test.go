@@ -71,7 +71,7 @@ func TestSave(t *testing.T) {
 		defer s.Close()
 		dir := t.TempDir()
 		old := filepath.Join(dir, "named.backup")
-		if err := os.WriteFile(old, []byte("old"), 0o600); err != nil {
+		if err := os.WriteFile(old, good[:len(good)-1], 0o600); err != nil {
 			t.Fatal(err)
 		}
 		out, err := run("save", dir, "--admin", strings.TrimPrefix(s.URL, "http://"))
@@ -82,7 +82,7 @@ func TestSave(t *testing.T) {
 			t.Errorf("%s: %d files are left", c.name, len(files))
 		case c.problem == "" && (err != nil || !strings.Contains(out, "saved") || !bytes.Equal(now, good)):
 			t.Errorf("%s: %v, %s", c.name, err, out)
-		case c.problem != "" && (err == nil || !strings.Contains(err.Error(), c.problem) || string(now) != "old" || out != ""):
+		case c.problem != "" && (err == nil || !strings.Contains(err.Error(), c.problem) || !bytes.Equal(now, good[:len(good)-1]) || out != ""):
 			t.Errorf("%s: %v, %q, %q", c.name, err, out, now)
 		}
 	}
@@ -107,21 +107,45 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-// TestSaveRejectsSpecialFile saves to a named pipe. The same check rejects devices, so that a backup run as root cannot replace
-// /dev/null.
-func TestSaveRejectsSpecialFile(t *testing.T) {
-	asked := false
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
+func TestSaveDestinations(t *testing.T) {
+	good := validBackup(t)
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(good) }))
 	defer s.Close()
-	pipe := filepath.Join(t.TempDir(), "pipe")
-	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+	admin := "--admin=" + strings.TrimPrefix(s.URL, "http://")
+	pipe, notes := filepath.Join(t.TempDir(), "pipe"), filepath.Join(t.TempDir(), "notes")
+	if err := errors.Join(syscall.Mkfifo(pipe, 0o600), os.WriteFile(notes, []byte("notes"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	_, err := run("save", pipe, "--admin", strings.TrimPrefix(s.URL, "http://"))
-	if !errors.As(err, &operate.UsageError{}) || asked {
-		t.Errorf("%v, asked: %v", err, asked)
+	saved := make(chan error, 1)
+	go func() {
+		_, err := run("save", pipe, admin)
+		saved <- err
+	}()
+	if out, err := run("inspect", pipe); err != nil || !strings.Contains(out, "is intact") {
+		t.Errorf("through a pipe: %v, %s", err, out)
 	}
-	if stat, err := os.Lstat(pipe); err != nil || stat.Mode()&os.ModeNamedPipe == 0 {
-		t.Errorf("the pipe has become %v, %v", stat, err)
+	if err := <-saved; err != nil {
+		t.Error(err)
+	}
+	if _, err := run("save", notes, admin); err == nil || !strings.Contains(err.Error(), "is a text file, not a backup") {
+		t.Errorf("over another file: %v", err)
+	}
+	if _, err := run("save", notes, admin, "--overwrite"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCheckSuperseded(t *testing.T) {
+	previous := backup.Info{Ensemble: 1, Zxid: 5}
+	for next, want := range map[backup.Info]bool{
+		{Ensemble: 1, Zxid: 5}:                   true,
+		{Zxid: 6}:                                true, // from a released server, which has no ensemble id
+		{Ensemble: 2, Zxid: 6}:                   false,
+		{Ensemble: 1, Zxid: 4}:                   false,
+		{Ensemble: 1, Zxid: 6, Incomplete: true}: false,
+	} {
+		if err := checkSuperseded(previous, next); (err == nil) != want {
+			t.Errorf("%+v: %v", next, err)
+		}
 	}
 }

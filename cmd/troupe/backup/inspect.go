@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,9 +13,11 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 const inspectLong = `Reads a whole backup, verifies it by building its tree in memory, and prints a summary. No server is contacted.
+FILE may be a pipe or "-" (standard input), and may be compressed with gzip.
 
 Exit codes: 0 the backup is intact; 1 it is damaged or cannot be read; 2 usage error.`
 
@@ -45,10 +48,28 @@ func newInspect() *cobra.Command {
 	return c
 }
 
-func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
+func loadTree(ctx context.Context, cmd *cobra.Command, file string) (*tree.Tree, backup.Info, error) {
+	in, err := openInput(ctx, cmd, file)
+	if err != nil {
+		return nil, backup.Info{}, err
+	}
+	defer in.Close()
+	r, err := backup.OpenSource(in.Reader(ctx), in.Name)
+	if err != nil {
+		return nil, backup.Info{}, err
+	}
 	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
-	t, info, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) { showBytes(p, "reading", done, total) })
-	p.Done()
+	defer p.Done()
+	return r.Tree(in.Name, func(done, total int64) { showBytes(p, "reading", done, total) })
+}
+
+func inspect(cmd *cobra.Command, flags *operate.Flags, file string) error {
+	ctx, stop := operate.Context(cmd)
+	defer stop()
+	t, info, err := loadTree(ctx, cmd, file)
+	if ctx.Err() != nil {
+		return operate.Interrupted
+	}
 	var bad *disk.DamageError
 	if errors.As(err, &bad) && flags.JSON {
 		result := inspection{Damage: &damage{File: bad.File, Offset: bad.Offset, Text: bad.What}}

@@ -8,7 +8,6 @@ import (
 	"net/url"
 
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -17,24 +16,16 @@ func (r *restoreRun) warnAboutOrigin(ctx context.Context) error {
 	if r.file == "" {
 		return nil
 	}
-	in, err := backup.Open(disk.OSFS{}, r.file)
-	if err != nil {
-		return err
-	}
-	info := in.Info()
-	if err := in.Close(); err != nil {
-		return err
-	}
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
 	var target struct{ Ensemble string }
 	var refused *adminport.Error
-	err = r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
+	err := r.port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &target)
 	if err != nil && (!errors.As(err, &refused) || refused.Status != http.StatusBadRequest) { // earlier releases respond with 400
 		return err
 	}
-	for _, text := range originWarnings(info, target.Ensemble) {
+	for _, text := range originWarnings(r.info, target.Ensemble) {
 		fmt.Fprintf(r.cmd.ErrOrStderr(), "warning: %s %s\n", shellQuote(r.file), text)
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"time"
 
@@ -16,8 +15,8 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
 )
@@ -30,6 +29,7 @@ leader then saves the current data and replaces it. Data, ACLs and timestamps co
 continue above any value that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until
 the old sessions have timed out. The ensemble's membership does not change.
 
+FILE may be a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip.
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
 --path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If a subtree restore is interrupted, run the
 command again to resume it.
@@ -58,8 +58,11 @@ func newRestore() *cobra.Command {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
 			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}}
-			if err := r.selectSource(args); err != nil {
+			if err := r.selectSource(ctx, args); err != nil {
 				return err
+			}
+			if r.input != nil {
+				defer r.input.Close()
 			}
 			if err := r.warnAboutOrigin(ctx); err != nil {
 				return err
@@ -83,13 +86,14 @@ type restoreRun struct {
 	flags *restoreFlags
 	cmd   *cobra.Command
 	port  *adminport.Port
-	file  string     // "" for a point-in-time restore
-	query url.Values // selects the point in time
-	bytes int64      // size of the file
+	file  string          // "" for a point-in-time restore
+	query url.Values      // selects the point in time
+	input *userfile.Input // the contents of file
+	info  backup.Info     // its header
 }
 
 // selectSource determines what to restore. It opens and checks a backup file before any server is contacted.
-func (r *restoreRun) selectSource(args []string) error {
+func (r *restoreRun) selectSource(ctx context.Context, args []string) error {
 	switch {
 	case r.flags.at != "" && len(args) > 0:
 		return operate.UsageError{Err: errors.New("specify either a backup file or --at, not both: a backup contains only one state")}
@@ -105,12 +109,17 @@ func (r *restoreRun) selectSource(args []string) error {
 		return operate.UsageError{Err: errors.New("specify a backup file to restore, or a point in time with --at")}
 	}
 	r.file = args[0]
-	in, err := backup.Open(disk.OSFS{}, r.file)
+	in, err := openInput(ctx, r.cmd, r.file)
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
-	r.bytes = in.Info().FileBytes
-	return in.Close()
+	contents, err := backup.OpenSource(in.Reader(ctx), in.Name)
+	if err != nil {
+		in.Close()
+		return fmt.Errorf("nothing was restored: %w", err)
+	}
+	r.input, r.info = in, contents.Info()
+	return contents.Close()
 }
 
 func (r *restoreRun) run(ctx context.Context) (err error) {
@@ -154,13 +163,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	var body io.Reader
-	if r.file != "" {
-		f, err := os.Open(r.file)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		body = &uploadReader{in: f, total: r.bytes, p: p}
+	if r.input != nil {
+		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p}
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -26,16 +27,24 @@ can be sent to any member and requires the admin role. The leader creates the ba
 
 The backup is renamed to FILE only after it is completely on disk and has been read back. Until then, and after any failure, an existing
 FILE is left unchanged. If FILE is a directory, a new file with a timestamp in its name is created there; the default is the current
-directory. If FILE is "-", the backup is written to standard output and is not read back.
+directory. If FILE is "-" (standard output) or a pipe, the backup is written to it and is not read back.
+
+An existing FILE is replaced only if it is an earlier backup of the same ensemble and is not write-protected, or with --overwrite.
 
 The backup is saved only if a quorum confirms that it contains every write acknowledged before the command started. If the quorum is
 lost, --allow-incomplete saves the contacted member's own data instead, marked as possibly incomplete.
 
 Exit codes: 0 saved; 1 not saved; 2 usage error.`
 
+// saveRun holds the state of one invocation of `troupe backup save`.
+type saveRun struct {
+	flags                      *operate.Flags
+	allowIncomplete, overwrite bool
+	saved                      *backup.Info // nil until the new backup has been verified
+}
+
 func newSave() *cobra.Command {
-	var flags *operate.Flags
-	var allowIncomplete bool
+	s := &saveRun{}
 	c := &cobra.Command{
 		Use:   "save [FILE|-]",
 		Short: "Save the data of a running ensemble",
@@ -50,34 +59,41 @@ func newSave() *cobra.Command {
 			if len(args) == 1 {
 				file = args[0]
 			}
-			return save(ctx, cmd, flags, file, allowIncomplete)
+			err := s.run(ctx, cmd, file)
+			if errors.Is(err, context.Canceled) {
+				return errors.New("interrupted; no backup was saved")
+			}
+			return err
 		},
 	}
-	flags = operate.Add(c, false)
-	c.Flags().BoolVar(&allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's possibly incomplete data")
+	s.flags = operate.Add(c, false)
+	c.Flags().BoolVar(&s.overwrite, "overwrite", false, "replace FILE whatever it contains")
+	c.Flags().BoolVar(&s.allowIncomplete, "allow-incomplete", false, "without a quorum, save this member's possibly incomplete data")
 	return c
 }
 
-func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file string, allowIncomplete bool) error {
-	if file == "-" && screen.Width(cmd.OutOrStdout()) > 0 {
+func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) error {
+	if userfile.IsStdout(file) && screen.Width(cmd.OutOrStdout()) > 0 {
 		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
 			"with | or >")}
 	}
-	if err := rejectSpecialFile(file); err != nil {
-		return err
+	if !userfile.IsStdout(file) && !isDir(file) {
+		if err := s.target(cmd, file).Check(); err != nil {
+			return fmt.Errorf("nothing was saved: %w", err)
+		}
 	}
-	port, err := flags.Port(ctx, cmd)
+	port, err := s.flags.Port(ctx, cmd)
 	if err != nil {
 		return err
 	}
 	query := url.Values{}
-	if allowIncomplete {
+	if s.allowIncomplete {
 		query.Set("allow_incomplete", "true")
 	}
 	resp, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
 		// A server that is not serving rejects the request before the backup handler can suggest --allow-incomplete, so add that hint here.
-		if !allowIncomplete && strings.Contains(err.Error(), " serving") {
+		if !s.allowIncomplete && strings.Contains(err.Error(), " serving") {
 			err = fmt.Errorf("%w. Without a quorum, --allow-incomplete saves this server's own, possibly incomplete data", err)
 		}
 		return fmt.Errorf("nothing was saved: %w", err)
@@ -88,33 +104,77 @@ func save(ctx context.Context, cmd *cobra.Command, flags *operate.Flags, file st
 	}
 	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
-	in := &stream{body: resp.Body, total: resp.ContentLength}
-	if file == "-" {
-		_, err := io.Copy(cmd.OutOrStdout(), in)
-		p.Done()
-		if err == nil {
-			fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", messages.FormatSize(in.read))
-		}
-		return err
-	}
+	in := &stream{body: resp.Body, total: resp.ContentLength, p: p}
 	if file, err = destination(file, resp); err != nil {
 		return err
 	}
-	info, err := backup.Save(disk.OSFS{}, file, in, func(bytes int64) { showBytes(p, "saving", bytes, in.total) })
-	p.Done()
-	if err != nil {
-		return fmt.Errorf("nothing was saved: %w", err)
+	write := func(w io.Writer) error {
+		_, err := io.Copy(w, in)
+		p.Done()
+		return err
 	}
-	d := documentOf(file, info)
-	return flags.Print(cmd, d, func(w io.Writer) {
+	if userfile.IsStdout(file) {
+		err = write(cmd.OutOrStdout())
+	} else if err = s.target(cmd, file).Write(ctx, write); err != nil {
+		err = fmt.Errorf("nothing was saved: %w", err)
+	}
+	if err != nil {
+		return err
+	}
+	if s.saved == nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", messages.FormatSize(in.read))
+		return nil
+	}
+	d := documentOf(file, *s.saved)
+	return s.flags.Print(cmd, d, func(w io.Writer) {
 		fmt.Fprintf(w, "saved and verified %s\n", shellQuote(file))
 		d.write(w)
 	})
 }
 
+func (s *saveRun) target(cmd *cobra.Command, file string) userfile.Target {
+	t := userfile.Target{
+		Name: file, Kind: userfile.Backup, Mode: 0o640, Existing: userfile.Refresh,
+		Remedy: "specify another file, or pass --overwrite to replace it",
+		Notify: func(text string) { fmt.Fprintln(cmd.ErrOrStderr(), messages.Printable(text)) },
+		Verify: func(temp string) error {
+			info, err := backup.Verify(disk.OSFS{}, temp)
+			s.saved = &info
+			return err
+		},
+		Supersedes: func(previous io.Reader) error {
+			info, _, err := backup.ReadHead(previous, file)
+			switch {
+			case err != nil:
+				return fmt.Errorf("its origin cannot be determined (%w)", err)
+			case s.saved == nil:
+				return nil
+			}
+			return checkSuperseded(info, *s.saved)
+		},
+	}
+	if s.overwrite {
+		t.Existing = userfile.Overwrite
+	}
+	return t
+}
+
+// checkSuperseded returns the reason why the next backup must not replace the previous one, or nil.
+func checkSuperseded(previous, next backup.Info) error {
+	switch {
+	case previous.Ensemble != 0 && next.Ensemble != 0 && previous.Ensemble != next.Ensemble:
+		return fmt.Errorf("is a backup of another ensemble (%v, not %v)", previous.Ensemble, next.Ensemble)
+	case previous.Zxid > next.Zxid:
+		return fmt.Errorf("contains a later state (zxid %v) than the new backup (zxid %v)", previous.Zxid, next.Zxid)
+	case next.Incomplete && !previous.Incomplete:
+		return errors.New("is complete, but the new backup is possibly incomplete")
+	}
+	return nil
+}
+
 // destination returns the path to save to. If file is a directory, it appends the file name that the server suggests.
 func destination(file string, resp *http.Response) (string, error) {
-	if !isDir(file) {
+	if userfile.IsStdout(file) || !isDir(file) {
 		return file, nil
 	}
 	_, disposition, err := mime.ParseMediaType(resp.Header.Get("Content-Disposition"))
@@ -127,23 +187,6 @@ func destination(file string, resp *http.Response) (string, error) {
 		name = filepath.Base(id) + "-" + name
 	}
 	return filepath.Join(file, name), nil
-}
-
-// rejectSpecialFile rejects a device, pipe or socket. The finished backup is renamed over the destination, so without this check a
-// backup run as root could replace /dev/null.
-func rejectSpecialFile(file string) error {
-	if file == "-" || !isSpecial(file) {
-		return nil
-	}
-	return operate.UsageError{Err: fmt.Errorf("%s is not a regular file or a directory; to write to it, run: troupe backup save - > %s",
-		shellQuote(file), shellQuote(file))}
-}
-
-// isSpecial reports whether name is neither a regular file nor a directory. It returns false if Stat fails, because the later write
-// then reports the problem.
-func isSpecial(name string) bool {
-	stat, err := os.Stat(name)
-	return err == nil && !stat.IsDir() && !stat.Mode().IsRegular()
 }
 
 // ofAnotherEnsemble reports whether a file is a backup with a different ensemble id.
@@ -165,12 +208,14 @@ func isDir(name string) bool {
 type stream struct {
 	body        io.Reader
 	read, total int64
+	p           *screen.Progress
 }
 
 // Read implements io.Reader.
 func (s *stream) Read(b []byte) (int, error) {
 	n, err := s.body.Read(b)
 	s.read += int64(n)
+	showBytes(s.p, "saving", s.read, s.total)
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = fmt.Errorf("the download was interrupted after %s of %s (%w); check the server's log for the cause, or retry, which may use "+
 			"another member",

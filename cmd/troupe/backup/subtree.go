@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/bench/screen"
@@ -54,13 +53,8 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), 0)
 	defer p.Done()
 	var body io.Reader
-	if r.file != "" {
-		f, err := os.Open(r.file)
-		if err != nil {
-			return nil, err
-		}
-		defer f.Close()
-		body = &uploadReader{in: f, total: r.bytes, p: p}
+	if r.input != nil {
+		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p}
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, body)
 	if err != nil {

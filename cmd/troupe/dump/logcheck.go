@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +56,7 @@ func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 		segments = segments[:1]
 	}
 	fmt.Fprintf(out, "log in %s\n", place.Dir)
-	printSegments(out, fsys, segments, sums, style)
+	printSegments(out, fsys, place, segments, sums, style)
 	if all.count == 0 {
 		fmt.Fprintln(out, "no transactions")
 	} else {
@@ -90,7 +91,7 @@ func missingEnd(fsys disk.FS, place Place, last messages.Zxid) (messages.Zxid, e
 	return had, nil
 }
 
-func printSegments(out io.Writer, fsys disk.FS, segments []txnlog.Segment, sums map[string]*segmentSum, style Style) {
+func printSegments(out io.Writer, fsys disk.FS, place Place, segments []txnlog.Segment, sums map[string]*segmentSum, style Style) {
 	if len(segments) == 0 {
 		return
 	}
@@ -98,7 +99,7 @@ func printSegments(out io.Writer, fsys disk.FS, segments []txnlog.Segment, sums 
 	fmt.Fprintln(w, "  segment\ton disk\ttransactions\tfirst\tlast\tfrom\tto")
 	for _, seg := range segments {
 		bytes := "gone"
-		if info, err := fsys.Stat(seg.Path); err == nil {
+		if info, err := fsys.Stat(cmp.Or(place.File, seg.Path)); err == nil { // a copy is listed under its original name
 			bytes = messages.FormatSize(info.Size)
 		}
 		sum := sums[seg.Path]

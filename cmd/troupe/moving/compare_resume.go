@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/compare"
 )
@@ -46,6 +47,9 @@ func (c *compareRun) id() comparisonID {
 func (c *compareRun) loadCheckpoint() (*compare.Position, error) {
 	if c.resume == "" {
 		return nil, nil
+	}
+	if c.resume == "-" || userfile.IsStream(c.resume) {
+		return nil, fmt.Errorf("--resume: %s is not a regular file: the file is rewritten as the comparison proceeds", c.resume)
 	}
 	text, err := os.ReadFile(c.resume)
 	if errors.Is(err, fs.ErrNotExist) {

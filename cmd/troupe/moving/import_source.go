@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -23,6 +24,9 @@ func (i *importRun) configure() ([]config.Warning, error) {
 		return nil, err
 	}
 	dir := filepath.Clean(i.source)
+	if userfile.IsStream(i.source) {
+		return nil, fmt.Errorf("%s is a pipe or device: specify the data directory, or the zoo.cfg that the server will start with", i.source)
+	}
 	if !info.IsDir() {
 		return i.load(i.source)
 	}

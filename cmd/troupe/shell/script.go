@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -23,10 +24,23 @@ func (s *Shell) Script(ctx context.Context, r io.Reader) int {
 	}
 	defer s.Close()
 	code := 0
+	err := userfile.Source{Name: "-", Stdin: r}.Stream(ctx, func(text io.Reader) { code = s.runScript(ctx, text) })
+	if err != nil {
+		s.complain(err)
+		return 1
+	}
+	return code
+}
+
+func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
+	code := 0
 	lines := bufio.NewScanner(messages.NewTextReader(r))
 	lines.Buffer(make([]byte, 0, 4096), lineMax)
 	var c collector
 	for !s.ended && ctx.Err() == nil && lines.Scan() {
+		if lines.Err() != nil { // the read failed or was interrupted, so the line may be incomplete
+			break
+		}
 		cmd, complete := c.add(lines.Text())
 		if !complete || len(cmd.words) == 0 {
 			continue

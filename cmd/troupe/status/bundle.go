@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/status"
@@ -21,9 +21,22 @@ import (
 
 // writeBundle writes a support bundle and reports its progress on standard error.
 func (c *command) writeBundle(ctx context.Context) error {
-	if c.bundle == "-" && screen.Width(c.cmd.OutOrStdout()) > 0 {
+	if userfile.IsStdout(c.bundle) && screen.Width(c.cmd.OutOrStdout()) > 0 {
 		return operate.UsageError{Err: errors.New("refusing to write a binary bundle to a terminal: specify a file, or use a pipe: --bundle - " +
 			"| …")}
+	}
+	// A bundle records a moment that cannot be captured again, so a new one does not supersede it.
+	target := userfile.Target{
+		Name: c.bundle, Mode: 0o600, // keeps the logs private from other users
+		Remedy: "specify another file, or pass --overwrite to replace it",
+	}
+	if c.overwrite {
+		target.Existing = userfile.Overwrite
+	}
+	if !userfile.IsStdout(c.bundle) {
+		if err := target.Check(); err != nil {
+			return fmt.Errorf("status --bundle: %w", err)
+		}
 	}
 	port, err := adminport.Find(ctx, c.port)
 	if err != nil {
@@ -35,42 +48,17 @@ func (c *command) writeBundle(ctx context.Context) error {
 		return fmt.Errorf("status --bundle: %w", err)
 	}
 	defer resp.Body.Close()
-	if c.bundle == "-" {
+	if userfile.IsStdout(c.bundle) {
 		return c.copyBundle(c.cmd.OutOrStdout(), resp.Body)
 	}
-	size, err := c.save(resp.Body)
-	if err != nil {
+	body := &io.LimitedReader{R: resp.Body, N: math.MaxInt64} // counts the bytes
+	if err := target.Write(ctx, func(w io.Writer) error { return c.copyBundle(w, body) }); err != nil {
 		return fmt.Errorf("status --bundle %s: %w", c.bundle, err)
 	}
 	fmt.Fprintf(c.cmd.ErrOrStderr(), "saved %s, %s; passwords are removed, but the logs contain client names and paths. To list the "+
 		"contents: tar tzf %s\n",
-		c.bundle, messages.FormatSize(size), c.bundle)
+		c.bundle, messages.FormatSize(math.MaxInt64-body.N), c.bundle)
 	return nil
-}
-
-// save writes the bundle to a temporary file and renames it when it is complete, so that a partial bundle never has the final name. A
-// destination that is not a regular file is written directly.
-func (c *command) save(body io.Reader) (int64, error) {
-	if info, err := os.Stat(c.bundle); err == nil && !info.Mode().IsRegular() {
-		f, err := os.OpenFile(c.bundle, os.O_WRONLY, 0)
-		if err != nil {
-			return 0, err
-		}
-		return 0, errors.Join(c.copyBundle(f, body), f.Close())
-	}
-	f, err := os.CreateTemp(filepath.Dir(c.bundle), ".troupe-status-*") // mode 0600 keeps the logs private from other users
-	if err != nil {
-		return 0, err
-	}
-	defer os.Remove(f.Name())
-	if err := errors.Join(c.copyBundle(f, body), f.Close()); err != nil {
-		return 0, err
-	}
-	info, err := os.Stat(f.Name())
-	if err != nil {
-		return 0, err
-	}
-	return info.Size(), os.Rename(f.Name(), c.bundle)
 }
 
 // copyBundle copies a bundle while parsing it, to report which members have responded and to check that it is complete.

@@ -34,7 +34,9 @@ type command struct {
 	watch  bool
 	every  time.Duration
 	bundle string
-	target string // the flags that select the ensemble
+
+	overwrite bool   // replace an existing bundle file
+	target    string // the flags that select the ensemble
 }
 
 const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the cause of any problem, and the
@@ -67,6 +69,7 @@ func New() *cobra.Command {
 	set.DurationVar(&c.every, "every", 2*time.Second, "polling interval for --watch")
 	set.StringVar(&c.bundle, "bundle", "", "write a support bundle (status, configuration, logs, metrics and profiles of all members, "+
 		"without secrets) to this file, or - for standard output")
+	set.BoolVar(&c.overwrite, "overwrite", false, "with --bundle: replace an existing file")
 	return c.cmd
 }
 

@@ -2,10 +2,12 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"os"
+	"io/fs"
 	"strings"
+
+	"github.com/troupekeeper/troupe/internal/userfile"
 )
 
 // dataForms is the help text that explains how to pass data to a command.
@@ -26,41 +28,20 @@ func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 		if env.Confirm != nil {
 			env.warn("type the value, then press Ctrl-D on a new line")
 		}
-		return readData(ctx, env.In, "standard input")
+		return env.readData(ctx, word)
 	case strings.HasPrefix(word, "@@"):
 		word = word[1:]
 	case isFile && name != "":
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, fmt.Errorf("%w; to pass the text literally, write @%s", err, word)
+		data, err := env.readData(ctx, name)
+		if errors.As(err, new(*fs.PathError)) {
+			err = fmt.Errorf("%w; to pass the text literally, write @%s", err, word)
 		}
-		defer f.Close()
-		return readData(ctx, f, name)
+		return data, err
 	}
 	return []byte(word), nil
 }
 
-// readData reads until EOF or until ctx is done, since the input may be a terminal that never reaches EOF.
-func readData(ctx context.Context, in io.Reader, name string) ([]byte, error) {
-	type result struct {
-		data []byte
-		err  error
-	}
-	read := make(chan result, 1)
-	go func() {
-		data, err := io.ReadAll(io.LimitReader(in, dataMax+1))
-		read <- result{data, err}
-	}()
-	select {
-	case r := <-read:
-		if r.err != nil {
-			return nil, fmt.Errorf("read %s: %w", name, r.err)
-		}
-		if len(r.data) > dataMax {
-			return nil, fmt.Errorf("%s is larger than %d bytes, which no server accepts", name, dataMax)
-		}
-		return r.data, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+// readData reads a node's value from a file, byte for byte.
+func (env *Env) readData(ctx context.Context, name string) ([]byte, error) {
+	return userfile.Source{Name: name, Stdin: env.In}.ReadAll(ctx, dataMax)
 }

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -22,8 +22,8 @@ func deleteCommand() *Command {
 		Options: []Option{
 			{"v", "version", "only if the data has this version (dataVersion in the Stat)"}, {"r", "", "delete the node and all its descendants"},
 			{"dry-run", "", "with -r: count the nodes without deleting them"},
-			{"export", "file", "with -r: first export the subtree to a file; nodes that other clients change in the meantime are not " +
-				"deleted"}, forceOption,
+			{"export", "file", "with -r: first export the subtree to a new file; nodes that other clients change in the meantime are " +
+				"not deleted"}, forceOption,
 		},
 		Run: runDelete,
 	}
@@ -39,8 +39,13 @@ func runDelete(ctx context.Context, env *Env, a Arguments) error {
 		return a.Misuse("-v applies to a single node and cannot be combined with -r")
 	case !a.has("r") && (a.has("dry-run") || a.has("export")):
 		return a.Misuse("-dry-run and -export require -r")
-	case a.has("export") && slices.Contains([]string{"", "-"}, a.value("export")):
-		return a.Misuse("-export requires a file name, because the file is read back before anything is deleted")
+	case a.has("export") && (a.value("export") == "" || a.value("export") == "-" || userfile.IsStream(a.value("export"))):
+		return a.Misuse("-export requires a file name, not a pipe or device, because the file is read back before anything is deleted")
+	}
+	if a.has("export") {
+		if err := onlyCopy(a.value("export")).Check(); err != nil {
+			return fmt.Errorf("Nothing was deleted: %w", err)
+		}
 	}
 	c, path, done, err := env.Open(ctx, a.rest[0])
 	if err != nil {
@@ -131,26 +136,42 @@ func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of i
 	return int64(n), nil
 }
 
+// onlyCopy returns the target for an export of nodes that are about to be deleted. The file is write-protected, so that a later export
+// does not replace it either.
+func onlyCopy(file string) userfile.Target {
+	return userfile.Target{
+		Name: file, Kind: userfile.Export, Mode: 0o400, Existing: userfile.Refuse,
+		Remedy: "keep it, and specify another file for -export",
+	}
+}
+
 // deleteSaved exports the subtree to a file and deletes only the nodes that the file contains.
 func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, progress *screen.Progress) (int64, error) {
-	r, err := env.export(ctx, p, file)
+	err := onlyCopy(file).Write(ctx, func(w io.Writer) error {
+		r, err := env.export(ctx, p, w)
+		if err == nil && r.Denied > 0 {
+			err = fmt.Errorf("%s cannot be read, and so cannot be exported", counted(r.Denied, "node"))
+		}
+		return err
+	})
 	if err != nil {
-		return 0, fmt.Errorf("nothing was deleted: %w", &explained{err})
+		return 0, fmt.Errorf("Nothing was deleted: %w", &explained{err})
 	}
-	if r.Denied > 0 {
-		return 0, fmt.Errorf("Nothing was deleted: %s cannot be read, and so cannot be exported", counted(r.Denied, "node"))
-	}
-	f, err := subtree.OpenFile(ctx, file, func() (io.ReadCloser, error) { return os.Open(file) })
+	f, end, err := env.openExport(ctx, file)
 	if err != nil {
-		return 0, fmt.Errorf("nothing was deleted: %w", err)
+		return 0, fmt.Errorf("Nothing was deleted: %w", &explained{err})
 	}
+	defer end()
 	d, err := subtree.DeleteCopied(ctx, p, f, func(d subtree.Deletion) { progress.Show("%d of %d nodes deleted", d.Deleted, d.Nodes) })
 	progress.Done()
 	switch {
 	case errors.Is(err, subtree.ErrDiffers):
-		return 0, fmt.Errorf("Nothing was deleted: another client changed nodes below %s after they were exported to %s; try again", p.Path, file)
+		// The subtree is intact, and the file would make the next attempt fail.
+		return 0, errors.Join(
+			fmt.Errorf("Nothing was deleted: another client changed nodes below %s after they were exported; try again", p.Path), os.Remove(file))
 	case err != nil:
-		return d.Deleted, interrupted(err, "%d of %d nodes were deleted; all of them are saved in %s", d.Deleted, d.Nodes, file)
+		return d.Deleted, interrupted(err, "%d of %d nodes were deleted; all of them are saved in %s. To delete the rest, repeat the "+
+			"command with another file", d.Deleted, d.Nodes, file)
 	}
 	return d.Deleted, nil
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"unicode/utf8"
 
@@ -95,7 +94,7 @@ func runDiff(ctx context.Context, env *Env, a Arguments) error {
 // readValue reads one side of the comparison: a node, or a file if the argument starts with @.
 func (env *Env) readValue(ctx context.Context, a Arguments, i int) (value, error) {
 	if name, isFile := strings.CutPrefix(a.rest[i], "@"); isFile {
-		data, err := os.ReadFile(name)
+		data, err := env.readData(ctx, name)
 		return append(value{}, data...), err
 	}
 	c, path, done, err := env.Open(ctx, a.rest[i])

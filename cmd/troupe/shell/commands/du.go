@@ -11,9 +11,9 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -93,6 +93,12 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 		return err
 	}
 	defer done()
+	var then *tree.Tree
+	if a.has("against") {
+		if then, err = env.loadBackup(ctx, a.value("against")); err != nil {
+			return err
+		}
+	}
 	s := env.survey("nodes counted", nil)
 	defer s.done()
 	report, err := c.Usage(ctx, path, client.UsageOptions{Depth: depth, Most: duListed, Progress: s.step})
@@ -108,10 +114,8 @@ func runDu(ctx context.Context, env *Env, a Arguments) error {
 	for _, u := range report.Widest {
 		r.Widest = append(r.Widest, newUsageJSON(u))
 	}
-	if a.has("against") {
-		if err := r.against(a.value("against"), env.Chroot, s.progress); err != nil {
-			return err
-		}
+	if then != nil {
+		r.against(then, env.Chroot)
 	}
 	r.Largest, r.Widest = r.Largest[:min(shown, len(r.Largest))], r.Widest[:min(shown, len(r.Widest))]
 	s.progress.Done()
@@ -135,14 +139,26 @@ func dominatedByDescendant(u client.Usage, list []client.Usage) bool {
 	})
 }
 
-// against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
-func (d *duJSON) against(file, chroot string, p *screen.Progress) error {
-	then, _, err := backup.LoadTree(disk.OSFS{}, file, func(done, total int64) {
+func (env *Env) loadBackup(ctx context.Context, name string) (*tree.Tree, error) {
+	in, err := env.openInput(ctx, name, userfile.Backup)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	r, err := backup.OpenSource(in.Reader(ctx), in.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := screen.NewProgress(env.Progress)
+	defer p.Done()
+	t, _, err := r.Tree(in.Name, func(done, total int64) {
 		p.Show("%s of %s of the backup read", messages.FormatSize(done), messages.FormatSize(total))
 	})
-	if err != nil {
-		return err
-	}
+	return t, err
+}
+
+// against compares the usage with a backup and sorts by growth, largest first. Paths in the backup include the chroot.
+func (d *duJSON) against(then *tree.Tree, chroot string) {
 	known := map[tree.Node]grownJSON{}
 	all := []*usageJSON{&d.usageJSON}
 	for _, list := range [][]usageJSON{d.Largest, d.Widest} {
@@ -164,7 +180,6 @@ func (d *duJSON) against(file, chroot string, p *screen.Progress) error {
 	d.Widest = slices.DeleteFunc(d.Widest, func(u usageJSON) bool { return u.Grown.Children == 0 })
 	slices.SortStableFunc(d.Largest, func(a, b usageJSON) int { return cmp.Compare(b.Grown.Bytes, a.Grown.Bytes) })
 	slices.SortStableFunc(d.Widest, func(a, b usageJSON) int { return cmp.Compare(b.Grown.Children, a.Grown.Children) })
-	return nil
 }
 
 // measureTree returns the size of a subtree. It reuses the sizes that are already in the known map.

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -106,7 +107,7 @@ func runReconfig(ctx context.Context, env *Env, a Arguments) error {
 		r.Version = v
 	}
 	if a.has("file") {
-		members, err := readMembers(a.value("file"))
+		members, err := env.readMembers(ctx, a.value("file"))
 		if err != nil {
 			return err
 		}
@@ -132,9 +133,17 @@ func (env *Env) showConfig(title, text string, stat messages.Stat, withStat bool
 	})
 }
 
-// readMembers takes the lines that tell of servers from a configuration file.
-func readMembers(file string) (string, error) {
-	data, err := os.ReadFile(file)
+// readMembers returns the server lines of a configuration file.
+func (env *Env) readMembers(ctx context.Context, file string) (string, error) {
+	var data []byte
+	in, err := env.openInput(ctx, file, userfile.Text)
+	if err == nil {
+		defer in.Close()
+		if in.Size() > dataMax {
+			return "", fmt.Errorf("Error processing %s: the file is too large to be a configuration", file)
+		}
+		data, err = io.ReadAll(in.Reader(ctx))
+	}
 	if err != nil {
 		return "", fmt.Errorf("Error processing %s: %w", file, err)
 	}

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -73,35 +73,24 @@ func runImport(ctx context.Context, env *Env, a Arguments) error {
 	return errors.Join(env.Show(r, func() { env.printf("%s: %s\n", messages.OneLine(path), describeApplied(&r)) }), err)
 }
 
-// openExport opens an export file. Standard input is first copied to a temporary file, because the export is read several times.
-func (env *Env) openExport(ctx context.Context, name string) (f *subtree.File, end func(), err error) {
-	end = func() {}
-	shown := name
-	if name == "-" && env.In != nil {
-		shown = "standard input"
-		if name, err = spool(env.In); err != nil {
-			return nil, end, err
-		}
-		end = func() { os.Remove(name) }
-	}
-	f, err = subtree.OpenFile(ctx, shown, func() (io.ReadCloser, error) { return os.Open(name) })
-	if err != nil {
-		end()
-		return nil, nil, err
-	}
-	return f, end, nil
+// openInput opens a file, a pipe or standard input, and shows progress while it is copied.
+func (env *Env) openInput(ctx context.Context, name string, kind userfile.Kind) (*userfile.Input, error) {
+	progress := screen.NewProgress(env.Progress)
+	defer progress.Done()
+	source := userfile.Source{Name: name, Stdin: env.In, Progress: func(n int64) { progress.Show("%s read", messages.FormatSize(n)) }}
+	return source.Open(ctx, kind)
 }
 
-// spool copies a stream to a file that only its owner can read.
-func spool(in io.Reader) (string, error) {
-	temp, err := os.CreateTemp("", "troupe-import-*")
+// openExport opens and validates an export. The caller must call end when it has finished reading.
+func (env *Env) openExport(ctx context.Context, name string) (f *subtree.File, end func(), err error) {
+	in, err := env.openInput(ctx, name, userfile.Export)
 	if err != nil {
-		return "", err
+		return nil, nil, err
 	}
-	_, err = io.Copy(temp, in)
-	if err = errors.Join(err, temp.Close()); err != nil {
-		os.Remove(temp.Name())
-		return "", err
+	f, err = subtree.OpenFile(ctx, in.Name, func() (io.ReadCloser, error) { return in.Reader(ctx), nil })
+	if err != nil {
+		in.Close()
+		return nil, nil, err
 	}
-	return temp.Name(), nil
+	return f, in.Close, nil
 }

@@ -1,9 +1,7 @@
 package commands
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,7 +11,6 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // cliHarness runs commands and captures their output.
@@ -56,10 +53,11 @@ func TestExportAndImport(t *testing.T) {
 		h.expect(command, "Created")
 	}
 	h.expect("export /a "+file, "error: 1 node could not be read")
-	h.expect("delete -r -export "+file+" /a", "error: Nothing was deleted: 1 node cannot be read")
+	h.expect("delete -r -export "+file+"2 /a", "error: Nothing was deleted: 1 node cannot be read")
 	h.expect("setAcl /a/secret world:anyone:cdrwa", "")
 	h.expect("import -overwrite -delete "+file+" /a", "some nodes could not be read during the export")
 	h.expect("get /a/secret", "three")
+	file += "2"
 	h.expect("delete -r -export "+file+" /a", "3 nodes deleted")
 	h.expect("import "+file+" /a", "3 added")
 	h.expect("set /a/b new", "")
@@ -95,26 +93,6 @@ func TestMoveOntoExistingNodes(t *testing.T) {
 	h.expect("set /b/x mine", "")
 	h.expect("move -skip /a /b", "3 nodes moved")
 	h.expect("ls -R /b", "/b\n/b/own\n/b/x\n/b/y\n")
-}
-
-// TestInterruptedExportLeavesNoPartialFile checks that an interrupted export keeps the previous file and leaves no other files.
-func TestInterruptedExportLeavesNoPartialFile(t *testing.T) {
-	h, dir := newCLIHarness(t), t.TempDir()
-	file := filepath.Join(dir, "a.jsonl")
-	if err := os.WriteFile(file, []byte("before"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	h.expect("create /a", "")
-	ctx, stop := context.WithCancel(t.Context())
-	err := writeAtomically(file, nil, func(w io.Writer) error {
-		stop()
-		_, err := subtree.Export(ctx, subtree.Place{Client: h.env.Client, Path: "/a"}, w)
-		return err
-	})
-	list, _ := os.ReadDir(dir)
-	if text, _ := os.ReadFile(file); err == nil || string(text) != "before" || len(list) != 1 {
-		t.Fatalf("%v; %q, %v", err, text, list)
-	}
 }
 
 // TestConfirmationPrompts checks that the user is prompted about live ephemeral nodes, however few, and that nothing changes without
