@@ -70,7 +70,7 @@ func (l *loader) applyAdminAccess() {
 	switch {
 	case !set:
 		a.Required = named
-	case a.Required && !named && l.cfg.Access.SuperDigest == "":
+	case a.Required && !named && l.cfg.Access.SuperDigest == "" && l.cfg.SASL.SuperUser == "":
 		l.warnIf("admin.auth", func(string) string {
 			return "no roles are assigned, so only users with all permissions in the ACL of / have access: set admin.viewers, admin.operators or " +
 				"admin.admins"
@@ -86,7 +86,7 @@ func (l *loader) applyAdminAccess() {
 // password.
 func (l *loader) wrongIdentity(entry string) string {
 	if !identityStart.MatchString(entry) {
-		return "is not of the form scheme:id, for example digest:ann:<base64 hash>, ip:10.0.0.0/8 or x509:CN=ann"
+		return "is not of the form scheme:id, for example sasl:ann, digest:ann:<base64 hash>, ip:10.0.0.0/8 or x509:CN=ann"
 	}
 	id := Identities([]string{entry})[0]
 	switch id.Scheme {

@@ -13,8 +13,8 @@ var adminGroup = &keyGroup{
 		keyList("admin.allowedHosts", "", func(c *Config) any { return &c.Admin.AllowedHosts },
 			"Additional host names to accept in the HTTP Host header, separated by commas, for example the name of a proxy. By default, HTTP "+
 				"ports that listen on loopback accept only localhost, and a console without authentication accepts only IP addresses, localhost and "+
-				"the machine's own name. The value * accepts any name, which allows malicious web pages to read the responses through DNS "+
-				"rebinding.").ours(),
+				"the machine's own name. The same names are required for local access without a login. The value * accepts any name, which allows "+
+				"malicious web pages to read the responses through DNS rebinding.").ours(),
 		keyBool("IPAuthenticationProvider.usexforwardedfor", "false", func(c *Config) any { return &c.AdminAccess.ForwardedFor },
 			"Uses the last address in the X-Forwarded-For header as the client address of HTTP requests. Enable it only if all requests pass "+
 				"through a proxy that sets this header."),
@@ -24,13 +24,14 @@ var adminGroup = &keyGroup{
 				"admin.admins.").ours().protects().means("true if any role is assigned"),
 		keyList("admin.viewers", "", func(c *Config) any { return &c.AdminAccess.Viewers },
 			"Identities with the viewer role, which can read metrics and run read-only admin commands. Entries are written as in an ACL and "+
-				"separated by commas, for example digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone.").ours().hidden(),
+				"separated by commas, for example sasl:ann, digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone. The entry "+
+				"world:anyone does not cover remote callers on the client port.").ours().hidden(),
 		keyList("admin.operators", "", func(c *Config) any { return &c.AdminAccess.Operators },
-			"Identities with the operator role, in the format of admin.viewers. Operators have the viewer's rights and can also reset statistics "+
-				"and transfer leadership.").ours().hidden(),
+			"Identities with the operator role, in the format of admin.viewers. Operators have the viewer's rights and can also reset statistics, "+
+				"transfer leadership, restart and remove members, and close sessions.").ours().hidden(),
 		keyList("admin.admins", "", func(c *Config) any { return &c.AdminAccess.Admins },
 			"Identities with the admin role, in the format of admin.viewers. Admins have the operator's rights and can also read all data "+
-				"(through the change feed and snapshots) and restore backups.").ours().hidden(),
+				"(through the change feed and snapshots), restore backups and recover from the loss of a quorum.").ours().hidden(),
 		keyText("admin.commandURL", "/commands", func(c *Config) any { return &c.Admin.CommandURL },
 			"URL path under which the admin commands are served."),
 		keyMeasure("admin.idleTimeout", "30000", unitMillis, 1, func(c *Config) any { return &c.Admin.IdleTimeout },

@@ -15,9 +15,9 @@ var backupGroup = &keyGroup{
 			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). The newest "+
 				"backup is always kept.").ours(),
 		keyBool("admin.snapshot.enabled", "true", func(c *Config) any { return &c.Admin.SnapshotEnabled },
-			"Enables ZooKeeper's snapshot command on the admin server."),
+			"Enables ZooKeeper's snapshot command, troupe backup save and troupe history on this server. Scheduled backups are not affected."),
 		keyBool("admin.restore.enabled", "true", func(c *Config) any { return &c.Admin.RestoreEnabled },
-			"Enables ZooKeeper's restore command on the admin server."),
+			"Enables ZooKeeper's restore command, troupe backup restore and troupe undelete on this server."),
 		keyMeasure("admin.rateLimiterIntervalInMS", "300000", unitMillis, 0, func(c *Config) any { return &c.Admin.RateInterval },
 			"Minimum time in milliseconds between two snapshot commands, and between two restore commands."),
 	},

@@ -31,7 +31,8 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 	proved := func(id messages.Identity) bool { return slices.Contains(required, id.Scheme) }
 	if required != nil && !s.env.Config.AdminAccess.Required && !slices.ContainsFunc(caller.IDs, proved) {
 		return nil, &problem{http.StatusForbidden, fmt.Errorf("this ensemble shows nodes only to users authenticated with the scheme %s: log "+
-			"in at the top of the page. With admin.auth=true, a role on the admin port is sufficient", strings.Join(required, " or "))}
+			"in at the top of the page. For sasl, use a name and password from the server's JAAS file or sasl.users. With admin.auth=true, a "+
+			"role on the admin port is sufficient", strings.Join(required, " or "))}
 	}
 	c, err := s.env.ConnectWatcher(ctx, caller.Address, slices.Clone(caller.IDs), onEvent)
 	if err != nil {

@@ -3,6 +3,8 @@ package e2e_test
 import (
 	"crypto/tls"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -82,6 +84,42 @@ func TestCertificatesAtTheAdminPort(t *testing.T) {
 					t.Errorf("%s, as %q with %q: %d, want %d", command, c.who, header, status, want)
 				}
 			}
+		}
+	}
+}
+
+// TestSASLUsersAtTheAdminPort checks that if clients must authenticate, the users of the JAAS file can use the console and operate the
+// server, and that even the local owner gets no data without a login.
+func TestSASLUsersAtTheAdminPort(t *testing.T) {
+	jaas := filepath.Join(t.TempDir(), "jaas.conf")
+	users := `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_admin="admin-secret" user_amy="amy-secret"; };`
+	if err := os.WriteFile(jaas, []byte(users), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("java.security.auth.login.config", jaas),
+		with("sessionRequireClientSASLAuth", "true"), with("superUser", "admin"))
+	for _, c := range []struct {
+		path, credentials, proxy string
+		status                   int
+		text                     string
+	}{
+		{"/status", "", "", 200, "members"},
+		{"/backup", "", "", 401, "admin.admins"},
+		{"/backup", "digest guest:pw", "", 403, "sasl"},
+		{"/backup", "digest admin:admin-secret", "192.0.2.7", 200, "TRPEBKP"},
+		{"/backup", "digest amy:amy-secret", "192.0.2.7", 403, "admin.admins"},
+		{"/console/api/node?path=/", "", "", 403, "log in"},
+		{"/console/api/me", "digest amy:wrong", "", 401, "password is wrong"},
+		{"/console/api/me", "digest amy:amy-secret", "", 200, "sasl:amy"},
+		{"/console/api/children?path=/", "digest amy:amy-secret", "", 200, "zookeeper"},
+	} {
+		headers := []string{"Authorization", c.credentials}
+		if c.proxy != "" {
+			headers = append(headers, "X-Forwarded-For", c.proxy)
+		}
+		status, _, body := request(t, "GET", "http://"+s.AdminAddress()+c.path, headers...)
+		if status != c.status || !strings.Contains(body, c.text) {
+			t.Errorf("%+v: %d %.300q", c, status, body)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 # A test ensemble of three servers on one machine. Run this in the current directory:
 #   docker compose -f ensemble.yaml up --build
 # Clients on this machine connect to 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183.
+# Operator commands that change the ensemble or read its data need no password if you run them with `docker compose exec`.
 x-server: &server
   build: ../../..
   image: troupe:dev

@@ -30,7 +30,8 @@ spec:
     - {name: election, port: 3888, targetPort: election}
 ---
 # Any host that can reach the quorum and election ports can become a member, so only pods of this StatefulSet may connect to them. The
-# admin port is open for kubelet's probes and for monitoring. A restart request from another machine requires a password.
+# admin port is open for kubelet's probes and for monitoring. Operator commands need a role, unless they run in a pod of this
+# StatefulSet: kubectl exec troupe-0 -- troupe leave 4
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

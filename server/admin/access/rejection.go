@@ -128,8 +128,8 @@ func (z *Authorizer) log(reason string, c *Caller) *zerolog.Event {
 	return engine.Limited(z.o.Runtime).On(&z.o.Log, zerolog.WarnLevel, reason).Str("client", c.Address)
 }
 
-// audit records a rejection, with the same rate limit per address and operation as for failed logins. It omits digest user names that
-// the server does not know, because they could be passwords typed into the wrong field.
+// audit records a rejection, with the same rate limit per address and operation as for failed logins. An unknown digest user name may be a
+// password typed into the wrong field, so it is recorded only from ZooKeeper's form of the Authorization header, which scripts send.
 func (z *Authorizer) audit(c *Caller, operation string) {
 	key := network(c.Address) + " " + operation
 	if z.o.Audit == nil || z.audited.wait(key) > 0 {
@@ -137,7 +137,10 @@ func (z *Authorizer) audit(c *Caller, operation string) {
 	}
 	z.audited.failed(key)
 	ids := slices.DeleteFunc(slices.Clone(c.IDs), func(id messages.Identity) bool {
-		return id.Scheme == messages.SchemeDigest && !c.wrongPassword && z.listed(c, []messages.Identity{id}) == z.listed(c, nil)
+		if slices.Contains(c.fromHeader, id) && (!c.basic || c.passwordUser) {
+			return false
+		}
+		return id.Scheme == messages.SchemeDigest && z.listed(c, []messages.Identity{id}) == z.listed(c, nil)
 	})
 	z.o.Audit(ids, c.Address, operation, true)
 }

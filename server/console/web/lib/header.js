@@ -52,7 +52,9 @@ function WriteSwitch({ me, canWrite }) {
  */
 function User({ users, onUser }) {
   const [asking, setAsking] = useState(false);
-  const named = users.filter((one) => !one.startsWith("ip:"));
+  // A SASL password also proves a digest identity of the same name, which would only repeat the user.
+  const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && users.includes(one.replace("digest:", "sasl:"));
+  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one));
   const login = () => {
     const form = /** @type {HTMLFormElement} */ (document.querySelector("dialog form"));
     const data = new FormData(form);
@@ -70,7 +72,7 @@ function User({ users, onUser }) {
     ${
       asking &&
       html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
-      <p class="dim">Log in as a user of the digest ACL scheme. The password is stored in this tab until you close it.</p>
+      <p class="dim">Log in with the SASL or digest password that you use as a client. The password is stored in this tab until you close it.</p>
       <p><label>User <input name="user" autocomplete="username" required autofocus /></label></p>
       <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
     <//>`
