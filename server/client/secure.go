@@ -122,29 +122,40 @@ const probeTimeout = 2 * time.Second
 func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	conn, err := o.Dial(ctx, addr)
-	if err != nil {
-		return nil
-	}
-	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
-	defer stop()
-	answer := &firstByte{Conn: conn}
-	if o.TLS == nil {
-		// The result of the handshake does not matter, because nothing is sent over this connection.
-		_ = tls.Client(answer, &tls.Config{ServerName: hostOf(addr), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
-		if answer.isTLS() {
-			return &unusable{addr, ErrTLSNeeded}
+	// The plaintext probe comes first, because a plaintext port would log a TLS handshake as a misconfigured client.
+	plain := o.probe(ctx, addr, func(conn net.Conn) {
+		if _, err := io.WriteString(conn, "ruok"); err == nil { // a server replies even if the word is not whitelisted
+			_, _ = conn.Read(make([]byte, 1))
 		}
-		return nil
-	}
-	if _, err := io.WriteString(answer, "ruok"); err != nil { // a server replies even if the word is not whitelisted
-		return nil
-	}
-	if n, _ := answer.Read(make([]byte, 1)); n > 0 && !answer.isTLS() {
+	})
+	switch acceptsPlaintext := plain.seen && !plain.isTLS(); {
+	case o.TLS != nil && acceptsPlaintext:
 		return &unusable{addr, ErrNoTLS}
+	case o.TLS != nil || acceptsPlaintext:
+		return nil
+	}
+	secure := o.probe(ctx, addr, func(conn net.Conn) {
+		// The result of the handshake does not matter, because nothing is sent over this connection.
+		_ = tls.Client(conn, &tls.Config{ServerName: hostOf(addr), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
+	})
+	if secure.isTLS() {
+		return &unusable{addr, ErrTLSNeeded}
 	}
 	return nil
+}
+
+// probe runs an exchange on a new connection and returns the first byte that the server sent, if any.
+func (o *Options) probe(ctx context.Context, addr string, exchange func(net.Conn)) *firstByte {
+	conn, err := o.Dial(ctx, addr)
+	if err != nil {
+		return &firstByte{}
+	}
+	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	defer stop()
+	answer := &firstByte{Conn: conn}
+	exchange(answer)
+	return answer
 }
 
 // firstByte records the first byte received on a connection.

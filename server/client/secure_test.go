@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
@@ -124,6 +125,23 @@ func TestServerWithoutALeaderIsNoTLSPort(t *testing.T) {
 		if !errors.Is(err, client.ErrNoServer) || errors.Is(err, client.ErrTLSNeeded) || errors.Is(err, client.ErrNoTLS) {
 			t.Fatalf("error %v", err)
 		}
+	}
+}
+
+// TestPlaintextPortGetsNoTLSProbe checks that a plaintext client does not make a server without a leader log a TLS client.
+func TestPlaintextPortGetsNoTLSProbe(t *testing.T) {
+	var handshakes atomic.Int32
+	addr := listen(t, func(conn net.Conn) {
+		first := make([]byte, 4)
+		if _, _ = io.ReadFull(conn, first); string(first) == "ruok" {
+			_, _ = io.WriteString(conn, "imok")
+		} else if first[0] == 22 {
+			handshakes.Add(1)
+		}
+	})
+	_, err := client.Connect(testContext(t), client.Options{Servers: []string{addr}})
+	if !errors.Is(err, client.ErrNoServer) || handshakes.Load() != 0 {
+		t.Errorf("%d TLS handshakes, error %v", handshakes.Load(), err)
 	}
 }
 
