@@ -219,7 +219,7 @@ func (c *Collector) identity(f *Facts) {
 	if !ok {
 		return
 	}
-	f.ExpectedVoters = c.ExpectedVoters()
+	f.ExpectedVoters, f.ReconfigDisabled = c.ExpectedVoters(), !c.env.Config.Ensemble.ReconfigEnabled
 	f.AwaitsBootstrap = c.env.Config.Join.BootstrapExpect > 0 && s.Ensemble == 0 && s.Candidacy != nil && s.Candidacy.Current == 0
 	if s.Excluded != nil {
 		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason}

@@ -50,12 +50,13 @@ type Facts struct {
 	Membership   string            `json:"membership"` // in the format of /zookeeper/config; empty if standalone
 	Learners     []Learner         `json:"learners"`   // on a leader, its current and former learners
 
-	EnsembleID      string                  `json:"ensemble_id"`      // 16 hexadecimal digits; empty if it has none yet
-	Excluded        *Exclusion              `json:"excluded"`         // null unless it is excluded from voting or serving
-	Refusals        []Refusal               `json:"refusals"`         // servers that it is refusing because of their identity
-	SecondLeaders   []recovery.SecondLeader `json:"second_leaders"`   // servers removed by a recovery that still serve clients
-	ExpectedVoters  int                     `json:"expected_voters"`  // see Collector.ExpectedVoters
-	AwaitsBootstrap bool                    `json:"awaits_bootstrap"` // it has bootstrapExpect and has never had a leader
+	EnsembleID       string                  `json:"ensemble_id"`       // 16 hexadecimal digits; empty if it has none yet
+	Excluded         *Exclusion              `json:"excluded"`          // null unless it is excluded from voting or serving
+	Refusals         []Refusal               `json:"refusals"`          // servers that it is refusing because of their identity
+	SecondLeaders    []recovery.SecondLeader `json:"second_leaders"`    // servers removed by a recovery that still serve clients
+	ExpectedVoters   int                     `json:"expected_voters"`   // see Collector.ExpectedVoters
+	AwaitsBootstrap  bool                    `json:"awaits_bootstrap"`  // it has bootstrapExpect and has never had a leader
+	ReconfigDisabled bool                    `json:"reconfig_disabled"` // it has reconfigEnabled=false, so it refuses membership changes
 
 	Following *Following `json:"following"` // null unless it follows a ZooKeeper ensemble before a takeover
 

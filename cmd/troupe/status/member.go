@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -77,6 +78,10 @@ func (c *command) writeUnreachableHelp(w io.Writer, r *status.Report, m *status.
 	fmt.Fprintln(w, "    systemctl status troupe        # is it running? Or: docker ps, kubectl get pods")
 	fmt.Fprintln(w, "    journalctl -u troupe -n 50     # the last lines show why it exited")
 	fmt.Fprintln(w, "    systemctl restart troupe       # or: troupe serve zoo.cfg")
+	if r.Writable && slices.ContainsFunc(r.Members, func(m status.Member) bool { return m.Facts != nil && m.Facts.ReconfigDisabled }) {
+		fmt.Fprintln(w, "  if it is permanently lost: troupe help disaster-recovery   # members cannot be removed while reconfigEnabled=false")
+		return
+	}
 	without := ""
 	if r.Writable { // a reconfiguration requires a quorum
 		without = fmt.Sprintf("troupe leave %d", m.ID)
