@@ -22,6 +22,7 @@ func (a *Server) routes() []route {
 		{pattern: "GET /status", need: access.Viewer, summary: true, handler: a.statusRoute},
 		{pattern: "GET /status/bundle", need: access.Operator, changes: true, handler: a.bundleRoute},
 		{pattern: "POST /leave", need: access.Operator, changes: true, handler: a.leaveRoute, parameters: []string{"member"}},
+		{pattern: "GET /backups", need: access.Admin, changes: true, handler: a.backupListRoute},
 		{pattern: "GET /restore", need: access.Viewer, handler: a.restoredRoute},
 		{pattern: "GET /recovery", need: access.Viewer, handler: a.env.Recovery.Look(a.writeJSON)},
 		{pattern: "POST /recovery", need: access.Admin, changes: true, handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),

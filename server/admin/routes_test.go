@@ -65,6 +65,7 @@ func classes() map[string]class {
 	add(operateClass, "", "POST /leave", "POST /move-leader", "POST /restart", "GET /status/bundle", "/commands/move_leader")
 	add(endClass, "POST ", "/sessions/{id}/end", "/console/api/session/end")
 	add(repairClass, "POST ", "/recovery", "/takeover")
+	add(repairClass, "GET ", "/backups") // reveals no data
 	add(feedClass, "", "/feed")
 	add(dataClass, "POST ", "/restore", "/restore/subtree", "/undelete")
 	add(dataClass, "GET ", "/history", "/history/value", "/backup")

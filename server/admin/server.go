@@ -72,6 +72,7 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a.status = status.Start(env, a.metricsText)
 	env.ExpectedVoters = a.status.ExpectedVoters
 	a.registerHistoryCall()
+	a.registerBackupListCall()
 	if env.Config.Console.Enabled {
 		a.console = console.Start(env, a.status)
 	}

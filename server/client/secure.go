@@ -124,7 +124,8 @@ func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 	defer cancel()
 	// The plaintext probe comes first, because a plaintext port would log a TLS handshake as a misconfigured client.
 	plain := o.probe(ctx, addr, func(conn net.Conn) {
-		if _, err := io.WriteString(conn, "ruok"); err == nil { // a server replies even if the word is not whitelisted
+		// A server replies even if the word is not whitelisted. The newline fills a TLS record header, so a TLS port fails quickly.
+		if _, err := io.WriteString(conn, "ruok\n"); err == nil {
 			_, _ = conn.Read(make([]byte, 1))
 		}
 	})

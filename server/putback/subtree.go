@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 // Difference counts the differences between a subtree and its backup, which are the changes that a restore would make or has made.
@@ -26,6 +27,8 @@ type Difference struct {
 	Bytes int64 `json:"bytes"` // size of the added and changed data
 	// Subtrees lists up to MostSubtrees child subtrees that differ, those with the most differences first.
 	Subtrees []Difference `json:"subtrees,omitempty"`
+	// Details is set only by Compare, and only for the whole subtree.
+	Details *preview.Details `json:"details,omitempty"`
 }
 
 // MostSubtrees is the maximum length of Difference.Subtrees.
@@ -73,7 +76,9 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
 	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path)}
 	err := r.run(path)
-	return r.counter.result(), err
+	d := r.counter.result()
+	d.Details = &r.details
+	return d, err
 }
 
 // kind is the action taken on a node.
@@ -135,7 +140,8 @@ type restorer struct {
 	ctx     context.Context //nolint:containedctx // it is the life of one restore
 	backup  *tree.Tree
 	counter *counter
-	w       *writer // nil if the differences are only counted
+	w       *writer         // nil if the differences are only counted
+	details preview.Details // recorded only if w is nil
 	doing   map[string]kind
 	guards  bool // the leader prevents counters from decreasing
 }
@@ -226,6 +232,13 @@ func (r *restorer) remove(path string) (stays bool, err error) {
 		r.counter.add(path, kept, 0)
 		return true, err
 	}
+	if r.w == nil {
+		now, err := r.lookup(path)
+		if err != nil {
+			return true, err
+		}
+		r.details.Delete(path, now.Data)
+	}
 	return false, r.do(path, deleted, 0, func() error { return r.w.delete(path) })
 }
 
@@ -285,7 +298,16 @@ func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
 	if !now.exists {
 		k = added
 	}
+	if r.w == nil && now.exists {
+		r.details.Change(then.Path, contentOf(&now.Node), contentOf(then))
+	} else if r.w == nil {
+		r.details.Add(then.Path, then.Data)
+	}
 	return r.do(then.Path, k, len(then.Data), func() error { return r.w.put(request(then, now, then.Path, mode, reserve)) })
+}
+
+func contentOf(n *history.Node) preview.Content {
+	return preview.Content{Data: n.Data, ACL: n.ACL, Owner: n.Owner}
 }
 
 // modeFor reports whether a node differs from the backup and returns the put mode to use.

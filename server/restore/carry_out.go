@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 // done records the last restore that this server performed.
@@ -96,6 +97,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 	}
 	saved, before, err := s.save(ctx, emit)
 	changes := <-compared
+	changes.Details = &preview.Details{MetadataOnly: changes.Details.MetadataOnly} // only a dry run reports paths and values
 	emit(&Report{Changes: &changes})
 	if err == nil {
 		err = ctx.Err()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 // Counts holds the numbers of nodes that a restore adds, changes and deletes. Ephemeral nodes are not counted, because all sessions
@@ -36,6 +37,8 @@ type Changes struct {
 	Counts
 	Sessions int       `json:"sessions_ending"`
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
+	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
+	Details *preview.Details `json:"details,omitempty"`
 }
 
 // maxSubtrees limits the list of subtrees to a readable length.
@@ -61,7 +64,7 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 			}
 		})
 	}
-	out := Changes{Sessions: sessions, Subtrees: grouped(c.by)}
+	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
@@ -69,10 +72,11 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 }
 
 type comparison struct {
-	backup *tree.Tree
-	by     map[string]*Counts // keyed by path prefix
-	parts  int                // number of path components in a key
-	todo   []string
+	backup  *tree.Tree
+	by      map[string]*Counts // keyed by path prefix
+	parts   int                // number of path components in a key
+	todo    []string
+	details preview.Details
 }
 
 func (c *comparison) visit(live *tree.Tree, path string) {
@@ -85,14 +89,17 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow && wasThen:
 		if !same(now, then) {
 			c.at(path).Changed++
+			c.details.Change(path, contentOf(now), contentOf(then))
 		}
 	case isNow:
 		c.at(path).Deleted++
+		c.details.Delete(path, now.Data())
 	case wasThen && strings.Count(path, "/") >= c.parts:
-		c.at(path).Added += countPersistent(then) // the whole subtree counts toward one key
+		c.at(path).Added += c.addSubtree(path, then) // the whole subtree counts toward one key
 		return
 	case wasThen:
 		c.at(path).Added++
+		c.details.Add(path, then.Data())
 	default:
 		return
 	}
@@ -117,14 +124,19 @@ func persistentNode(t *tree.Tree, path string) (tree.Node, bool) {
 	return n, ok && !n.Owner().IsEphemeral()
 }
 
-// countPersistent counts a node and its descendants, excluding ephemeral nodes.
-func countPersistent(n tree.Node) (count int) {
+func contentOf(n tree.Node) preview.Content {
+	return preview.Content{Data: n.Data(), ACL: n.ACL(), Owner: n.Owner()}
+}
+
+// addSubtree records a node of the backup and its descendants as added, excluding ephemeral nodes, and returns their number.
+func (c *comparison) addSubtree(path string, n tree.Node) (count int) {
 	if n.Owner().IsEphemeral() {
 		return 0
 	}
+	c.details.Add(path, n.Data())
 	count = 1
 	for child := range n.Children {
-		count += countPersistent(child)
+		count += c.addSubtree(messages.JoinPath(path, string(child.Name())), child)
 	}
 	return count
 }

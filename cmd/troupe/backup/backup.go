@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -12,16 +13,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
 // New returns the backup command.
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Save, inspect and restore backups of an ensemble's data",
+		Short: "Save, list, inspect and restore backups of an ensemble's data",
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(newSave(), newInspect(), newRestore())
+	c.AddCommand(newSave(), newList(), newInspect(), newRestore())
 	return c
 }
 
@@ -101,7 +103,7 @@ func (d *document) write(w io.Writer) {
 	row := func(name, format string, args ...any) {
 		fmt.Fprintf(w, "  %-9s %s\n", name, messages.Printable(fmt.Sprintf(format, args...)))
 	}
-	row("state", "after transaction %s, %s", d.Zxid, at.Local().Format("2006-01-02 15:04:05 MST"))
+	row("state", "after transaction %s, %s", d.Zxid, localTime(at))
 	if d.Incomplete {
 		row("warning", "%s", incompleteText)
 	}
@@ -117,6 +119,18 @@ func (d *document) write(w io.Writer) {
 	for i, m := range d.Members {
 		row(map[bool]string{true: "members"}[i == 0], "%s", m)
 	}
+}
+
+// saveRefusal explains why a server did not send a backup. A server that has no quorum cannot check the ACL of /, so it may demand
+// credentials although the missing quorum is the real problem.
+func saveRefusal(err error, allowIncomplete bool) error {
+	var refusal *adminport.Error
+	if !allowIncomplete && errors.As(err, &refusal) &&
+		(strings.Contains(refusal.Text, " serving") || strings.Contains(refusal.Text, "has no leader")) {
+		return fmt.Errorf("nothing was saved: %s has no leader, so no quorum can confirm that a backup is complete; troupe status shows why. "+
+			"To save this member's own data, which may lack acknowledged writes, add --allow-incomplete", refusal.Port)
+	}
+	return fmt.Errorf("nothing was saved: %w", err)
 }
 
 // shellQuote quotes a file name, if necessary, for use in a shell command.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,6 +31,9 @@ continue above any value that clients have seen. All sessions expire. If a membe
 the old sessions have timed out. The ensemble's membership does not change.
 
 FILE may be a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip.
+
+--dry-run --diff also shows the first nodes that differ, with excerpts of their current and restored values.
+
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
 --path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If a subtree restore is interrupted, run the
 command again to resume it.
@@ -39,6 +43,7 @@ Exit codes: 0 restored, or previewed with --dry-run; 1 not restored; 2 usage err
 type restoreFlags struct {
 	*operate.Flags
 	dryRun bool
+	diff   bool
 	at     string
 	path   string
 }
@@ -57,6 +62,9 @@ func newRestore() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
+			if f.diff && !f.dryRun {
+				return operate.UsageError{Err: errors.New("--diff requires --dry-run")}
+			}
 			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}}
 			if err := r.selectSource(ctx, args); err != nil {
 				return err
@@ -75,6 +83,7 @@ func newRestore() *cobra.Command {
 	}
 	f.Flags = operate.Add(c, true)
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would change")
+	c.Flags().BoolVar(&f.diff, "diff", false, "with --dry-run, also show the nodes, values and ACLs that differ")
 	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
 		"0x100000005")
 	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
@@ -132,7 +141,8 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 			return err
 		}
 		if r.flags.dryRun {
-			return r.flags.Print(r.cmd, plan, func(w io.Writer) { writePlan(w, plan) })
+			c := cmp.Or(plan.Changes, &restore.Changes{})
+			return r.printDryRun(plan, c.Details, int64(c.Added+c.Changed+c.Deleted), func(w io.Writer) { writePlan(w, plan) })
 		}
 		writePlan(r.cmd.ErrOrStderr(), plan)
 		if err := r.flags.Confirm(r.cmd, "Restore this state and expire all sessions?"); err != nil {

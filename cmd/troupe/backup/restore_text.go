@@ -3,10 +3,13 @@ package backup
 import (
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
 // writePlan prints the changes that a restore makes.
@@ -14,7 +17,7 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	if b := plan.Backup; b != nil {
 		fmt.Fprintf(w, "state after transaction %s", b.Zxid)
 		if !b.Time.IsZero() {
-			fmt.Fprintf(w, ", %s", b.Time.Local().Format("2006-01-02 15:04:05 MST"))
+			fmt.Fprintf(w, ", %s", localTime(b.Time))
 		}
 		fmt.Fprintf(w, ": %d nodes; %d ephemeral nodes are omitted\n", b.Nodes, b.Ephemerals)
 	}
@@ -27,12 +30,92 @@ func writePlan(w io.Writer, plan *restore.Report) {
 		return
 	}
 	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; %d sessions expire\n", c.Added, c.Changed, c.Deleted, c.Sessions)
+	writeMetadataOnly(w, int64(c.Changed), c.Details)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")
 	for _, s := range c.Subtrees {
 		fmt.Fprintf(t, "  %d\t%d\t%d\t  %s\n", s.Added, s.Changed, s.Deleted, messages.Printable(s.Path))
 	}
 	_ = t.Flush()
+}
+
+// writeMetadataOnly prints how many of the changed nodes have the same content after the restore, if any have.
+func writeMetadataOnly(w io.Writer, changed int64, d *preview.Details) {
+	if d != nil && d.MetadataOnly > 0 {
+		fmt.Fprintf(w, "changed nodes: %d with a different value, ACL or type; %d with only different timestamps or counters\n",
+			changed-d.MetadataOnly, d.MetadataOnly)
+	}
+}
+
+// printDryRun prints the result of a dry run, which contains the details d and counts total nodes. Values may be secrets, so the lists
+// of nodes are printed only with --diff, even in JSON.
+func (r *restoreRun) printDryRun(result any, d *preview.Details, total int64, summary func(io.Writer)) error {
+	if d == nil && r.flags.diff {
+		fmt.Fprintln(r.cmd.ErrOrStderr(), "warning: --diff is not available, because a server runs an earlier release")
+	} else if d != nil && !r.flags.diff {
+		*d = preview.Details{MetadataOnly: d.MetadataOnly}
+	}
+	return r.flags.Print(r.cmd, result, func(w io.Writer) {
+		summary(w)
+		switch {
+		case d == nil || total == d.MetadataOnly:
+		case r.flags.diff:
+			writeDiff(w, d, total)
+		default:
+			fmt.Fprintln(w, "add --diff to see the nodes and values that differ")
+		}
+	})
+}
+
+func writeDiff(w io.Writer, d *preview.Details, total int64) {
+	fmt.Fprintln(w, "\n- current, + restored")
+	unlisted := total - d.MetadataOnly
+	for _, group := range []struct {
+		verb  string
+		nodes []preview.Node
+	}{{"change", d.Changed}, {"add", d.Added}, {"delete", d.Deleted}} {
+		for _, n := range group.nodes {
+			fmt.Fprintf(w, "%s %s\n", group.verb, messages.Printable(n.Path))
+			writeSide(w, "-", n.Current)
+			writeSide(w, "+", n.Restored)
+			unlisted--
+		}
+	}
+	if unlisted > 0 {
+		fmt.Fprintf(w, "and %d more nodes; --path limits the comparison to a subtree\n", unlisted)
+	}
+}
+
+func writeSide(w io.Writer, sign string, s *preview.Side) {
+	if s == nil {
+		return
+	}
+	if s.Value != nil {
+		fmt.Fprintf(w, "  %s value %s\n", sign, excerptText(s.Value))
+	}
+	if s.ACL != "" {
+		fmt.Fprintf(w, "  %s ACL   %s\n", sign, messages.Printable(s.ACL))
+	}
+	if s.Type != "" {
+		fmt.Fprintf(w, "  %s type  %s\n", sign, messages.Printable(s.Type))
+	}
+}
+
+// excerptText quotes a value, so that control characters and trailing spaces are visible.
+func excerptText(e *preview.Excerpt) string {
+	if e.Data == nil {
+		return "null"
+	}
+	text := string(e.Data)
+	if strconv.CanBackquote(text) && messages.Printable(text) == text && !strings.Contains(text, "\t") {
+		text = "`" + text + "`"
+	} else {
+		text = strconv.Quote(text)
+	}
+	if len(e.Data) < e.Size {
+		text += fmt.Sprintf(" (bytes %d to %d of %d)", e.Offset, e.Offset+len(e.Data), e.Size)
+	}
+	return text
 }
 
 func writeOutcome(w io.Writer, o *restore.Outcome) {

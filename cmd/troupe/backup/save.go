@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -92,11 +91,7 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 	}
 	resp, err := port.Do(ctx, http.MethodGet, "/backup", query, nil)
 	if err != nil {
-		// A server that is not serving rejects the request before the backup handler can suggest --allow-incomplete, so add that hint here.
-		if !s.allowIncomplete && strings.Contains(err.Error(), " serving") {
-			err = fmt.Errorf("%w. Without a quorum, --allow-incomplete saves this server's own, possibly incomplete data", err)
-		}
-		return fmt.Errorf("nothing was saved: %w", err)
+		return saveRefusal(err, s.allowIncomplete)
 	}
 	defer resp.Body.Close()
 	if resp.Header.Get("Troupe-Possibly-Incomplete") != "" {

@@ -30,7 +30,7 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 			return err
 		}
 		if r.flags.dryRun {
-			return r.flags.Print(r.cmd, plan, func(w io.Writer) { writeSubtree(w, plan) })
+			return r.printDryRun(plan, plan.Details, plan.Added+plan.Changed+plan.Deleted, func(w io.Writer) { writeSubtree(w, plan) })
 		}
 		writeSubtree(r.cmd.ErrOrStderr(), plan)
 		if err := r.flags.Confirm(r.cmd, "Restore "+messages.Printable(path)+" while clients are active?"); err != nil {
@@ -83,6 +83,7 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 	}
 	fmt.Fprintf(w, "Under %s, %d nodes %s added, %d changed and %d "+
 		"deleted.\n", messages.Printable(s.Path), s.Added, verb, s.Changed, s.Deleted)
+	writeMetadataOnly(w, s.Changed, s.Details)
 	if s.Kept > 0 {
 		fmt.Fprintf(w, "%d nodes that are not in the backup are kept, because they are ephemeral nodes or ancestors of ephemeral "+
 			"nodes.\n", s.Kept)

@@ -1,0 +1,163 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"path"
+	"strconv"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/archive"
+)
+
+const listLong = `Lists the backups in backup.dir of a running ensemble, and the range of time that "troupe backup restore --at" covers. The
+command can be sent to any member and requires the admin role. Given a directory, it lists that directory and contacts no server.
+
+Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. To determine the range, the transaction logs
+are read from start to end; --quick omits the range.
+
+Exit codes: 0 listed; 1 the directory cannot be read or the request failed; 2 usage error.`
+
+func newList() *cobra.Command {
+	var flags *operate.Flags
+	var quick bool
+	c := &cobra.Command{
+		Use:     "list [DIRECTORY]",
+		Short:   "List backups and the range of point-in-time restore",
+		Long:    listLong,
+		Example: "  troupe backup list --server zk1:2181\n  troupe backup list /mnt/backups",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, stop := operate.Context(cmd)
+			defer stop()
+			read, err := catalogSource(ctx, cmd, flags, args, !quick)
+			if err != nil {
+				return err
+			}
+			catalog, err := awaitCatalog(ctx, cmd, read)
+			if err != nil {
+				return err
+			}
+			return flags.Print(cmd, catalog, func(w io.Writer) { writeCatalog(w, catalog) })
+		},
+	}
+	flags = operate.Add(c, false)
+	c.Flags().BoolVar(&quick, "quick", false, "do not read the transaction logs to determine the range of point-in-time restore")
+	return c
+}
+
+// catalogSource returns a function that lists the directory in args or, without one, the ensemble's backup directory.
+func catalogSource(
+	ctx context.Context, cmd *cobra.Command, flags *operate.Flags, args []string, withRanges bool,
+) (func() (*archive.Catalog, error), error) {
+	if len(args) == 0 {
+		port, err := flags.Port(ctx, cmd)
+		return func() (*archive.Catalog, error) {
+			c := &archive.Catalog{}
+			return c, port.Get(ctx, "/backups", url.Values{"ranges": {strconv.FormatBool(withRanges)}}, c)
+		}, err
+	}
+	stat, err := os.Stat(args[0])
+	if err != nil {
+		return nil, fmt.Errorf("list backups: %w", err)
+	}
+	if !stat.IsDir() {
+		return nil, operate.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
+			shellQuote(args[0]))}
+	}
+	return func() (*archive.Catalog, error) {
+		return archive.Place{FS: disk.OSFS{}, Backups: args[0]}.Catalog(ctx, withRanges)
+	}, nil
+}
+
+// awaitCatalog shows progress until read returns. It obeys an interrupt even if a network file system hangs.
+func awaitCatalog(ctx context.Context, cmd *cobra.Command, read func() (*archive.Catalog, error)) (*archive.Catalog, error) {
+	var catalog *archive.Catalog
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		catalog, err = read()
+		done <- err
+	}()
+	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
+	defer p.Done()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for seconds := 1; ; seconds++ {
+		select {
+		case err := <-done:
+			return catalog, err
+		case <-ctx.Done():
+			return nil, operate.Interrupted
+		case <-tick.C:
+			p.Show("reading backups and transaction logs for %d s; --quick omits the logs", seconds)
+		}
+	}
+}
+
+func writeCatalog(w io.Writer, c *archive.Catalog) {
+	where := messages.Printable(c.Dir)
+	if c.Server != 0 {
+		where += fmt.Sprintf(" on server %d", c.Server)
+	}
+	switch {
+	case c.Dir == "":
+		fmt.Fprintln(w, "no backups are scheduled: set backup.dir in zoo.cfg (see troupe help backup-and-restore)")
+	case len(c.Backups) == 0:
+		fmt.Fprintf(w, "no backups in %s\n", where)
+	default:
+		fmt.Fprintf(w, "backups in %s:\n", where)
+		writeEntries(w, c)
+	}
+	if len(c.Ranges) > 0 {
+		fmt.Fprintln(w, "\npoint-in-time restore (troupe backup restore --at) covers:")
+	} else if c.Ranges != nil {
+		fmt.Fprintln(w, "\npoint-in-time restore is not possible: it needs a complete backup or a snapshot to start from")
+	}
+	for _, r := range c.Ranges {
+		to := localTime(r.ToTime)
+		if r.Present {
+			to = "now"
+		}
+		// The start is rounded up, so that --at accepts the printed time.
+		from := r.FromTime.Add(time.Second - 1).Truncate(time.Second)
+		if !r.Present && from.After(r.ToTime) {
+			from = r.FromTime
+		}
+		fmt.Fprintf(w, "  %s to %s (zxid %s to %s)\n", localTime(from), to, messages.Printable(r.FromZxid), messages.Printable(r.ToZxid))
+	}
+	for _, problem := range c.Problems {
+		fmt.Fprintf(w, "warning: %s\n", messages.Printable(problem))
+	}
+}
+
+func writeEntries(w io.Writer, c *archive.Catalog) {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "  time\tzxid\tsize\tensemble\tfile")
+	for _, b := range c.Backups {
+		file, ensemble := path.Base(b.File), b.Ensemble
+		if ensemble == "" {
+			ensemble = "-"
+		} else if c.Ensemble != "" && ensemble != c.Ensemble {
+			file += " (another ensemble)"
+		}
+		if b.Incomplete {
+			file += " (possibly incomplete)"
+		}
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", localTime(b.Time), messages.Printable(b.Zxid), messages.FormatSize(b.FileBytes),
+			messages.Printable(ensemble), messages.Printable(file))
+	}
+	_ = t.Flush() // write errors are detected when the command ends
+}
+
+func localTime(t time.Time) string { return t.Local().Format("2006-01-02 15:04:05 MST") }

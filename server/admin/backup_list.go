@@ -1,0 +1,84 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+
+	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// backupListCall returns a member's archive.Catalog. Its argument specifies whether to determine the ranges.
+const backupListCall = "backup-list"
+
+// backupListRoute responds with an archive.Catalog; ?ranges adds the ranges that a point-in-time restore covers. The leader provides
+// the catalog, because it saves the scheduled backups and performs restores. If it cannot, this server lists its own backup.dir.
+func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
+	withRanges, err := flag(r.URL.Query(), "ranges")
+	if err != nil {
+		a.fail(w, http.StatusBadRequest, err)
+		return
+	}
+	w, release, ok := a.acquireHistorySlot(w, r)
+	if !ok {
+		return
+	}
+	defer release()
+	var leaderErr error
+	if s, ok := a.env.Ensemble(); ok && s.Leader == 0 {
+		leaderErr = errors.New("the ensemble has no leader")
+	} else if ok && s.Leader != a.env.Members.Self() {
+		var c *archive.Catalog
+		if c, leaderErr = members.Ask[*archive.Catalog](r.Context(), a.env.Members, s.Leader, backupListCall, withRanges); leaderErr == nil {
+			a.writeJSON(w, http.StatusOK, c)
+			return
+		}
+	}
+	c, err := a.catalog(r.Context(), withRanges)
+	if err != nil {
+		a.fail(w, http.StatusInternalServerError, err)
+		return
+	}
+	if leaderErr != nil {
+		c.Problems = append(c.Problems, fmt.Sprintf("these are the files of server %d, not those of the leader: %v", c.Server, leaderErr))
+	}
+	a.writeJSON(w, http.StatusOK, c)
+}
+
+// catalog lists this server's backup.dir. It works while the server is not serving, too.
+func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog, error) {
+	place := archive.Place{FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: lineage.Unlimited}
+	view := a.env.View()
+	if view != nil {
+		place.Upto, place.Tree = view.LastZxid(), view.Tree
+	}
+	c, err := place.Catalog(ctx, withRanges && view != nil) // only a serving member knows which part of its log is committed
+	if err != nil {
+		return nil, err
+	}
+	c.Server = a.env.Members.Self()
+	return c, nil
+}
+
+// registerBackupListCall lets other members list this server's backups.
+func (a *Server) registerBackupListCall() {
+	a.env.Members.Handle(backupListCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
+		var withRanges bool
+		if err := r.Read(&withRanges); err != nil {
+			return err
+		}
+		if err := a.slots.history.acquire(ctx); err != nil {
+			return err
+		}
+		defer a.slots.history.release()
+		c, err := a.catalog(ctx, withRanges)
+		if err != nil {
+			return err
+		}
+		return writeAnswer(answer, c)
+	})
+}

@@ -1,0 +1,138 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+)
+
+// Catalog lists the backups in a directory and the states that can be reconstructed. Its JSON form is read by scripts.
+type Catalog struct {
+	Dir      string            `json:"dir"`                // empty if backup.dir is not set
+	Server   messages.ServerID `json:"server,omitempty"`   // the member that read the directory
+	Ensemble string            `json:"ensemble,omitempty"` // the id of that member's ensemble
+	Backups  []Entry           `json:"backups"`            // of all ensembles, oldest first
+	Ranges   []Range           `json:"ranges"`             // oldest first; null if they were not determined
+	Problems []string          `json:"problems"`           // unreadable files, and the reason why Ranges is null
+}
+
+// Entry describes a backup file by its header.
+type Entry struct {
+	File       string    `json:"file"`
+	Time       time.Time `json:"time"`
+	Zxid       string    `json:"zxid"`
+	FileBytes  int64     `json:"file_bytes"`
+	Nodes      uint64    `json:"nodes"`
+	Ensemble   string    `json:"ensemble"` // empty if the ensemble had no id yet
+	Incomplete bool      `json:"possibly_incomplete"`
+}
+
+// Range is a part of the history without gaps: TreeAt can reconstruct every state in it, provided that the backups are intact.
+type Range struct {
+	FromTime time.Time `json:"from_time"`
+	FromZxid string    `json:"from_zxid"`
+	ToTime   time.Time `json:"to_time"`
+	ToZxid   string    `json:"to_zxid"`
+	Present  bool      `json:"present"` // the range ends with the server's current state
+}
+
+// Catalog lists the backups in p.Backups. If withRanges is true, it also reads all logs to determine the ranges, because only the
+// records show where a log file ends.
+func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
+	c := &Catalog{Dir: p.Backups, Backups: []Entry{}, Problems: []string{}}
+	if p.Store != nil && p.Store.EnsembleID() != 0 {
+		c.Ensemble = p.Store.EnsembleID().String()
+	}
+	var cache lineage.Cache
+	if p.Backups != "" {
+		files, unreadable, err := cache.Backups(p.FS, p.Backups)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			c.Backups = append(c.Backups, entryOf(&f))
+		}
+		slices.SortStableFunc(c.Backups, func(a, b Entry) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.File, b.File)) })
+		for _, err := range unreadable {
+			c.Problems = append(c.Problems, err.Error())
+		}
+	}
+	if withRanges {
+		var err error
+		if c.Ranges, err = p.ranges(ctx, &cache); err != nil {
+			c.Problems = append(c.Problems, "cannot determine the range of point-in-time restore: "+err.Error())
+		}
+	}
+	return c, ctx.Err()
+}
+
+func entryOf(b *lineage.Backup) Entry {
+	i := &b.Info
+	e := Entry{File: path.Clean(b.Path), Time: i.Time.UTC(), Zxid: i.Zxid.String(), FileBytes: i.FileBytes, Nodes: i.Nodes}
+	if e.Incomplete = i.Incomplete; i.Ensemble != 0 {
+		e.Ensemble = i.Ensemble.String()
+	}
+	return e
+}
+
+// ranges follows the logs from the oldest snapshot or backup, and after each gap from the next one.
+func (p Place) ranges(ctx context.Context, cache *lineage.Cache) ([]Range, error) {
+	if p.Store != nil {
+		defer p.Store.Hold()()
+	}
+	line, err := p.open(cache)
+	if err != nil {
+		return nil, err
+	}
+	w := &walker{place: p, line: line, log: line.Cursor()}
+	defer w.log.Close()
+	ranges := []Range{}
+	for bases := line.Bases; len(bases) > 0; {
+		w.log.MoveTo(bases[0].Zxid)
+		r := Range{FromZxid: bases[0].Zxid.String(), FromTime: bases[0].Time}
+		end, err := w.extend(ctx, &r)
+		if err != nil {
+			return nil, err
+		}
+		for ; len(bases) > 0 && bases[0].Zxid <= end; bases = bases[1:] {
+			if at := bases[0].Time; at.Before(r.FromTime) {
+				r.FromTime = at
+			} else if at.After(r.ToTime) {
+				r.ToTime = at
+			}
+		}
+		r.ToZxid, r.FromTime, r.ToTime = end.String(), r.FromTime.UTC(), r.ToTime.UTC()
+		ranges = append(ranges, r)
+	}
+	return ranges, nil
+}
+
+// extend reads the logs up to their end or the next gap. It sets r.ToTime and r.Present, and returns the last zxid that it reached.
+func (w *walker) extend(ctx context.Context, r *Range) (messages.Zxid, error) {
+	for n := 0; n%progressEvery != 0 || ctx.Err() == nil; n++ {
+		end := w.log.At()
+		s, err := w.next()
+		switch {
+		case errors.Is(err, io.EOF) || errors.Is(err, errLogBehind):
+			r.Present = w.place.Store != nil && errors.Is(err, io.EOF)
+			return end, nil
+		case errors.As(err, new(*gapError)):
+			return end, nil
+		case err != nil:
+			return 0, err
+		case s.restore != nil && w.line.BaseAt(s.zxid()) == nil:
+			return end, nil
+		}
+		if at := time.UnixMilli(s.timeMs()); at.After(r.ToTime) {
+			r.ToTime = at
+		}
+	}
+	return 0, ctx.Err()
+}
