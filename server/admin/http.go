@@ -35,7 +35,7 @@ func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	about, _ := command.Find(name)
 	caller := access.CallerOf(r.Context())
-	by := command.Operator{Address: caller.Address, IDs: caller.IDs}
+	by := command.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role}
 	methods := []string{http.MethodGet, http.MethodHead}
 	if about.Post {
 		methods = []string{http.MethodPost}

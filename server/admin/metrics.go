@@ -34,8 +34,8 @@ func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
 }
 
 // metricsHandler serves the registry. A number that can't be had just now doesn't cost the others.
-func metricsHandler(r *prometheus.Registry) http.Handler {
-	h := promhttp.HandlerFor(r, promhttp.HandlerOpts{
+func metricsHandler(r *prometheus.Registry, shown prometheus.Gatherer) http.Handler {
+	h := promhttp.HandlerFor(shown, promhttp.HandlerOpts{
 		ErrorHandling: promhttp.ContinueOnError, Registry: r, MaxRequestsInFlight: 4,
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

@@ -25,7 +25,7 @@ func (faultyCollector) Collect(ch chan<- prometheus.Metric) {
 func TestInvalidSeriesDoesNotAffectOthers(t *testing.T) {
 	r, w := prometheus.NewRegistry(), httptest.NewRecorder()
 	r.MustRegister(faultyCollector{})
-	metricsHandler(r).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	metricsHandler(r, r).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	for _, want := range []string{"troupe_a{file=\"caf\uFFFD\"} 2\n", `troupe_b_count{file="last"} 3`} {
 		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) {
 			t.Errorf("status %d, and %q is missing from:\n%s", w.Code, want, w.Body)

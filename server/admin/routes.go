@@ -96,7 +96,7 @@ func (a *Server) optionalRoutes() (list []route) {
 		list = append(list, route{pattern: "/feed", need: access.Admin, data: true, changes: true, handler: a.feed.ServeHTTP})
 	}
 	if a.env.Config.Admin.Metrics {
-		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: metricsHandler(a.registry()).ServeHTTP})
+		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: a.metricsRoute(a.registry()).ServeHTTP})
 	}
 	return list
 }

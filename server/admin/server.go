@@ -129,7 +129,7 @@ func (a *Server) openMain() error {
 func (a *Server) openMetrics() error {
 	c := a.env.Config
 	mux := http.NewServeMux()
-	mux.Handle("/metrics", a.newAuthorizer(false).Wrap(access.Viewer, metricsHandler(a.registry())))
+	mux.Handle("/metrics", a.newAuthorizer(false).Wrap(access.Viewer, a.metricsRoute(a.registry())))
 	if c.AdminTLS.MetricsPort < 0 || c.MetricsPlain() && !c.MetricsShare() {
 		if err := a.openMetricsPort("metricsProvider.httpPort", c.Metrics.Port, mux, nil, nil); err != nil {
 			return err

@@ -58,7 +58,8 @@ func (a *Server) metricsText() []byte {
 		return nil
 	}
 	w := &memoryWriter{header: http.Header{}}
-	metricsHandler(newMetricsRegistry(a.env)).ServeHTTP(w, r)
+	registry := newMetricsRegistry(a.env)
+	metricsHandler(registry, registry).ServeHTTP(w, r)
 	return w.Bytes()
 }
 

@@ -2,9 +2,10 @@
 // a session. Any member can report on the whole ensemble.
 //
 // Results combine each member's own connections (collected through package members), the tree of the queried member, and session expiry
-// times, which only the leader knows. Two invariants hold:
+// times, which only the leader knows. Three invariants hold:
 //
 //   - A member that does not respond is listed in the result, so data is never omitted silently.
+//   - A result contains only the node names that the caller in the context (see access.CallerOf) may list, and counts the others.
 //   - The cost of a query is bounded regardless of what clients do. A member sends only the first rows of a list and counts for the
 //     rest, and reads its tree in short batches so that client requests are not delayed.
 package clients

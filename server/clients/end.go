@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 const (
@@ -30,6 +31,8 @@ type Legacy struct {
 	Paths      []string  `json:"paths"` // the paths of the first ephemerals
 	Passes     []Pass    `json:"passes"`
 	Missing    []Missing `json:"missing"`
+	// Hidden counts the ephemerals that are omitted from Paths because of ACLs. Passes omits their locks.
+	Hidden int `json:"hidden,omitempty"`
 }
 
 // Pass describes a lock, or a similar recipe, that other sessions would acquire if a session ended.
@@ -58,6 +61,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 	if !open {
 		return nil, ErrNoSession
 	}
+	l.Paths, l.Hidden = s.visibleTo(ctx).Paths(l.Paths)
 	seen := map[string]bool{}
 	for _, path := range l.Paths {
 		at := messages.ParentPath(path)
@@ -65,7 +69,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 			continue
 		}
 		seen[at] = true
-		if line, err := s.lineOf(at, nil); err == nil && holds(line.Places, ID(session)) {
+		if line, err := s.lineOf(at, access.CallerOf(ctx)); err == nil && holds(line.Places, ID(session)) {
 			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session), 0)...)})
 		}
 	}

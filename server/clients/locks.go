@@ -2,12 +2,14 @@ package clients
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 const (
@@ -39,6 +41,8 @@ type Lines struct {
 	Total   int       `json:"total"` // includes queues that are omitted from the list
 	Whole   bool      `json:"whole"` // false if there are too many ephemerals to scan them all
 	Missing []Missing `json:"missing"`
+	// Hidden counts the queues that are omitted because of ACLs. It ignores the filter, which could otherwise be used to guess their names.
+	Hidden int `json:"hidden,omitempty"`
 }
 
 // Lines finds lock queues by scanning the ephemerals. It returns only those whose path contains filter.
@@ -48,8 +52,11 @@ func (s *Service) Lines(ctx context.Context, filter string) (*Lines, error) {
 		return nil, ErrNotServing
 	}
 	found, whole := candidates(v.Tree)
+	visible, all := s.visibleTo(ctx), len(found)
+	found = slices.DeleteFunc(found, func(c *candidate) bool { return !visible.Path(messages.JoinPath(c.path, c.places[0].Name)) })
+	hidden := all - len(found)
 	found = slices.DeleteFunc(found, func(c *candidate) bool { return !strings.Contains(c.path, filter) })
-	l := &Lines{Lines: []Line{}, Total: len(found), Whole: whole}
+	l := &Lines{Lines: []Line{}, Total: len(found), Whole: whole, Hidden: hidden}
 	for _, c := range found[:min(len(found), maxLines)] {
 		one := Line{Path: c.path, Length: c.length, Places: c.places, Whole: c.length == len(c.places), Missing: []Missing{}}
 		one.Recipe = line(one.Places, 0)
@@ -104,10 +111,10 @@ func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 	return l.Missing
 }
 
-// Line returns the queue of a node, in order. The argument who lists the caller's identities. A caller without read permission on the
-// node sees only the ephemeral children, which the admin port reveals to everyone anyway.
+// Line returns the queue of a node, in order. The argument who lists the caller's identities. It returns messages.ErrNoAuth
+// unless the caller is an admin or may read the node.
 func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) (*Line, error) {
-	l, err := s.lineOf(at, who)
+	l, err := s.lineOf(at, access.Caller{IDs: who, Role: access.CallerOf(ctx).Role})
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +128,7 @@ func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) 
 }
 
 // lineOf is like Line, but returns all entries and does not look up their clients.
-func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
+func (s *Service) lineOf(at string, caller access.Caller) (*Line, error) {
 	v := s.o.View()
 	if v == nil {
 		return nil, ErrNotServing
@@ -135,13 +142,13 @@ func (s *Service) lineOf(at string, who []messages.Identity) (*Line, error) {
 			problem = messages.ErrNoNode
 			return
 		}
-		readable := s.o.Auth.Allowed(node.ACL(), messages.PermRead, who)
-		l.Places, l.Whole = placesOf(node, readable)
-		if l.Length = len(l.Places); !l.Whole && readable {
-			l.Length = node.NumChildren()
+		if caller.Role != access.Admin && !s.o.Auth.Allowed(node.ACL(), messages.PermRead, caller.IDs) {
+			problem = fmt.Errorf("cannot list the queue: log in as an admin or as a user that may read the node (%w)", messages.ErrNoAuth)
+			return
 		}
-		if l.Length == 0 && !readable && node.NumChildren() > 0 {
-			problem = messages.ErrNoAuth
+		l.Places, l.Whole = placesOf(node, true)
+		if l.Length = len(l.Places); !l.Whole {
+			l.Length = node.NumChildren()
 		}
 		acquiring = acquirer(t, at)
 	})

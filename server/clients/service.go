@@ -14,6 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -59,6 +61,11 @@ func Start(o Options) *Service {
 	handle(o.Members, callWatchers, s.ownWatchers)
 	handle(o.Members, callBelow, s.ownBelow)
 	return s
+}
+
+// visibleTo returns the filter for the caller of a request.
+func (s *Service) visibleTo(ctx context.Context) *visibility.Filter {
+	return visibility.New(s.o.View(), s.o.Auth, access.CallerOf(ctx))
 }
 
 // handle registers f for the named call, with JSON arguments and results.

@@ -3,6 +3,7 @@ package clients
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
@@ -18,6 +19,9 @@ type Session struct {
 	Paths   []string      `json:"paths"`   // ephemerals, oldest first
 	Watched []WatchedPath `json:"watched"` // newest first
 	Missing []Missing     `json:"missing"`
+	// HiddenPaths and HiddenWatched count the entries of this page that are omitted because of ACLs.
+	HiddenPaths   int `json:"hidden_paths,omitempty"`
+	HiddenWatched int `json:"hidden_watched,omitempty"`
 }
 
 // WatchedPath is a path that a client watches.
@@ -59,6 +63,8 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 			a.Paths = append(a.Paths, t.EphemeralPage(id, skipPaths, maxPaths)...)
 		})
 	}
+	visible := s.visibleTo(ctx)
+	a.Paths, a.HiddenPaths = visible.Paths(a.Paths)
 	if a.Watches == 0 {
 		return a, nil
 	}
@@ -66,6 +72,9 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	for _, answer := range answers {
 		a.Watched = append(a.Watched, answer.Value...)
 	}
+	all := len(a.Watched)
+	a.Watched = slices.DeleteFunc(a.Watched, func(w WatchedPath) bool { return !visible.Path(w.Path) })
+	a.HiddenWatched = all - len(a.Watched)
 	return a, nil
 }
 

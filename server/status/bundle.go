@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -34,6 +36,7 @@ const (
 func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) error {
 	zip := gzip.NewWriter(to)
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
+	b.visible = visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
 	ctx, cancel := context.WithTimeout(ctx, bundleTimeout)
 	defer cancel()
 	fmt.Fprintf(&b.contents, "Created at %s by %s (%s).\n"+
@@ -95,6 +98,7 @@ func (c *Collector) part(ctx context.Context, id messages.ServerID) ([]byte, err
 type bundle struct {
 	tar      *tar.Writer
 	now      time.Time
+	visible  *visibility.Filter
 	contents bytes.Buffer
 	err      error // errors so far
 }
@@ -134,7 +138,8 @@ func (b *bundle) member(p part) {
 		if err == nil {
 			var text []byte
 			if text, err = io.ReadAll(files); err == nil {
-				b.add(dir+h.Name, h.PAXRecords[aboutRecord], text)
+				text, note := withoutHiddenNames(b.visible, h.Name, text)
+				b.add(dir+h.Name, h.PAXRecords[aboutRecord]+note, text)
 				continue
 			}
 		}

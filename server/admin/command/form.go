@@ -9,15 +9,17 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 // alwaysAllowed is the four-letter word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
 const alwaysAllowed = "srvr"
 
-// Operator identifies the caller of a command for the audit log.
+// Operator identifies the caller of a command for the audit log and for ACL checks.
 type Operator struct {
 	Address string // without a port
 	IDs     []messages.Identity
+	Role    access.Role // over HTTP, callers other than admins see only the node names that ACLs let them list
 }
 
 // Audit writes an audit log entry for a command that was run or refused. Only commands that change something or expose all data are
@@ -79,7 +81,7 @@ func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) (
 	if err != nil {
 		return formatJSON(name, nil, err.Error())
 	}
-	return formatJSON(name, result, "")
+	return formatJSON(name, env.visibleTo(by, result), "")
 }
 
 // RejectionJSON returns the response for a command that was not run. The HTTP status also indicates the reason.

@@ -138,6 +138,8 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		return err
 	}
 	env.warnMissing(s.Missing)
+	env.warnHidden("ephemeral nodes", s.HiddenPaths)
+	env.warnHidden("watched paths", s.HiddenWatched)
 	return env.Show(s, func() {
 		env.printf("session %v: %s\n", s.Client.Session, clientText(&s.Client))
 		if s.State == clients.Connected {
@@ -163,6 +165,7 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 		return err
 	}
 	env.warnMissing(l.Missing)
+	env.warnHidden("ephemeral nodes", l.Hidden)
 	if env.Output.ForPeople() {
 		env.printf("ending session %s deletes %d ephemeral nodes\n", id, l.Ephemerals)
 		for _, path := range l.Paths {
@@ -193,6 +196,13 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 func (env *Env) warnMissing(missing []clients.Missing) {
 	for _, m := range missing {
 		env.warn(fmt.Sprintf("cannot list the clients of server %d: %s", m.Member, m.Problem))
+	}
+}
+
+// warnHidden reports the entries that the server omitted because the user may not list them.
+func (env *Env) warnHidden(entries string, count int) {
+	if count > 0 {
+		env.warn(fmt.Sprintf("%s hidden by ACLs: %d. To see them, log in as an admin or as a user that may list them", entries, count))
 	}
 }
 

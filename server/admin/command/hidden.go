@@ -1,0 +1,111 @@
+package command
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
+)
+
+// namesNodes is implemented by every result that contains node names. Over HTTP, ACLs decide which of them the caller sees. Four-letter
+// words have no authenticated caller, and show all names as in ZooKeeper.
+type namesNodes interface {
+	// hide returns the result without the names that the filter hides, and with their number in the field "hidden".
+	hide(visible *visibility.Filter) commandResult
+}
+
+// hiddenCount is absent from a complete response, which therefore has exactly ZooKeeper's fields.
+type hiddenCount struct {
+	Hidden int `json:"hidden,omitempty"`
+}
+
+// visibleTo returns the part of a result that the caller may see.
+func (env *Environment) visibleTo(by Operator, result commandResult) commandResult {
+	r, ok := result.(namesNodes)
+	if !ok || by.Role == access.Admin {
+		return result
+	}
+	return r.hide(visibility.New(env.View(), env.Auth, access.Caller{IDs: by.IDs}))
+}
+
+func hideBySession(visible *visibility.Filter, paths map[messages.SessionID][]string) (count hiddenCount) {
+	for session, all := range paths {
+		shown, hidden := visible.Paths(slices.Clone(all))
+		paths[session] = shown
+		count.Hidden += hidden
+	}
+	return count
+}
+
+func (r dumpResult) hide(visible *visibility.Filter) commandResult {
+	return struct {
+		dumpResult
+		hiddenCount
+	}{r, hideBySession(visible, r.Ephemerals)}
+}
+
+func (r wchcResult) hide(visible *visibility.Filter) commandResult {
+	return struct {
+		wchcResult
+		hiddenCount
+	}{r, hideBySession(visible, r.Paths)}
+}
+
+func (r wchpResult) hide(visible *visibility.Filter) commandResult {
+	all := len(r.Sessions)
+	maps.DeleteFunc(r.Sessions, func(path string, _ []messages.SessionID) bool { return !visible.Path(path) })
+	return struct {
+		wchpResult
+		hiddenCount
+	}{r, hiddenCount{all - len(r.Sessions)}}
+}
+
+func (r writesResult) hide(visible *visibility.Filter) commandResult {
+	var count hiddenCount
+	for i := range r.Writes {
+		if w := &r.Writes[i]; !visible.PastPath(w.Path) {
+			w.Path = ""
+			count.Hidden++
+		}
+	}
+	return struct {
+		writesResult
+		hiddenCount
+	}{r, count}
+}
+
+func (r stagesResult) hide(visible *visibility.Filter) commandResult {
+	var count hiddenCount
+	for i := range r.Stages {
+		s := &r.Stages[i]
+		var truncated bool
+		if s.LastFailure, truncated = visible.Line(config.HideSecrets(s.LastFailure)); truncated {
+			count.Hidden++
+		}
+		for n := range s.Rejections {
+			if one := &s.Rejections[n]; !visible.Path(one.Path) {
+				one.Path = ""
+				count.Hidden++
+			}
+		}
+	}
+	return struct {
+		stagesResult
+		hiddenCount
+	}{r, count}
+}
+
+func (r mntrResult) hide(visible *visibility.Filter) commandResult {
+	if visible.TopLevel() {
+		return r
+	}
+	shown := slices.DeleteFunc(r.fields, func(f field) bool { return strings.Contains(f.key, visibility.NamespaceMetric) })
+	if hidden := len(r.fields) - len(shown); hidden > 0 {
+		shown = append(shown, field{"hidden", hidden})
+	}
+	return shown
+}
