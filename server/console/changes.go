@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
 const (
@@ -28,6 +30,8 @@ type ChangesLine struct {
 	LeftOut int              `json:"left_out,omitempty"`
 	// Gap reports that changes are missing, because the server had no leader or was restarted.
 	Gap bool `json:"gap,omitempty"`
+	// Hidden counts changes to readable nodes that are omitted because the user may not list the children of an ancestor.
+	Hidden int `json:"hidden,omitempty"`
 }
 
 func (s *Service) changesRoutes() []Route {
@@ -70,7 +74,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Cache-Control", "no-store")
-	s.streamChanges(ctx, w, seen, c)
+	s.streamChanges(ctx, w, path, seen, c)
 }
 
 // watchBelow opens a session with a recursive watch on path. It receives events only for nodes that the user may read.
@@ -90,7 +94,7 @@ func (s *Service) watchBelow(ctx context.Context, path string, caller access.Cal
 }
 
 // streamChanges writes a line whenever there are new events. If the reader cannot keep up, events are dropped.
-func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen *eventBuffer, c *client.Client) {
+func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, path string, seen *eventBuffer, c *client.Client) {
 	out, control := json.NewEncoder(w), http.NewResponseController(w)
 	known := authorCache{}
 	line := &ChangesLine{}
@@ -108,7 +112,7 @@ func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen
 			return
 		}
 		began := time.Now()
-		line = s.describe(ctx, seen.take(), known)
+		line = s.describe(ctx, path, seen.take(), known)
 		select {
 		case <-time.After(max(changesInterval, changesRest*time.Since(began))):
 		case <-ctx.Done():
@@ -117,10 +121,13 @@ func (s *Service) streamChanges(ctx context.Context, w http.ResponseWriter, seen
 	}
 }
 
-// describe looks up the details of a burst's events in the log.
-func (s *Service) describe(ctx context.Context, b burst, known authorCache) *ChangesLine {
+// describe returns the events of a burst that the caller may see below root, with their details from the log.
+func (s *Service) describe(ctx context.Context, root string, b burst, known authorCache) *ChangesLine {
 	line := &ChangesLine{LeftOut: b.left, Gap: b.gap}
-	if len(b.events) == 0 {
+	// The watch checks only the ACL of the changed node, whose name may be in a list that the user cannot read.
+	visible := visibility.New(s.env.View(), s.env.Auth, access.CallerOf(ctx))
+	events := slices.DeleteFunc(b.events, func(e client.Event) bool { return !visible.Below(root, e.Path) })
+	if line.Hidden = len(b.events) - len(events); len(events) == 0 {
 		return line
 	}
 	type change struct {
@@ -129,17 +136,31 @@ func (s *Service) describe(ctx context.Context, b burst, known authorCache) *Cha
 		what string
 	}
 	at := map[change]int{}
+	var zxids []messages.Zxid
 	now := s.env.Runtime.Clock.WallMs()
-	for _, e := range b.events {
+	for _, e := range events {
 		one := history.Change{Zxid: e.Zxid, ZxidText: e.Zxid.String(), TimeMs: now, Path: e.Path, Change: eventChanges[e.Type]}
 		at[change{e.Zxid, e.Path, one.Change}] = len(line.Changes)
 		line.Changes = append(line.Changes, one)
+		zxids = append(zxids, e.Zxid)
 	}
-	from := history.Source{FS: s.env.FS, Store: s.env.Store, Upto: b.events[len(b.events)-1].Zxid}
+	slices.Sort(zxids)
 	// If a transaction can no longer be read, the change keeps only the information from its event.
-	_ = history.Recent(ctx, from, b.events[0].Zxid-1, func(c history.Change) {
-		if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok {
-			line.Changes[i] = c
+	_ = s.tail.Lookup(ctx, history.Source{FS: s.env.FS, Store: s.env.Store}, slices.Compact(zxids), func(changes []history.Change) {
+		// A multi can delete a node and create it again with another ACL. An event then does not prove which value the user may read.
+		replaced := map[string]bool{}
+		for _, c := range changes {
+			if c.Change == history.Deleted {
+				replaced[c.Path] = true
+			}
+			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok {
+				line.Changes[i] = c
+			}
+		}
+		for _, c := range changes {
+			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok && replaced[c.Path] {
+				line.Changes[i].Text, line.Changes[i].Cut, line.Changes[i].Bytes = "", false, 0
+			}
 		}
 	})
 	known.annotate(ctx, s, line.Changes)

@@ -7,23 +7,27 @@ import (
 
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
 // Service handles the console's requests. It is safe for concurrent use.
 type Service struct {
-	env       *command.Environment
-	status    *status.Collector
-	sessions  sessions
-	overviews overviews
-	streams   chan struct{}   // a semaphore that limits the change streams
-	life      context.Context //nolint:containedctx // canceled when the service closes
-	end       context.CancelFunc
+	env         *command.Environment
+	status      *status.Collector
+	sessions    sessions
+	overviews   overviews
+	streams     chan struct{} // a semaphore that limits the change streams
+	tail        *history.Tail // shared by all change streams
+	comparisons comparisons
+	life        context.Context //nolint:containedctx // canceled when the service closes
+	end         context.CancelFunc
 }
 
 // Start creates a server's console service. The caller must Close it.
 func Start(env *command.Environment, collector *status.Collector) *Service {
-	s := &Service{env: env, status: collector, streams: make(chan struct{}, maxStreams)}
+	s := &Service{env: env, status: collector, streams: make(chan struct{}, maxStreams), tail: history.NewTail()}
+	s.comparisons.slots = make(chan struct{}, maxComparisons)
 	s.sessions.connect = s.connect
 	s.life, s.end = context.WithCancel(context.Background())
 	return s

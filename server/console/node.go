@@ -24,7 +24,7 @@ func (s *Service) nodeRoutes() []Route {
 		{Pattern: "POST /console/api/node/delete", Need: access.Viewer, Handler: s.work(s.changing(s.deleteNode))},
 		{Pattern: "POST /console/api/node/acl/preview", Need: access.Viewer, Handler: s.work(s.previewACL)},
 		{Pattern: "POST /console/api/node/acl", Need: access.Viewer, Handler: s.work(s.changing(s.setACL))},
-		{Pattern: "POST /console/api/check", Need: access.Viewer, Handler: s.answer(s.check)},
+		{Pattern: "POST /console/api/check", Need: access.Viewer, Handler: withBodyTimeout(s.answer(s.check))},
 	}
 }
 

@@ -19,16 +19,25 @@ type Compared struct {
 	Format string `json:"format"` // the format of Before: json, yaml, xml or text
 	Lines  []Line `json:"lines"`  // the diff between Before and After; null if they are equal
 	Fault  *Fault `json:"fault,omitempty"`
-	// Merged is the three-way merge of After and Theirs. It is null if their changes conflict.
+	// Merged is the three-way merge of After and Theirs. It is null if their changes conflict or the texts have too many lines.
 	Merged *string `json:"merged"`
 }
 
 // check compares texts: POST /console/api/check. Fault reports where After is no longer valid in the format of Before.
 func (s *Service) check(r *Request) (any, error) {
+	body := &countedBody{ReadCloser: r.Body, pending: &s.comparisons.pending}
+	defer body.release()
+	r.Body = body
 	var q Comparison
 	if err := r.read(&q, 3); err != nil {
 		return nil, err
 	}
+	var out *Compared
+	err := s.comparisons.run(r.Context(), func() { out = compare(&q) })
+	return out, err
+}
+
+func compare(q *Comparison) *Compared {
 	out := &Compared{Format: formatOf(q.Before), Lines: difference(q.Before, q.After)}
 	if out.Lines != nil {
 		out.Fault = faultOf(out.Format, q.After)
@@ -38,7 +47,7 @@ func (s *Service) check(r *Request) (any, error) {
 			out.Merged = &text
 		}
 	}
-	return out, nil
+	return out
 }
 
 // read decodes the request's JSON body. The size limit allows for the given number of node values.
@@ -55,6 +64,8 @@ func (r *Request) read(into any, values int64) error {
 	switch {
 	case errors.As(err, &large):
 		return &problem{http.StatusRequestEntityTooLarge, errors.New("the value is larger than a node can hold: see jute.maxbuffer")}
+	case errors.Is(err, errBusy):
+		return errBusy
 	case err != nil:
 		return badRequest("invalid request body: %w", err)
 	}

@@ -2,6 +2,7 @@ package console
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
@@ -10,7 +11,8 @@ import (
 
 // Line is one line of a diff.
 type Line struct {
-	// Kind is "same", "deleted", "added", "changed" (some parts are deleted and others added) or "skipped" (Count unchanged lines).
+	// Kind is "same", "deleted", "added", "changed" (some parts are deleted and others added), "skipped" (Count unchanged lines)
+	// or "omitted" (the rest of the diff is too large to show).
 	Kind  string `json:"kind"`
 	Count int    `json:"count,omitempty"`
 	Parts []Part `json:"parts,omitempty"`
@@ -28,11 +30,17 @@ const (
 	deleted = "deleted"
 	added   = "added"
 	skipped = "skipped"
+	omitted = "omitted"
 
 	contextLines = 3        // unchanged lines shown around a change
 	maxWords     = 2000     // longer lines are not compared word by word
 	maxShown     = 64 << 10 // maximum bytes of one line in a diff
 	maxSame      = 240      // maximum run of unchanged characters that is shown
+
+	maxComparedLines = 100_000   // texts with more lines are neither compared nor merged
+	maxDiffLines     = 2000      // maximum lines in a diff
+	maxDiffBytes     = 512 << 10 // maximum size of a diff
+	partOverhead     = 32        // bytes that each part counts in addition to its text
 )
 
 // difference returns the diff between two texts, with context lines. It returns nil if they are equal.
@@ -40,8 +48,11 @@ func difference(before, after string) []Line {
 	if before == after {
 		return nil
 	}
+	if tooManyLines(before, after) {
+		return []Line{{Kind: omitted}}
+	}
 	a, b := splitLines(before), splitLines(after)
-	var out []Line
+	var out diff
 	at := 0
 	keep := func(upto int, last bool) {
 		lines := a[at:upto]
@@ -55,19 +66,19 @@ func difference(before, after string) []Line {
 		for i, line := range lines {
 			switch {
 			case i < head || i >= len(lines)-tail || len(lines) == head+tail+1:
-				out = append(out, whole(same, line))
+				out.add(whole(same, line))
 			case i == head:
-				out = append(out, Line{Kind: skipped, Count: len(lines) - head - tail})
+				out.add(Line{Kind: skipped, Count: len(lines) - head - tail})
 			}
 		}
 	}
 	for _, d := range lcs.DiffLines(a, b) {
 		keep(d.Start, false)
-		out = append(out, replaced(a[d.Start:d.End], b[d.ReplStart:d.ReplEnd])...)
+		out.replace(a[d.Start:d.End], b[d.ReplStart:d.ReplEnd])
 		at = d.End
 	}
 	keep(len(a), true)
-	return out
+	return out.lines
 }
 
 // splitLines splits text after each newline. The newlines are kept, so that a missing final newline counts as a difference.
@@ -104,27 +115,51 @@ func shown(line string) string {
 	return line
 }
 
-// replaced returns the diff lines for a block that replaces another. Two similar lines are merged into one line with inline changes.
-func replaced(before, after []string) (out []Line) {
+// diff collects the lines of a diff, up to the amount that a page can draw.
+type diff struct {
+	lines []Line
+	bytes int
+	full  bool // the last line is of the kind omitted
+}
+
+func (d *diff) add(line Line) {
+	if d.full {
+		return
+	}
+	for _, part := range line.Parts {
+		d.bytes += partOverhead + len(part.Text)
+	}
+	if d.full = len(d.lines) == maxDiffLines || d.bytes > maxDiffBytes; d.full {
+		line = Line{Kind: omitted}
+	}
+	d.lines = append(d.lines, line)
+}
+
+// replace adds the diff lines for a block that replaces another. Two similar lines are merged into one line with inline changes.
+func (d *diff) replace(before, after []string) {
 	done := 0
 	flush := func(upto int) {
-		for _, line := range before[min(done, len(before)):min(upto, len(before))] {
-			out = append(out, whole(deleted, line))
+		for i := done; i < min(upto, len(before)) && !d.full; i++ {
+			d.add(whole(deleted, before[i]))
 		}
-		for _, line := range after[min(done, len(after)):min(upto, len(after))] {
-			out = append(out, whole(added, line))
+		for i := done; i < min(upto, len(after)) && !d.full; i++ {
+			d.add(whole(added, after[i]))
 		}
 		done = upto
 	}
-	for i := range min(len(before), len(after)) {
+	for i := 0; i < min(len(before), len(after), maxDiffLines) && !d.full; i++ {
 		if parts := words(before[i], after[i]); parts != nil {
 			flush(i)
-			out = append(out, Line{Kind: changed, Parts: parts})
+			d.add(Line{Kind: changed, Parts: parts})
 			done = i + 1
 		}
 	}
 	flush(max(len(before), len(after)))
-	return out
+}
+
+// tooManyLines reports whether any of the texts is too long to compare line by line.
+func tooManyLines(texts ...string) bool {
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Count(text, "\n") > maxComparedLines })
 }
 
 var word = regexp.MustCompile(`[\pL\pN_]+|\s+|.`)
@@ -144,7 +179,7 @@ func words(before, after string) (parts []Part) {
 	case before == after:
 		return []Part{{"", elided(before)}, {added, lineEnd}}
 	}
-	a, b := word.FindAllString(before, -1), word.FindAllString(after, -1)
+	a, b := word.FindAllString(before, maxWords+1), word.FindAllString(after, maxWords+1)
 	if len(a) > maxWords || len(b) > maxWords {
 		return nil
 	}
@@ -171,8 +206,11 @@ func words(before, after string) (parts []Part) {
 	return parts
 }
 
-// merged performs a three-way merge. ok is false if both sides changed the same or adjacent lines.
+// merged performs a three-way merge. ok is false if both sides changed the same or adjacent lines, or if a text has too many lines.
 func merged(base, mine, theirs string) (text string, ok bool) {
+	if tooManyLines(base, mine, theirs) {
+		return "", false
+	}
 	x, y := udiff.Lines(base, mine), udiff.Lines(base, theirs)
 	for _, one := range x {
 		for _, other := range y {

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bytes"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
@@ -28,6 +27,22 @@ type Fault struct {
 	Text   string `json:"text"`
 }
 
+// maxTokens limits the size of a YAML or XML text that is parsed. Both parsers allocate hundreds of bytes for each element, and an element
+// can be as short as two bytes. YAML aliases need no limit, because they are not expanded.
+const maxTokens = 100_000
+
+// tooComplex reports whether a text has more than maxTokens characters that can start a YAML node, an XML element or an attribute.
+func tooComplex(text string) bool {
+	tokens := 0
+	for i := range len(text) {
+		switch text[i] {
+		case '\n', '\r', ',', '[', '{', '-', ':', '?', '<', '=':
+			tokens++
+		}
+	}
+	return tokens > maxTokens
+}
+
 // formatOf detects a text's format. A text is JSON, YAML or XML only if it is completely valid and is more than a single scalar.
 func formatOf(text string) string {
 	trimmed := strings.TrimSpace(text)
@@ -37,6 +52,7 @@ func formatOf(text string) string {
 		if faultOf(formatJSON, text) == nil {
 			return formatJSON
 		}
+	case tooComplex(text):
 	case trimmed[0] == '<':
 		if faultOf(formatXML, text) == nil {
 			return formatXML
@@ -70,8 +86,11 @@ func looksLikeYAML(text string) bool {
 	return root.Kind == yaml.MappingNode || root.Kind == yaml.SequenceNode
 }
 
-// faultOf returns the first syntax error, or nil if text is valid in the given format.
+// faultOf returns the first syntax error, or nil if text is valid in the given format or too complex to check.
 func faultOf(format, text string) *Fault {
+	if format != formatJSON && tooComplex(text) {
+		return nil
+	}
 	line, err := 0, error(nil)
 	switch format {
 	case formatJSON:
@@ -124,7 +143,7 @@ func checkYAML(text string) (line int, err error) {
 }
 
 func checkXML(text string) (line int, err error) {
-	decoder := xml.NewDecoder(bytes.NewReader([]byte(text)))
+	decoder := xml.NewDecoder(strings.NewReader(text))
 	decoder.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the text is already decoded
 	elements := 0
 	for {

@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // Recent calls emit for every change in this server's log with a zxid in the range (after, s.Upto]. It starts reading at the segment
-// that contains the first such transaction, and is meant for recent transactions. The log may briefly lag behind s.Upto.
+// that contains the first such transaction, and is meant for recent transactions. The log may briefly lag behind s.Upto. For repeated
+// lookups, a Tail is much cheaper.
 func Recent(ctx context.Context, s Source, after messages.Zxid, emit func(Change)) error {
 	defer s.Store.Hold()()
 	own := s.Store.Dir()
@@ -33,18 +35,31 @@ func Recent(ctx context.Context, s Source, after messages.Zxid, emit func(Change
 		if err != nil {
 			return err
 		}
-		t := txn{}
-		if t.TxnHeader, t.Body, err = messages.ViewTxn(rec.Body); err != nil {
+		changes, err := changesOf(rec.Body)
+		if err != nil {
 			return err
 		}
-		t.Seen = t.Made()
-		_ = eachChange(&t, func(c Change, data []byte) error { // the callback never fails
-			c.complete(data)
-			emit(c)
-			return nil
-		})
+		for i := range changes {
+			emit(changes[i])
+		}
 	}
 	return nil
+}
+
+// changesOf decodes a log record. The result shares no memory with the record.
+func changesOf(record []byte) (changes []Change, err error) {
+	t := txn{}
+	if t.TxnHeader, t.Body, err = messages.ViewTxn(record); err != nil {
+		return nil, err
+	}
+	t.Seen = t.Made()
+	err = eachChange(&t, func(c Change, data []byte) error {
+		c.Path = strings.Clone(c.Path)
+		c.complete(data)
+		changes = append(changes, c)
+		return nil
+	})
+	return changes, err
 }
 
 // complete fills in the text forms of the ids, the data size and the data preview.

@@ -25,6 +25,7 @@ export function useChanges(path, paused) {
     list: /** @type {Change[]} */ ([]),
     seen: 0,
     leftOut: 0,
+    hidden: 0,
     waiting: 0,
     connected: false,
     error: /** @type {Error | undefined} */ (undefined),
@@ -36,9 +37,9 @@ export function useChanges(path, paused) {
     const stop = new AbortController();
     const values = /** @type {Map<string, string>} */ (new Map());
     let timer = 0;
-    setState({ list: [], seen: 0, leftOut: 0, waiting: 0, connected: false, error: undefined });
+    setState({ list: [], seen: 0, leftOut: 0, hidden: 0, waiting: 0, connected: false, error: undefined });
     held.current.list = [];
-    const take = (/** @type {{changes?: Change[], left_out?: number, gap?: boolean}} */ line) => {
+    const take = (/** @type {{changes?: Change[], left_out?: number, hidden?: number, gap?: boolean}} */ line) => {
       const fresh = (line.changes ?? []).map((change) => ({ ...change, id: held.current.next++, before: noteValue(values, change) }));
       if (line.gap) fresh.unshift(/** @type {any} */ ({ id: held.current.next++, gap: true, time_ms: Date.now() }));
       held.current.list = [...fresh.reverse(), ...held.current.list].slice(0, maxChanges);
@@ -48,6 +49,7 @@ export function useChanges(path, paused) {
         waiting: held.current.paused ? old.waiting + fresh.length + (line.left_out ?? 0) : 0,
         seen: old.seen + (line.changes?.length ?? 0) + (line.left_out ?? 0),
         leftOut: old.leftOut + (line.left_out ?? 0),
+        hidden: old.hidden + (line.hidden ?? 0),
         connected: true,
         error: undefined,
       }));
@@ -77,7 +79,7 @@ export function useChanges(path, paused) {
 
   const clear = () => {
     held.current.list = [];
-    setState((old) => ({ ...old, list: [], seen: 0, leftOut: 0, waiting: 0 }));
+    setState((old) => ({ ...old, list: [], seen: 0, leftOut: 0, hidden: 0, waiting: 0 }));
   };
   return { ...state, clear };
 }

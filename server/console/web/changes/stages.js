@@ -3,7 +3,7 @@
 import { get } from "../lib/api.js";
 import { ago, count, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
-import { PathLink, Problem, useAnswer } from "../lib/widgets.js";
+import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html } from "../vendor/preact.js";
 
 /**
@@ -30,6 +30,7 @@ export function Stages() {
         </table>`
         : value && html`<p class="dim">No custom stages are running on this server.</p>`
     }
+    <${Hidden} count=${value?.hidden} what="path" />
   </section>`;
 }
 

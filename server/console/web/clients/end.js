@@ -2,7 +2,7 @@
 
 import { ask, get } from "../lib/api.js";
 import { count, visible } from "../lib/format.js";
-import { Ask, PathLink, Problem, useAnswer } from "../lib/widgets.js";
+import { Ask, Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 import { ephemerals, From, Missings } from "./client.js";
 
@@ -38,12 +38,13 @@ function Dialog({ id, onClose, onEnd }) {
   <//>`;
 }
 
-/** @param {{legacy: {ephemerals: number, paths: string[], passes: Pass[], missing: import("./client.js").Missing[]}}} props */
+/** @param {{legacy: {ephemerals: number, hidden?: number, paths: string[], passes: Pass[], missing: import("./client.js").Missing[]}}} props */
 function Legacy({ legacy }) {
   const { paths, passes } = legacy;
-  const more = legacy.ephemerals - paths.length;
+  const more = legacy.ephemerals - paths.length - (legacy.hidden ?? 0);
   return html`<p><b>${legacy.ephemerals ? ephemerals(legacy.ephemerals) : "No nodes"}</b> will be deleted.</p>
     ${paths.length > 0 && html`<ul class="paths">${paths.map((path) => html`<li class="mono">${visible(path)}</li>`)}${more > 0 && html`<li>and ${count(more)} more</li>`}</ul>`}
+    <${Hidden} count=${legacy.hidden} what="node" />
     ${passes.map(
       ({ path, recipe, to }) => html`<p>
         The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "has no waiters"}${to.map((next, i) => html`${i ? ", " : ""}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.

@@ -3,7 +3,7 @@
 import { get } from "../lib/api.js";
 import { ago, bytes, count, noun, span, time, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
-import { PathLink, Problem, useAnswer } from "../lib/widgets.js";
+import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 import { From, latency, Missings, rate } from "./client.js";
 import { EndSession } from "./end.js";
@@ -34,10 +34,12 @@ export function Session({ id, canWrite }) {
     <section class="card">
       <header><h2>${noun(client.ephemerals, "ephemeral node")}</h2><${Pages} all=${client.ephemerals} skip=${paths} onSkip=${setPaths} /></header>
       <ul class="paths">${client.paths.map((path) => html`<li><${PathLink} path=${path} /></li>`)}</ul>
+      <${Hidden} count=${value.hidden_paths} what="ephemeral node" />
     </section>
     <section class="card">
       <header><h2>${noun(client.watches, "watched path")}</h2><${Pages} all=${client.watches} skip=${watches} onSkip=${setWatches} /></header>
       <ul class="paths">${client.watched.map(({ path, kinds }) => html`<li><${PathLink} path=${path} /> <span class="dim">${kinds.join(", ")}</span></li>`)}</ul>
+      <${Hidden} count=${value.hidden_watched} what="watched path" />
     </section>`;
 }
 

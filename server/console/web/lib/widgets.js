@@ -1,7 +1,7 @@
 // Hooks and components that several pages share.
 
 import { html, useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
-import { visible } from "./format.js";
+import { noun, visible } from "./format.js";
 import { to } from "./route.js";
 
 /**
@@ -76,4 +76,10 @@ export function Ask({ title, action, danger, busy, disabled, onYes, onNo, childr
       </p>
     </form>
   </dialog>`;
+}
+
+/** Reports entries that the server omitted because of ACLs. @param {{count?: number, what: string}} props what is a singular noun */
+export function Hidden({ count, what }) {
+  if (!count) return null;
+  return html`<p class="dim">${noun(count, what)} ${count === 1 ? "is" : "are"} hidden by ACLs. Log in as a user that may list them, or as an admin.</p>`;
 }

@@ -9,7 +9,7 @@ import { Difference } from "./editdiff.js";
 import { forget, keep } from "./editdraft.js";
 import { useKeys } from "./nodekeys.js";
 import { read } from "./noderead.js";
-import { base64Of, editable, fromHex, hexOf, textOf, zip } from "./value.js";
+import { base64Of, editable, fromHex, hexOf, textOf, tooLargeToEdit, zip } from "./value.js";
 
 /**
  * Base is the version of a value that an edit starts from. `stored` holds its raw bytes.
@@ -43,7 +43,7 @@ const maxHex = 64 << 10; // maximum size in bytes of a binary value that can be 
 /** @param {Base} base @returns {Form} */
 export function formOf({ value }) {
   if (value.cut) return "file";
-  if (value.text !== undefined && value.format !== "hex") return "text";
+  if (value.text !== undefined && value.format !== "hex") return tooLargeToEdit(value.text) ? "file" : "text";
   return value.bytes.length <= maxHex ? "hex" : "file";
 }
 

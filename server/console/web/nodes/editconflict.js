@@ -30,7 +30,7 @@ export function Conflict({ base, mine, theirs, form, onChoose }) {
       <p class="row">
         ${
           both[1].merged === null
-            ? html`<span class="dim">The changes affect the same lines and cannot be merged automatically.</span>`
+            ? html`<span class="dim">The changes affect the same lines, or the value is too large, so they cannot be merged automatically.</span>`
             : html`<button type="button" class="go" autofocus onClick=${() => onChoose(both[1].merged ?? mine)}>Merge both</button>`
         }
         <button type="button" onClick=${() => onChoose(mine)}>Keep mine</button>

@@ -6,9 +6,10 @@ import { Plain } from "./valueview.js";
 
 /**
  * A line of a diff, as returned by /console/api/check.
- * @typedef {{kind: "same" | "deleted" | "added" | "changed" | "skipped", count?: number, parts?: {kind?: string, text: string}[]}} Line
+ * @typedef {{kind: "same" | "deleted" | "added" | "changed" | "skipped" | "omitted", count?: number, parts?: {kind?: string, text: string}[]}} Line
  */
 
+const marksPerPart = 10;
 const names = { same: "", deleted: "deleted line", added: "added line", changed: "changed line", skipped: "" };
 const signs = { same: " ", deleted: "−", added: "+", changed: "~", skipped: "" };
 
@@ -21,9 +22,10 @@ export function Difference({ lines, name }) {
 /** @param {{line: Line}} props */
 function DiffLine({ line }) {
   if (line.kind === "skipped") return html`<div class="dim">⋯ ${noun(line.count ?? 0, "unchanged line")}</div>`;
+  if (line.kind === "omitted") return html`<div class="dim">⋯ The remaining differences are too large to show.</div>`;
   const parts = (line.parts ?? []).map(({ kind, text }) => {
     const of = kind || (line.kind === "changed" ? "" : line.kind);
-    const shown = html`<${Plain} text=${text} />`;
+    const shown = html`<${Plain} text=${text} marks=${marksPerPart} />`;
     if (of === "deleted") return html`<del>${shown}</del>`;
     return of === "added" ? html`<ins>${shown}</ins>` : shown;
   });

@@ -21,6 +21,17 @@ export function base64Of(bytes) {
 /** The maximum size of a decompressed value, in bytes. */
 const maxUnzipped = 8 << 20;
 const maxLayers = 3;
+/** The size of the chunks to decompress. The browser expands each chunk completely, by a factor of up to 1000, before it can be stopped. */
+const chunkSize = 4096;
+
+/** The maximum number of characters and of lines of a text that is parsed, pretty-printed or edited. */
+const [maxLength, maxLines] = [2 << 20, 100_000];
+
+/** Reports whether a text has more than limit lines. @param {string} text @param {number} limit */
+export const hasMoreLines = (text, limit) => text.split(/\r\n?|\n/, limit + 1).length > limit;
+
+/** Reports whether a text would make a text field unresponsive. @param {string} text */
+export const tooLargeToEdit = (text) => text.length > maxLength || hasMoreLines(text, maxLines);
 
 /**
  * Decompresses a value and detects its format.
@@ -42,7 +53,7 @@ export async function open(stored, cut) {
   /** @type {Format} */
   let format = "text";
   if (text === undefined || text.includes("\0")) format = "hex";
-  else if (!cut) format = await formatOf(text);
+  else if (!cut && text.length <= maxLength) format = await formatOf(text);
   return { bytes, zipped, text, format, cut };
 }
 
@@ -76,7 +87,16 @@ export async function zip(bytes, layers) {
 }
 
 /** @param {Uint8Array} bytes */
-const stream = (bytes) => new Blob([/** @type {Uint8Array<ArrayBuffer>} */ (bytes)]).stream();
+function stream(bytes) {
+  let at = 0;
+  return new ReadableStream({
+    pull(controller) {
+      if (at >= bytes.length) return controller.close();
+      controller.enqueue(bytes.slice(at, at + chunkSize));
+      at += chunkSize;
+    },
+  });
+}
 
 /** @param {Uint8Array[]} parts @param {number} size */
 function joined(parts, size) {
@@ -102,7 +122,7 @@ export function textOf(bytes, cut = false) {
 async function formatOf(text) {
   const first = text.trimStart()[0] ?? "";
   if ("{[".includes(first) && first) return isJSON(text) ? "json" : "text";
-  if (first !== "<" && !/^\s*([^\s:]+:(\s|$)|- |#|---)/m.test(text)) return "text";
+  if (first !== "<" && !/^[ \t]*([^\s:]+:(\s|$)|- |#|---)/m.test(text)) return "text";
   const answer = await get("/console/api/check", { body: { before: text, after: text } }).catch(() => ({ format: "text" }));
   return answer.format;
 }
@@ -120,13 +140,21 @@ export function isJSON(text) {
 const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const deepest = 40; // maximum indentation depth; without it the output would grow quadratically
 
-/** Pretty-prints JSON, keeping each number and string exactly as written. @param {string} text valid JSON */
+/**
+ * Pretty-prints JSON, keeping each number and string exactly as written. If the result would be too large, it returns the text unchanged.
+ * @param {string} text valid JSON
+ */
 export function indent(text) {
   const tokens = text.match(jsonToken) ?? [];
   const out = [];
   let depth = 0;
-  const line = () => `\n${"  ".repeat(Math.min(depth, deepest))}`;
+  let lines = 0;
+  const line = () => {
+    lines++;
+    return `\n${"  ".repeat(Math.min(depth, deepest))}`;
+  };
   for (let i = 0; i < tokens.length; i++) {
+    if (lines > maxLines) return text;
     const token = tokens[i];
     if (token === "{" || token === "[") {
       if (tokens[i + 1] === "}" || tokens[i + 1] === "]") {
@@ -148,7 +176,8 @@ export function indent(text) {
     else if (token === ":") out.push(": ");
     else out.push(token);
   }
-  return out.join("");
+  const indented = out.join("");
+  return indented.length > maxLength ? text : indented;
 }
 
 /**

@@ -3,31 +3,38 @@
 import { CopyButton } from "../lib/copy.js";
 import { bytes, noun, visible } from "../lib/format.js";
 import { html, useEffect, useMemo, useState } from "../vendor/preact.js";
-import { hexDump, indent } from "./value.js";
+import { hasMoreLines, hexDump, indent } from "./value.js";
 
 /** @typedef {import("./value.js").Opened} Opened @typedef {import("./value.js").Format} Format */
 
 const maxColored = 100_000; // maximum characters to highlight, because each token becomes an element
+const maxTokens = 20_000; // tokens to highlight; the rest of the text is plain
+const maxUnsplitLines = 10_000; // a text with more lines is drawn in blocks
+const maxShown = 1 << 20; // characters to draw
 const maxHex = 32 << 10; // bytes per page of the hex view
 const maxMarks = 2000;
 
 const names = { text: "Text", json: "JSON", yaml: "YAML", xml: "XML", hex: "Hex" };
 
 /**
- * Displays text with control characters, invisible characters and bidirectional marks escaped.
- * @param {{text: string}} props
+ * Displays text with control characters, invisible characters and bidirectional marks escaped. The escapes are highlighted if there are fewer
+ * than marks of them, because each highlight becomes an element.
+ * @param {{text: string, marks?: number}} props
  */
-export function Plain({ text }) {
-  const parts = text.split(/((?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u, 2 * maxMarks);
-  if (parts.length === 2 * maxMarks) return text.replace(/(?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, visible);
+export function Plain({ text, marks = maxMarks }) {
+  const parts = text.split(/((?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u, 2 * marks);
+  if (parts.length === 2 * marks) return text.replace(/(?!\n|\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, visible);
   return parts.map((part, i) => (i % 2 ? html`<span class="mark">${visible(part)}</span>` : part));
 }
 
-/** Syntax highlighting patterns. The groups match, in order: a key, a string, a number or keyword, and punctuation or a comment. */
+/**
+ * Syntax highlighting patterns. The groups match, in order: a key, a string, a number or keyword, and punctuation or a comment. To keep the
+ * time linear, a repetition that can start inside another match attempt must either be bounded or be unable to fail.
+ */
 const tokens = {
   json: /("[^"\\]*(?:\\.[^"\\]*)*"(?=\s*:))|("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:"]+)|([{}[\],:]+)/g,
-  yaml: /(^[ \t]*(?:- +)*[^\s#:'"-][^#:\n]*(?=:(?:\s|$)))|("[^"\n]*"|'[^'\n]*')|(\b(?:true|false|null|\d[\d.]*)(?=\s*(?:$|,|#)))|((?:^|\s)#.*$)/gm,
-  xml: /(<\/?[\w:.-]+|\/?>)|("[^"<]*"|'[^'<]*')|(&[#\w]+;)|(<!--[\s\S]*?-->|<[?!][^>]*>)/g,
+  yaml: /(^[ \t]*(?:- +)*[^\s#:'"-][^#:\n]{0,200}(?=:(?:\s|$)))|("[^"\n]*"|'[^'\n]*')|(\b(?:true|false|null|\d[\d.]{0,40})(?=[ \t]*(?:$|,|#)))|((?:^|\s)#.*$)/gm,
+  xml: /(<\/?[\w:.-]+|\/?>)|("[^"<]*"|'[^'<]*')|(&[#\w]+;)|(<!--[\s\S]*?(?:-->|$)|<[?!][^>]*>?)/g,
 };
 const classes = ["key", "string", "word", "dim"];
 
@@ -36,7 +43,7 @@ function blocks(text) {
   const maxLength = 8192; // characters
   const out = [];
   for (let at = 0; at < text.length; ) {
-    let end = at + maxLength < text.length ? text.lastIndexOf("\n", at + maxLength) : text.length;
+    let end = at + maxLength < text.length ? at + text.slice(at, at + maxLength + 1).lastIndexOf("\n") : text.length;
     if (end <= at) end = at + maxLength;
     out.push(text.slice(at, end));
     at = text[end] === "\n" ? end + 1 : end;
@@ -46,11 +53,15 @@ function blocks(text) {
 
 /** @param {{text: string, format: Format}} props */
 function Colored({ text, format }) {
-  if (text.length > maxColored) return blocks(text).map((block) => html`<div class="block"><${Plain} text=${block} /></div>`);
+  if (text.length > maxColored || hasMoreLines(text, maxUnsplitLines)) {
+    return blocks(text).map((block) => html`<div class="block"><${Plain} text=${block} marks=${50} /></div>`);
+  }
   if (format === "text" || format === "hex") return html`<${Plain} text=${text} />`;
   const out = [];
   let at = 0;
+  let colored = 0;
   for (const found of text.matchAll(tokens[format])) {
+    if (++colored > maxTokens) break;
     if (found.index > at) out.push(html`<${Plain} text=${text.slice(at, found.index)} />`);
     const kind = found.slice(1).findIndex((group) => group !== undefined);
     out.push(html`<span class=${classes[kind]}><${Plain} text=${found[0]} /></span>`);
@@ -96,7 +107,8 @@ export function ValueView({ path, value, size, whole, more, children }) {
   if (value.zipped) notes.push(`gzip, ${bytes(value.bytes.length)} uncompressed`);
   if (windows) notes.push("CRLF line endings");
   return html`
-    ${size === 0 ? html`<p class="dim">The node has no value.</p>` : html`<pre class="value" tabindex="0" aria-label="Value"><${Colored} text=${shown} format=${form} /></pre>`}
+    ${size === 0 ? html`<p class="dim">The node has no value.</p>` : html`<pre class="value" tabindex="0" aria-label="Value"><${Colored} text=${shown.slice(0, maxShown)} format=${form} /></pre>`}
+    ${shown.length > maxShown && html`<p class="dim">Only the first ${noun(maxShown, "character")} are shown. Download the value to see the rest.</p>`}
     ${value.cut && html`<p class="dim">Only the beginning of the value is shown. ${more && html`<button type="button" class="link" onClick=${more}>Show all ${bytes(size)}</button>`}</p>`}
     ${
       form === "hex" &&

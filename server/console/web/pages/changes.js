@@ -5,7 +5,7 @@ import { useChanges } from "../changes/follow.js";
 import { Stages } from "../changes/stages.js";
 import { count, noun, time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
-import { PathLink } from "../lib/widgets.js";
+import { Hidden, PathLink } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 
 /** @typedef {import("../changes/follow.js").Change} Change */
@@ -16,7 +16,7 @@ const kinds = ["created", "changed", "deleted"];
 export function Changes({ query }) {
   const path = query.path || "/";
   const [paused, setPaused] = useState(false);
-  const { list, seen, leftOut, waiting, connected, error, clear } = useChanges(path, paused);
+  const { list, seen, leftOut, hidden, waiting, connected, error, clear } = useChanges(path, paused);
   const shown = query.kind ? list.filter((change) => change.gap || change.change === query.kind) : list;
   const move = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
@@ -46,6 +46,7 @@ export function Changes({ query }) {
         </span>
       </form>
       ${shown.length > 0 ? html`<${Table} list=${shown} />` : html`<p class="dim">Nothing has changed since this page was opened.</p>`}
+      <${Hidden} count=${hidden} what="change" />
     </section>
     <${Stages} />`;
 }

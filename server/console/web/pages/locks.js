@@ -5,7 +5,7 @@ import { EndSession } from "../clients/end.js";
 import { get } from "../lib/api.js";
 import { ago, count, noun, span, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
-import { PathLink, Problem, useAnswer } from "../lib/widgets.js";
+import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useRef } from "../vendor/preact.js";
 
 /**
@@ -25,7 +25,7 @@ export function Locks({ query, canWrite }) {
 /** @param {{filter: string}} props */
 function All({ filter }) {
   const { value, error } = useAnswer((signal) => get("/console/api/locks", { query: { filter }, signal }), [filter], 3000);
-  /** @typedef {{lines: Line[], total: number, whole: boolean, missing: Line["missing"]}} Lines */
+  /** @typedef {{lines: Line[], total: number, hidden?: number, whole: boolean, missing: Line["missing"]}} Lines */
   const last = useRef(/** @type {Lines | undefined} */ (undefined));
   last.current = value ?? last.current; // keep the old rows until the new ones arrive
   const found = last.current;
@@ -45,6 +45,7 @@ function All({ filter }) {
           ? html`<${Lines} lines=${found.lines} />`
           : html`<p class="dim">${filter ? "No locks or elections match this filter." : "No locks or elections found. To inspect a work queue, enter its path."}</p>`)
       }
+      <${Hidden} count=${found?.hidden} what="lock" />
     </section>`;
 }
 
