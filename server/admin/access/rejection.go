@@ -96,7 +96,7 @@ func (z *Authorizer) explainAnonymous(c *Caller, rule Rule) *Rejection {
 	case c.owner && !z.o.Closed && rule.Exempt == OwnerOfOpenRoot && z.loggedIn(c):
 		return &Rejection{Status: http.StatusServiceUnavailable, Text: notServing}
 	default:
-		text += ", which the configuration grants to no user"
+		text += ", but no such user is configured"
 	}
 	return &Rejection{Status: http.StatusUnauthorized, Text: sentences(text, z.remedy(c, rule), notServing)}
 }

@@ -54,7 +54,7 @@ function User({ users, onUser }) {
   const [asking, setAsking] = useState(false);
   // A SASL password also proves a digest identity of the same name, which would only repeat the user.
   const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && users.includes(one.replace("digest:", "sasl:"));
-  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one));
+  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one)).map((one) => (one === "super:" ? "superuser" : one));
   const login = () => {
     const form = /** @type {HTMLFormElement} */ (document.querySelector("dialog form"));
     const data = new FormData(form);
