@@ -78,7 +78,9 @@ func TestSASLPasswords(t *testing.T) {
 func TestRolesOnClientPort(t *testing.T) {
 	s := newSetup(t, func(o *Options) {
 		o.Closed, o.ForwardedFor = true, true
-		o.Roles = Roles{Operators: []messages.Identity{{Scheme: "world", ID: "anyone"}}, Admins: []messages.Identity{{Scheme: "ip", ID: "10.9.9.9"}}}
+		o.Roles = Roles{
+			Operators: []messages.Identity{{Scheme: "world", ID: "anyone"}}, Admins: []messages.Identity{{Scheme: "ip", ID: "10.9.9.9"}},
+		}
 	})
 	r := requestFrom(WithClientPort(t.Context(), nil), "10.0.0.1")
 	r.Header.Set("X-Forwarded-For", "10.9.9.9")
