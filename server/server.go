@@ -23,7 +23,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -36,6 +35,7 @@ import (
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restart"
 	"github.com/troupekeeper/troupe/server/stages"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // Options are what a server is made from. Only Config is required.

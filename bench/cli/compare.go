@@ -21,7 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/internal/userfile"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // compareFlags are what the comparison has beyond its configuration.

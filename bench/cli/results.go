@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/internal/userfile"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // resultFile returns the target for a file of results. A measurement cannot be repeated exactly, so previous results are kept.

@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/bench/chart"
-	"github.com/troupekeeper/troupe/internal/userfile"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // Page is what is shown, from top to bottom.

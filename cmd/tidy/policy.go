@@ -86,24 +86,23 @@ func filesOf(packages ...string) []string {
 // DefaultPolicy returns the rules of this repository.
 func DefaultPolicy() *Policy {
 	return &Policy{
-		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "internal", "messages", "persistence", "server"},
+		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
 			"Dockerfile", "LICENSE", "Makefile", "README.md", "go.mod", "go.sum"},
 		Designed: []string{"actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 
 		MayImport: map[string][]string{
 			"messages":    {"messages"},
-			"internal":    {"internal", "messages"},
 			"persistence": {"persistence", "messages"},
 			"actors":      {"actors", "persistence", "messages"},
 			// Both sides of a connection use it, so it knows no actors.
 			"actors/security": {"actors/security", "messages"},
 			"cluster":         {"cluster", "actors", "persistence", "messages"},
 			"cluster/sim":     {"cluster", "actors", "persistence", "messages"},
-			"server":          {"server", "cluster", "actors", "persistence", "internal", "messages"},
+			"server":          {"server", "cluster", "actors", "persistence", "messages"},
 			"server/client":   {"server/client", "actors/security", "messages"},
-			"bench":           {"bench", "internal", "messages", "actors/security", "server/client", "server/connect", "server/freeport"},
-			"cmd":             {"cmd", "bench", "server", "cluster", "actors", "persistence", "internal", "messages"},
+			"bench":           {"bench", "messages", "actors/security", "server/client", "server/connect", "server/freeport", "server/userfile"},
+			"cmd":             {"cmd", "bench", "server", "cluster", "actors", "persistence", "messages"},
 		},
 		TestsMayImport: map[string][]string{
 			"server/client": {"server"},
@@ -129,6 +128,7 @@ func DefaultPolicy() *Policy {
 		LongFunctions: map[string]int{},
 
 		Exceptions: []Exception{
+			{"new-package", "server/userfile", "bench and cmd need it too"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
 		},

@@ -14,9 +14,9 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const logDumpLong = `Prints the transactions in a log, one per line: zxid (also as epoch/counter), time, session, operation and change.

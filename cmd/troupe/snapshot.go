@@ -7,7 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/dump"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/internal/userfile"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const snapshotDumpLong = `Prints a snapshot: its header, ACLs and sessions, one line per node, and totals. Node ACLs other than

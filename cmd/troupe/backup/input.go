@@ -7,8 +7,8 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // openInput opens the backup that an argument names: a file, a pipe or "-", plain or compressed with gzip.

@@ -16,10 +16,10 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const restoreLong = `Replaces all data of a running ensemble with a backup or with the state at an earlier point in time. The command

@@ -10,9 +10,9 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/compare"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // databaseDir is the subdirectory of dataDir and dataLogDir that holds ZooKeeper's files.

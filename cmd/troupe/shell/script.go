@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // lineMax is the longest line of a script, in bytes: data of a node's largest size fits.

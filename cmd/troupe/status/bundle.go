@@ -13,10 +13,10 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/status"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // writeBundle writes a support bundle and reports its progress on standard error.

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"github.com/troupekeeper/troupe/internal/userfile"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // dataForms is the help text that explains how to pass data to a command.

@@ -8,10 +8,10 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func deleteCommand() *Command {

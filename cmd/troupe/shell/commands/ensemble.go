@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func configCommand() *Command {

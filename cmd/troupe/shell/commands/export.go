@@ -8,9 +8,9 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func exportCommand() *Command {

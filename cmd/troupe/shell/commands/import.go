@@ -7,10 +7,10 @@ import (
 	"io"
 
 	"github.com/troupekeeper/troupe/bench/screen"
-	"github.com/troupekeeper/troupe/internal/userfile"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
+	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func importCommand() *Command {
