@@ -3,9 +3,14 @@ package server
 import (
 	"context"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cluster/call"
+	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -28,5 +33,40 @@ func TestMembersCallEachOther(t *testing.T) {
 				t.Errorf("server %d asked: %+v, want %d", n, a, want)
 			}
 		}
+	}
+}
+
+// TestOnlyMembersMayCall makes every registered call from servers that are not members.
+func TestOnlyMembersMayCall(t *testing.T) {
+	t.Parallel()
+	list := newFounders(t)
+	const private = "/private-name"
+	list[0].mustWrite(private)
+	list[0].mustHave(private)
+	target := list[0].server
+	names := target.members.Names()
+	if !slices.Contains(names, "backup") || !slices.Contains(names, "restore") {
+		t.Fatalf("the registered calls are %v", names)
+	}
+	open := []string{"join.enter", "join.look", "members.confirm", "recovery.state", "standing", "status"}
+	for _, claimed := range []messages.ServerID{0, 77, list[1].server.members.Self()} {
+		calls := members.New(members.Options{Self: claimed})
+		root := target.runtime.System.Root
+		self := link.Identity{ID: claimed, Incarnation: 1}
+		pid := root.Spawn(call.NewActor(target.runtime, call.Options{Self: self, Network: link.NewTCP(link.DefaultTCPOptions())}))
+		calls.Connect(root, pid)
+		for _, name := range names {
+			r, err := calls.CallAt(t.Context(), list[0].joinAddress(), name, struct{}{}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			response, err := io.ReadAll(r)
+			_ = r.Close()
+			refused := err != nil && strings.Contains(err.Error(), "accepted only from members") && len(response) == 0
+			if refused == slices.Contains(open, name) || strings.Contains(string(response), private) {
+				t.Errorf("the call %s from a server that claims the id %d returned %.200q, %v", name, claimed, response, err)
+			}
+		}
+		_ = root.StopFuture(pid).Wait()
 	}
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/members"
 )
 
 // quorumPorts are this member's ports for the other servers.
@@ -218,20 +217,6 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 	o.Ready = func() { once.Do(func() { close(s.ready) }) }
 	s.role, err = s.runtime.System.Root.SpawnNamed(cluster.NewPeer(s.runtime, o, &s.view), cluster.PeerName())
 	return err
-}
-
-// callOptions say who this server is to the other members, and who they are.
-func (s *Server) callOptions() members.Options {
-	e := &s.config.Ensemble
-	if !e.Distributed() {
-		return members.Options{}
-	}
-	return members.Options{Self: messages.ServerID(e.MyID), Members: func() messages.Membership {
-		if now := s.board.Status().Members; len(now.Members) > 0 {
-			return now
-		}
-		return e.Membership
-	}}
 }
 
 // connectCalls lets this server and the other members call each other.

@@ -57,7 +57,13 @@ func Join(ctx context.Context, o Options) (Options, error) {
 func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
 	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
 	j := o.Config.Join
-	c := &join.Candidate{Hosts: j.Hosts, Observer: j.Observer, BootstrapExpect: j.BootstrapExpect, Clock: o.Clock, Log: s.joinLog()}
+	token, err := o.Config.JoinToken()
+	if err != nil {
+		return nil, err
+	}
+	c := &join.Candidate{
+		Hosts: j.Hosts, Observer: j.Observer, BootstrapExpect: j.BootstrapExpect, Token: token, Clock: o.Clock, Log: s.joinLog(),
+	}
 	id, m, err := s.findEnsemble(ctx, c)
 	if err != nil {
 		return nil, fmt.Errorf("join: %w", err)

@@ -25,9 +25,13 @@ func (s *Server) startMembership() error {
 		return err
 	}
 	c, j := s.config, s.config.Join
+	token, err := c.JoinToken()
+	if err != nil {
+		return err
+	}
 	h := &join.Host{
 		Process: process, Calls: s.members, Status: s.board.Status, Change: s.changeMembers, Former: s.formerMembers,
-		Open: c.Ensemble.ReconfigEnabled, Log: s.joinLog(),
+		Open: c.Ensemble.ReconfigEnabled, Token: token, Log: s.joinLog(),
 		Audit: s.audit.Server, BootstrapExpect: j.BootstrapExpect, Shrunk: s.admin.VotersRemoved,
 	}
 	h.Listen()

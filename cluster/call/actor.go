@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -27,7 +28,16 @@ type Party interface {
 type Voice struct {
 	root *actor.RootContext
 	pid  *actor.PID
+
+	peer   messages.Hello
+	remote string
 }
+
+// Peer returns the other side's Hello. On an incoming call, its Incarnation is the caller's Dial.Nonce if the caller has set one.
+func (v Voice) Peer() messages.Hello { return v.peer }
+
+// Remote returns the other side's address as host:port.
+func (v Voice) Remote() string { return v.remote }
 
 // Part sends a part. Its bytes must not be modified afterwards.
 func (v Voice) Part(p *messages.CallPart) { v.root.Send(v.pid, outgoing{p}) }
@@ -46,6 +56,9 @@ type Dial struct {
 	To    link.Destination
 	Call  *messages.Call
 	Party Party
+	// Nonce identifies this call to the called server, if it is not 0. It is sent in place of the Hello's incarnation, which earlier
+	// releases ignore on call links. It must be below 1<<63, because package link uses the highest bit as a flag.
+	Nonce uint64
 }
 
 // Options configure the actor created by NewActor.
@@ -127,7 +140,7 @@ func (a *callActor) Receive(ctx actor.Context) {
 	case link.Up:
 		if a.dial != nil {
 			ctx.Send(m.Link, a.dial.Call)
-			a.party.Begun(Voice{a.rt.System.Root, ctx.Self()})
+			a.party.Begun(Voice{a.rt.System.Root, ctx.Self(), m.Peer, a.dial.To.At(a.n)})
 		}
 	case *messages.Call:
 		a.called(ctx, m)
@@ -165,7 +178,9 @@ func (a *callActor) start(ctx actor.Context) {
 	o := link.CallOptions()
 	props := link.New(a.rt, a.n, link.Dial{
 		Network: a.o.Network, Address: a.dial.To.At(a.n), Timeout: o.HelloTimeout, Owner: ctx.Self(), Options: o,
-		Hello: messages.Hello{Purpose: messages.ForCalls, From: a.o.Self.ID, To: a.dial.To.ID, Incarnation: a.o.Self.Incarnation},
+		Hello: messages.Hello{
+			Purpose: messages.ForCalls, From: a.o.Self.ID, To: a.dial.To.ID, Incarnation: cmp.Or(a.dial.Nonce, a.o.Self.Incarnation),
+		},
 	})
 	pid, err := ctx.SpawnNamed(props, "link")
 	if err != nil {
@@ -182,7 +197,7 @@ func (a *callActor) called(ctx actor.Context, m *messages.Call) {
 		return
 	}
 	a.party = a.accept(a.accepted.Peer.From, m)
-	a.party.Begun(Voice{a.rt.System.Root, ctx.Self()})
+	a.party.Begun(Voice{a.rt.System.Root, ctx.Self(), a.accepted.Peer, a.accepted.Remote})
 }
 
 func (a *callActor) end(reason string) {

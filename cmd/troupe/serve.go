@@ -40,6 +40,7 @@ var namedKeys = []namedKey{
 	{"join", "join", "join the ensemble that these hosts belong to: host[:port],…"},
 	{"bootstrap-expect", "bootstrapExpect", "bootstrap a new ensemble once this many empty servers have found each other"},
 	{"join-address", "join.address", "address at which other members reach this server: host, or host:quorumPort:electionPort"},
+	{"join-token-file", "join.tokenFile", "file with the secret that a server must have to join; the same on all servers"},
 	{"myid", "myid", "this server's id in its ensemble, 1 to 254"},
 	{"log-level", "log.level", "trace, debug, info, warn or error"},
 	{"log-format", "log.format", "console, json, or auto (console on a terminal, otherwise json)"},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -25,6 +26,32 @@ type Join struct {
 	LeaveAtStop bool          // leave the ensemble at shutdown if the others would lose their quorum
 	// BootstrapExpect is the number of servers that must be in contact before they bootstrap an ensemble. Zero means not set.
 	BootstrapExpect int
+	// Token is the join token, and TokenFile is the path of a file that contains it. See Config.JoinToken.
+	Token, TokenFile string
+}
+
+// minJoinToken is the minimum length of a join token. Any host that reaches the election port can obtain an HMAC made with the token,
+// and could find a short token by testing guesses offline.
+const minJoinToken = 16
+
+// JoinToken returns the join token from join.tokenFile or else from join.token, or "" if neither key is set. The file is read here and
+// not by Load, so that commands can load the configuration without permission to read the token.
+func (c *Config) JoinToken() (string, error) {
+	key, token := "join.token", c.Join.Token
+	if c.Join.TokenFile != "" {
+		key = "join.tokenFile"
+		text, err := os.ReadFile(c.Join.TokenFile)
+		if err != nil {
+			return "", c.Wrong(key, "failed to read the join token: "+err.Error())
+		}
+		token = string(text)
+	} else if token == "" {
+		return "", nil
+	}
+	if token = strings.TrimSpace(token); len(token) < minJoinToken {
+		return "", c.Wrong(key, fmt.Sprintf("the join token must have at least %d characters: create one with openssl rand -hex 32", minJoinToken))
+	}
+	return token, nil
 }
 
 // Pending reports whether this server must find its ensemble before it can start.

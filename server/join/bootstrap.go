@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -47,6 +48,9 @@ type Sighting struct {
 	Problem    string   // why there was no response
 	Unresolved bool     // the name does not resolve
 	Final      bool     // the queried server will never admit a member; see Problem
+
+	wrongToken     bool   // the server responded, but its join token differs from this server's; see Problem
+	claimedMembers string // the membership in such a response
 }
 
 // Decision is the action to take after a round. Exactly one of the fields Enter, ID, Waits and Fails is set.
@@ -181,8 +185,9 @@ func (b *Bootstrap) learn(round []Sighting, now int64) {
 			b.met(electionAddress(line), now)
 			b.gossiped = append(b.gossiped, p.Waiting.Peers...)
 		}
-		if p.Members != "" {
-			m, _ := messages.ParseMembership(p.Members) // the member itself counts even if its membership cannot be parsed
+		// A member with a different join token cannot admit this server, but it still proves that an ensemble exists.
+		if text := cmp.Or(p.Members, s.claimedMembers); text != "" {
+			m, _ := messages.ParseMembership(text) // the member itself counts even if its membership cannot be parsed
 			b.Contacted(m)
 			b.met(s.Address, now)
 		}
@@ -322,6 +327,11 @@ func (b *Bootstrap) chooseMember(round []Sighting) (d Decision, ok bool) {
 func (b *Bootstrap) obstacle(round []Sighting, list []finding) (d Decision, ok bool) {
 	if v := judge(list, false); v.fails != "" {
 		return Decision{Fails: v.fails}, true
+	}
+	for _, s := range round {
+		if s.wrongToken && (s.Host != "" || s.claimedMembers != "") {
+			return Decision{Waits: s.Problem}, true
+		}
 	}
 	if b.contacted {
 		return Decision{Waits: "an ensemble exists, but none of its members responds (" + strings.Join(b.Addresses(), ", ") +

@@ -3,10 +3,9 @@ package join
 import (
 	"cmp"
 	"context"
-	"encoding/json"
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strconv"
@@ -38,6 +37,8 @@ type Candidate struct {
 	// from that member's response.
 	BootstrapExpect int
 	Clock           engine.Clock // nil means the real clock
+	// Token is the join token. This server joins, or bootstraps with, only servers that have the same token or, if it is empty, no token.
+	Token string
 
 	mu         sync.Mutex
 	bootstrap  Bootstrap
@@ -65,15 +66,9 @@ func (c *Candidate) Listen() {
 		Process: c.Process, Hosts: c.Hosts, Line: c.Line, Standing: c.Standing, Seed: c.Seed, Observer: c.Observer,
 		Expect: c.BootstrapExpect, Pod: c.Pod,
 	}
-	c.Calls.Handle(callLook, func(_ context.Context, r *members.Request, w io.Writer) error {
-		var by, own Presence
-		if len(r.Arguments) > 0 {
-			if err := r.Read(&by); err != nil {
-				return err
-			}
-		}
+	handleLook(c.Calls, newGate(c.Token, c.Log), func(by Presence) (own Presence) {
 		c.decide(func(b *Bootstrap, now int64) { own = b.Asked(by, now) })
-		return json.NewEncoder(w).Encode(own)
+		return own
 	})
 }
 
@@ -107,7 +102,7 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 		case d.Fails != "":
 			return 0, m, errors.New(d.Fails)
 		case d.Enter != "":
-			id, m, err = c.enter(ctx, d.Enter)
+			id, m, err = c.enter(ctx, d.Enter, at(round, d.Enter).Challenge)
 			var p problem
 			if err == nil || errors.As(err, &p) && p.final {
 				return id, m, err
@@ -133,16 +128,21 @@ func (c *Candidate) pause(ctx context.Context) {
 	}
 }
 
-// enter asks a member to admit this server.
-func (c *Candidate) enter(ctx context.Context, address string) (id messages.ServerID, m messages.Membership, err error) {
+// enter asks a member to admit this server. The challenge is from that member's presence.
+func (c *Candidate) enter(ctx context.Context, address, challenge string) (id messages.ServerID, m messages.Membership, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	a, err := ask[Answer](ctx, c.Calls, address, callEnter, c.bootstrap.Request())
+	t, r := token(c.Token), c.bootstrap.Request()
+	request := sealedRequest{r, t.seal(kindRequest, challenge, r)}
+	response, err := ask[sealedAnswer](ctx, c.Calls, address, callEnter, request)
+	a, mismatch := unseal(t, kindAnswer, request.Seal.replyChallenge(), response.Answer, response.Seal)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
 		return 0, m, finalf("the member at %s runs an earlier release that does not support --join: upgrade all members first", address)
 	case err != nil:
 		return 0, m, err
+	case mismatch != "":
+		return 0, m, retryablef("%s %s", address, mismatch)
 	case a.Problem != "":
 		return a.ID, m, problem{a.Problem, a.Final}
 	}
@@ -178,12 +178,16 @@ func (c *Candidate) presence() (p Presence) {
 func (c *Candidate) query(ctx context.Context, address string) Sighting {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	p, err := ask[Presence](ctx, c.Calls, address, callLook, c.presence())
+	t, own, challenge := token(c.Token), c.presence(), rand.Text()
+	response, err := ask[sealedPresence](ctx, c.Calls, address, callLook, sealedPresence{own, t.seal(kindQuery, challenge, own)})
+	p, mismatch := unseal(t, kindPresence, challenge, response.Presence, response.Seal)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
 		return Sighting{Address: address, Final: true, Problem: "runs an earlier release that does not support --join: upgrade all members first"}
 	case err != nil:
 		return Sighting{Address: address, Problem: address + ":" + lastPart(err)}
+	case mismatch != "":
+		return Sighting{Address: address, Problem: address + " " + mismatch, wrongToken: true, claimedMembers: response.Members}
 	}
 	return Sighting{Address: address, Presence: p}
 }
@@ -232,7 +236,7 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 	}
 	s := c.query(ctx, address)
 	switch {
-	case s.Problem == "" || s.Final:
+	case s.Problem == "" || s.Final || s.wrongToken:
 		return s
 	case isOwn(clients):
 		return own
@@ -272,7 +276,7 @@ func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Si
 		if s.Final {
 			s.Problem = fmt.Sprintf("belongs to an ensemble whose server %d runs an earlier release: upgrade all members first", o.ID)
 		}
-		if s.Final || isMember(s) {
+		if s.Final || s.wrongToken || isMember(s) {
 			return s
 		}
 	}

@@ -9,5 +9,8 @@
 // With bootstrapExpect, a server never creates a new ensemble merely because other servers do not respond. No removal leaves the voters
 // without a healthy quorum, and automatic removal always leaves at least max(3, bootstrapExpect) voters.
 //
+// With a join token, servers prove to each other that they have the token before they bootstrap an ensemble or admit a server (see
+// token.go).
+//
 // Bootstrap, Reconciler, Plan and PlanLeave do no I/O, so the simulation runs them unchanged.
 package join

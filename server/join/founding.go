@@ -122,7 +122,9 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 	if len(list) < b.Expect {
 		reason := b.progress(list)
 		for _, address := range b.Addresses() {
-			if p := at(round, address); p.Process == 0 || p.Process == b.Process {
+			if i := slices.IndexFunc(round, func(s Sighting) bool { return s.Address == address && s.wrongToken }); i >= 0 {
+				reason += "; " + round[i].Problem
+			} else if p := at(round, address); p.Process == 0 || p.Process == b.Process {
 				reason += "; " + address + " is not reachable; check that server's --join-address"
 			}
 		}

@@ -36,7 +36,10 @@ type Host struct {
 	// Shrunk is called after a change has removed a voter without an operator's request. Its argument is the number of voters before the
 	// change. Shrunk may be nil.
 	Shrunk func(before int)
+	// Token is the join token that a server must have to be admitted. If it is empty, any server is admitted.
+	Token string
 
+	gate    *gate
 	turn    chan struct{}                // serializes changes and guards the following fields
 	leaving map[messages.ServerID]uint64 // processes that were allowed to stop and will exit shortly
 	// lost records the members that this server removed for being unreachable. Each value is the membership version that the removal
@@ -54,18 +57,9 @@ const (
 // Listen registers the handlers for servers that want to join or leave.
 func (h *Host) Listen() {
 	h.turn, h.leaving, h.lost = make(chan struct{}, 1), map[messages.ServerID]uint64{}, map[messages.ServerID]messages.Zxid{}
-	h.Calls.Handle(callLook, func(_ context.Context, _ *members.Request, w io.Writer) error {
-		return json.NewEncoder(w).Encode(PresenceOf(h.Process, h.Status(), h.Open))
-	})
-	h.Calls.Handle(callEnter, func(ctx context.Context, r *members.Request, w io.Writer) error {
-		var q Request
-		if err := r.Read(&q); err != nil {
-			return err
-		}
-		a := AnswerOf(h.enter(ctx, q))
-		a.BootstrapExpect = h.BootstrapExpect
-		return json.NewEncoder(w).Encode(a)
-	})
+	h.gate = newGate(h.Token, h.Log)
+	handleLook(h.Calls, h.gate, func(Presence) Presence { return PresenceOf(h.Process, h.Status(), h.Open) })
+	h.Calls.Handle(callEnter, h.serveEnter)
 	h.Calls.Handle(callLeave, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var d Departure
 		if err := r.Read(&d); err != nil {
@@ -73,6 +67,37 @@ func (h *Host) Listen() {
 		}
 		return json.NewEncoder(w).Encode(AnswerOf(h.leave(ctx, d)))
 	})
+}
+
+// handleLook registers the handler of presence queries. The own function gets the presence of the querying server, which is empty
+// unless that server is searching for its ensemble, and returns this server's presence.
+func handleLook(calls *members.Calls, g *gate, own func(by Presence) Presence) {
+	calls.Handle(callLook, func(_ context.Context, r *members.Request, w io.Writer) error {
+		var query sealedPresence
+		if len(r.Arguments) > 0 {
+			if err := r.Read(&query); err != nil {
+				return err
+			}
+		}
+		return json.NewEncoder(w).Encode(g.respond(query, r.Remote, own(query.Presence)))
+	})
+}
+
+// serveEnter handles a request for admission from another server.
+func (h *Host) serveEnter(ctx context.Context, r *members.Request, w io.Writer) error {
+	var sealed sealedRequest
+	if err := r.Read(&sealed); err != nil {
+		return err
+	}
+	q, err := h.gate.admit(sealed, r.Remote)
+	a := AnswerOf(0, messages.Membership{}, err)
+	if err == nil {
+		a = AnswerOf(h.enter(ctx, q))
+	} else if a.Final {
+		h.Audit("join", true)
+	}
+	a.BootstrapExpect = h.BootstrapExpect
+	return json.NewEncoder(w).Encode(sealedAnswer{a, h.gate.token.seal(kindAnswer, sealed.Seal.replyChallenge(), a)})
 }
 
 // PresenceOf returns the state that a member publishes. The open argument specifies whether reconfiguration is enabled.
@@ -155,9 +180,7 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 		return 0, m, h.closed()
 	}
 	if !leads(h.Status()) {
-		forwarded := r.Passed
-		r.Passed = true
-		return h.toLeader(ctx, callEnter, r, forwarded)
+		return h.forwardEnter(ctx, r)
 	}
 	release, err := h.wait(ctx)
 	if err != nil {
@@ -180,6 +203,21 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 		err = retryablef("the leader changed before server %d was added", id)
 	}
 	return id, m, err
+}
+
+// forwardEnter forwards a request for admission to the leader, sealed for the leader's challenge if this server has a join token.
+func (h *Host) forwardEnter(ctx context.Context, r Request) (id messages.ServerID, m messages.Membership, err error) {
+	forwarded := r.Passed
+	r.Passed = true
+	sealed := sealedRequest{Request: r}
+	if leader := h.Status().Leader; h.Token != "" && leader != 0 && !forwarded {
+		p, err := members.Ask[Presence](ctx, h.Calls, leader, callLook, nil)
+		if err != nil && !errors.Is(err, members.ErrEarlierRelease) {
+			return 0, m, retryablef("failed to contact the leader: %v", err)
+		}
+		sealed.Seal = token(h.Token).seal(kindRequest, p.Challenge, r)
+	}
+	return h.toLeader(ctx, callEnter, sealed, forwarded)
 }
 
 // closed returns the error for requests while reconfiguration is disabled.

@@ -23,6 +23,8 @@ type Presence struct {
 	Pristine bool                `json:"pristine,omitempty"` // it is a founder that has never had a leader
 	Seeded   bool                `json:"seeded,omitempty"`   // it is a pristine founder that holds restored data
 	Waiting  *waitingState       `json:"waiting,omitempty"`  // nil if it is a member
+	// Challenge is the value for which the next request for admission must be sealed. It is empty if the server has no join token.
+	Challenge string `json:"challenge,omitempty"`
 }
 
 // revision is this release's Presence.Revision.

@@ -77,6 +77,12 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 	if forwarded || s.Leader == 0 || s.Leader == s.ID {
 		return 0, m, retryablef("server %d currently has no leader", s.ID)
 	}
+	if _, member := s.Members.Member(s.ID); !member && d.ID == s.ID { // the leader accepts departures only from members
+		if d.Always {
+			return 0, m, finalf("server %d is not a member", d.ID)
+		}
+		return d.ID, s.Members, nil
+	}
 	all := h.survey(ctx)
 	leader, answers := all[s.Leader]
 	if !answers || h.Status().Leader != s.Leader {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"runtime/debug"
 	"slices"
@@ -30,9 +31,12 @@ var ErrNotJoined = errors.New("it has not joined an ensemble yet")
 
 // Request is an incoming call.
 type Request struct {
-	From      messages.ServerID
-	Arguments []byte    // JSON, or empty
-	Body      io.Reader // the caller's data; reading fails if the caller cancels
+	From      messages.ServerID // unverified if any server may make the call
+	Remote    string            // the caller's address as host:port; empty if this server calls itself
+	Arguments []byte            // JSON, or empty
+	Body      io.Reader         // the caller's data; reading fails if the caller cancels
+
+	verify func(context.Context) error // checks that the caller is a current member; nil if that is already known
 }
 
 // Read decodes the arguments into a value.
@@ -52,6 +56,12 @@ type Options struct {
 	Self messages.ServerID // 0 if standalone
 	// Members returns the current membership. It is nil on a standalone server.
 	Members func() messages.Membership
+	// Former returns the other servers that are known to have been members. It may be nil.
+	Former func() []messages.Member
+	// Authenticated specifies that the network accepts only links that quorum TLS or SASL has authenticated, so no dial-back is needed.
+	Authenticated bool
+	// Refused is called for each call that is refused because the caller is not a verified member. It may be nil.
+	Refused func(name, remote string, reason error)
 }
 
 // Calls makes and handles the calls of one server. It is safe for concurrent use.
@@ -63,12 +73,14 @@ type Calls struct {
 	stop     context.CancelFunc
 	mu       sync.RWMutex
 	handlers map[string]Handler
+	claims   sync.Map // the keys are the claims of outgoing calls that have not been confirmed yet
 }
 
 // New creates the Calls of a server. Until Connect is called, the server can only call itself.
 func New(o Options) *Calls {
 	c := &Calls{o: o, handlers: map[string]Handler{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
+	c.Handle(confirmCall, c.confirm)
 	return c
 }
 
@@ -82,7 +94,7 @@ func (c *Calls) Connect(root *actor.RootContext, pid *actor.PID) {
 // Close cancels all calls that this server is handling.
 func (c *Calls) Close() { c.stop() }
 
-// Handle registers the handler for the named call.
+// Handle registers the handler for the named call. Only current members may make the call, unless the table audiences lists it.
 func (c *Calls) Handle(name string, h Handler) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,8 +104,17 @@ func (c *Calls) Handle(name string, h Handler) {
 	c.handlers[name] = h
 }
 
-// handle runs the handler of a call. A panic is returned to the caller as an error and does not stop the server.
-func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.Writer) (err error) {
+// Names returns the names of the registered calls in ascending order.
+func (c *Calls) Names() []string {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return slices.Sorted(maps.Keys(c.handlers))
+}
+
+// handle runs the handler of a call if the caller is allowed to make it. The caller is nil if this server calls itself. A panic is
+// returned to the caller as an error and does not stop the server.
+func (c *Calls) handle(ctx context.Context, m *messages.Call, caller *call.Voice, body io.Reader, answer io.Writer) (err error) {
+	name := m.Name
 	c.mu.RLock()
 	h := c.handlers[name]
 	c.mu.RUnlock()
@@ -108,6 +129,16 @@ func (c *Calls) handle(ctx context.Context, name string, r *Request, answer io.W
 			err = fmt.Errorf("the handler of the call %s panicked, which is a bug: %v\n%s", name, reason, debug.Stack())
 		}
 	}()
+	r := &Request{From: c.o.Self, Arguments: m.Arguments, Body: body}
+	if caller != nil {
+		if err := c.admit(ctx, *caller, m); err != nil {
+			return err
+		}
+		r.From, r.Remote = caller.Peer().From, caller.Remote()
+		if audiences[name] != currentMembers {
+			r.verify = func(ctx context.Context) error { return c.verify(ctx, caller.Peer(), currentMembers, m) }
+		}
+	}
 	return h(ctx, r, answer)
 }
 
@@ -165,12 +196,21 @@ func (c *Calls) call(
 		}
 		m.Arguments = text
 	}
-	peer := fmt.Sprintf("server %d", to)
-	if to == 0 && address != "" {
-		peer = "the server at " + address
-	}
 	if to == c.o.Self && address == addressOf(c.self()) {
 		return c.callSelf(ctx, m, body), nil
+	}
+	s, err := c.dial(ctx, link.Destination{ID: to, Address: address}, m, body)
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// dial makes a call over the network.
+func (c *Calls) dial(ctx context.Context, to link.Destination, m *messages.Call, body io.Reader) (*stream, error) {
+	peer := fmt.Sprintf("server %d", to.ID)
+	if to.ID == 0 && to.Address != "" {
+		peer = "the server at " + to.Address
 	}
 	pid := c.actor.Load()
 	if pid == nil {
@@ -178,18 +218,20 @@ func (c *Calls) call(
 	}
 	s := newStream(ctx, peer)
 	s.called = true
-	c.root.Send(pid, call.Dial{To: link.Destination{ID: to, Address: address}, Call: m, Party: s})
+	c.root.Send(pid, call.Dial{To: to, Call: m, Party: s, Nonce: c.announce(s.ctx, to.ID, m)})
 	go s.send(body)
 	return s, nil
 }
 
-// addressOf returns a member's election addresses, which also accept calls.
-func addressOf(m messages.Member) string {
-	var all []string
+// addressOf returns a member's election addresses, combined into one address to dial.
+func addressOf(m messages.Member) string { return link.JoinAddresses(electionAddresses(m)) }
+
+// electionAddresses returns a member's election addresses, which also accept calls.
+func electionAddresses(m messages.Member) (all []string) {
 	for _, a := range m.Addresses {
 		all = append(all, net.JoinHostPort(a.Host, strconv.Itoa(a.ElectionPort)))
 	}
-	return link.JoinAddresses(all)
+	return all
 }
 
 func (c *Calls) self() messages.Member {
@@ -206,7 +248,7 @@ func (c *Calls) callSelf(ctx context.Context, m *messages.Call, body io.Reader) 
 	r, w := io.Pipe()
 	go func() {
 		defer cancel()
-		w.CloseWithError(c.handle(ctx, m.Name, &Request{From: c.o.Self, Arguments: m.Arguments, Body: body}, w))
+		w.CloseWithError(c.handle(ctx, m, nil, body, w))
 	}()
 	return &localResponse{r, cancel}
 }
@@ -222,10 +264,16 @@ func (a *localResponse) Close() error {
 	return a.PipeReader.Close()
 }
 
-// Accept handles an incoming call from another member. It is invoked by the actor from package call.
+// Accept handles an incoming call from another server. It is invoked by the actor from package call.
 func (c *Calls) Accept(from messages.ServerID, m *messages.Call) call.Party {
 	s := newStream(c.ctx, fmt.Sprintf("server %d", from))
-	go func() { s.finish(c.handle(s.ctx, m.Name, &Request{From: from, Arguments: m.Arguments, Body: s}, s)) }()
+	go func() {
+		select {
+		case <-s.begun:
+			s.finish(c.handle(s.ctx, m, &s.voice, s, s))
+		case <-s.ctx.Done():
+		}
+	}()
 	return s
 }
 

@@ -23,9 +23,16 @@ import (
 // two returns two members that can call each other.
 func two(t *testing.T) (list [2]*members.Calls) {
 	t.Helper()
+	return [2]*members.Calls(start(t, []messages.ServerID{1, 2}, func(int, *members.Options) {}))
+}
+
+// start returns servers with the given ids. The first two are the members. The tune function may change each server's options.
+func start(t *testing.T, ids []messages.ServerID, tune func(i int, o *members.Options)) []*members.Calls {
+	t.Helper()
+	list := make([]*members.Calls, len(ids))
 	network := link.NewTCP(link.DefaultTCPOptions())
 	var all messages.Membership
-	var acceptors [2]engine.Acceptor
+	acceptors := make([]engine.Acceptor, len(ids))
 	for i := range acceptors {
 		a, err := network.Listen("127.0.0.1:0")
 		if err != nil {
@@ -35,7 +42,7 @@ func two(t *testing.T) (list [2]*members.Calls) {
 		number, _ := strconv.Atoi(port)
 		acceptors[i] = a
 		all.Members = append(all.Members, messages.Member{
-			ID: messages.ServerID(i + 1), Addresses: []messages.MemberAddress{{Host: "127.0.0.1", ElectionPort: number}},
+			ID: ids[i], Addresses: []messages.MemberAddress{{Host: "127.0.0.1", ElectionPort: number}},
 		})
 	}
 	for i, acceptor := range acceptors {
@@ -44,8 +51,13 @@ func two(t *testing.T) (list [2]*members.Calls) {
 		rt := engine.NewRuntime(engine.World{
 			Clock: engine.RealClock(), Random: rand.Reader, Dispatchers: loops, Log: zerolog.Nop(), Fatal: func(err error) { t.Error(err) },
 		})
-		self := link.Identity{ID: messages.ServerID(i + 1), Incarnation: 7}
-		list[i] = members.New(members.Options{Self: self.ID, Members: func() messages.Membership { return all }})
+		self := link.Identity{ID: ids[i], Incarnation: uint64(7 + i)}
+		o := members.Options{
+			Self: self.ID, Members: func() messages.Membership { return messages.Membership{Members: all.Members[:2]} },
+			Former: func() []messages.Member { return all.Members[2:min(3, len(ids))] },
+		}
+		tune(i, &o)
+		list[i] = members.New(o)
 		t.Cleanup(list[i].Close)
 		root := rt.System.Root
 		pid := root.Spawn(call.NewActor(rt, call.Options{Self: self, Network: network, Accept: list[i].Accept}))

@@ -89,6 +89,16 @@ func (s *stream) Ended(reason string) {
 	s.cancel(fmt.Errorf("%s: %s", s.peer, reason))
 }
 
+// connected returns the stream's voice, and reports whether its link has come up.
+func (s *stream) connected() (v call.Voice, up bool) {
+	select {
+	case <-s.begun:
+		return s.voice, true
+	default:
+		return v, false
+	}
+}
+
 // hangUp notifies the peer that this side has ended the call.
 func (s *stream) hangUp() {
 	select {

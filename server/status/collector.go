@@ -74,8 +74,12 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		c.disks = append(c.disks, disk{Disk: Disk{Holds: "snapshots", Path: absolute(data.Dir)}, free: env.SnapshotFree})
 	}
 	if env.Members != nil {
-		env.Members.Handle(callFacts, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
-			return json.NewEncoder(answer).Encode(c.Facts(ctx))
+		env.Members.Handle(callFacts, func(ctx context.Context, r *members.Request, answer io.Writer) error {
+			f := c.Facts(ctx)
+			if f.Following != nil && f.Following.Reason != "" && !r.FromMember(ctx) { // the reason may name a node
+				f.Following.Reason = "see that server's log"
+			}
+			return json.NewEncoder(answer).Encode(f)
 		})
 		env.Members.Handle(callBundle, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
 			return c.writePart(ctx, answer)
