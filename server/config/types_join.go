@@ -49,7 +49,7 @@ func (c *Config) JoinToken() (string, error) {
 		return "", nil
 	}
 	if token = strings.TrimSpace(token); len(token) < minJoinToken {
-		return "", c.Wrong(key, fmt.Sprintf("the join token must have at least %d characters: create one with openssl rand -hex 32", minJoinToken))
+		return "", c.Wrong(key, fmt.Sprintf("the token must have at least %d characters: create one with openssl rand -hex 32", minJoinToken))
 	}
 	return token, nil
 }

@@ -60,7 +60,7 @@ func claimOf(nonce uint64, to messages.ServerID, m *messages.Call) claim {
 // announce records an outgoing call until ctx is done, so that this server can confirm it. It returns the call's nonce.
 func (c *Calls) announce(ctx context.Context, to messages.ServerID, m *messages.Call) uint64 {
 	var random [8]byte
-	_, _ = rand.Read(random[:]) // never fails
+	_, _ = rand.Read(random[:])                                    // never fails
 	own := claimOf(binary.BigEndian.Uint64(random[:])>>1|1, to, m) // see call.Dial.Nonce
 	c.claims.Store(own, nil)
 	context.AfterFunc(ctx, func() { c.claims.Delete(own) })
