@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/relay"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -32,6 +33,10 @@ type connActor struct {
 	links     stage.Links
 	stats     *engine.ConnStats
 	id        messages.ConnID
+
+	operators *operatorPort
+	relay     *relay.Conn // nil unless this is an operator connection that has completed its login
+	relayed   bool        // the pending output includes a relay.Output
 
 	handshake engine.Timer
 	stranger  *sessionlessConn
@@ -91,7 +96,7 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *messages.SessionRefused:
 		a.core.SessionRefused()
 	case *messages.CloseConn:
-		a.core.close(m.Reason, true)
+		a.closeOnRequest(m.Reason)
 	case stage.Relink:
 		a.relinked(ctx, m)
 	case handshakeLate:
@@ -105,15 +110,15 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *saslStep, saslTimedOut, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
-		a.core.close("the client is not reading, and its pending output uses too much memory", false)
-		a.finish(ctx)
+		a.abort(ctx, "the client is not reading, and its pending output uses too much memory", false)
 	case streamEnded:
 		a.streamEnded(ctx, m.err)
 	case engine.Drained:
 		a.drained(ctx)
+	case relay.Output, relay.Consumed, relay.Closed:
+		a.receiveRelay(ctx)
 	case *actor.Stopping:
-		a.core.close("closed by the server", true)
-		a.finish(ctx)
+		a.abort(ctx, "closed by the server", true)
 	default:
 		a.rt.Unexpected(ctx, &a.rt.Log)
 	}
@@ -121,6 +126,10 @@ func (a *connActor) Receive(ctx actor.Context) {
 
 func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	a.ahead.Add(-int64(len(chunk)))
+	if a.relay != nil {
+		a.relay.Deliver(chunk)
+		return
+	}
 	a.rt.Metrics.BytesReceived.Add(int64(len(chunk)))
 	a.stats.BytesIn.Add(int64(len(chunk)))
 	if a.core.phase == phaseFirstBytes {
@@ -128,6 +137,7 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	}
 	a.send(ctx, a.core.Bytes(chunk, a.rt.Clock.MonoUs()))
 	a.becomeKnown()
+	a.handOver(ctx)
 }
 
 func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
@@ -136,6 +146,9 @@ func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
 }
 
 func (a *connActor) handshakeLate(ctx actor.Context) {
+	if a.relay != nil { // the timer fired while the login completed
+		return
+	}
 	if engine.ComputesHandshake(a.transport) { // the client waits for the server, which has many to serve
 		a.awaitSession(ctx)
 		return
@@ -147,14 +160,19 @@ func (a *connActor) handshakeLate(ctx actor.Context) {
 
 // streamEnded ends a connection that has failed. One whose client has closed its direction still takes answers.
 func (a *connActor) streamEnded(ctx actor.Context, err error) {
-	if a.core.phase != phaseClosed { // a probe or a client that has said goodbye may go
+	if a.core.phase != phaseClosed && !a.core.operator { // a probe or a client that has said goodbye may go
 		a.rt.Metrics.ConnDropped.Inc()
 	}
 	if err == nil {
 		a.core.InputEnded()
 		return
 	}
-	a.core.close(err.Error(), true)
+	a.abort(ctx, err.Error(), true)
+}
+
+// abort closes the connection without writing its pending output.
+func (a *connActor) abort(ctx actor.Context, reason string, quiet bool) {
+	a.core.close(reason, quiet)
 	a.finish(ctx)
 }
 
@@ -292,6 +310,7 @@ func (a *connActor) finish(ctx actor.Context) {
 		a.handshake.Stop()
 	}
 	a.endStep()
+	a.endRelay()
 	a.stranger.leave()
 	a.rt.Conns.Remove(a.id)
 	a.leaveBudgets()

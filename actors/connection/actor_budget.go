@@ -19,12 +19,12 @@ func (a *connActor) flow(ctx actor.Context) {
 		pending = a.out.Bytes + a.core.waiting()
 	}
 	pause := a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
-		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget
+		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full()
 	held := a.held.Swap(false)
 	if pause == a.paused && !held {
 		return
 	}
-	if pause && !a.paused {
+	if pause && !a.paused && a.relay == nil {
 		a.rt.Metrics.ThrottleWaits.Inc()
 	}
 	a.paused = pause
@@ -65,7 +65,7 @@ func (a *connActor) account(ctx actor.Context) {
 		a.limited = n
 	}
 	kept := int64(0)
-	if a.stuck() {
+	if a.stuck() && a.relay == nil { // the output of operator connections has its own limit
 		kept = int64(memory(a.out.frames, a.out.pieces) + a.core.keeps())
 	}
 	grown := kept - a.kept

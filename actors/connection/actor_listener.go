@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -20,6 +21,9 @@ type ListenerOptions struct {
 	Total   int // connections of all (maxCnxns), 0: no limit
 	// Sessionless is how many connections may have asked for nothing yet (maxSessionlessCnxns), 0: any number.
 	Sessionless int
+	// Operator takes over a connection that carries operator requests, with the identities that its client has proved. It must not
+	// block, and returns false to refuse the connection. If it is nil, the listener accepts no operator connections.
+	Operator func(conn net.Conn, ids []messages.Identity) bool
 }
 
 type (
@@ -34,7 +38,7 @@ type (
 		Options stage.ConnOptions
 		Auth    *auth.Registry
 	}
-	// Hold takes the pipeline away: all connections are closed, and new ones too, until the next Serve.
+	// Hold takes the pipeline away: all connections are closed, and new ones too, until the next Serve. Operator connections are exempt.
 	Hold struct{ Reason string }
 )
 
@@ -52,14 +56,16 @@ type listenerActor struct {
 
 // listenerState outlives a restart of the actor: the socket goes on listening, and the pipeline is still there.
 type listenerState struct {
-	serve    *Serve
-	accepted bool // the acceptor has been started
-	came     engine.Accepted
+	serve     *Serve
+	held      *Serve // the Serve before the last Hold, whose settings apply to operator connections
+	operators operatorPort
+	accepted  bool // the acceptor has been started
+	came      engine.Accepted
 }
 
 // NewListener makes the props of a listener on an acceptor. It serves nobody until it gets a Serve.
 func NewListener(rt *engine.Runtime, acceptor engine.Acceptor, o ListenerOptions) *actor.Props {
-	kept := &listenerState{}
+	kept := &listenerState{operators: operatorPort{serve: o.Operator}}
 	props := rt.SharedProps("listener", func() actor.Actor {
 		return &listenerActor{
 			Supervisor: engine.Supervisor{Rt: rt, Class: func(*actor.PID) engine.FailureClass { return engine.Private }},
@@ -89,7 +95,7 @@ func (k *listenerState) note(msg any) {
 			k.serve = &serve
 		}
 	case Hold:
-		k.serve = nil
+		k.serve, k.held = nil, cmp.Or(k.serve, k.held)
 	}
 }
 
@@ -179,11 +185,17 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		return
 	}
 	s, id := a.kept.serve, a.Rt.Conns.NextID()
+	held := s == nil
+	if held {
+		s = &Serve{Options: a.kept.held.Options, Auth: a.kept.held.Auth}
+	}
+	operators := &a.kept.operators
 	next := &sessionlessConn{all: &a.strangers.count}
 	inbox := new(engine.Inbox)
 	props := a.Rt.InboxProps(inbox, "connection", a.Rt.Dispatchers.Conn(uint64(id)), func() actor.Actor {
 		c := newConnActor(a.Rt, s.Links, s.Options, s.Auth, id, t)
 		c.stranger, c.upToDate = next, inbox.Empty
+		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held
 		return c
 	})
 	pid, err := ctx.SpawnNamed(props, id.String())
@@ -202,8 +214,8 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 
 func (a *listenerActor) rejectReason(host string) string {
 	switch {
-	case a.kept.serve == nil:
-		return "the server is not serving yet"
+	case a.kept.serve == nil && (a.kept.held == nil || a.opts.Operator == nil):
+		return notServing
 	case a.opts.PerHost > 0 && a.hosts[host] >= a.opts.PerHost:
 		return fmt.Sprintf("already %d connections from %s (maxClientCnxns)", a.hosts[host], host)
 	case a.opts.Total > 0 && len(a.children) >= a.opts.Total:

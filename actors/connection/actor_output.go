@@ -14,7 +14,7 @@ const turnSize = 1 << 20
 // write writes as much as the socket accepts without blocking and hands the rest to the transport.
 func (a *connActor) write(ctx actor.Context) {
 	if a.writing {
-		if a.stuck() && a.core.waiting() > a.core.opts.OutputLimit {
+		if a.stuck() && a.relay == nil && a.core.waiting() > a.core.opts.OutputLimit {
 			a.core.close("the client is not reading, and too much output is pending", false)
 			a.finish(ctx)
 		}
@@ -38,6 +38,11 @@ func (a *connActor) write(ctx actor.Context) {
 			return
 		}
 	}
+	if a.relayed {
+		a.relayed = false
+		a.relay.Flushed()
+		return
+	}
 	a.rt.Metrics.Timeline.Replied(a.id, a.stats.LastZxid.Load(), a.rt.Clock.MonoUs)
 	if a.core.report {
 		a.core.report = false
@@ -58,6 +63,9 @@ func (a *connActor) takeOutput() bool {
 		return false
 	}
 	a.out = a.core.TakeOutput()
+	if a.relay != nil {
+		return true
+	}
 	a.rt.Metrics.BytesSent.Add(int64(a.out.Bytes))
 	a.stats.BytesOut.Add(int64(a.out.Bytes))
 	return true

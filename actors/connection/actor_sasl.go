@@ -48,6 +48,7 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		ctx.Stop(a.step.pid)
 		a.endStep()
 		a.send(ctx, a.core.resumeSASL(m, a.rt.Clock.MonoUs()))
+		a.handOver(ctx)
 	case saslTimedOut:
 		if m.step == a.step.step {
 			a.core.close("SASL step timed out after "+saslStepTimeout.String(), false)

@@ -19,6 +19,8 @@ const (
 	phaseWaiting                     // the session is being opened; what arrives waits
 	phaseServing                     // requests
 	phaseProving                     // a step of SASL is being taken; what arrives waits
+	phaseLogin                       // an operator connection may authenticate; see operator.go
+	phaseOperator                    // an operator connection carries HTTP
 	phaseClosed                      // nothing more is read; output still goes out
 )
 
@@ -34,6 +36,10 @@ type Conn struct {
 	admitLarge func(size int, whole bool) bool
 	id         messages.ConnID
 	peer       auth.Peer
+
+	operatorAllowed bool // the port accepts operator connections
+	operatorOnly    bool // the port accepts no other connections, because the server has no pipeline
+	operator        bool // this is an operator connection
 
 	phase      connPhase
 	first      []byte
@@ -80,6 +86,10 @@ func (c *Conn) Bytes(chunk []byte, nowUs int64) messages.Outbox {
 	if c.phase == phaseClosed {
 		return nil
 	}
+	if c.operator {
+		c.first = append(c.first, chunk...)
+		return c.login()
+	}
 	if c.phase == phaseFirstBytes {
 		var word messages.Outbox
 		if chunk, word = c.firstBytes(chunk); chunk == nil {
@@ -105,6 +115,13 @@ func (c *Conn) firstBytes(chunk []byte) ([]byte, messages.Outbox) {
 		return nil, nil
 	}
 	word := string(c.first[:4])
+	if word == jute.OperatorMarker && c.operatorAllowed {
+		return nil, c.startLogin()
+	}
+	if c.operatorOnly {
+		c.close(notServing, true)
+		return nil, nil
+	}
 	allowed, known := c.opts.Words[word]
 	if !known {
 		c.phase = phaseConnect

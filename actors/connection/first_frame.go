@@ -11,8 +11,13 @@ import (
 // bytes.
 const firstFrameMax = 4 << 10
 
-// isSessionless reports whether the client has not sent a request yet.
-func (c *Conn) isSessionless() bool { return c.phase == phaseFirstBytes || c.phase == phaseConnect }
+// notServing is the reason for closing a client's connection while the server has no pipeline.
+const notServing = "the server is not serving yet"
+
+// isSessionless reports whether the client has neither sent a request nor completed an operator login.
+func (c *Conn) isSessionless() bool {
+	return c.phase == phaseFirstBytes || c.phase == phaseConnect || c.operator && (c.phase == phaseLogin || c.phase == phaseProving)
+}
 
 // checkFirstFrame validates the first four bytes of a connection, once they are known not to be a four-letter word.
 func (c *Conn) checkFirstFrame(first []byte) {

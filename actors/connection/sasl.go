@@ -76,8 +76,14 @@ func (c *Conn) resumeSASL(step *saslStep, nowUs int64) messages.Outbox {
 	if c.phase != phaseProving {
 		return nil
 	}
-	c.phase = phaseServing
-	out := append(c.stepTaken(step), c.frames(nowUs)...)
+	var out messages.Outbox
+	if c.operator {
+		c.phase = phaseLogin
+		out = append(c.stepTaken(step), c.login()...)
+	} else {
+		c.phase = phaseServing
+		out = append(c.stepTaken(step), c.frames(nowUs)...)
+	}
 	c.closeIfAnswered()
 	return out
 }
@@ -95,7 +101,9 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	if !s.done {
 		return nil
 	}
-	c.identities = ids
+	if c.identities = ids; c.operator {
+		return nil
+	}
 	return messages.Outbox{}.To(messages.SlotNext, &messages.ConnIdentities{Conn: c.id, Identities: ids})
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"net/netip"
 	"syscall"
 	"time"
 	"unsafe"
@@ -76,6 +77,17 @@ func (s *polledSocket) lend() *Loop {
 
 // Remote implements Transport.
 func (s *polledSocket) Remote() string { return s.remote }
+
+func (s *polledSocket) local() string {
+	address, _ := unix.Getsockname(s.fd) // nil if the socket is closed
+	switch a := address.(type) {
+	case *unix.SockaddrInet4:
+		return netip.AddrPortFrom(netip.AddrFrom4(a.Addr), uint16(a.Port)).String()
+	case *unix.SockaddrInet6:
+		return netip.AddrPortFrom(netip.AddrFrom16(a.Addr).Unmap(), uint16(a.Port)).String()
+	}
+	return ""
+}
 
 // Start implements Transport.
 func (s *polledSocket) Start(received func(chunk []byte, err error)) {

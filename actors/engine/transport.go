@@ -53,3 +53,15 @@ func NextTurn(t Transport, fn func()) bool {
 
 // nextTurn is for NextTurn. TLS needs a loop for that, too.
 func (t *tlsTransport) nextTurn(fn func()) bool { return t.loop != nil && NextTurn(t.inner, fn) }
+
+// LocalAddress returns the ip:port of this side of a transport, or "" if it is unknown. The transport's actor calls it.
+func LocalAddress(t Transport) string {
+	if socket, ok := t.(interface{ local() string }); ok {
+		return socket.local()
+	}
+	return ""
+}
+
+func (t *tlsTransport) local() string { return LocalAddress(t.inner) }
+
+func (t *tcpTransport) local() string { return t.conn.LocalAddr().String() }
