@@ -15,9 +15,11 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/way"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 // latencyCommand returns the latency command. It has its own report format because it also queries the servers.
@@ -27,20 +29,20 @@ func latencyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "latency", Aliases: []string{"way"}, Args: cobra.NoArgs,
 		Short: "Break down write latency by stage and find the busiest actor",
-		Long: `Set random keys while polling the server's admin port. The report shows where the median
+		Long: `Set random keys while polling the servers. The report shows where the median
 write and the slowest writes spent their time, and each kind of actor's busy time per write.
-By default a single client waits for each reply. For an ensemble, pass the admin ports of
-the client's server and of the leader. Each server times its own part with its own clock.`,
+By default a single client waits for each reply. In an ensemble, the client's server and
+the leader are polled. Each server times its own part with its own clock.`,
 		Example: `  troupe bench latency
   troupe bench latency -c 8 -w 32
-  troupe bench latency -s zk2:2181 --admin zk1:8080,zk2:8080`,
+  troupe bench latency -s zk2:2181 --sasl-user amy`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runLatency(c, admin) }
 	f.bind(c)
 	f.bindLoad(c)
 	setDefault(c, "sessions", 1)
-	c.Flags().StringVar(&admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; defaults to port "+
-		adminport.DefaultPort+" on the hosts in --servers")
+	c.Flags().StringVar(&admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; by default the client ports "+
+		"are used")
 	for _, unused := range []string{"html", "png"} {
 		_ = c.Flags().MarkHidden(unused) // fails only if the flag does not exist
 	}
@@ -85,15 +87,20 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	return report.Result.Err()
 }
 
-// adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the admin port of one of the
-// servers under test.
+// adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the ports of the servers
+// under test and of their leader.
 func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminport.Port, err error) {
 	o := adminport.Options{
 		Servers: strings.Join(f.cfg.Servers, ","),
-		HTTP:    connect.NewHTTP(f.cfg.Access.TLS, func() []client.Auth { return f.cfg.Access.Auth }),
+		HTTP: connect.HTTPOptions{
+			TLS: f.cfg.Access.TLS, SASL: f.cfg.Access.SASL, Credentials: func() []client.Auth { return f.cfg.Access.Auth }, NamedAdmin: admin != "",
+		}.Client(),
+	}
+	if admin == "" {
+		return memberPorts(ctx, o, f.cfg.Servers)
 	}
 	for _, o.Admin = range strings.Split(admin, ",") {
-		if o.Admin == "" && admin != "" {
+		if o.Admin == "" {
 			return nil, wrongUse(fmt.Errorf("invalid --admin %q: the list contains an empty address", admin))
 		}
 		if err := o.Check(); err != nil {
@@ -104,6 +111,34 @@ func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminpor
 			return nil, err
 		}
 		ports = append(ports, port)
+	}
+	return ports, nil
+}
+
+// memberPorts returns one port for each of the servers that responds, and for their leader if its client address is reachable.
+func memberPorts(ctx context.Context, o adminport.Options, servers []string) (ports []*adminport.Port, failed error) {
+	seen := map[messages.ServerID]bool{}
+	add := func(server string) (r status.Overview) {
+		o.Servers = server
+		port, err := adminport.Find(ctx, o)
+		if err == nil {
+			err = port.Get(ctx, "/status", nil, &r)
+		}
+		if failed = errors.Join(failed, err); err == nil && !seen[r.Asked] {
+			seen[r.Asked], ports = true, append(ports, port)
+		}
+		return r
+	}
+	for _, server := range servers {
+		r := add(server)
+		for _, m := range r.Members {
+			if m.ID == r.Leader && !seen[m.ID] && m.ClientAddress != "" {
+				add(m.ClientAddress)
+			}
+		}
+	}
+	if len(ports) == 0 {
+		return nil, failed
 	}
 	return ports, nil
 }

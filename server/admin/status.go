@@ -6,15 +6,23 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/clientport"
 )
 
 // statusRoute responds with a status.Report on the whole ensemble, or with the status.Facts of one server: ?member=self for this
-// server, ?member=3 for another.
+// server, ?member=3 for another. A caller without a role gets a status.Overview instead.
 func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
-	switch member := r.URL.Query().Get("member"); member {
-	case "":
+	anonymous := access.CallerOf(r.Context()).Role < access.Viewer
+	switch member := r.URL.Query().Get("member"); {
+	case anonymous && member == "":
+		w.Header().Set(clientport.ReducedHeader, "true")
+		a.writeJSON(w, http.StatusOK, a.status.Report(r.Context()).Overview())
+	case anonymous:
+		http.Error(w, "Not authorized: the details of a member require the role "+access.Viewer.String(), http.StatusForbidden)
+	case member == "":
 		a.writeJSON(w, http.StatusOK, a.status.Report(r.Context()))
-	case "self":
+	case member == "self":
 		a.writeJSON(w, http.StatusOK, a.status.Facts(r.Context()))
 	default:
 		id, err := strconv.ParseUint(member, 10, 8)

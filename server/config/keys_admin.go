@@ -6,6 +6,9 @@ var adminGroup = &keyGroup{
 	keys: []*keyRow{
 		keyBool("admin.enableServer", "true", func(c *Config) any { return &c.Admin.Enabled },
 			"Enables the HTTP admin server.").env("ADMINSERVER_ENABLED").turnedBy(onlyFalse),
+		keyBool("admin.onClientPort", "true", func(c *Config) any { return &c.Admin.OnClientPort },
+			"Accepts operator commands on the client ports, with their TLS and users, even if the HTTP admin server is disabled. A caller "+
+				"without a role sees only the health summary and the members."),
 		keyPort("admin.serverPort", "8080", 0, func(c *Config) any { return &c.Admin.Port },
 			"Port of the admin server. 0 picks a free port."),
 		keyText("admin.serverAddress", "127.0.0.1", func(c *Config) any { return &c.Admin.Address },

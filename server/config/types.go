@@ -134,6 +134,7 @@ type Access struct {
 // Admin is the HTTP admin server and the four-letter words.
 type Admin struct {
 	Enabled             bool
+	OnClientPort        bool          // operator requests are also accepted on the client ports
 	Address             string        // host or address to listen on; "0.0.0.0": all interfaces
 	Port                int           // HTTP port; 0: any free one
 	CommandURL          string        // path under which the commands live

@@ -1,23 +1,49 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/base64"
 	"errors"
 	"net"
 	"net/http"
+	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/clientport"
 )
 
-// NewHTTP creates a client for the servers' HTTP ports. HTTPS uses the same TLS settings as the client port, or the system defaults if
-// settings is nil.
-//
-// If a server demands authentication, the client sends the first digest credential. If TLS settings exist, it never sends the password
-// in plaintext to another machine, because a user who configures TLS expects passwords to be encrypted. The client does not follow
-// redirects, so the password reaches only the requested server.
+// operatorIdleTimeout is how long an unused connection to a client port stays open. It is short, because the connection counts toward the
+// server's limit for clients from this machine.
+const operatorIdleTimeout = 5 * time.Second
+
+// HTTPOptions holds the settings of a client for operator requests.
+type HTTPOptions struct {
+	// TLS applies to client ports and to HTTPS. If it is nil, client ports use plaintext and HTTPS uses the system defaults.
+	TLS func(host string) *tls.Config
+	// SASL authenticates connections to client ports. It may be nil.
+	SASL sasl.Mechanism
+	// Credentials returns the current credentials, of which the first digest credential is used. It may be nil.
+	Credentials func() []client.Auth
+	// NamedAdmin means that the user has named an admin port. Only then is the password of --sasl-user sent to admin ports, as HTTP Basic
+	// credentials, because DIGEST-MD5 otherwise never reveals the password to a server.
+	NamedAdmin bool
+}
+
+// NewHTTP creates a client for operator requests that does not use SASL. See HTTPOptions.Client.
 func NewHTTP(settings func(host string) *tls.Config, credentials func() []client.Auth) *http.Client {
+	return HTTPOptions{TLS: settings, Credentials: credentials}.Client()
+}
+
+// Client creates a client for operator requests to admin ports and client ports.
+//
+// A client port receives the credentials with every request, as it does in a session. An admin port receives them only if it demands
+// authentication. If TLS settings exist, the client never sends a password in plaintext to another machine, because a user who configures
+// TLS expects passwords to be encrypted. The client does not follow redirects, so the password reaches only the requested server.
+func (o HTTPOptions) Client() *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
@@ -29,47 +55,78 @@ func NewHTTP(settings func(host string) *tls.Config, credentials func() []client
 			return nil, errors.Join(err, conn.Close())
 		}
 		var config *tls.Config
-		if settings != nil {
-			config = settings(host)
+		if o.TLS != nil {
+			config = o.TLS(host)
 		}
 		return client.Secure(ctx, conn, address, config)
 	}
+	clientPorts := &http.Transport{
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+			return client.DialOperator(ctx, address, client.Options{TLS: o.TLS, SASL: o.SASL})
+		},
+		IdleConnTimeout: operatorIdleTimeout, ExpectContinueTimeout: transport.ExpectContinueTimeout,
+	}
 	return &http.Client{
-		Transport:     &authTransport{transport, credentials, settings != nil},
+		Transport:     &authTransport{o, transport, clientPorts},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// authTransport retries a request with credentials if the server demands them.
+// authTransport chooses the kind of port for a request and adds the credentials.
 type authTransport struct {
-	http.RoundTripper
-	credentials func() []client.Auth
-	encrypted   bool // never send a password in plaintext
+	o                       HTTPOptions
+	adminPorts, clientPorts http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := t.RoundTripper.RoundTrip(r)
+	if r.URL.Scheme == clientport.Scheme {
+		r = r.Clone(r.Context())
+		r.URL.Scheme = "http"
+		if header := cmp.Or(r.Header.Get("Authorization"), t.digest()); header != "" {
+			r.Header.Set("Authorization", header)
+		}
+		return t.clientPorts.RoundTrip(r)
+	}
+	resp, err := t.adminPorts.RoundTrip(r)
 	if err != nil || resp.StatusCode != http.StatusUnauthorized || r.Body != nil && r.GetBody == nil || r.Header.Get("Authorization") != "" {
 		return resp, err
 	}
-	if t.encrypted && r.URL.Scheme != "https" && !isLoopback(r.URL.Hostname()) {
+	header := cmp.Or(t.digest(), t.basic())
+	if header == "" || t.o.TLS != nil && r.URL.Scheme != "https" && !isLoopback(r.URL.Hostname()) {
 		return resp, nil
 	}
-	for _, a := range t.credentials() {
-		if a.Scheme == messages.SchemeDigest {
-			resp.Body.Close()
-			again := r.Clone(r.Context())
-			if r.GetBody != nil {
-				if again.Body, err = r.GetBody(); err != nil {
-					return nil, err
-				}
-			}
-			again.Header.Set("Authorization", a.Scheme+" "+string(a.Auth))
-			return t.RoundTripper.RoundTrip(again)
+	_ = resp.Body.Close() // only the status was needed
+	again := r.Clone(r.Context())
+	if r.GetBody != nil {
+		if again.Body, err = r.GetBody(); err != nil {
+			return nil, err
 		}
 	}
-	return resp, nil
+	again.Header.Set("Authorization", header)
+	return t.adminPorts.RoundTrip(again)
+}
+
+// digest returns the Authorization header for the first digest credential, or "" if there is none.
+func (t *authTransport) digest() string {
+	if t.o.Credentials == nil {
+		return ""
+	}
+	for _, a := range t.o.Credentials() {
+		if a.Scheme == messages.SchemeDigest {
+			return a.Scheme + " " + string(a.Auth)
+		}
+	}
+	return ""
+}
+
+// basic returns the Authorization header for the SASL user's password, or "" if it must not be sent.
+func (t *authTransport) basic() string {
+	user, ok := t.o.SASL.(*passwordLogin)
+	if !ok || !t.o.NamedAdmin {
+		return ""
+	}
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user.name+":"+user.password))
 }
 
 func isLoopback(host string) bool {

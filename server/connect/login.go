@@ -57,7 +57,13 @@ func (r *resolver) digest(user value) (sasl.Mechanism, error) {
 	if err != nil {
 		return nil, err
 	}
-	return digestmd5.NewClient(digestmd5.Clients, user.text, password), nil
+	return &passwordLogin{digestmd5.NewClient(digestmd5.Clients, user.text, password), user.text, password}, nil
+}
+
+// passwordLogin is a SASL mechanism that keeps its password for admin ports, which do not support SASL.
+type passwordLogin struct {
+	sasl.Mechanism
+	name, password string
 }
 
 func (r *resolver) saslPassword(user value) (string, error) {

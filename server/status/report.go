@@ -23,6 +23,8 @@ type Report struct {
 	Summary string            `json:"summary"` // one line
 	Time    time.Time         `json:"time"`    // by the clock of the queried server
 	Asked   messages.ServerID `json:"asked"`   // the queried server; 0 if it is standalone
+	// Reduced is true if the caller has no role, so that only the fields of an Overview are set.
+	Reduced bool `json:"reduced,omitempty"`
 
 	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; empty if no responding member has one
 	ExpectedVoters int    `json:"expected_voters"` // the highest number that any member expects, or 0

@@ -51,6 +51,7 @@ type Flags struct {
 	Yes     bool
 
 	changes   bool // the command modifies the ensemble
+	secure    bool // TLS is configured
 	access    *connect.Flags
 	context   connect.Context
 	confirmed []string // protected contexts named with --confirm
@@ -63,8 +64,8 @@ func Add(cmd *cobra.Command, changes bool) *Flags {
 	f := &Flags{changes: changes}
 	set := cmd.Flags()
 	set.StringVarP(&f.Servers, "server", "s", DefaultServer, "ensemble members: host:port[,host:port…]; or set $TROUPE_SERVER")
-	set.StringVar(&f.Admin, "admin", "", "admin address of one member: [https://]host:port; or set $TROUPE_ADMIN; defaults to port "+
-		adminport.DefaultPort+" on the hosts in --server")
+	set.StringVar(&f.Admin, "admin", "", "admin address of one member: [https://]host:port; or set $TROUPE_ADMIN; not needed unless "+
+		"the client ports in --server refuse operator commands")
 	set.BoolVar(&f.JSON, "json", false, "print the result as JSON")
 	if changes {
 		set.BoolVarP(&f.Yes, "yes", "y", false, "do not prompt for confirmation")
@@ -99,33 +100,35 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 	}
-	admin := f.Admin
-	if admin == "" && !cmd.Flags().Changed("server") { // no server was specified
-		admin = "127.0.0.1:" + adminport.DefaultPort
-	}
-	f.context = to.Context
+	f.context, f.secure = to.Context, to.TLS != nil
 	if f.changes && to.Context.Current { // users easily forget which context is current
 		fmt.Fprintf(cmd.ErrOrStderr(), "using the current context, %s\n", messages.Printable(to.Context.Name))
 	}
-	ask := connect.NewHTTP(to.TLS, func() []client.Auth { return to.Auth })
+	ask := connect.HTTPOptions{
+		TLS: to.TLS, SASL: to.SASL, Credentials: func() []client.Auth { return to.Auth }, NamedAdmin: f.Admin != "",
+	}.Client()
 	ask = to.Context.Guard(ask, func() error { return f.consent(cmd, "Continue?") })
-	o := adminport.Options{Servers: f.Servers, Admin: admin, HTTP: ask}
+	o := adminport.Options{Servers: f.Servers, Admin: f.Admin, HTTP: ask, AnyEnsemble: !cmd.Flags().Changed("server")}
 	if err := o.Check(); err != nil {
 		return o, UsageError{Err: err}
 	}
 	return o, nil
 }
 
+// UsesTLS reports whether the settings that the HTTP method has resolved enable TLS.
+func (f *Flags) UsesTLS() bool { return f.secure }
+
 // Hint returns a message suffix that explains how to provide credentials, or "" if err is not an authentication error.
 func Hint(err error) string {
 	var e *adminport.Error
 	if errors.As(err, &e) && e.Status == http.StatusUnauthorized {
-		return "; use --auth digest:USER to be prompted for the password, or set user and password in $TROUPE_AUTH for scripts"
+		return "; use --auth digest:USER or --sasl-user USER to be prompted for the password, or set $TROUPE_AUTH or " +
+			"$TROUPE_SASL_PASSWORD for scripts"
 	}
 	return ""
 }
 
-// Port returns the admin port of a member that responds.
+// Port returns a port of a member that accepts operator requests.
 func (f *Flags) Port(ctx context.Context, cmd *cobra.Command) (*adminport.Port, error) {
 	o, err := f.HTTP(cmd)
 	if err != nil {

@@ -129,5 +129,6 @@ func (s *Shell) tellWhere() {
 
 // newHTTP returns the HTTP client for admin requests.
 func (s *Shell) newHTTP() *http.Client {
-	return s.opts.Context.Guard(connect.NewHTTP(s.opts.TLS, s.credentials), nil)
+	o := connect.HTTPOptions{TLS: s.opts.TLS, SASL: s.opts.SASL, Credentials: s.credentials, NamedAdmin: s.opts.Admin != ""}
+	return s.opts.Context.Guard(o.Client(), nil)
 }

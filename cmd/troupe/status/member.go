@@ -46,7 +46,11 @@ func (c *command) showMember(r *status.Report) error {
 	if err != nil {
 		return err
 	}
-	return c.Print(c.cmd, m, func(w io.Writer) {
+	var one any = m
+	if r.Reduced {
+		one = (&status.Report{Members: []status.Member{*m}}).Overview().Members[0]
+	}
+	return c.Print(c.cmd, one, func(w io.Writer) {
 		fmt.Fprintf(w, "server %s: %s\n", idOf(*m), m.State)
 		for _, f := range r.Findings {
 			if f.Member == m.ID {
@@ -65,6 +69,9 @@ func (c *command) showMember(r *status.Report) error {
 			fmt.Fprintf(t, "%s\t%s\n", row[0], printable(row[1]))
 		}
 		_ = t.Flush() // write errors are detected when the command ends
+		if r.Reduced {
+			writeLoginHint(w)
+		}
 	})
 }
 
@@ -103,7 +110,9 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	}
 	add("role", "%s", orDash(m.Role))
 	add("client address", "%s", orDash(m.ClientAddress))
-	add("quorum address", "%s", orDash(strings.Join(m.Addresses, ", ")))
+	if !r.Reduced {
+		add("quorum address", "%s", orDash(strings.Join(m.Addresses, ", ")))
+	}
 	add("behind", "%s", behind(r, *m))
 	f := m.Facts
 	if f == nil {

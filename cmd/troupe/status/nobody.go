@@ -18,7 +18,7 @@ import (
 // fourLetterTimeout is how long a server may take to reply to a four-letter word.
 const fourLetterTimeout = 2 * time.Second
 
-// reportUnreachable handles the case that no member's admin port responds. It prints the addresses that were tried, which servers
+// reportUnreachable handles the case that no member accepts the request. It prints the addresses that were tried, which servers
 // respond on their client ports, and what to do next.
 func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
@@ -30,7 +30,12 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 		fmt.Fprintf(out, "unknown: %s\n  next: troupe status%s --auth digest:USER\n", messages.Printable(err.Error()), c.target)
 		return exitDown
 	}
-	fmt.Fprintf(out, "unknown: no member's admin port is responding\n")
+	if errors.As(err, new(*client.SASLError)) {
+		_, _ = fmt.Fprintf(out, "unknown: %s\n  next: check the user name and password, or omit them to see the health summary\n",
+			messages.Printable(err.Error()))
+		return exitDown
+	}
+	_, _ = fmt.Fprintln(out, "unknown: no member reports its status")
 	var none *adminport.NotFoundError
 	if errors.As(err, &none) {
 		err = none.Tried
@@ -42,8 +47,15 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	if c.Admin == "" || c.cmd.Flags().Changed("server") { // with only --admin given, the default client port may belong to an unrelated server
 		for _, line := range c.probeClientPorts(ctx) {
 			running = running || line.running
-			fmt.Fprintf(out, "  %s\n", messages.Printable(line.text))
+			if line.running || c.Admin != "" { // without --admin, the client port's error is already listed
+				fmt.Fprintf(out, "  %s\n", messages.Printable(line.text))
+			}
 		}
+	}
+	if errors.Is(err, client.ErrUnfit) {
+		_, _ = fmt.Fprint(out, "A server is running, but it does not match the TLS or SASL settings of this command\n"+
+			"  next: troupe help security\n")
+		return exitDown
 	}
 	if running {
 		fmt.Fprint(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or specify "+

@@ -51,19 +51,34 @@ func (c *command) views(ctx context.Context) []status.View {
 	for i, server := range servers {
 		views[i].Server = server
 		all.Go(func() { views[i].Report = c.reportOf(ctx, server) })
-		all.Go(func() { views[i].Mode = status.State(probeClientPort(ctx, server).mode) })
+		if !c.UsesTLS() || c.Admin != "" { // a TLS port would log the plaintext probe as a failed handshake
+			all.Go(func() { views[i].Mode = status.State(probeClientPort(ctx, server).mode) })
+		}
 		all.Go(func() { addresses[i] = resolve(ctx, server) })
 	}
 	all.Wait()
 	var distinct []status.View
 	var seen []string
 	for i, v := range views { // one server listed under two names must not count as two leaders
+		if v.Mode == "" && v.Report != nil {
+			v.Mode = ownMode(v.Report)
+		}
 		if !slices.ContainsFunc(addresses[i], func(a string) bool { return slices.Contains(seen, a) }) {
 			distinct = append(distinct, v)
 		}
 		seen = append(seen, addresses[i]...)
 	}
 	return distinct
+}
+
+// ownMode returns the state of the server that produced a report, or "" if that server is not serving.
+func ownMode(r *status.Report) status.State {
+	for _, m := range r.Members {
+		if m.ID == r.Asked && m.State != status.Looking && m.State != status.Unknown && r.Verdict != status.Down {
+			return m.State
+		}
+	}
+	return ""
 }
 
 // resolve returns the IP addresses of a server, each with its port.
@@ -79,7 +94,7 @@ func resolve(ctx context.Context, server string) (addresses []string) {
 // reportOf returns the report of one server, or nil. With --admin, the server is assumed to use the same admin port number.
 func (c *command) reportOf(ctx context.Context, server string) *status.Report {
 	one := c.port
-	one.Servers = server
+	one.Servers, one.AnyEnsemble = server, false
 	host, clientPort, _ := net.SplitHostPort(server)
 	if one.Admin != "" {
 		scheme, address, found := strings.Cut(one.Admin, "://")
@@ -91,8 +106,8 @@ func (c *command) reportOf(ctx context.Context, server string) *status.Report {
 		one.Admin = scheme + "://" + net.JoinHostPort(host, port)
 	}
 	r, err := report(ctx, one)
-	// Another ensemble on the same host may own that admin port.
-	if err != nil || !slices.ContainsFunc(r.Members, func(m status.Member) bool {
+	// Another ensemble on the same host may own that admin port. Without --admin, adminport.Find has ruled that out.
+	if err != nil || one.Admin != "" && !slices.ContainsFunc(r.Members, func(m status.Member) bool {
 		return m.Facts != nil && (strings.HasSuffix(m.Facts.ClientAddress, ":"+clientPort) ||
 			strings.HasSuffix(m.Facts.SecureClientAddress, ":"+clientPort))
 	}) {

@@ -40,7 +40,8 @@ type command struct {
 }
 
 const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the cause of any problem, and the
-command to run next. Given the id or host of a member, it shows that member in detail.
+command to run next. Given the id or host of a member, it shows that member in detail. A caller without a role
+sees only the health summary and the members.
 
 Exit codes: 0 ok; 1 degraded: clients are served, but fault tolerance is reduced or a resource is running out; 2 down, or no
 member responds.`
@@ -98,7 +99,7 @@ func (c *command) run() error {
 		return c.reportUnreachable(ctx, err)
 	}
 	if c.member == "" {
-		err = c.Print(c.cmd, r, func(w io.Writer) { c.write(w, r) })
+		err = c.Print(c.cmd, document(r), func(w io.Writer) { c.write(w, r) })
 	} else {
 		err = c.showMember(r)
 	}
@@ -106,6 +107,14 @@ func (c *command) run() error {
 		return err
 	}
 	return exit(r)
+}
+
+// document returns the JSON form of a report. A reduced report omits the withheld fields, which would otherwise appear as zeros.
+func document(r *status.Report) any {
+	if r.Reduced {
+		return r.Overview()
+	}
+	return r
 }
 
 // exit returns the exit code for a report as an error, or nil if the ensemble is healthy.

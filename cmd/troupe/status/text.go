@@ -20,6 +20,10 @@ func (c *command) write(w io.Writer, r *status.Report) {
 		return
 	}
 	fmt.Fprintln(w)
+	if r.Reduced {
+		writeOverview(w, r)
+		return
+	}
 	table(w, r)
 	fmt.Fprintln(w)
 	for _, line := range metricLines(r) {

@@ -56,7 +56,7 @@ func line(out io.Writer, r *status.Report, failed error) error {
 		r = &status.Report{Verdict: status.Down, Summary: "no member's admin port is responding: " + failed.Error(), Time: time.Now().UTC(),
 			Findings: []status.Finding{}, Members: []status.Member{}}
 	}
-	return json.NewEncoder(out).Encode(r)
+	return json.NewEncoder(out).Encode(document(r))
 }
 
 // redraw overwrites the screen without clearing it first, to avoid flicker.

@@ -30,17 +30,37 @@ func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Port, e.Text) }
 // Do sends a request and returns the response, whose body the caller must close. Any status other than 2xx results in an *Error. A
 // request body is sent only after the server has answered with 100 Continue.
 func (p *Port) Do(ctx context.Context, method, path string, query url.Values, body io.Reader) (*http.Response, error) {
-	target := p.base + path
+	q := request{method: method, target: path}
 	if len(query) > 0 {
-		target += "?" + query.Encode()
+		q.target += "?" + query.Encode()
 	}
-	r, err := http.NewRequestWithContext(ctx, method, target, body)
+	if body != nil {
+		q.body = &retryableBody{Reader: body}
+	}
+	if p.fallback != nil {
+		return p.fallback.send(ctx, p, q)
+	}
+	return p.send(ctx, q)
+}
+
+// request is a request that is not yet bound to a port.
+type request struct {
+	method string
+	target string         // the path and the query
+	body   *retryableBody // nil if there is none
+}
+
+func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
+	var body io.Reader
+	if q.body != nil {
+		body = q.body.Reader // lets net/http determine the length
+	}
+	r, err := http.NewRequestWithContext(ctx, q.method, p.base+q.target, body)
 	if err != nil {
 		return nil, err
 	}
-	if body != nil {
-		sent := &retryableBody{Reader: body}
-		r.Body, r.GetBody = sent, sent.again
+	if q.body != nil {
+		r.Body, r.GetBody = q.body, q.body.again
 		r.Header.Set("Expect", "100-continue")
 	}
 	resp, err := p.http.Do(r)
@@ -48,6 +68,9 @@ func (p *Port) Do(ctx context.Context, method, path string, query url.Values, bo
 		var inner *url.Error // unwrapped because it repeats the address
 		if errors.As(err, &inner) {
 			err = inner.Err
+		}
+		if strings.HasPrefix(err.Error(), p.String()+": ") {
+			return nil, err
 		}
 		return nil, fmt.Errorf("%s: %w", p, err)
 	}
@@ -114,6 +137,7 @@ func (p *Port) document(ctx context.Context, method, path string, query url.Valu
 	}
 	defer resp.Body.Close()
 	if document == nil {
+		_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxErrorSize)) // lets the next request reuse the connection
 		return nil
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxJSONSize)).Decode(document); err != nil {

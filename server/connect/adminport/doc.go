@@ -1,3 +1,3 @@
-// Package adminport locates the admin port of an ensemble member and sends requests to it. Any member will do, because each one answers
-// for the whole ensemble.
+// Package adminport sends operator requests to a member of an ensemble. It prefers the member's client port, which needs no further
+// address and knows the client's identities, and falls back to the admin port.
 package adminport

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/clientport"
 )
 
 // DefaultPort is the default admin port.
@@ -23,11 +25,14 @@ const findTimeout = 3 * time.Second
 
 // Options identifies an ensemble and the HTTP client to reach it with.
 type Options struct {
-	// Servers lists client addresses as host:port[,host:port…]. Find searches for the admin port on the same hosts.
+	// Servers lists client addresses as host:port[,host:port…]. Find tries them first, and then the admin port on the same hosts.
 	Servers string
 	// Admin is the address of the admin port, as [https://]host:port. If it is empty, Find searches for it.
 	Admin string
-	HTTP  *http.Client // see connect.NewHTTP
+	HTTP  *http.Client // see connect.HTTPOptions
+	// AnyEnsemble means that Servers is a default and not the user's choice. If those servers do not respond, Find accepts the default admin
+	// port regardless of its ensemble.
+	AnyEnsemble bool
 }
 
 // Check validates the addresses without contacting any server.
@@ -50,38 +55,82 @@ func isPort(text string) bool {
 	return err == nil && n > 0
 }
 
-// NotFoundError is returned by Find when no admin port is found.
+// NotFoundError is returned by Find when neither a client port nor an admin port accepts operator requests.
 type NotFoundError struct {
 	Tried error // errors from the ports that were tried
 }
 
 // Error implements error.
 func (e *NotFoundError) Error() string {
-	return fmt.Sprintf("no admin port found on any member; specify one with --admin HOST:PORT: %v", e.Tried)
+	return fmt.Sprintf("no server accepts operator commands; check --server, or specify an admin port with --admin HOST:PORT: %v", e.Tried)
 }
 
 // Unwrap returns the errors from the ports that were tried.
 func (e *NotFoundError) Unwrap() error { return e.Tried }
 
-// Port is the admin port of a member.
+// Port is a port of a member that accepts operator requests: its client port or its admin port. It is safe for concurrent use.
 type Port struct {
 	base string // scheme://host:port
 	http *http.Client
+	// fallback is used for requests that a client port denies. It is nil for an admin port.
+	fallback *fallback
 }
 
-// String returns the port's base URL.
-func (p *Port) String() string { return p.base }
+// String returns the address of a client port, or the base URL of an admin port.
+func (p *Port) String() string { return strings.TrimPrefix(p.base, clientport.Scheme+"://") }
 
-// Find returns the admin port of a member of the ensemble. It skips a host whose DefaultPort belongs to a different ensemble.
+// IsClientPort reports whether requests are sent to a client port.
+func (p *Port) IsClientPort() bool { return p.fallback != nil }
+
+// Find returns a port of a member of the ensemble. Unless o.Admin is set, it prefers the client ports in o.Servers. If none of them accepts
+// operator requests, it tries DefaultPort on the same hosts, and skips a host on which that port belongs to a different ensemble.
 func Find(ctx context.Context, o Options) (*Port, error) {
 	if o.Admin != "" {
 		base, err := baseURL(o.Admin)
-		return &Port{base, o.HTTP}, err
+		return &Port{base: base, http: o.HTTP}, err
+	}
+	p, err := FindClientPort(ctx, o)
+	var none *NotFoundError
+	if !errors.As(err, &none) {
+		return p, err
 	}
 	servers, _, err := client.ParseServers(o.Servers)
 	if err != nil {
 		return nil, err
 	}
+	p, tried := findDefault(ctx, o.HTTP, servers, o.AnyEnsemble)
+	if p != nil {
+		return p, nil
+	}
+	return nil, &NotFoundError{errors.Join(none.Tried, joinUnique(tried))}
+}
+
+// FindClientPort returns one of the client ports in o.Servers that accepts operator requests, or a *NotFoundError. If a server refuses
+// the SASL credentials, it returns that error instead, because trying another kind of port would hide a wrong password.
+func FindClientPort(ctx context.Context, o Options) (*Port, error) {
+	servers, _, err := client.ParseServers(o.Servers)
+	if err != nil {
+		return nil, err
+	}
+	p, tried := first(ctx, servers, func(ctx context.Context, server string) (*Port, error) { return probeClientPort(ctx, o.HTTP, server) })
+	if p != nil {
+		p.fallback = &fallback{servers: servers}
+		return p, nil
+	}
+	err = joinUnique(tried)
+	if refused := (*client.SASLError)(nil); errors.As(err, &refused) {
+		return nil, refused
+	}
+	return nil, &NotFoundError{err}
+}
+
+// findDefault returns the default admin port on one of the servers' hosts, or nil and the reason for each server.
+func findDefault(ctx context.Context, c *http.Client, servers []string, anyEnsemble bool) (*Port, []error) {
+	return first(ctx, servers, func(ctx context.Context, server string) (*Port, error) { return probe(ctx, c, server, anyEnsemble) })
+}
+
+// first tries all servers concurrently and returns the first port that is found, or nil and the error for each server.
+func first(ctx context.Context, servers []string, try func(context.Context, string) (*Port, error)) (*Port, []error) {
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
 	errs := make([]error, len(servers))
@@ -89,7 +138,7 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	var all sync.WaitGroup
 	for i, server := range servers {
 		all.Go(func() {
-			p, err := probe(ctx, o.HTTP, server)
+			p, err := try(ctx, server)
 			if errs[i] = err; err == nil {
 				found <- p
 			}
@@ -102,7 +151,16 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	if p := <-found; p != nil {
 		return p, nil
 	}
-	return nil, &NotFoundError{joinUnique(errs)}
+	return nil, errs
+}
+
+// probeClientPort checks that a client port accepts operator requests. Any HTTP response proves that.
+func probeClientPort(ctx context.Context, c *http.Client, server string) (*Port, error) {
+	p := &Port{base: (&url.URL{Scheme: clientport.Scheme, Host: server}).String(), http: c}
+	if err := p.Get(ctx, "/healthz", nil, nil); err != nil && !errors.As(err, new(*Error)) {
+		return nil, err
+	}
+	return p, nil
 }
 
 // joinUnique is like errors.Join but drops duplicates, which occur when several members share a host.
@@ -117,17 +175,22 @@ func joinUnique(errs []error) error {
 }
 
 // probe checks that the default admin port on the host of the given client address belongs to the same ensemble as that address.
-func probe(ctx context.Context, c *http.Client, server string) (*Port, error) {
+// If anyEnsemble is true, it only checks that the port responds.
+func probe(ctx context.Context, c *http.Client, server string, anyEnsemble bool) (*Port, error) {
 	host, port, err := net.SplitHostPort(server)
 	if err != nil {
 		return nil, err
 	}
-	p := &Port{"http://" + net.JoinHostPort(host, DefaultPort), c}
+	p := &Port{base: "http://" + net.JoinHostPort(host, DefaultPort), http: c}
 	var found struct {
 		Clients []string
 		Members []struct{ Client string }
 	}
-	if err := p.Get(ctx, "/members", nil, &found); err != nil {
+	err = p.Get(ctx, "/members", nil, &found)
+	if anyEnsemble && (err == nil || errors.As(err, new(*Error))) {
+		return p, nil
+	}
+	if err != nil {
 		return nil, err
 	}
 	for _, m := range found.Members {

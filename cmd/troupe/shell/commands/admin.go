@@ -44,10 +44,7 @@ type admin struct {
 
 // adminAt returns the admin server at [https://]host:port[/path] without contacting it. The path is the server's admin.commandURL.
 func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
-	o := adminport.Options{Admin: address, HTTP: env.HTTP}
-	if o.HTTP == nil {
-		o.HTTP = connect.NewHTTP(nil, func() []client.Auth { return nil })
-	}
+	o := adminport.Options{Admin: address, HTTP: env.httpClient()}
 	if strings.HasPrefix(address, ":") {
 		o.Admin = "127.0.0.1" + address
 	}
@@ -59,8 +56,16 @@ func (env *Env) adminAt(ctx context.Context, address string) (admin, error) {
 	return admin{port, "/" + cmp.Or(strings.Trim(path, "/"), "commands")}, nil
 }
 
-// findAdmin returns the admin server that --admin specifies. Without that flag, it probes the default admin port on the hosts of the
-// session's servers. If the leads argument is true, only the leader's admin server is accepted.
+func (env *Env) httpClient() *http.Client {
+	if env.HTTP == nil {
+		return connect.NewHTTP(nil, nil)
+	}
+	return env.HTTP
+}
+
+// findAdmin returns the admin server that --admin specifies. Without that flag, it prefers the client ports of the session's servers. For
+// ZooKeeper and earlier releases it probes the default admin port on their hosts. If the leads argument is true, it then prefers the
+// leader's admin server.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if env.Admin != "" {
 		return env.adminAt(ctx, env.Admin)
@@ -69,20 +74,31 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 	if err != nil {
 		return admin{}, err
 	}
+	port, err := adminport.FindClientPort(ctx, adminport.Options{Servers: env.Servers, HTTP: env.httpClient()})
+	if err == nil {
+		return admin{port, "/commands"}, nil
+	}
+	var none *adminport.NotFoundError
+	if !errors.As(err, &none) {
+		return admin{}, err
+	}
 	var failed []error
+	var follower admin
 	for _, server := range servers {
 		found, err := env.adminOf(ctx, server)
-		if err == nil && leads {
-			err = found.checkLeader(ctx)
-		}
-		if err == nil {
+		if err == nil && (!leads || found.leads(ctx)) {
 			return found, nil
 		}
-		if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several servers may share a host
+		if err == nil {
+			follower = found
+		} else if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several servers may share a host
 			failed = append(failed, err)
 		}
 	}
-	return admin{}, errors.Join(failed...)
+	if follower.port != nil {
+		return follower, nil
+	}
+	return admin{}, errors.Join(append(failed, none.Tried)...)
 }
 
 // adminOf finds the admin server that belongs to the given client address. It verifies the match, because on a host with several
@@ -117,15 +133,10 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	return found, nil
 }
 
-func (a admin) checkLeader(ctx context.Context) error {
+// leads reports whether the server states that it is the leader.
+func (a admin) leads(ctx context.Context) bool {
 	var answer leaderAnswer
-	if err := a.ask(ctx, http.MethodGet, "leader", nil, &answer); err != nil {
-		return err
-	}
-	if !answer.Leads {
-		return fmt.Errorf("the server at %s is not the leader; the leader is server %d at %s", a.port, answer.ID, answer.Host)
-	}
-	return nil
+	return a.ask(ctx, http.MethodGet, "leader", nil, &answer) == nil && answer.Leads
 }
 
 // ask runs an admin command and decodes the response into the answer argument. If the response contains an error, ask returns that

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
@@ -161,8 +162,7 @@ func (env *Env) readMembers(ctx context.Context, file string) (string, error) {
 
 func leaderCommand() *Command {
 	return &Command{
-		Name: "leader", About: "prints the current leader, as reported by an admin server: the one given with --admin, or one found on the " +
-			"hosts in --server",
+		Name: "leader", About: "prints the current leader",
 		Example: "leader", Local: true, Run: runLeader,
 	}
 }
@@ -180,20 +180,45 @@ func runLeader(ctx context.Context, env *Env, _ Arguments) error {
 		return err
 	}
 	var answer leaderAnswer
-	if err := server.ask(ctx, http.MethodGet, "leader", nil, &answer); err != nil {
+	if server.port.IsClientPort() {
+		answer, err = server.leaderFromStatus(ctx)
+	}
+	if answer.ID == 0 && err == nil { // the command also explains why there is no leader
+		err = server.ask(ctx, http.MethodGet, "leader", nil, &answer)
+	}
+	if err != nil {
 		return err
 	}
 	return env.Show(answer, func() { env.printf("server %d at %s is the leader\n", answer.ID, answer.Host) })
 }
 
+// leaderFromStatus takes the leader from the health summary if the caller has no role, which the command leader requires. It returns the
+// zero value if the caller has a role.
+func (a admin) leaderFromStatus(ctx context.Context) (leaderAnswer, error) {
+	var r status.Overview
+	if err := a.callPath(ctx, http.MethodGet, "/status", nil, &r); err != nil || !r.Reduced {
+		return leaderAnswer{}, err
+	}
+	for _, m := range r.Members {
+		if m.ID == r.Leader && m.ID != 0 {
+			host, _, _ := net.SplitHostPort(m.ClientAddress) // the address is empty if it is unknown
+			return leaderAnswer{Leads: r.Asked == m.ID, ID: int(m.ID), Host: host}, nil
+		}
+	}
+	return leaderAnswer{}, fmt.Errorf("there is no leader: %s", r.Summary)
+}
+
 func moveLeaderCommand() *Command {
 	return &Command{
 		Name: "move-leader", Usage: "id",
-		About:   "transfers leadership to another server; if the current leader does not use the default admin port, pass it with --admin",
+		About:   "transfers leadership to another server",
 		Example: "move-leader 2",
 		Least:   1, Most: 1, Local: true, Run: runMoveLeader,
 	}
 }
+
+// notLeader starts the error with which a follower rejects the command move_leader.
+const notLeader = "this server is not the leader"
 
 func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	id, err := strconv.ParseUint(a.Word(0), 10, 8)
@@ -206,7 +231,12 @@ func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	}
 	var answer struct{ From, To int }
 	to := url.Values{"to": {strconv.FormatUint(id, 10)}}
-	if err := server.ask(ctx, http.MethodPost, "move_leader", to, &answer); err != nil {
+	err = server.ask(ctx, http.MethodPost, "move_leader", to, &answer)
+	// The command validates the id on any member, but only the leader executes it. The route forwards the request to the leader.
+	if err != nil && strings.HasPrefix(err.Error(), notLeader) {
+		err = server.callPath(ctx, http.MethodPost, "/move-leader", to, &answer)
+	}
+	if err != nil {
 		return err
 	}
 	return env.Show(movedJSON{From: answer.From, To: answer.To}, func() {

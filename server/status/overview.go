@@ -1,0 +1,120 @@
+package status
+
+import (
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Overview is the part of a Report that a caller without a role may see: the health summary and the members. Its JSON fields have the
+// same names as those of a Report, so it decodes into one.
+type Overview struct {
+	Reduced      bool              `json:"reduced"` // always true
+	Verdict      Severity          `json:"verdict"`
+	Summary      string            `json:"summary"`
+	Time         time.Time         `json:"time"`
+	Asked        messages.ServerID `json:"asked"`
+	Leader       messages.ServerID `json:"leader"`
+	Voters       int               `json:"voters"`
+	VotersInStep int               `json:"voters_in_step"`
+	Writable     bool              `json:"writable"`
+	OneMoreLoss  bool              `json:"one_more_loss_stops_writes"`
+	Findings     []Finding         `json:"findings"`
+	Members      []MemberOverview  `json:"members"`
+}
+
+// MemberOverview is the part of a Member that a caller without a role may see.
+type MemberOverview struct {
+	ID            messages.ServerID `json:"id"`
+	Role          string            `json:"role"`
+	State         State             `json:"state"`
+	ClientAddress string            `json:"client_address"`
+	Answered      bool              `json:"answered"`
+	Earlier       bool              `json:"earlier_release"`
+	LagZxids      *int64            `json:"lag_zxids"`
+	LagSeconds    *int64            `json:"lag_seconds"`
+}
+
+// publicFindings lists the findings whose text mentions only members and their states. Any other text may contain paths, settings,
+// releases or error messages, so an Overview replaces it.
+var publicFindings = map[string]bool{
+	NoQuorum: true, NoLeader: true, TwoLeaders: true, OneMoreLoss: true, NoSpare: true, MemberStuck: true, MemberBehind: true,
+	NoMember: true, FollowsZooKeeper: true, ServersDisagree: true,
+}
+
+// publicTexts holds the replacements. The word "it" at the start stands for the member that the finding is about.
+var publicTexts = map[string]string{
+	NotServing:      "it is not serving clients",
+	LeaderSilent:    "it is the leader and does not respond; writes are unavailable",
+	MemberAway:      "it is unreachable",
+	MemberSilent:    "it does not respond",
+	MemberOut:       "it is not following the leader",
+	MemberExcluded:  "it does not vote",
+	Memberships:     "it has a different membership than the leader",
+	EnsembleIDs:     "it belongs to a different ensemble",
+	DigestMismatch:  "it has different data and serves no clients",
+	SecondLeader:    "it was removed by a recovery but still serves clients",
+	PeerRefused:     "it is refused by another member",
+	EarlierRelease:  "it runs an earlier release",
+	LogFull:         "it has a full disk and accepts no writes",
+	DiskLow:         "it is low on disk space",
+	DiskFillsUp:     "it is running out of disk space",
+	SlowFsync:       "it has a slow disk",
+	FewFiles:        "it is running out of file descriptors",
+	Expires:         "it has a certificate or CRL that must be renewed",
+	Releases:        "the members run different releases",
+	NoBackup:        "there is no valid backup",
+	OldBackup:       "the last backup is overdue",
+	NoZooKeeper:     "no server can reach a ZooKeeper leader, so writes are waiting",
+	AwaitsBootstrap: "waiting for more servers to bootstrap the ensemble",
+	FewVoters:       "the ensemble has fewer voters than expected",
+}
+
+// Overview returns the part of the report that a caller without a role may see.
+func (r *Report) Overview() *Overview {
+	a := &assessment{Report: &Report{Leader: r.Leader, Voters: r.Voters, VotersInStep: r.VotersInStep, Findings: []Finding{}}}
+	if r.Verdict == OK {
+		a.summary = r.Summary
+	}
+	for _, f := range r.Findings {
+		a.Findings = append(a.Findings, r.public(f))
+	}
+	a.conclude()
+	o := &Overview{
+		Reduced: true, Verdict: r.Verdict, Summary: a.Summary, Time: r.Time, Asked: r.Asked, Leader: r.Leader, Voters: r.Voters,
+		VotersInStep: r.VotersInStep, Writable: r.Writable, OneMoreLoss: r.OneMoreLoss, Findings: a.Findings, Members: []MemberOverview{},
+	}
+	for _, m := range r.Members {
+		o.Members = append(o.Members, MemberOverview{
+			ID: m.ID, Role: m.Role, State: m.State, ClientAddress: m.ClientAddress, Answered: m.Answered, Earlier: m.Earlier,
+			LagZxids: m.LagZxids, LagSeconds: m.LagSeconds,
+		})
+	}
+	return o
+}
+
+// public returns a finding without its details.
+func (r *Report) public(f Finding) Finding {
+	if !strings.HasPrefix(f.Next, "troupe ") || strings.Contains(f.Next, "/") {
+		f.Next = "troupe help troubleshooting"
+	}
+	if publicFindings[f.Code] {
+		return f
+	}
+	text, known := publicTexts[f.Code]
+	if !known {
+		text = "it has the finding " + f.Code
+	}
+	if rest, aboutMember := strings.CutPrefix(text, "it "); aboutMember {
+		subject := &Member{ID: f.Member}
+		for i := range r.Members {
+			if r.Members[i].ID == f.Member {
+				subject = &r.Members[i]
+			}
+		}
+		text = subject.name() + " " + rest
+	}
+	f.Text = text
+	return f
+}
