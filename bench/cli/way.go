@@ -19,7 +19,6 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
-	"github.com/troupekeeper/troupe/server/status"
 )
 
 // latencyCommand returns the latency command. It has its own report format because it also queries the servers.
@@ -115,10 +114,19 @@ func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminpor
 	return ports, nil
 }
 
+// membership is the part of a status report that identifies the servers.
+type membership struct {
+	Asked, Leader messages.ServerID
+	Members       []struct {
+		ID            messages.ServerID
+		ClientAddress string `json:"client_address"`
+	}
+}
+
 // memberPorts returns one port for each of the servers that responds, and for their leader if its client address is reachable.
 func memberPorts(ctx context.Context, o adminport.Options, servers []string) (ports []*adminport.Port, failed error) {
 	seen := map[messages.ServerID]bool{}
-	add := func(server string) (r status.Overview) {
+	add := func(server string) (r membership) {
 		o.Servers = server
 		port, err := adminport.Find(ctx, o)
 		if err == nil {
