@@ -19,6 +19,14 @@ func TestFindAdminMatchesServer(t *testing.T) {
 			fmt.Fprint(w, `{"client_port":2191,"error":null}`)
 			return
 		}
+		switch r.URL.Path {
+		case "/commands/move_leader":
+			_, _ = fmt.Fprint(w, `{"error":"this server is not the leader; send the request to the leader, server 3"}`)
+			return
+		case "/move-leader":
+			_, _ = fmt.Fprint(w, `{"from":3,"to":2}`)
+			return
+		}
 		fmt.Fprint(w, `{"is_leader":false,"leader_id":3,"leader_ip":"10.0.0.3","error":null}`)
 	}))
 	defer server.Close()
@@ -31,11 +39,11 @@ func TestFindAdminMatchesServer(t *testing.T) {
 		{"127.0.0.1:2191", "leader", conf + leader, "server 3 at 10.0.0.3 is the leader"},
 		{"127.0.0.1:2192,127.0.0.1:2191/app", "leader", conf + conf + leader, "server 3 at 10.0.0.3 is the leader"},
 		{"127.0.0.1:2192", "leader", conf, "another server, with client port 2191 instead of 2192\nspecify it with --admin host:port"},
-		{"127.0.0.1:2191", "move-leader 2", conf + leader, "is not the leader; the leader is server 3 at 10.0.0.3"},
+		{"127.0.0.1:2191", "move-leader 2", conf + leader + "/commands/move_leader /move-leader ", "server 2 took over leadership from server 3"},
 	} {
 		asked = ""
 		var out strings.Builder
-		if err := run(t.Context(), &Env{Out: &out, Servers: c.servers, adminPort: port}, c.line); err != nil {
+		if err := run(t.Context(), &Env{Out: &out, Servers: c.servers, adminPort: port, HTTP: server.Client()}, c.line); err != nil {
 			out.WriteString(Explain(err))
 		}
 		if asked != c.asked || !strings.Contains(out.String(), c.want) {
