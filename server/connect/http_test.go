@@ -81,7 +81,11 @@ func TestPasswordsStayOffTheNetwork(t *testing.T) {
 		network := &fakeNetwork{}
 		request := httptest.NewRequest(http.MethodGet, strings.TrimSuffix(c.url, "/"), nil)
 		request.Body = nil
-		answer, err := (&authTransport{network, annsCredentials, c.encrypted}).RoundTrip(request)
+		o := HTTPOptions{Credentials: annsCredentials}
+		if c.encrypted {
+			o.TLS = func(string) *tls.Config { return nil }
+		}
+		answer, err := (&authTransport{o: o, adminPorts: network}).RoundTrip(request)
 		if err != nil || network.asked != c.asked {
 			t.Errorf("%+v: asked %d times, %v", c, network.asked, err)
 		}
