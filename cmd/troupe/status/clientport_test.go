@@ -70,13 +70,14 @@ func TestClientPortWithTLS(t *testing.T) {
 		"ssl.keyStore.location": ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location": ca.Trust(),
 		"admin.auth": "true", "X509AuthenticationProvider.superUser": "CN=ann",
 	})
+	const degraded = 1 // test certificates expire within an hour
 	ann := ca.Store(certtest.Named("ann"))
 	for _, address := range []string{e.Address(1), e.Server(1).SecureClientAddress()} {
 		args := []string{"--server", address, "--tls-trust-store", ca.Trust()}
-		if out := awaitStatus(t, 0, append(args, "--tls-key-store", ann)...); !strings.Contains(out, "disk free") {
+		if out := awaitStatus(t, degraded, append(args, "--tls-key-store", ann)...); !strings.Contains(out, "disk free") {
 			t.Errorf("with a certificate at %s: %s", address, out)
 		}
-		if out := awaitStatus(t, 0, args...); !strings.Contains(out, loginHint) {
+		if out := awaitStatus(t, degraded, args...); !strings.Contains(out, loginHint) || strings.Contains(out, ".pem") {
 			t.Errorf("without a certificate at %s: %s", address, out)
 		}
 	}

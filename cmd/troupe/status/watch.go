@@ -53,7 +53,7 @@ func (c *command) follow(ctx context.Context) error {
 // line writes a report as one line of JSON. If no member responded, it writes a placeholder report with the status down.
 func line(out io.Writer, r *status.Report, failed error) error {
 	if failed != nil {
-		r = &status.Report{Verdict: status.Down, Summary: "no member's admin port is responding: " + failed.Error(), Time: time.Now().UTC(),
+		r = &status.Report{Verdict: status.Down, Summary: "no member reports its status: " + failed.Error(), Time: time.Now().UTC(),
 			Findings: []status.Finding{}, Members: []status.Member{}}
 	}
 	return json.NewEncoder(out).Encode(document(r))
@@ -64,7 +64,7 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 	const home, restOfLine, restOfScreen = "\x1b[H", "\x1b[K", "\x1b[J"
 	var text bytes.Buffer
 	if failed != nil {
-		fmt.Fprintf(&text, "unknown: no member's admin port is responding\n%s\n", printable(failed.Error()))
+		fmt.Fprintf(&text, "unknown: no member reports its status\n%s\n", printable(failed.Error()))
 	} else {
 		c.write(&text, r)
 	}
@@ -78,7 +78,7 @@ func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
 // would change on every poll.
 func changes(r *status.Report, failed error) string {
 	if failed != nil {
-		return "unknown: no member's admin port is responding\n"
+		return "unknown: no member reports its status\n"
 	}
 	text := fmt.Sprintf("%s: ", r.Verdict)
 	if r.Leader != 0 {
