@@ -94,8 +94,8 @@ func Explain(err error) string {
 	case errors.Is(err, errNoAdmin) && errors.Is(err, client.ErrUnfit):
 		return capital(err.Error()) + remedy(err)
 	case errors.Is(err, errAdminRejects):
-		return err.Error() + "\nauthenticate with --auth digest:user or a certificate (--tls-key-store); over a network, " +
-			"use --admin https://host:port so that TLS protects the password"
+		return err.Error() + "\nauthenticate with --auth digest:user, --sasl-user or a certificate (--tls-key-store); over a network, " +
+			"use TLS to protect a digest password"
 	case errors.Is(err, errNoAdmin):
 		return capital(err.Error()) + "\nspecify it with --admin host:port (admin.serverPort in the configuration); by default, " +
 			"an admin server is reachable only from its own machine"
