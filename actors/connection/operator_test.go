@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -31,6 +32,26 @@ func TestOperatorLogin(t *testing.T) {
 	c.Bytes(append(frame(nil), "GET /"...), 0)
 	if c.phase != phaseOperator || string(c.first) != "GET /" || c.isSessionless() {
 		t.Errorf("phase %v with input %q", c.phase, c.first)
+	}
+}
+
+// slowLogin makes a mechanism run its steps outside the connection, as Kerberos does.
+type slowLogin struct{ sasl.Mechanism }
+
+func (slowLogin) Slow() bool { return true }
+
+func TestOperatorLoginWaitsForASlowStep(t *testing.T) {
+	c := loggingIn(t)
+	p := c.auth.SASL()
+	p.Mechanism = slowLogin{p.Mechanism}
+	_, out := send(c, 1, []byte{})
+	if c.Bytes(frame(nil), 0); len(out) != 1 || c.phase != phaseProving || !c.isSessionless() {
+		t.Fatalf("phase %v during the step, messages %v", c.phase, out)
+	}
+	step := out[0].Msg.(*saslStep)
+	step.run()
+	if out := c.resumeSASL(step, 0); len(out) != 0 || c.phase != phaseOperator || len(c.identities) != 1 {
+		t.Errorf("after an incomplete exchange: phase %v, identities %v, messages %v", c.phase, c.identities, out)
 	}
 }
 

@@ -37,7 +37,8 @@ func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
 	idlers := newIdleConns(maxIdleOperators)
 	p := &httpPort{listener: queue, done: make(chan struct{}), http: &http.Server{
-		Handler: idlers.markActive(atDefaultCommandURL(c.CommandURL, a.served)), ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: idlers.changed,
+		Handler:  idlers.markActive(atDefaultCommandURL(c.CommandURL, a.served)),
+		ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: idlers.changed,
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			return access.WithClientPort(rememberConn(ctx, conn), conn.(*operatorConn).ids)
 		},

@@ -91,7 +91,9 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 		}
 		if err == nil {
 			follower = found
-		} else if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several servers may share a host
+			continue
+		}
+		if !slices.ContainsFunc(failed, func(other error) bool { return other.Error() == err.Error() }) { // several servers may share a host
 			failed = append(failed, err)
 		}
 	}

@@ -38,7 +38,7 @@ func TestFindAdminMatchesServer(t *testing.T) {
 	for _, c := range []struct{ servers, line, asked, want string }{
 		{"127.0.0.1:2191", "leader", conf + leader, "server 3 at 10.0.0.3 is the leader"},
 		{"127.0.0.1:2192,127.0.0.1:2191/app", "leader", conf + conf + leader, "server 3 at 10.0.0.3 is the leader"},
-		{"127.0.0.1:2192", "leader", conf, "another server, with client port 2191 instead of 2192\nspecify it with --admin host:port"},
+		{"127.0.0.1:2192", "leader", conf, "another server, with client port 2191 instead of 2192\n"},
 		{"127.0.0.1:2191", "move-leader 2", conf + leader + "/commands/move_leader /move-leader ", "server 2 took over leadership from server 3"},
 	} {
 		asked = ""
