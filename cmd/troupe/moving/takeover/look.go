@@ -102,6 +102,9 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 		l.Stage, l.Zxid = TakenOver, at.String()
 		m.noteRestarted(l)
 		return l, nil
+	case err != nil && flag == "" && !slices.ContainsFunc(r.Members, followsZooKeeper):
+		l.explainNotFollowing(false)
+		return l, nil
 	case err != nil:
 		return nil, err
 	case slices.ContainsFunc(l.ZooKeeper, func(s Sight) bool { return s.Mode == "standalone" }):
@@ -160,11 +163,13 @@ func (m *migration) noteRestarted(l *Look) {
 	}
 }
 
+func followsZooKeeper(m takeover.Member) bool { return m.State != nil && m.State.Following != nil }
+
 // explainNotFollowing records why no Troupe server is connected to a ZooKeeper leader.
 func (l *Look) explainNotFollowing(isAlive bool) {
 	any := false
 	for _, one := range l.Troupe.Members {
-		if one.State != nil && one.State.Following != nil {
+		if followsZooKeeper(one) {
 			any = true
 			if reason := one.State.Following.Reason; reason != "" {
 				l.note("server %d: %s", one.ID, reason)
