@@ -316,8 +316,9 @@ func (s *Server) environment() *command.Environment {
 func (s *Server) startRole(reg *auth.Registry) (err error) {
 	root := s.runtime.System.Root
 	c := s.config.Client
-	limits := connection.ListenerOptions{
-		PerHost: c.MaxPerIP, Total: c.MaxTotal, Sessionless: c.MaxSessionless, Operator: s.admin.ServeClientPort(),
+	limits := connection.ListenerOptions{PerHost: c.MaxPerIP, Total: c.MaxTotal, Sessionless: c.MaxSessionless}
+	if s.config.Admin.OnClientPort {
+		limits.Operator = s.admin.ServeClientPort()
 	}
 	if s.listener, err = root.SpawnNamed(connection.NewListener(s.runtime, s.client, limits), "listener"); err != nil {
 		return err

@@ -28,12 +28,9 @@ type operatorConn struct {
 }
 
 // ServeClientPort starts serving the admin routes to operator connections from the client port, until Close is called. It returns the
-// function that hands over such a connection; see connection.ListenerOptions.Operator. It returns nil if admin.onClientPort is false.
+// function that hands over such a connection; see connection.ListenerOptions.Operator.
 func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	c := a.env.Config.Admin
-	if !c.OnClientPort {
-		return nil
-	}
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
 	idlers := newIdleConns(maxIdleOperators)
 	p := &httpPort{listener: queue, done: make(chan struct{}), http: &http.Server{
