@@ -128,6 +128,7 @@ func DefaultPolicy() *Policy {
 		LongFunctions: map[string]int{},
 
 		Exceptions: []Exception{
+			{"new-package", "server/restore/preview", "its types are part of the restore reports, which cmd prints"},
 			{"new-package", "server/userfile", "bench and cmd need it too"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},

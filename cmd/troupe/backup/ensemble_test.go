@@ -62,7 +62,8 @@ func TestDryRunTellsValuesFromTimestamps(t *testing.T) {
 				t.Errorf("scope %q: want %q in %s", scope, want, out)
 			}
 		}
-		if out = must[string](t)(run(append(args, "--json")...)); !strings.Contains(out, `"metadata_only": 1`) || strings.Contains(out, "base64") {
+		out = must[string](t)(run(append(args, "--json")...))
+		if !strings.Contains(out, `"metadata_only": 1`) || strings.Contains(out, "base64") {
 			t.Errorf("scope %q, without --diff: %s", scope, out)
 		}
 	}
