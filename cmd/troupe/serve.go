@@ -107,6 +107,7 @@ func (f *serveFlags) run(cmd *cobra.Command, args []string) error {
 	if err := servePprof(f.pprof, conf.Admin); err != nil {
 		return err
 	}
+	os.Args = withoutRestore(os.Args)
 	o := server.Options{Config: conf, Restore: f.restore, Progress: recoveryProgress(conf.Logging), Manual: manualPages()}
 	return server.Serve(o, warnings, func(out io.Writer, s *server.Server) { printScreen(out, s, conf) })
 }
@@ -185,4 +186,17 @@ func servePprof(address string, c config.Admin) error {
 	guarded := admin.OnlyKnownNames(c, address, l.Addr(), mux)
 	go func() { _ = (&http.Server{Handler: guarded, ReadHeaderTimeout: 5 * time.Second}).Serve(l) }()
 	return nil
+}
+
+// withoutRestore removes --restore and its value from a command line. A restart re-executes os.Args, and --restore fails on a server
+// that already has data.
+func withoutRestore(args []string) (kept []string) {
+	for i := 0; i < len(args); i++ {
+		if args[i] == "--restore" {
+			i++
+		} else if !strings.HasPrefix(args[i], "--restore=") {
+			kept = append(kept, args[i])
+		}
+	}
+	return kept
 }

@@ -170,10 +170,7 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 	if !isatty.IsTerminal(os.Stdin.Fd()) {
 		return UsageError{Err: errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
 	}
-	fmt.Fprint(cmd.ErrOrStderr(), question+" [y/N] ")
-	var answer string
-	_, _ = fmt.Fscanln(os.Stdin, &answer)
-	if a := strings.ToLower(answer); a == "y" || a == "yes" {
+	if a := strings.ToLower(strings.TrimSpace(prompt(cmd, question+" [y/N] "))); a == "y" || a == "yes" {
 		return nil
 	}
 	return errors.New("nothing was changed")
@@ -183,11 +180,7 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 func (f *Flags) consent(cmd *cobra.Command, question string) error {
 	var answer func(string) string
 	if isatty.IsTerminal(os.Stdin.Fd()) {
-		answer = func(question string) string {
-			fmt.Fprint(cmd.ErrOrStderr(), question)
-			line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
-			return line
-		}
+		answer = func(question string) string { return prompt(cmd, question) }
 	}
 	if f.agreed {
 		return nil
@@ -195,4 +188,25 @@ func (f *Flags) consent(cmd *cobra.Command, question string) error {
 	err := f.context.Consent(question, f.confirmed, answer)
 	f.agreed = err == nil
 	return err
+}
+
+// prompt prints a question and returns the line that the user types. It returns "" after Ctrl-C, which the commands catch and which
+// therefore would not interrupt the read.
+func prompt(cmd *cobra.Command, question string) string {
+	interrupted := make(chan os.Signal, 1)
+	signal.Notify(interrupted, os.Interrupt, syscall.SIGTERM)
+	defer signal.Stop(interrupted)
+	fmt.Fprint(cmd.ErrOrStderr(), question)
+	answer := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
+		answer <- line
+	}()
+	select {
+	case line := <-answer:
+		return line
+	case <-interrupted:
+		fmt.Fprintln(cmd.ErrOrStderr())
+		return ""
+	}
 }
