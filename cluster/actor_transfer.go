@@ -218,8 +218,8 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 	next.established(ctx, func() { next.keepClients(ctx, was) })
 }
 
-// keepClients sends the pipeline's new stages to the client connections. The argument was is the server's role before the transfer.
-// With leaderServes=no, the new leader disconnects its clients, and the old leader has no clients.
+// keepClients sends the pipeline's new stages to the client connections. The server's role before the transfer is passed in `was`. With
+// leaderServes=no, the new leader disconnects its clients, and the old leader has no clients.
 func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
 	if s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
 		for _, l := range s.m.Listeners {

@@ -82,10 +82,10 @@ func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
 	return o, nil
 }
 
-// FinishRecovery executes the stored order, if any, on the state recovered from disk. It can resume after a crash at any step. The
-// order is discarded if this server has since logged other transactions, because that means the server regained a quorum. The argument
-// configured is the membership in this server's configuration. The recovered membership takes precedence until the operator changes the
-// configured membership.
+// FinishRecovery applies the pending `troupe recover` order, if any, to the state loaded from disk. It can resume after a crash at any
+// step. The order is discarded if this server has since logged other transactions, because that means the server regained a quorum. The
+// membership in this server's configuration is passed in `configured`. The recovered membership takes precedence until the operator changes
+// the configured membership.
 func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*RecoveryOrder, error) {
 	o, err := s.StoredRecovery()
 	if o == nil || err != nil {

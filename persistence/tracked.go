@@ -111,7 +111,8 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 	return nil
 }
 
-// anchor starts probing the format file and the log directory as they are now. The caller holds the lock.
+// anchor creates probes for the current format file and log directory, so that later checks detect if either is removed or replaced. The
+// caller holds the lock.
 func (t *trackedFS) anchor() {
 	t.anchors = []*trackedFile{{path: t.dir.format, probe: t.Probe(t.dir.format)}, {path: t.dir.LogDir, probe: t.Probe(t.dir.LogDir)}}
 }

@@ -46,7 +46,7 @@ func TestHandshakesTakeTurns(t *testing.T) {
 	h.enter(false, step("a"))
 	h.enter(false, step("b"))
 	h.enter(false, step("c"))
-	h.leave() // a waits for its client
+	h.leave() // handshake "a" frees its slot while it waits for the client
 	h.enter(true, step("a again"))
 	for range 3 {
 		h.leave()

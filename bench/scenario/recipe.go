@@ -15,7 +15,7 @@ import (
 // This file has the code that the recipes share: creating an empty parent node, and abandoning sessions whose watch event does not
 // arrive.
 
-// recipe returns a scenario for a load that works under its own parent node, which starts out empty.
+// recipe returns a scenario whose workload runs below a dedicated, initially empty znode.
 func recipe(name, title string, start func(load.Part, string) load.Load) load.Scenario {
 	parent := func(k keyspace.Keyspace) string { return k.Root + "/" + name }
 	return load.Scenario{

@@ -137,8 +137,8 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	}})
 }
 
-// startTimeline is called when a server starts to serve at a zxid. If this is the first server to serve after a recovery, the history
-// is rewound to the last transaction that is also in the data of the server chosen for the recovery.
+// startTimeline is called when a server starts to serve at a zxid. If this is the first server to serve after a recovery, startTimeline
+// truncates the history after the last transaction that the chosen survivor also has.
 func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	var epoch uint32
 	for e := range maps.Keys(o.recoveries) {

@@ -24,8 +24,8 @@ func (c *Client) isPlain() bool {
 	return c.plain[c.server]
 }
 
-// notePlain marks the server as plain if its reply to call shows that it lacks the operations for large trees. The caller must hold
-// c.mu.
+// notePlain records that the server does not support the large-tree operations, if the reply to the given call shows this. The caller must
+// hold c.mu.
 func (c *Client) notePlain(call *Call, code messages.ErrCode) {
 	if code != messages.ErrUnimplemented || call.Op != messages.OpChildrenPage && call.Op != messages.OpWalk {
 		return

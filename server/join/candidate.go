@@ -258,7 +258,7 @@ func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Si
 	if err != nil {
 		return silent
 	}
-	defer session.Close() //nolint:errcheck // its session ends by itself otherwise
+	defer session.Close() //nolint:errcheck // if Close fails, the session expires anyway
 	text, _, err := session.Config(ctx, false)
 	if err != nil {
 		return Sighting{Address: silent.Address, Problem: err.Error()}

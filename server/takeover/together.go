@@ -43,7 +43,8 @@ func clientOf(s *State, line messages.Member) string {
 }
 
 // NoteEnd makes the members record ZooKeeper's last zxid before ZooKeeper is shut down, so that an interrupted takeover can be resumed.
-// Zero clears the record because ZooKeeper resumes. NoteEnd fails unless a quorum of the members has reached that zxid.
+// If `at` is 0, NoteEnd clears the record; use this when ZooKeeper is going to resume service. Otherwise it fails unless a quorum of the
+// members has reached that zxid.
 func (s *Service) NoteEnd(ctx context.Context, at Zxid) (*Report, error) {
 	asked, cancel := context.WithTimeout(ctx, stateTimeout)
 	answers := members.AskAll[bool](asked, s.o.Members, callEnded, at)

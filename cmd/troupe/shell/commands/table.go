@@ -73,7 +73,7 @@ func (env *Env) printTree(tree *yaml.Node) {
 }
 
 // rowsIn returns the rows of a document. If the document is a list, or has only scalar fields and one list, the rows are that list's
-// elements, and the name result is the list's field name. Otherwise each field is a row.
+// elements. If a field holds the list, rowsIn also returns that field's name. In any other document, each field is a row.
 func rowsIn(tree *yaml.Node) (rows *yaml.Node, name string) {
 	if tree.Kind != yaml.MappingNode {
 		return tree, ""
