@@ -265,7 +265,7 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 	}
 	if n > available {
 		return nil, fmt.Errorf("%s has only %s free, which is not enough for the backup: free up space or use another member",
-			dir, messages.FormatSize(int64(free)))
+			dir, messages.FormatSize(free))
 	}
 	then, _, err := restore.LoadUpload(a.env.FS, name)
 	return then, err
