@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// maxIdleOperators is the maximum number of operator connections without a request in progress. It is lower than maxIdleConns, because
-	// these connections count toward the limits for clients.
+	// maxIdleOperators is the maximum number of operator connections on which no caller with a role has a request in progress. Other
+	// requests do not protect a connection, because anyone could then occupy all operator connections with slow requests. The limit is lower
+	// than maxIdleConns, because these connections count toward the limits for clients.
 	maxIdleOperators = 32
 	// operatorBacklog is how many operator connections may wait for the HTTP server to accept them.
 	operatorBacklog = 128
@@ -32,10 +33,9 @@ type operatorConn struct {
 func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	c := a.env.Config.Admin
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
-	idlers := newIdleConns(maxIdleOperators)
 	p := &httpPort{listener: queue, done: make(chan struct{}), http: &http.Server{
-		Handler:  idlers.markActive(atDefaultCommandURL(c.CommandURL, a.served)),
-		ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: idlers.changed,
+		Handler:  limitBodyTime(maxTransferLag, atDefaultCommandURL(c.CommandURL, a.served)),
+		ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: a.operators.changed,
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			return access.WithClientPort(rememberConn(ctx, conn), conn.(*operatorConn).ids)
 		},

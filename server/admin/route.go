@@ -64,6 +64,9 @@ func (a *Server) guarded(r *route) http.Handler {
 		q, rejection := a.authorizer.Authorize(q, r.rule(q))
 		switch {
 		case rejection == nil:
+			if access.AtClientPort(q) && access.CallerOf(q.Context()).Role >= access.Viewer {
+				a.operators.keep(q)
+			}
 			h.ServeHTTP(w, q)
 		case r.reject != nil:
 			r.reject(w, q, rejection)

@@ -40,6 +40,7 @@ type Server struct {
 	prober     *probes.Prober
 	slots      expensiveSlots
 	served     http.Handler // serves the admin port and the operator calls on the client port; set even if admin.enableServer is false
+	operators  *idleConns   // the operator connections on the client port that may be evicted
 	ports      []*httpPort
 	main       *httpPort    // nil when admin.enableServer is false
 	feed       http.Handler // nil if there is no change feed
@@ -67,7 +68,7 @@ type httpPort struct {
 func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env)}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
-	a.slots = newExpensiveSlots()
+	a.slots, a.operators = newExpensiveSlots(), newIdleConns(maxIdleOperators)
 	a.stopTimer = beginPeriods(env.Runtime.Metrics)
 	a.status = status.Start(env, a.metricsText)
 	env.ExpectedVoters = a.status.ExpectedVoters
@@ -192,7 +193,8 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	}
 	idlers := newIdleConns(maxIdleConns)
 	p := &httpPort{listener: listener, secure: secure, done: make(chan struct{}), http: &http.Server{
-		Handler: idlers.markActive(h), ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
+		Handler:  idlers.markActive(limitBodyTime(maxTransferLag, h)),
+		ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
 		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
 	}}
 	a.ports = append(a.ports, p)

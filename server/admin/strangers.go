@@ -65,9 +65,14 @@ func (w *idleConns) remove(c net.Conn) {
 // markActive returns a handler that stops tracking a connection once its request has arrived.
 func (w *idleConns) markActive(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
-			w.remove(c)
-		}
+		w.keep(r)
 		next.ServeHTTP(out, r)
 	})
+}
+
+// keep protects the connection of a request from eviction until the response is complete.
+func (w *idleConns) keep(r *http.Request) {
+	if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
+		w.remove(c)
+	}
 }

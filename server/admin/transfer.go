@@ -113,6 +113,18 @@ func (p *pacedWriter) FlushError() error {
 // Unwrap gives http.ResponseController access to the connection.
 func (p *pacedWriter) Unwrap() http.ResponseWriter { return p.ResponseWriter }
 
+// limitBodyTime limits the time for receiving a request's body, unless the handler sets its own deadline. Otherwise a body that never
+// arrives would hold the connection forever, because net/http waits for it even after a rejection. The deadline ends with the body, so it
+// does not limit the handler.
+func limitBodyTime(limit time.Duration, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength != 0 {
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // fails only if the connection is closed
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
 // pacedBody is a request body without an overall time limit, whose reads fail if the client sends too slowly.
 type pacedBody struct {
 	body    io.Reader
