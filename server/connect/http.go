@@ -93,7 +93,7 @@ func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return resp, err
 	}
 	header := cmp.Or(t.digest(), t.basic())
-	if header == "" || t.o.TLS != nil && r.URL.Scheme != "https" && !isLoopback(r.URL.Hostname()) {
+	if header == "" || clientport.IsAnonymous(r.Context()) || t.o.TLS != nil && r.URL.Scheme != "https" && !isLoopback(r.URL.Hostname()) {
 		return resp, nil
 	}
 	_ = resp.Body.Close() // only the status was needed

@@ -16,7 +16,8 @@ import (
 const detailTimeout = time.Second
 
 // fallback sends the requests that a client port denies to the ensemble's default admin port. That port may be open to everyone, or
-// recognize a local user.
+// recognize a local user. It never receives credentials: the client port has already found them insufficient, and the default port may
+// belong to another program.
 type fallback struct {
 	servers []string
 	search  sync.Once
@@ -25,8 +26,9 @@ type fallback struct {
 }
 
 func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http.Response, error) {
+	anonymous := clientport.Anonymously(ctx)
 	if f.served.Load() {
-		resp, err := f.admin.send(ctx, q)
+		resp, err := f.admin.send(anonymous, q)
 		if !denied(err) || !q.repeatable() {
 			return resp, err
 		}
@@ -42,14 +44,14 @@ func (f *fallback) send(ctx context.Context, clientPort *Port, q request) (*http
 		if reduced {
 			timeout = detailTimeout
 		}
-		searching, cancel := context.WithTimeout(ctx, timeout)
+		searching, cancel := context.WithTimeout(anonymous, timeout)
 		defer cancel()
 		f.admin, _ = findDefault(searching, clientPort.http, f.servers, false) // without an admin port, the client port's response applies
 	})
 	if f.admin == nil {
 		return resp, err
 	}
-	other, otherErr := f.admin.send(ctx, q)
+	other, otherErr := f.admin.send(anonymous, q)
 	if denied(otherErr) || reduced && otherErr != nil {
 		return resp, err
 	}
