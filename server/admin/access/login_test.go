@@ -148,3 +148,16 @@ func TestRefusalsAreAudited(t *testing.T) {
 		t.Errorf("audit log %q, want %q", lines, want)
 	}
 }
+
+// TestRootACLAddressOnClientPort checks that an ip entry in the ACL of / does not make the clients in that network admins.
+func TestRootACLAddressOnClientPort(t *testing.T) {
+	s := newSetup(t, nil)
+	s.root = append(s.root, messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "ip", ID: "10.0.0.0/8"}})
+	for header, want := range map[string]Role{"ip": Nobody, "digest guest:pw": Nobody, "digest owner:pw": Admin, "digest super:pw": Admin} {
+		r := requestFrom(WithClientPort(t.Context(), nil), "10.0.0.1")
+		r.Header.Set("Authorization", header)
+		if r, _ := s.authorizer.Authorize(r, Rule{Need: Admin}); CallerOf(r.Context()).Role != want {
+			t.Errorf("%q has the role %v, want %v", header, CallerOf(r.Context()).Role, want)
+		}
+	}
+}

@@ -27,9 +27,15 @@ type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
 
-// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /.
+// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /. On the
+// client port, an ip entry in that ACL counts only for the owner: every client in that network would otherwise be able to bypass the
+// stricter ACLs below /.
 func (z *Authorizer) grant(c *Caller, ids []messages.Identity) Role {
-	if c.authenticated && z.ownsRoot(c.rootACL, ids, false) {
+	named := ids
+	if c.clientPort && !c.owner {
+		named = slices.DeleteFunc(slices.Clone(ids), func(id messages.Identity) bool { return id.Scheme == messages.SchemeIP })
+	}
+	if c.authenticated && z.ownsRoot(c.rootACL, named, false) {
 		return Admin
 	}
 	return z.listed(c, ids)
