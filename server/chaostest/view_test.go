@@ -139,7 +139,9 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		if slices.Min(zxids) != slices.Max(zxids) {
 			return fmt.Errorf("they are at %v", zxids)
 		}
-		views, readErr = e.views(ctx, conns)
+		if views, readErr = e.views(ctx, conns); errors.Is(readErr, client.ErrConnectionLoss) {
+			return readErr // a member whose disk has space again resynchronizes, and drops its clients meanwhile
+		}
 		for i, v := range views {
 			if v.zxid != views[0].zxid {
 				return fmt.Errorf("%v is at %v, %v at %v", e.present()[0], views[0].zxid, e.present()[i], v.zxid)
