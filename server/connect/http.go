@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
+	"github.com/troupekeeper/troupe/server/internal/peeruser"
 )
 
 // operatorIdleTimeout is how long an unused connection to a client port stays open. It is short, because the connection counts toward the
@@ -62,7 +63,11 @@ func (o HTTPOptions) Client() *http.Client {
 	}
 	clientPorts := &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
-			return client.DialOperator(ctx, address, client.Options{TLS: o.TLS, SASL: o.SASL})
+			conn, err := client.DialOperator(ctx, address, client.Options{TLS: o.TLS, SASL: o.SASL})
+			if err != nil {
+				return nil, err
+			}
+			return peeruser.Announce(conn), nil
 		},
 		IdleConnTimeout: operatorIdleTimeout, ExpectContinueTimeout: transport.ExpectContinueTimeout,
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/internal/peeruser"
 )
 
 // Options configures an Authorizer.
@@ -53,9 +52,6 @@ type Authorizer struct {
 
 // New creates an Authorizer.
 func New(o Options) *Authorizer {
-	if o.PeerUser == nil {
-		o.PeerUser = peeruser.Lookup
-	}
 	now := o.Runtime.Clock.MonoUs
 	return &Authorizer{o: o, attempts: attempts{now: now, expiry: map[string]int64{}}, audited: attempts{now: now, expiry: map[string]int64{}}}
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"sync"
+
+	"github.com/troupekeeper/troupe/server/internal/peeruser"
 )
 
 // peerUser holds the result of looking up the user at the other end of a connection.
@@ -44,9 +46,21 @@ func (z *Authorizer) fromOwner(r *http.Request) (owner bool, obstacle string) {
 	if !ok {
 		peer = &peerUser{}
 	}
-	peer.once.Do(func() { peer.uid, peer.err = z.o.PeerUser(from, at.AddrPort()) })
+	peer.once.Do(func() { peer.uid, peer.err = z.lookUpUser(r, from, at.AddrPort()) })
 	if peer.err != nil {
 		return false, fmt.Sprintf("The server cannot identify the local user (%v), so a login is required", peer.err)
 	}
 	return peer.uid == 0 || peer.uid == os.Geteuid(), ""
+}
+
+// lookUpUser returns the user of a local connection. On the client port the connection must have been announced, because a TCP proxy
+// in front of that port cannot mark its requests with a header.
+func (z *Authorizer) lookUpUser(r *http.Request, client, server netip.AddrPort) (int, error) {
+	switch {
+	case z.o.PeerUser != nil:
+		return z.o.PeerUser(client, server)
+	case AtClientPort(r):
+		return peeruser.LookupAnnounced(client, server)
+	}
+	return peeruser.Lookup(client, server)
 }
