@@ -318,7 +318,7 @@ func (s *Server) startRole(reg *auth.Registry) (err error) {
 	c := s.config.Client
 	limits := connection.ListenerOptions{PerHost: c.MaxPerIP, Total: c.MaxTotal, Sessionless: c.MaxSessionless}
 	if s.config.Admin.OnClientPort {
-		limits.Operator = s.admin.ServeClientPort()
+		limits.Operator = &connection.OperatorHandler{Serve: s.admin.ServeClientPort()}
 	}
 	if s.listener, err = root.SpawnNamed(connection.NewListener(s.runtime, s.client, limits), "listener"); err != nil {
 		return err

@@ -21,9 +21,15 @@ type ListenerOptions struct {
 	Total   int // connections of all (maxCnxns), 0: no limit
 	// Sessionless is how many connections may have asked for nothing yet (maxSessionlessCnxns), 0: any number.
 	Sessionless int
-	// Operator takes over a connection that carries operator requests, with the identities that its client has proved. It must not
-	// block, and returns false to refuse the connection. If it is nil, the listener accepts no operator connections.
-	Operator func(conn net.Conn, ids []messages.Identity) bool
+	// Operator receives the connections that carry operator requests. If it is nil, the listener accepts none.
+	Operator *OperatorHandler
+}
+
+// OperatorHandler receives operator connections. ListenerOptions refers to it by pointer in order to stay comparable.
+type OperatorHandler struct {
+	// Serve takes over a connection, with the identities that its client has proved. It must not block, and returns false to refuse
+	// the connection.
+	Serve func(conn net.Conn, ids []messages.Identity) bool
 }
 
 type (
@@ -65,7 +71,10 @@ type listenerState struct {
 
 // NewListener makes the props of a listener on an acceptor. It serves nobody until it gets a Serve.
 func NewListener(rt *engine.Runtime, acceptor engine.Acceptor, o ListenerOptions) *actor.Props {
-	kept := &listenerState{operators: operatorPort{serve: o.Operator}}
+	kept := &listenerState{}
+	if o.Operator != nil {
+		kept.operators.serve = o.Operator.Serve
+	}
 	props := rt.SharedProps("listener", func() actor.Actor {
 		return &listenerActor{
 			Supervisor: engine.Supervisor{Rt: rt, Class: func(*actor.PID) engine.FailureClass { return engine.Private }},

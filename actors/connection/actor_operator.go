@@ -18,7 +18,7 @@ const maxOperatorConns = 128
 
 // operatorPort is the state that the operator connections of a listener share.
 type operatorPort struct {
-	serve func(net.Conn, []messages.Identity) bool // see ListenerOptions.Operator
+	serve func(net.Conn, []messages.Identity) bool // see OperatorHandler
 	open  atomic.Int64
 }
 

@@ -29,7 +29,7 @@ type operatorConn struct {
 }
 
 // ServeClientPort starts serving the admin routes to operator connections from the client port, until Close is called. It returns the
-// function that hands over such a connection; see connection.ListenerOptions.Operator.
+// function that hands over such a connection; see connection.OperatorHandler.
 func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	c := a.env.Config.Admin
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
