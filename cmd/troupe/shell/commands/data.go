@@ -11,8 +11,8 @@ import (
 )
 
 // dataForms is the help text that explains how to pass data to a command.
-const dataForms = ". The data may be @FILE, or - for standard input. To store such an argument literally, put -- before it, or quote it " +
-	"at the shell's prompt"
+const dataForms = ". The data may be @FILE, or - for standard input. To store a literal - or a value that starts with @, put -- " +
+	"before it. In the interactive shell, you can quote it instead"
 
 // dataMax is the maximum data size in bytes. It is larger than any server accepts in one request.
 const dataMax = 64 << 20
