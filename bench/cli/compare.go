@@ -33,6 +33,7 @@ type compareFlags struct {
 	out       string
 	noInstall bool
 	both      bool
+	goals     bool
 	quiet     bool
 }
 
@@ -65,6 +66,7 @@ The raw results, the table, an HTML report, a PNG image and the server logs go t
 	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
 	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
 	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
+	set.BoolVar(&f.goals, "goals", false, "also show the Troupe project's own performance goals and whether they are reached")
 	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
 	set.StringVarP(&f.out, "out", "o", "bench-compare", "directory for the raw results, the table and the server logs")
 	return c
@@ -131,7 +133,11 @@ func (f *compareFlags) run(c *cobra.Command) error {
 func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, stop func()) {
 	ctx, stop = signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	clear = func() {}
-	if !f.quiet && screen.Width(c.ErrOrStderr()) > 0 {
+	if f.quiet {
+		f.cfg.Say = func(string) {}
+		return ctx, clear, stop
+	}
+	if screen.Width(c.ErrOrStderr()) > 0 {
 		f.cfg.Progress, clear = load.ProgressLine(c.ErrOrStderr())
 	}
 	f.cfg.Say = func(line string) {
@@ -209,6 +215,7 @@ func (f *compareFlags) subjects() error {
 func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Comparison) error {
 	var failed error
 	for _, comparison := range comparisons {
+		comparison.HideGoals = !f.goals
 		if err := comparison.WriteTextWithin(c.OutOrStdout(), screen.Width(c.OutOrStdout())); err != nil {
 			return err
 		}

@@ -37,6 +37,10 @@ type Comparison struct {
 	Rounds   int               `json:"rounds"`
 	Notes    []string          `json:"notes,omitempty"` // what went otherwise than planned
 	Samples  []Sample          `json:"samples"`
+	// Unanswered lists the measurements that received no answer within the measured time. They have no sample.
+	Unanswered []Attempt `json:"unanswered,omitempty"`
+	// HideGoals omits the project's goals from the text and from the HTML report.
+	HideGoals bool `json:"-"`
 }
 
 // comparer carries out a comparison.
@@ -191,6 +195,9 @@ const maxRuns = 6
 // tryMeasure runs one measure under load. A run that a pause of the server outlasts measures nothing, so it is repeated with twice the
 // duration.
 func (c *comparer) tryMeasure(ctx context.Context, m loadMeasure, cfg load.Config) (*load.Result, error) {
+	if m.name == measureHalf && m.rate == 0 {
+		return &load.Result{}, nil // The mixed load received no answer, so there is no rate to halve.
+	}
 	cfg.Sessions, cfg.Window, cfg.Rate = m.sessions, m.window, m.rate
 	cfg.Warmup, cfg.Duration, cfg.SkipPrepare = c.cfg.MeasureWarmup, c.cfg.Measure, true
 	for runs := 1; ; runs++ {
@@ -280,8 +287,18 @@ func (c *comparer) config(addresses []string, pids []int) load.Config {
 	return cfg
 }
 
-// add keeps a figure and says it.
+// add records the result of a measurement.
 func (c *comparer) add(measure, subject string, round int, value float64, r *load.Result) {
-	c.out.Samples = append(c.out.Samples, Sample{Measure: measure, Subject: subject, Round: round, Value: value, Result: r})
-	c.cfg.Say(fmt.Sprintf("  %-9s %-32s %s", subject, measure, figure.Value(value)))
+	c.addSample(Sample{Measure: measure, Subject: subject, Round: round, Value: value, Result: r})
+}
+
+// addSample records a sample, or that its measurement received no answer, and reports it as a status line.
+func (c *comparer) addSample(s Sample) {
+	text := noAnswer
+	if s.answered() {
+		c.out.Samples, text = append(c.out.Samples, s), figure.Value(s.Value)
+	} else {
+		c.out.Unanswered = append(c.out.Unanswered, s.attempt())
+	}
+	c.cfg.Say(fmt.Sprintf("  %-9s %-32s %s", s.Subject, s.Measure, text))
 }

@@ -180,6 +180,5 @@ func (c *comparer) outage(ctx context.Context, servers *subject.Servers, o *fail
 
 // addMedian keeps the median of several figures, and all of them.
 func (c *comparer) addMedian(measure, subject string, round int, values []float64) {
-	c.add(measure, subject, round, figure.Of(values).Median, nil)
-	c.out.Samples[len(c.out.Samples)-1].Values = values
+	c.addSample(Sample{Measure: measure, Subject: subject, Round: round, Value: figure.Of(values).Median, Values: values})
 }

@@ -30,10 +30,10 @@ func (g Goal) Reached() bool {
 // GoalsTitle is the title of the table of goals.
 const GoalsTitle = "goals"
 
-// GoalRows returns the goals as table rows, starting with a header row. It returns nil if no goal was measured.
+// GoalRows returns the goals as table rows, starting with a header row. It returns nil if no goal was measured or HideGoals is set.
 func (c *Comparison) GoalRows() [][]string {
 	goals := c.Goals()
-	if len(goals) == 0 {
+	if len(goals) == 0 || c.HideGoals {
 		return nil
 	}
 	rows := [][]string{{"measure", "unit", c.judged(), "goal", "result"}}

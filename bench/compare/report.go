@@ -15,7 +15,7 @@ import (
 func (c *Comparison) values(measure, subject string, of func(Sample) (float64, bool)) map[int]float64 {
 	out := make(map[int]float64)
 	for _, s := range c.Samples {
-		if s.Measure != measure || s.Subject != subject {
+		if s.Measure != measure || s.Subject != subject || !s.answered() {
 			continue
 		}
 		if v, ok := of(s); ok {
@@ -28,7 +28,7 @@ func (c *Comparison) values(measure, subject string, of func(Sample) (float64, b
 func sampleValue(s Sample) (float64, bool) { return s.Value, true }
 
 func sampleServerCPU(s Sample) (float64, bool) {
-	if s.Result == nil {
+	if s.Result == nil || s.Measure == measureIdleCPU && s.Result.Answers == 0 { // A short hold can end before the first ping.
 		return 0, false
 	}
 	return s.Result.ServerCPUUS()
@@ -94,6 +94,16 @@ type Row struct {
 	Subjects []figure.Figure
 	Ratio    figure.Figure
 	Limit    figure.Figure
+
+	unanswered map[int]bool // by index in Subjects
+}
+
+// Text formats the result of the subject with the given index. A subject that answered in no round is shown as "no answer".
+func (r Row) Text(subject int) string {
+	if r.Subjects[subject].Rounds == 0 && r.unanswered[subject] {
+		return noAnswer
+	}
+	return r.Subjects[subject].String()
 }
 
 // Tables returns all views that have figures: the main one first.
@@ -118,10 +128,10 @@ func (c *Comparison) Tables() []Table {
 func (c *Comparison) table(view reportTable) Table {
 	t := Table{Title: view.title, Judged: view.judged && len(c.Subjects) == 2}
 	for _, row := range reportRows() {
-		if c.hasNone(row.measure, view.of) {
+		out := Row{Measure: row.measure, Unit: row.unit, Lower: row.lower, unanswered: c.unansweredBy(row.measure)}
+		if c.hasNone(row.measure, view.of) && (view.unit != "" || len(out.unanswered) == 0) {
 			continue
 		}
-		out := Row{Measure: row.measure, Unit: row.unit, Lower: row.lower}
 		if view.unit != "" {
 			out.Lower, out.Unit = true, view.unit
 		}
@@ -150,6 +160,9 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 		fmt.Fprintln(w, line)
 	}
 	for _, t := range c.Tables() {
+		if len(t.Rows) == 0 {
+			continue
+		}
 		fmt.Fprintf(w, "\n%s\n", t.Title)
 		if err := c.layOut(t).Write(w, width); err != nil {
 			return err
@@ -185,7 +198,7 @@ func (c *Comparison) Lead() []string {
 	for _, note := range c.Notes {
 		lines = append(lines, "note: "+note)
 	}
-	return lines
+	return append(lines, c.Warnings()...)
 }
 
 // reportTable is one view of the samples.
@@ -210,8 +223,8 @@ func (c *Comparison) layOut(table Table) screen.Table {
 	t := screen.Table{Rows: [][]string{heading}, Spare: screen.Columns(heading, "limit")}
 	for _, row := range table.Rows {
 		cells := []string{row.Measure, row.Unit}
-		for _, f := range row.Subjects {
-			cells = append(cells, f.String())
+		for i := range row.Subjects {
+			cells = append(cells, row.Text(i))
 		}
 		if table.Judged {
 			cells = append(cells, row.Ratio.Times())

@@ -55,8 +55,8 @@ func comparedTable(c *compare.Comparison, t compare.Table) Table {
 	out.Head = append(out.Head, "limit")
 	for _, row := range t.Rows {
 		cells := []string{row.Measure, row.Unit}
-		for _, f := range row.Subjects {
-			cells = append(cells, f.String())
+		for i := range row.Subjects {
+			cells = append(cells, row.Text(i))
 		}
 		if t.Judged {
 			cells = append(cells, row.Ratio.Times())
@@ -79,6 +79,9 @@ func subjectInk(i int) int {
 // barsOf draws the main table.
 func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 	b := &chart.Bars{Title: name, Note: "medians; each row has its own scale"}
+	if len(c.Warnings()) > 0 {
+		b.Note += "; some measurements were disturbed or unanswered"
+	}
 	for i, s := range c.Subjects {
 		b.Names, b.Inks = append(b.Names, s), append(b.Inks, subjectInk(i))
 	}
