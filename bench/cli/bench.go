@@ -31,6 +31,7 @@ type flags struct {
 	html    string
 	png     string
 	quiet   bool
+	startAt string
 	access  *connect.Flags // nil for a server of this process
 }
 
@@ -90,7 +91,7 @@ func (f *flags) bind(c *cobra.Command) {
 func (f *flags) bindLoad(c *cobra.Command) {
 	set := c.Flags()
 	set.IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
-	set.IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
+	set.IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection; with --rate, as many as needed by default")
 	set.IntVar(&f.cfg.Threads, "threads", f.cfg.Threads, "number of load generator threads")
 	set.Float64Var(&f.cfg.Rate, "rate", 0, "operations per second for an open loop; 0 runs a closed loop")
 	set.StringVar(&f.cfg.Distribution.Name, "dist", "uniform", "key distribution: uniform or zipf")
@@ -103,6 +104,7 @@ func (f *flags) bindTime(c *cobra.Command) {
 	c.Flags().DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before measuring")
 	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "how long to measure")
 	c.Flags().Int64VarP(&f.cfg.Requests, "requests", "n", 0, "number of requests to measure, instead of a duration and without a warm-up")
+	f.bindStart(c)
 }
 
 // runAll runs scenarios one after the other and reports on them together.
@@ -117,6 +119,9 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	if err := f.check(scenarios); err != nil {
 		return err
 	}
+	if err := f.schedule(c, slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Exclusive })); err != nil {
+		return err
+	}
 	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
 	var failed error
@@ -128,7 +133,8 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 			break
 		}
 		results = append(results, r)
-		failed = errors.Join(failed, r.Err())
+		failed = errors.Join(failed, r.Err(), r.RateErr())
+		f.cfg.StartAt = time.Time{} // the next scenario follows immediately
 		if r.Interrupted {
 			break
 		}

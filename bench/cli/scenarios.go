@@ -219,6 +219,7 @@ func fillCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario.Fill()) }
 	f.bind(c)
 	f.cfg.Window, f.cfg.Warmup, f.cfg.Duration = 64, 0, 0
+	f.bindStart(c)
 	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
 	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
 	return c

@@ -59,6 +59,9 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	if err := f.check(nil); err != nil {
 		return err
 	}
+	if err := f.schedule(c, false); err != nil {
+		return err
+	}
 	if f.html != "" || f.png != "" {
 		return wrongUse(errors.New("the latency breakdown does not support --html or --png; use --json for the full results"))
 	}
@@ -83,7 +86,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 			return err
 		}
 	}
-	return report.Result.Err()
+	return errors.Join(report.Result.Err(), report.Result.RateErr())
 }
 
 // adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the ports of the servers

@@ -1,6 +1,7 @@
 package figure
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -31,6 +32,8 @@ type Latency struct {
 	MaxUS  float64 `json:"max_us"`
 	// Curve is the distribution, at rising percentiles.
 	Curve []Quantile `json:"curve,omitempty"`
+	// Histogram holds every latency in nanoseconds, in HdrHistogram's compressed V2 encoding and base64. [Latency.AddTo] reads it.
+	Histogram string `json:"histogram,omitempty"`
 }
 
 // Quantile says that this percentage of answers took at most so long.
@@ -57,6 +60,7 @@ func curve(h *hdrhistogram.Histogram) []Quantile {
 // Summarise reads the percentiles of a histogram of nanoseconds.
 func Summarise(op string, h *hdrhistogram.Histogram) Latency {
 	us := func(ns int64) float64 { return float64(ns) / 1e3 }
+	encoded, _ := h.Encode(hdrhistogram.V2CompressedEncodingCookieBase) // writes to memory, so it cannot fail
 	return Latency{
 		Op:     op,
 		Count:  h.TotalCount(),
@@ -68,5 +72,25 @@ func Summarise(op string, h *hdrhistogram.Histogram) Latency {
 		P999US: us(h.ValueAtQuantile(99.9)),
 		MaxUS:  us(h.Max()),
 		Curve:  curve(h),
+
+		Histogram: string(encoded),
 	}
+}
+
+// AddTo adds the latencies to a histogram from [NewHistogram], without any loss of precision.
+func (l Latency) AddTo(h *hdrhistogram.Histogram) error {
+	if l.Count == 0 {
+		return nil
+	}
+	own, err := hdrhistogram.Decode([]byte(l.Histogram))
+	if err != nil {
+		return fmt.Errorf("invalid histogram of %s: %w", l.Op, err)
+	}
+	if own.TotalCount() != l.Count {
+		return fmt.Errorf("invalid histogram of %s: it has %d latencies, want %d", l.Op, own.TotalCount(), l.Count)
+	}
+	if dropped := h.Merge(own); dropped > 0 {
+		return fmt.Errorf("invalid histogram of %s: %d latencies are out of range", l.Op, dropped)
+	}
+	return nil
 }

@@ -5,6 +5,7 @@ package load
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"time"
 
@@ -22,6 +23,9 @@ type Config struct {
 	Sessions int
 	// Window is the number of requests outstanding on each session.
 	Window int
+	// AutoWindow makes an open loop ignore Window and derive the window from Rate, so that the window does not limit the rate. It has
+	// no effect on a closed loop.
+	AutoWindow bool
 	// Threads is the number of loops. One is right when the generator shares
 	// the machine with the server.
 	Threads int
@@ -29,6 +33,9 @@ type Config struct {
 	Keys keyspace.Keyspace
 	// Warmup is run before the measured time with the same load.
 	Warmup time.Duration
+	// StartAt, unless zero, is when the measured time begins. Preparation, opening the sessions and the warm-up precede it. If they
+	// take too long, the warm-up is shortened, and the result reports any remaining delay.
+	StartAt time.Time
 	// Duration is the measured time. 0 lets the load decide when it is done.
 	Duration time.Duration
 	// Requests ends the measured time after that many requests, all answered;
@@ -91,7 +98,7 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid warm-up %v or duration %v: must not be negative", c.Warmup, c.Duration)
 	case c.Requests != 0 && c.Requests < int64(c.Threads):
 		return fmt.Errorf("invalid number of requests %d: must be at least the number of threads (%d), or 0 for no limit", c.Requests, c.Threads)
-	case c.Rate < 0 || c.Rate > RateMax || c.Rate > 0 && c.Rate < 1e-3:
+	case math.IsNaN(c.Rate) || c.Rate < 0 || c.Rate > RateMax || c.Rate > 0 && c.Rate < 1e-3:
 		return fmt.Errorf("invalid rate %v: must be 0.001 to %.0f per second, or 0 for a closed loop", c.Rate, RateMax)
 	case c.SessionTimeout < 100*time.Millisecond || c.SessionTimeout > time.Hour:
 		return fmt.Errorf("invalid session timeout %v: must be 100ms to 1h", c.SessionTimeout)

@@ -26,6 +26,9 @@ type run struct {
 	wait     sync.WaitGroup
 	began    time.Time
 	marks    struct{ start, from, to usage.Snapshot }
+
+	warmed      bool   // the load ran before the measured time
+	windowLimit string // what limits an open loop whose windows are full
 }
 
 // Run executes a scenario and returns what it measured. When ctx is cancelled
@@ -50,6 +53,9 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 		return nil, err
 	}
 	r := &run{cfg: cfg, scenario: scenario, began: time.Now()}
+	if cfg.Rate > 0 {
+		r.cfg.Window, r.windowLimit = openWindow(cfg, scenario)
+	}
 	if err := r.prepare(); err != nil {
 		return nil, err
 	}
@@ -67,7 +73,10 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.result(interrupted), nil
+	res := r.result(interrupted)
+	res.Origins = []Origin{r.origin()}
+	r.addOpenLoop(res)
+	return res, nil
 }
 
 // RunClean runs a scenario and accepts only a complete run without errors.
@@ -148,9 +157,13 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 		}
 	}
 	done := func(l *loop) <-chan struct{} { return l.idle }
-	if r.cfg.Warmup > 0 {
+	warmup, err := r.awaitStart(ctx)
+	if err != nil {
+		return true, err
+	}
+	if r.warmed = warmup > 0; r.warmed {
 		r.phase.Store(int32(phaseWarm))
-		if r.await(ctx, done, r.cfg.Warmup) == waitCancelled {
+		if r.await(ctx, done, warmup) == waitCancelled {
 			interrupted = true
 		}
 	}

@@ -74,6 +74,11 @@ type Scenario struct {
 	Prepare func(context.Context, Config) error
 	// Total, if not nil, tells after how many requests the load is done.
 	Total func(Config) int64
+	// MaxWindow, if not nil, returns the largest window that the number of keys allows. It limits [Config.AutoWindow].
+	MaxWindow func(Config) int
+	// Exclusive reports that the load assumes the state that Prepare left and changes it. Each run then needs its own preparation, and
+	// concurrent runs need different roots.
+	Exclusive bool
 	// HangUp says that sessions end without a request to close them, for
 	// servers that only echo.
 	HangUp bool

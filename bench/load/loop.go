@@ -21,6 +21,7 @@ type phase int32
 
 const (
 	phaseOpen    phase = iota // sessions are being opened
+	phaseWait                 // sessions are open and idle until the start time
 	phaseWarm                 // the load runs, nothing counts yet
 	phaseMeasure              // answers count
 	phaseDrain                // no new requests; outstanding ones are awaited
@@ -139,8 +140,13 @@ func (l *loop) run() {
 // step waits for sockets and handles those that are ready. It reports false
 // when the poller is broken, which ends the loop.
 func (l *loop) step() bool {
-	events, err := l.poll.Wait(l.pace.untilDue(l, waitMS*time.Millisecond))
+	timeout := l.pace.untilDue(l, waitMS*time.Millisecond)
+	before := l.now
+	events, err := l.poll.Wait(timeout)
 	l.clock()
+	if l.pace != nil && l.rec.active {
+		l.pace.countWait(min(l.now-before, timeout))
+	}
 	if err != nil {
 		l.rec.lose(1, err)
 		l.giveUp(err)
@@ -174,6 +180,7 @@ func (l *loop) follow(p phase) bool {
 	if p == phaseMeasure && !l.rec.active && l.rec.to == 0 {
 		l.rec.begin(l.now)
 		l.cpuSpent[0] = l.cpu()
+		l.markBacklog(0)
 		if l.share > 0 {
 			l.quota = l.sent + l.share
 		}
@@ -199,6 +206,7 @@ func (l *loop) follow(p phase) bool {
 func (l *loop) endMeasure() {
 	if l.rec.active {
 		l.unsent = l.pace.backlog(l.now)
+		l.markBacklog(1)
 		l.cpuSpent[1] = l.cpu()
 	}
 	l.rec.end(l.now)

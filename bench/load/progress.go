@@ -15,13 +15,13 @@ import (
 const progressInterval = 250 * time.Millisecond
 
 var phaseNames = map[phase]string{
-	phaseOpen: "connecting", phaseWarm: "warming up", phaseMeasure: "measuring", phaseDrain: "draining",
+	phaseOpen: "connecting", phaseWait: "waiting to start", phaseWarm: "warming up", phaseMeasure: "measuring", phaseDrain: "draining",
 }
 
 // Progress is where a run stands.
 type Progress struct {
 	Scenario  string
-	Phase     string        // connecting, warming up, measuring or draining
+	Phase     string        // connecting, waiting to start, warming up, measuring or draining
 	Elapsed   time.Duration // of this phase
 	Limit     time.Duration // of this phase; 0 if it has none
 	Answers   int64         // of the whole run so far
@@ -53,7 +53,9 @@ func (r *run) report(elapsed, limit time.Duration, rate float64) {
 // left estimates how long the run still takes, by time or by requests.
 func (r *run) left(p Progress) time.Duration {
 	if limit := p.Limit; limit > 0 {
-		if phase(r.phase.Load()) == phaseWarm {
+		if now := phase(r.phase.Load()); now == phaseWait {
+			limit += r.cfg.Warmup + r.cfg.Duration
+		} else if now == phaseWarm {
 			limit += r.cfg.Duration
 		}
 		return max(0, limit-p.Elapsed)

@@ -59,6 +59,12 @@ type Result struct {
 	// average; negative when unknown. Above 0.3 a run is not quiet.
 	ForeignCores float64 `json:"foreign_cores"`
 
+	// OpenLoop is nil for a closed loop.
+	OpenLoop *OpenLoop `json:"open_loop,omitempty"`
+	// Origins has one entry, or one per run in a merged result. MergeNotes describes the merge.
+	Origins    []Origin `json:"origins,omitempty"`
+	MergeNotes []string `json:"merge_notes,omitempty"`
+
 	from time.Time // when the measured time began
 }
 

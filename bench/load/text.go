@@ -83,10 +83,7 @@ func (r *Result) Notes() string {
 	if r.Rate > 0 {
 		fmt.Fprintf(&b, "%s: open loop at %s/s; latency is measured from when each request was due\n", r.Scenario, figure.Value(r.Rate))
 	}
-	if float64(r.Unsent) > r.Rate/10 { // a backlog of up to 100 ms can occur by chance
-		fmt.Fprintf(&b, "%s: %s requests were due but unsent at the end; the server could not keep up with the rate\n",
-			r.Scenario, figure.Count(float64(r.Unsent)))
-	}
+	b.WriteString(r.rateNotes() + r.originNotes())
 	if r.Refused+r.Lost+r.Wrong > 0 {
 		fmt.Fprintf(&b, "%s: %d refused, %d lost, %d wrong\n", r.Scenario, r.Refused, r.Lost, r.Wrong)
 	}

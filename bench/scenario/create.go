@@ -19,7 +19,8 @@ func CreateDelete() load.Scenario { return CreateDeleteOf(wire.Persistent) }
 // got must be higher than the session's last one below the same parent.
 func CreateDeleteOf(kind wire.CreateKind) load.Scenario {
 	return load.Scenario{
-		Name: "create", Title: "create of new keys, each deleted after it",
+		Name: "create", Title: "create of new keys, each deleted after it", Exclusive: true,
+		MaxWindow: func(c load.Config) int { return c.Keys.Count / (2 * c.Sessions) },
 		Check: func(c load.Config) error {
 			if c.Keys.Count < 2*c.Sessions*c.Window {
 				return fmt.Errorf("invalid number of keys %d: must be at least 2 x sessions x window (%d)", c.Keys.Count, 2*c.Sessions*c.Window)

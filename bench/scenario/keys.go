@@ -51,9 +51,10 @@ func (e *each) Expected(_ wire.Op, code int32) bool { return code == e.expected 
 func Fill() load.Scenario {
 	dirs := func(_ context.Context, cfg load.Config) error { return MakeDirs(cfg) }
 	total := func(cfg load.Config) int64 { return int64(cfg.Keys.Count) }
-	return load.Scenario{Name: "fill", Title: "create of every key in turn", Prepare: dirs, Total: total, Load: func(p load.Part) load.Load {
-		return newEach(p, wire.CodeOK, (*load.Session).Create)
-	}}
+	return load.Scenario{
+		Name: "fill", Title: "create of every key in turn", Prepare: dirs, Total: total, Exclusive: true,
+		Load: func(p load.Part) load.Load { return newEach(p, wire.CodeOK, (*load.Session).Create) },
+	}
 }
 
 // createMissing creates the keys that do not exist yet.

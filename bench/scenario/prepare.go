@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/keyspace"
@@ -135,6 +136,7 @@ func runUnmeasured(ctx context.Context, cfg load.Config, scenario load.Scenario)
 	cfg.Sessions, cfg.Window, cfg.Threads = min(prepareSessions, cfg.Sessions), prepareWindow, 1
 	cfg.Warmup, cfg.Duration, cfg.ServerPIDs = 0, 0, nil
 	cfg.Requests, cfg.Rate, cfg.Distribution = 0, 0, keyspace.Distribution{}
+	cfg.StartAt = time.Time{}
 	_, err := load.RunClean(ctx, cfg, scenario)
 	return err
 }

@@ -19,7 +19,7 @@ import (
 func recipe(name, title string, start func(load.Part, string) load.Load) load.Scenario {
 	parent := func(k keyspace.Keyspace) string { return k.Root + "/" + name }
 	return load.Scenario{
-		Name: name, Title: title,
+		Name: name, Title: title, Exclusive: true,
 		Check: func(c load.Config) error {
 			switch {
 			case c.Sessions < 2:

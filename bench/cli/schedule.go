@@ -1,0 +1,71 @@
+//go:build unix
+
+package cli
+
+import (
+	"crypto/rand"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// bindStart adds the flag that starts several generators together.
+func (f *flags) bindStart(c *cobra.Command) {
+	c.Flags().StringVar(&f.startAt, "start-at", "",
+		"prepare, connect and warm up first, then start measuring at this `time`: 14:30:00, 2030-01-31T14:30:00Z or Unix seconds")
+}
+
+// schedule completes the configuration with the settings that determine when requests are sent. If the load is exclusive and may run
+// together with other generators, it gets a root of its own.
+func (f *flags) schedule(c *cobra.Command, exclusive bool) error {
+	f.cfg.AutoWindow = !c.Flags().Changed("window")
+	if !c.Flags().Changed("start-at") {
+		return nil
+	}
+	now := time.Now()
+	at, err := parseStart(f.startAt, now)
+	if err != nil {
+		return wrongUse(err)
+	}
+	f.cfg.StartAt = at
+	if exclusive {
+		f.cfg.Keys.Root += "/run-" + strings.ToLower(rand.Text()[:8])
+	}
+	if !f.quiet {
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "measuring starts at %s, in %v\n", at.Format(time.RFC3339), at.Sub(now).Round(100*time.Millisecond))
+	}
+	return nil
+}
+
+// parseStart parses the value of --start-at, which must be in the future.
+func parseStart(text string, now time.Time) (time.Time, error) {
+	at, ok := parseTime(strings.TrimSpace(text), now)
+	switch {
+	case !ok:
+		return at, fmt.Errorf("invalid --start-at %q: must be a local time (14:30:00), an RFC 3339 time (%s) or Unix seconds",
+			text, now.Add(time.Minute).UTC().Format(time.RFC3339))
+	case !at.After(now):
+		return at, fmt.Errorf("invalid --start-at %q: the time is %v in the past (it is now %s); choose a later time or check this "+
+			"machine's clock", text, now.Sub(at).Round(100*time.Millisecond), now.Format(time.RFC3339))
+	}
+	return at, nil
+}
+
+// parseTime parses an absolute time. A missing date or time zone is taken from now.
+func parseTime(text string, now time.Time) (at time.Time, ok bool) {
+	const maxUnixSeconds = 1e10 // a larger number is probably in milliseconds
+	if seconds, err := strconv.ParseFloat(strings.TrimPrefix(text, "@"), 64); err == nil {
+		return time.UnixMilli(int64(seconds * 1e3)), seconds >= 0 && seconds < maxUnixSeconds
+	}
+	for _, full := range []string{strings.Replace(text, " ", "T", 1), now.Format(time.DateOnly) + "T" + text} {
+		for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
+			if at, err := time.ParseInLocation(layout, full, now.Location()); err == nil {
+				return at, true
+			}
+		}
+	}
+	return time.Time{}, false
+}

@@ -1,0 +1,140 @@
+//go:build unix
+
+package load
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/bench/figure"
+)
+
+// This file decides whether an open loop reached its rate, and what limited it if it did not.
+
+const (
+	// An open loop has missed its rate if its backlog grew by more than missedShare of the scheduled operations, and by more than the
+	// operations of missedTime. A shorter backlog occurs by chance on a server that keeps up.
+	missedShare = 0.05
+	missedTime  = 100 * time.Millisecond
+	// saturatedShare is the share of the measured time above which a busy generator is the limit.
+	saturatedShare = 0.85
+)
+
+// Values of [OpenLoop.LimitedBy].
+const (
+	LimitServer    = "server"
+	LimitWindow    = "window"
+	LimitGenerator = "generator"
+	LimitKeys      = "keys" // the scenario needs an unused key for each outstanding request
+)
+
+// OpenLoop describes how closely a run with a rate followed its schedule.
+type OpenLoop struct {
+	// LimitedBy names the reason why the run missed its rate. It is empty if the rate was reached.
+	LimitedBy string `json:"limited_by,omitempty"`
+	// AutoWindow reports whether the window was derived from the rate.
+	AutoWindow bool `json:"auto_window,omitempty"`
+	// Unanswered counts the operations that were due but had no reply when the measured time ended, whether or not they were sent.
+	Unanswered int64 `json:"unanswered"`
+	// GeneratorBusy is the share of the measured time, 0 to 1, in which the busiest thread was working or waiting for a CPU.
+	GeneratorBusy float64 `json:"generator_busy"`
+	// SendDelay is how late the generator sent the operations that did not have to wait for a free slot in a window.
+	SendDelay figure.Latency `json:"send_delay"`
+}
+
+// paceTotals holds the measurements of all schedules of a run.
+type paceTotals struct {
+	rate, seconds  float64
+	growth, unsent int64   // growth of the backlog in the measured time, and its unsent part at the end
+	busy           float64 // share of the measured time
+	blocked        float64 // seconds that a loop waited for a free slot
+	windowLimit    string  // the limit to report if full windows delayed the load
+}
+
+// limit returns the value for [OpenLoop.LimitedBy].
+func (t paceTotals) limit() string {
+	scheduled := t.rate * t.seconds
+	const few = 2 // at a very low rate, a single operation in flight exceeds every share
+	missed := float64(t.growth) > max(missedShare*scheduled, t.rate*missedTime.Seconds(), few) ||
+		float64(t.unsent) > max(scheduled/2, t.rate*missedTime.Seconds()/2, few) && t.growth > t.unsent/2
+	lostSeconds := float64(t.growth) / t.rate
+	switch {
+	case !missed:
+		return ""
+	case t.busy >= saturatedShare:
+		return LimitGenerator
+	case t.blocked >= lostSeconds/10:
+		return t.windowLimit
+	case t.unsent > t.growth/2: // operations were not sent although the windows had room
+		return LimitGenerator
+	}
+	return LimitServer
+}
+
+// addOpenLoop adds the analysis of the schedule to the result of an open loop.
+func (r *run) addOpenLoop(res *Result) {
+	if r.cfg.Rate == 0 {
+		return
+	}
+	o := &OpenLoop{AutoWindow: r.cfg.AutoWindow}
+	t := paceTotals{rate: r.cfg.Rate, seconds: res.Seconds, unsent: res.Unsent, windowLimit: r.windowLimit}
+	delays := figure.NewHistogram()
+	for _, l := range r.loops {
+		p := l.pace
+		o.Unanswered += p.unanswered[1]
+		t.growth += p.unanswered[1] - p.unanswered[0]
+		t.blocked = max(t.blocked, p.blocked.Seconds())
+		if measured := l.rec.to - l.rec.from; measured > 0 {
+			t.busy = max(t.busy, 1-p.waited.Seconds()/measured.Seconds())
+		}
+		delays.Merge(p.delays)
+	}
+	if !r.warmed { // the backlog starts empty and grows by one round trip even if the server keeps up
+		t.growth -= int64(r.cfg.Rate * res.Main().MinUS / 1e6)
+	}
+	o.LimitedBy, o.GeneratorBusy, o.SendDelay = t.limit(), t.busy, figure.Summarise("send", delays)
+	res.OpenLoop = o
+}
+
+// RateErr returns an error if an open loop did not reach its rate. [Result.Err] does not cover this case.
+func (r *Result) RateErr() error {
+	if r.OpenLoop == nil || r.OpenLoop.LimitedBy == "" {
+		return nil
+	}
+	return fmt.Errorf("%s: the rate was not reached: %s of %s operations per second, limited by the %s",
+		r.Scenario, figure.Value(r.PerSecond), figure.Value(r.Rate), r.OpenLoop.LimitedBy)
+}
+
+// rateNotes returns the lines of [Result.Notes] that explain a missed rate.
+func (r *Result) rateNotes() string {
+	if r.RateErr() == nil {
+		if r.OpenLoop == nil && float64(r.Unsent) > r.Rate*missedTime.Seconds() { // read from the file of an earlier release
+			return fmt.Sprintf("%s: %s requests were due but unsent at the end\n", r.Scenario, figure.Count(float64(r.Unsent)))
+		}
+		return ""
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: the rate was NOT reached (%s of %s/s), so the latencies include the backlog", r.Scenario,
+		figure.Value(r.PerSecond), figure.Value(r.Rate))
+	if r.Unsent > 0 {
+		fmt.Fprintf(&b, "; %s requests were due but unsent at the end", figure.Count(float64(r.Unsent)))
+	}
+	fmt.Fprintf(&b, "\n%s: ", r.Scenario)
+	switch r.OpenLoop.LimitedBy {
+	case LimitWindow:
+		fmt.Fprintf(&b, "the window limited the rate: -w %d allows only %d outstanding requests; raise -w or omit it\n",
+			r.Window, r.Window*r.Sessions)
+	case LimitKeys:
+		b.WriteString("the number of keys limited the rate, because each outstanding request needs unused keys; raise --keys\n")
+	case LimitGenerator:
+		b.WriteString("the load generator was the limit; raise --threads if CPU cores are idle, or use more machines with --start-at")
+		if !r.OpenLoop.AutoWindow {
+			fmt.Fprintf(&b, "; a larger window than -w %d also reduces its work", r.Window)
+		}
+		b.WriteByte('\n')
+	default:
+		b.WriteString("the server could not keep up with the rate; --find-rate finds the highest rate that it sustains\n")
+	}
+	return b.String()
+}
