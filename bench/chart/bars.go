@@ -20,6 +20,8 @@ type BarRow struct {
 	Values []float64
 	// Texts are written behind the bars; empty ones stand for [Short].
 	Texts []string
+	// Spreads optionally holds the lowest and highest value of each subject. The range is drawn as a line across the end of the bar.
+	Spreads [][2]float64
 }
 
 const (
@@ -77,7 +79,7 @@ func (b *Bars) drawRow(c Canvas, row BarRow, y float64) {
 	longest, widest := 0.0, 0.0
 	for i, v := range row.Values {
 		if finite(v) {
-			longest = max(longest, v)
+			longest = max(longest, v, row.spread(i)[1])
 			widest = max(widest, textWidth(row.text(i), labelSize, false))
 		}
 	}
@@ -92,10 +94,31 @@ func (b *Bars) drawRow(c Canvas, row BarRow, y float64) {
 			width = max(1, v/longest*room)
 		}
 		c.Rect(Point{barsLabel + 1, y}, width, barHeight, seriesInk(b.Inks[i]))
+		if spread := row.spread(i); spread[0] < spread[1] && longest > 0 {
+			from, to := max(0, spread[0])/longest*room, max(0, spread[1])/longest*room
+			drawSpread(c, barsLabel+1+from, barsLabel+1+to, y+barHeight/2)
+			width = max(width, to)
+		}
 		c.Text(Point{barsLabel + width + 6, y + barHeight - 3}, row.text(i), Style{Size: labelSize, Ink: InkText})
 		c.Hint(Point{barsLabel + width/2, y + barHeight/2}, barHeight, b.Names[i]+": "+row.text(i))
 		y += barHeight + barGap
 	}
+}
+
+// drawSpread draws a horizontal line with a tick at each end.
+func drawSpread(c Canvas, from, to, y float64) {
+	const tick = barHeight / 4
+	c.Line([]Point{{from, y}, {to, y}}, 1, InkText, false)
+	for _, x := range []float64{from, to} {
+		c.Line([]Point{{x, y - tick}, {x, y + tick}}, 1, InkText, false)
+	}
+}
+
+func (r BarRow) spread(i int) [2]float64 {
+	if i < len(r.Spreads) {
+		return r.Spreads[i]
+	}
+	return [2]float64{}
 }
 
 func (r BarRow) text(i int) string {

@@ -40,14 +40,15 @@ type compareFlags struct {
 func compareCommand() *cobra.Command {
 	f := &compareFlags{cfg: compare.DefaultConfig()}
 	c := &cobra.Command{
-		Use: "compare", Short: "Compare Troupe with Debian's ZooKeeper on this machine", Args: cobra.NoArgs,
+		Use: "compare", Short: "Compare Troupe with Debian's ZooKeeper on this machine", Args: noResultFiles,
 		Long: `Compare Troupe with Debian's ZooKeeper on this machine. The two servers run alternately, one
 at a time, with the same configuration file. The report shows ratios and their spread.
 If ZooKeeper is missing and the command runs as root, ZooKeeper is installed with apt-get.
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill and startup measurements are then skipped, and the leader is killed a few times.
 With --both, standalone servers are compared first, then ensembles.
-The raw results, the table, an HTML report, a PNG image and the server logs go to --out.`,
+The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
+To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
@@ -70,6 +71,15 @@ The raw results, the table, an HTML report, a PNG image and the server logs go t
 	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
 	set.StringVarP(&f.out, "out", "o", "bench-compare", "directory for the raw results, the table and the server logs")
 	return c
+}
+
+// noResultFiles rejects arguments, which are most likely files that were meant for diff.
+func noResultFiles(_ *cobra.Command, arguments []string) error {
+	if len(arguments) == 0 {
+		return nil
+	}
+	return wrongUse(fmt.Errorf("unexpected argument %q: compare starts and measures servers; to compare two saved runs, "+
+		"run troupe bench diff A.json B.json", arguments[0]))
 }
 
 // bindSubjects adds the flags that say what is measured.

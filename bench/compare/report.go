@@ -5,6 +5,7 @@ package compare
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -95,7 +96,17 @@ type Row struct {
 	Ratio    figure.Figure
 	Limit    figure.Figure
 
-	unanswered map[int]bool // by index in Subjects
+	// columns and unanswered are indexed like Subjects.
+	columns    []map[int]float64
+	unanswered map[int]bool
+}
+
+// Values returns the result of each round for the subject with the given index, in ascending order.
+func (r Row) Values(subject int) []float64 {
+	if subject >= len(r.columns) {
+		return nil
+	}
+	return slices.Sorted(maps.Values(r.columns[subject]))
 }
 
 // Text formats the result of the subject with the given index. A subject that answered in no round is shown as "no answer".
@@ -143,6 +154,7 @@ func (c *Comparison) table(view reportTable) Table {
 		if t.Judged {
 			out.Ratio = figure.OfRounds(ratios(columns[0], columns[1], out.Lower))
 		}
+		out.columns = columns
 		out.Limit = figure.OfRounds(c.limits(row, view))
 		t.Rows = append(t.Rows, out)
 	}

@@ -1,0 +1,178 @@
+//go:build unix
+
+package diff
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// The verdicts on a change. A metric in which neither direction is better gets "higher" or "lower" instead of "better" or "worse".
+const (
+	verdictBetter   = "better"
+	verdictWorse    = "worse"
+	verdictWithin   = "within the spread"
+	verdictNoSpread = "no spread"
+)
+
+// Diff is the difference between the runs A and B. It is the output of --json.
+type Diff struct {
+	A        Side      `json:"a"`
+	B        Side      `json:"b"`
+	Warnings []string  `json:"warnings"`
+	Changes  []Change  `json:"changes"`
+	OnlyInA  []Missing `json:"only_in_a"`
+	OnlyInB  []Missing `json:"only_in_b"`
+}
+
+// Side describes one of the runs.
+type Side struct {
+	File  string   `json:"file"`
+	About []string `json:"about"`
+}
+
+// Change is a metric that both runs have.
+type Change struct {
+	Group  string `json:"group"`
+	Metric string `json:"metric"`
+	Unit   string `json:"unit"`
+	// Better is "higher" or "lower". It is empty if neither direction is better.
+	Better string `json:"better,omitempty"`
+	A      Value  `json:"a"`
+	B      Value  `json:"b"`
+	// Percent is the change from A to B. It is nil if A is zero.
+	Percent *float64 `json:"change_percent,omitempty"`
+	Verdict string   `json:"verdict"`
+}
+
+// Missing lists the metrics of one group that the other run lacks.
+type Missing struct {
+	Group   string   `json:"group"`
+	Metrics []string `json:"metrics"`
+}
+
+// Of compares run b with run a. If each run measured a single server under test, the two are compared even if their names differ.
+func Of(a, b *Run) *Diff {
+	d := &Diff{A: sideOf(a), B: sideOf(b), Changes: []Change{}, OnlyInA: []Missing{}, OnlyInB: []Missing{}}
+	paired := make(map[*metric]bool)
+	for _, m := range a.metrics {
+		wanted, title := m.key, m.title()
+		if len(a.subjects) == 1 && len(b.subjects) == 1 && m.subject != "" {
+			wanted.subject, title = b.subjects[0], m.group
+		}
+		if other := b.index[wanted]; other != nil && other.unit == m.unit {
+			paired[other] = true
+			d.Changes = append(d.Changes, changeOf(title, m, other))
+		} else {
+			d.OnlyInA = addMissing(d.OnlyInA, m)
+		}
+	}
+	for _, m := range b.metrics {
+		if !paired[m] {
+			d.OnlyInB = addMissing(d.OnlyInB, m)
+		}
+	}
+	d.Warnings = printable(slices.Concat(loadWarnings(a, b), machineWarnings(a, b), ownWarnings("A", a), ownWarnings("B", b)))
+	return d
+}
+
+func sideOf(r *Run) Side {
+	return Side{File: messages.Printable(r.name), About: printable(slices.Concat(r.about, r.machines))}
+}
+
+func printable(lines []string) []string {
+	out := make([]string, len(lines))
+	for i, line := range lines {
+		out[i] = messages.Printable(line)
+	}
+	return out
+}
+
+func changeOf(title string, a, b *metric) Change {
+	c := Change{
+		Group: messages.Printable(title), Metric: messages.Printable(a.name), Unit: messages.Printable(a.unit), Better: a.better,
+		A: a.summary(), B: b.summary(),
+	}
+	if percent := 100 * (c.B.Value - c.A.Value) / math.Abs(c.A.Value); !notFinite(percent) {
+		c.Percent = &percent
+	}
+	lowA, highA := c.A.bounds()
+	lowB, highB := c.B.bounds()
+	direction := lower
+	if c.B.Value > c.A.Value {
+		direction = higher
+	}
+	switch {
+	case c.A.Spread == nil && c.B.Spread == nil:
+		c.Verdict = verdictNoSpread
+	case lowA <= highB && lowB <= highA:
+		c.Verdict = verdictWithin
+	case c.Better == "":
+		c.Verdict = direction
+	case c.Better == direction:
+		c.Verdict = verdictBetter
+	default:
+		c.Verdict = verdictWorse
+	}
+	return c
+}
+
+func addMissing(list []Missing, m *metric) []Missing {
+	group := messages.Printable(m.title())
+	i := slices.IndexFunc(list, func(other Missing) bool { return other.Group == group })
+	if i < 0 {
+		i, list = len(list), append(list, Missing{Group: group})
+	}
+	list[i].Metrics = append(list[i].Metrics, messages.Printable(m.name))
+	return list
+}
+
+// loadWarnings returns a line for each scope whose settings differ between the runs.
+func loadWarnings(a, b *Run) []string {
+	valuesOf := func(r *Run, of setting) (values []string) {
+		for _, s := range r.settings {
+			if s.scope == of.scope && s.name == of.name {
+				values = append(values, s.value)
+			}
+		}
+		return values
+	}
+	var scopes, lines []string
+	differences := make(map[string][]string)
+	for _, s := range a.settings {
+		if inA, inB := valuesOf(a, s), valuesOf(b, s); inB != nil && !slices.Equal(inA, inB) {
+			scopes = appendNew(scopes, s.scope)
+			differences[s.scope] = appendNew(differences[s.scope],
+				fmt.Sprintf("%s %s in A, %s in B", s.name, strings.Join(inA, " and "), strings.Join(inB, " and ")))
+		}
+	}
+	for _, scope := range scopes {
+		lines = append(lines, fmt.Sprintf("the load of %s differs: %s", scope, strings.Join(differences[scope], "; ")))
+	}
+	return lines
+}
+
+func machineWarnings(a, b *Run) []string {
+	if len(a.machines) == 0 || len(b.machines) == 0 || slices.Equal(a.machines, b.machines) {
+		return nil
+	}
+	return []string{fmt.Sprintf("the machines differ: A ran on %s; B ran on %s",
+		strings.Join(a.machines, " and "), strings.Join(b.machines, " and "))}
+}
+
+// ownWarnings returns the warnings about one run. An indented line continues the warning before it.
+func ownWarnings(side string, r *Run) []string {
+	var lines []string
+	for _, line := range r.warnings {
+		if item, ok := strings.CutPrefix(line, "  "); ok && len(lines) > 0 {
+			lines[len(lines)-1] += " [" + item + "]"
+		} else {
+			lines = append(lines, "in "+side+", "+line)
+		}
+	}
+	return lines
+}

@@ -1,0 +1,178 @@
+//go:build unix
+
+package diff
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/bench/chart"
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/bench/screen"
+)
+
+// The size of the picture is limited, because it is drawn in memory. The tables are always complete.
+const (
+	maxCharts    = 24
+	maxChartRows = 60
+)
+
+var heading = []string{"metric", "unit", "A", "B", "change", "verdict", "spread between"}
+
+// WriteText writes a table per group, then the legend, the metrics that one run lacks, and the warnings. It omits the source of the spread
+// if a table is wider than width; 0 means unlimited.
+func (d *Diff) WriteText(w io.Writer, width int) error {
+	var b strings.Builder
+	b.WriteString(strings.Join(d.lead(), "\n") + "\n")
+	for _, group := range d.groups() {
+		b.WriteString("\n" + group[0].Group + "\n")
+		table := screen.Table{Rows: append([][]string{heading}, rowsOf(group)...), Spare: screen.Columns(heading, "spread between")}
+		if err := table.Write(&b, width); err != nil {
+			return err
+		}
+	}
+	for _, lines := range [][]string{d.legend(), d.missing(), d.warnings()} {
+		if len(lines) > 0 {
+			b.WriteString("\n" + strings.Join(lines, "\n") + "\n")
+		}
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// Page returns the report with a table and a chart per group.
+func (d *Diff) Page() *page.Page {
+	p := &page.Page{Title: d.A.File + " and " + d.B.File + " compared", Lead: slices.Concat(d.lead(), d.legend())}
+	if len(d.Warnings) > 0 {
+		p.Sections = append(p.Sections, page.Section{Title: "Warnings", Text: d.Warnings})
+	}
+	for i, group := range d.groups() {
+		s := page.Section{Title: group[0].Group, Tables: []page.Table{{Head: heading, Rows: rowsOf(group)}}}
+		if i < maxCharts {
+			s.Drawings = []chart.Drawing{d.barsOf(group[:min(len(group), maxChartRows)])}
+		}
+		p.Sections = append(p.Sections, s)
+	}
+	if lines := d.missing(); len(lines) > 0 {
+		p.Sections = append(p.Sections, page.Section{Title: "Not compared", Text: lines})
+	}
+	return p
+}
+
+func (d *Diff) lead() []string {
+	return []string{"A: " + d.A.File + ": " + strings.Join(d.A.About, "; "), "B: " + d.B.File + ": " + strings.Join(d.B.About, "; ")}
+}
+
+// groups returns the changes by group, in the order of their first appearance.
+func (d *Diff) groups() [][]Change {
+	var groups [][]Change
+	index := make(map[string]int)
+	for _, c := range d.Changes {
+		i, ok := index[c.Group]
+		if !ok {
+			i, index[c.Group], groups = len(groups), len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], c)
+	}
+	return groups
+}
+
+func rowsOf(changes []Change) [][]string {
+	var rows [][]string
+	for _, c := range changes {
+		source := c.A.source()
+		if other := c.B.source(); other != source {
+			source += " / " + other
+		}
+		rows = append(rows, []string{c.Metric, c.Unit, c.A.text(), c.B.text(), c.percent(), c.Verdict, source})
+	}
+	return rows
+}
+
+func (c Change) percent() string {
+	if c.Percent == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%+.1f%%", *c.Percent)
+}
+
+func (v Value) text() string {
+	if v.Spread == nil {
+		return figure.Value(v.Value)
+	}
+	return figure.Figure{Median: v.Value, Low: v.Spread.Low, High: v.Spread.High, Rounds: v.Spread.Count}.String()
+}
+
+func (v Value) source() string {
+	if v.Spread == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%d %s", v.Spread.Count, v.Spread.Between)
+}
+
+// legend explains the kinds of spread that occur.
+func (d *Diff) legend() []string {
+	var lines []string
+	for _, kind := range []struct{ between, text string }{
+		{betweenRounds, "The spread between rounds is their lowest..highest value, after the median."},
+		{betweenResults, "The spread between repeated results is their lowest..highest value, after the median."},
+		{betweenIntervals, "The spread between intervals is the 10th..90th percentile of one run's time series; repeated runs may vary more."},
+	} {
+		has := func(v Value) bool { return v.Spread != nil && v.Spread.Between == kind.between }
+		if slices.ContainsFunc(d.Changes, func(c Change) bool { return has(c.A) || has(c.B) }) {
+			lines = append(lines, kind.text)
+		}
+	}
+	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict == verdictNoSpread }) {
+		lines = append(lines, "A metric with no spread cannot be told from noise. To get one, join repeated runs: cat a1.json a2.json > a.json")
+	}
+	return lines
+}
+
+func (d *Diff) missing() []string {
+	var lines []string
+	add := func(side, file string, list []Missing) {
+		for _, m := range list {
+			lines = append(lines, fmt.Sprintf("only in %s (%s): %s: %s", side, file, m.Group, strings.Join(m.Metrics, "; ")))
+		}
+	}
+	add("A", d.A.File, d.OnlyInA)
+	add("B", d.B.File, d.OnlyInB)
+	return lines
+}
+
+func (d *Diff) warnings() []string {
+	var lines []string
+	for _, text := range d.Warnings {
+		lines = append(lines, "warning: "+text)
+	}
+	return lines
+}
+
+func (d *Diff) barsOf(changes []Change) *chart.Bars {
+	b := &chart.Bars{
+		Title: changes[0].Group, Note: "lines show the spread; each row has its own scale",
+		Names: []string{"A: " + d.A.File, "B: " + d.B.File}, Inks: []int{0, 1},
+	}
+	if len(d.Warnings) > 0 {
+		b.Note += "; see the warnings in the report"
+	}
+	for _, c := range changes {
+		row := chart.BarRow{
+			Label: c.Metric, Unit: c.Unit, Values: []float64{c.A.Value, c.B.Value},
+			Texts: []string{figure.Value(c.A.Value), fmt.Sprintf("%s (%s, %s)", figure.Value(c.B.Value), c.percent(), c.Verdict)},
+		}
+		if c.Better != "" {
+			row.Unit += ", " + c.Better + " is better"
+		}
+		for _, v := range []Value{c.A, c.B} {
+			low, high := v.bounds()
+			row.Spreads = append(row.Spreads, [2]float64{low, high})
+		}
+		b.Rows = append(b.Rows, row)
+	}
+	return b
+}

@@ -1,0 +1,163 @@
+//go:build unix
+
+package diff
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/failover"
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/grow"
+)
+
+// addComparison adds the rows of all tables of troupe bench compare, except for the CPU usage of other programs.
+func (r *Run) addComparison(c *compare.Comparison) {
+	r.describe("started %s", c.Began)
+	r.addMachine(c.Machine)
+	r.addSubjects(c.Subjects, c.Versions, c.Notes)
+	r.set("compare", "servers", max(1, c.Ensemble))
+	for _, line := range c.Warnings() {
+		r.warnings = append(r.warnings, strings.TrimPrefix(line, "warning: "))
+	}
+	for _, s := range c.Samples {
+		if s.Result == nil || !slices.Contains(c.Subjects, s.Subject) {
+			continue
+		}
+		if s.Value > 0 {
+			r.warnOfErrors(s.Subject+": "+s.Measure, s.Result)
+		}
+		for _, set := range loadOf(s.Measure, s.Result) {
+			if set.name != "rate" { // The rate of an open loop follows from the throughput measured in the same round.
+				r.settings = appendNew(r.settings, set)
+			}
+		}
+	}
+	for _, table := range c.Tables() {
+		group, _, _ := strings.Cut(table.Title, ":")
+		for i, subject := range c.Subjects {
+			for _, row := range table.Rows {
+				values := row.Values(i)
+				if len(values) == 0 || row.Unit == "cores" {
+					continue
+				}
+				m := metric{key: key{subject, group, row.Measure}, unit: row.Unit, better: higher, values: values, source: betweenRounds}
+				if row.Lower {
+					m.better = lower
+				}
+				if len(values) == 1 {
+					m.intervals = intervalsOfRow(c, m)
+				}
+				r.add(m)
+			}
+		}
+	}
+}
+
+// intervalsOfRow returns the time series behind a row that was measured once, if the row is a rate, a median or a 99th percentile.
+func intervalsOfRow(c *compare.Comparison, m metric) []float64 {
+	value := m.values[0]
+	for _, s := range c.Samples {
+		if s.Subject != m.subject || s.Measure != m.name || s.Result == nil || s.Value <= 0 {
+			continue
+		}
+		if strings.HasSuffix(m.unit, "/s") {
+			return rateIntervals(s.Result, value)
+		}
+		for _, p := range []percentile{p50, p99} {
+			if m.unit == "us" && slices.ContainsFunc(s.Result.Latency, func(l figure.Latency) bool { return p.of(l) == value }) {
+				return p.intervals(s.Result, value)
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Run) addSubjects(subjects []string, versions map[string]string, notes []string) {
+	for _, s := range subjects {
+		r.subjects = appendNew(r.subjects, s)
+		r.describe("%s: %s", s, versions[s])
+	}
+	for _, note := range notes {
+		r.warn("%s", note)
+	}
+}
+
+func (r *Run) addGrowth(g *grow.Growth) {
+	r.describe("started %s", g.Began)
+	r.addMachine(g.Machine)
+	r.addSubjects(g.Subjects, g.Versions, g.Notes)
+	if g.NotQuiet > 0 {
+		r.warn("%d results were disturbed by other programs; repeat the run", g.NotQuiet)
+	}
+	for _, p := range g.Points {
+		if p.Result != nil && !answered(p.Result) {
+			continue
+		}
+		m := single(fmt.Sprintf("%s at %s", p.Metric, figure.Count(float64(p.Size))), p.Unit, lower, p.Value, nil)
+		m.subject, m.group, m.source = p.Subject, p.Curve, betweenResults
+		if strings.HasSuffix(p.Unit, "/s") {
+			m.better = higher
+			if p.Result != nil {
+				m.intervals = rateIntervals(p.Result, p.Value)
+			}
+		}
+		r.add(m)
+	}
+}
+
+func (r *Run) addFailover(f *failover.Report) {
+	const group = "failover"
+	r.describe("started %s", f.Began)
+	r.describe("servers %s", strings.Join(f.Servers, ","))
+	r.set(group, "clients", f.Clients)
+	r.set(group, "outage threshold in ms", f.ThresholdMS)
+	if f.Interrupted {
+		r.warn("%s was interrupted after %.1f s", group, f.Seconds)
+	}
+	if f.Writes == 0 {
+		r.warn("%s received no answer in the measured time", group)
+		return
+	}
+	var rates []float64
+	for _, writes := range f.Course[:max(0, len(f.Course)-1)] { // The last step is incomplete.
+		rates = append(rates, float64(writes)/f.StepSeconds)
+	}
+	all := []metric{
+		single("throughput", "ops/s", higher, float64(f.Writes)/f.Seconds, rates), single("outages", "count", "", float64(len(f.Breaks)), nil),
+	}
+	for _, b := range f.Breaks {
+		if b.Lasting {
+			r.warn("%s: some clients had not recovered when the run ended", group)
+		}
+		all = append(all, single("outage of all clients", "ms", lower, b.NobodyMS, nil), single("time to recover", "ms", lower, b.AllMS, nil))
+	}
+	r.addAll(group, all)
+}
+
+// startup holds the fields that troupe bench start writes.
+type startup struct {
+	Command  []string `json:"command"`
+	Key      string   `json:"key"`
+	Seconds  float64  `json:"seconds_to_first_read"`
+	RSSBytes int64    `json:"rss_bytes"`
+}
+
+func (r *Run) addStartup(s *startup) {
+	r.describe("command %s", strings.Join(s.Command, " "))
+	r.set("start", "key", s.Key)
+	all := []metric{single("time to first read", "s", lower, s.Seconds, nil)}
+	if s.RSSBytes > 0 {
+		all = append(all, single("server memory", "MiB", lower, float64(s.RSSBytes)/mebibyte, nil))
+	}
+	r.addAll("start", all)
+}
+
+func (r *Run) addAll(group string, metrics []metric) {
+	for _, m := range metrics {
+		m.group, m.source = group, betweenResults
+		r.add(m)
+	}
+}
