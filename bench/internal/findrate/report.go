@@ -1,0 +1,96 @@
+//go:build unix
+
+package findrate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/troupekeeper/troupe/bench/chart"
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/page"
+)
+
+// Heading returns the column names for [Step.Row].
+func (g Goal) Heading() []string { return []string{"rate", "ops/s", g.percentile(), "goal " + g.String()} }
+
+// Row returns the step as a row of a table.
+func (s Step) Row() []string {
+	latency, outcome := "-", "met"
+	if s.LatencyUS > 0 {
+		latency = figure.US(s.LatencyUS)
+	}
+	if !s.Met {
+		outcome = "missed: " + s.Reason
+	}
+	return []string{figure.Value(s.Rate), figure.Value(s.Result.PerSecond), latency, outcome}
+}
+
+// Summary returns the conclusion of the search, one sentence per element.
+func (r *Report) Summary() []string {
+	var lines []string
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	switch {
+	case r.Interrupted && r.Rate > 0:
+		add("interrupted; the highest rate so far that meets %s: %s operations per second", r.Goal, figure.Value(r.Rate))
+	case r.Interrupted:
+		add("interrupted; no rate has met %s so far", r.Goal)
+	case r.Rate > 0:
+		add("highest rate that meets %s: %s operations per second", r.Goal, figure.Value(r.Rate))
+	default:
+		add("no rate meets %s, down to %s operations per second; relax the goal, or raise --duration so that lower rates yield "+
+			"enough samples", r.Goal, figure.Value(r.RejectedRate))
+	}
+	switch rejected := figure.Value(r.RejectedRate); r.LimitedBy {
+	case load.LimitGenerator:
+		add("at %s/s the load generator was the limit, so the server may sustain more; give the generator idle CPU cores and "+
+			"more --threads", rejected)
+	case load.LimitWindow:
+		add("at %s/s the window was the limit, so the server may sustain more; raise -w or omit it", rejected)
+	case load.LimitKeys:
+		add("at %s/s the number of keys was the limit, so the server may sustain more; raise --keys", rejected)
+	}
+	return lines
+}
+
+// Page returns the report with a chart of latency over rate.
+func (r *Report) Page() *page.Page {
+	p := &page.Page{Title: "troupe bench: highest rate with " + r.Goal, Lead: r.Summary()}
+	table := page.Table{Head: r.goal.Heading()}
+	for _, s := range r.Steps {
+		table.Rows = append(table.Rows, s.Row())
+	}
+	if len(r.Steps) > 0 {
+		first := r.Steps[0].Result
+		p.Lead = append(p.Lead, fmt.Sprintf("%s: %d connections to %v, steps of %.1f s from %s",
+			first.Scenario, first.Sessions, first.Servers, first.Seconds, first.Began))
+	}
+	p.Sections = []page.Section{{Title: "Chart", Drawings: []chart.Drawing{r.chart()}}, {Title: "Steps", Tables: []page.Table{table}}}
+	return p
+}
+
+// chart draws the latency at each rate. Of several steps at one rate, it shows the last, which decided.
+func (r *Report) chart() chart.Drawing {
+	latencies := make(map[float64]float64)
+	for _, s := range r.Steps {
+		if s.LatencyUS > 0 {
+			latencies[s.Rate] = s.LatencyUS
+		}
+	}
+	measured, goal := chart.Series{Name: r.goal.percentile()}, chart.Series{Name: "goal", Dashed: true, Ink: 1}
+	for _, rate := range slices.Sorted(maps.Keys(latencies)) {
+		measured.X, measured.Y = append(measured.X, rate), append(measured.Y, latencies[rate])
+		goal.X, goal.Y = append(goal.X, rate), append(goal.Y, r.GoalUS)
+	}
+	note := "no rate met " + r.Goal
+	if r.Rate > 0 {
+		note = fmt.Sprintf("highest rate with %s: %s per second", r.Goal, figure.Value(r.Rate))
+	}
+	return &chart.Lines{
+		Title: "Latency over rate", Note: note, Series: []chart.Series{measured, goal},
+		X: chart.Axis{Label: "scheduled operations per second", Scale: chart.Log},
+		Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration},
+	}
+}
