@@ -32,6 +32,7 @@ type flags struct {
 	png     string
 	quiet   bool
 	startAt string
+	goal    string
 	access  *connect.Flags // nil for a server of this process
 }
 
@@ -98,6 +99,7 @@ func (f *flags) bindLoad(c *cobra.Command) {
 	set.StringVar(&f.cfg.Distribution.Name, "dist", "uniform", "key distribution: uniform or zipf")
 	set.Float64Var(&f.cfg.Distribution.Exponent, "zipf", 0.99, "exponent of the zipf distribution")
 	f.bindTime(c)
+	f.bindFindRate(c)
 }
 
 // bindTime adds the flags of a run that ends by time.
@@ -119,6 +121,9 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	}
 	if err := f.check(scenarios); err != nil {
 		return err
+	}
+	if c.Flags().Changed("find-rate") {
+		return f.findScenarioRate(ctx, c, scenarios[0])
 	}
 	if err := f.schedule(c, slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Exclusive })); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/way"
 	"github.com/troupekeeper/troupe/messages"
@@ -58,6 +59,9 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	}
 	if err := f.check(nil); err != nil {
 		return err
+	}
+	if c.Flags().Changed("find-rate") {
+		return f.findScenarioRate(ctx, c, scenario.Write())
 	}
 	if err := f.schedule(c, false); err != nil {
 		return err

@@ -123,8 +123,8 @@ func (r *Result) rateNotes() string {
 	fmt.Fprintf(&b, "\n%s: ", r.Scenario)
 	switch r.OpenLoop.LimitedBy {
 	case LimitWindow:
-		fmt.Fprintf(&b, "the window limited the rate: -w %d allows only %d outstanding requests; raise -w or omit it\n",
-			r.Window, r.Window*r.Sessions)
+		fmt.Fprintf(&b, "the window limited the rate: -w %d allows only %d outstanding requests; raise -w or omit it to see what the "+
+			"server sustains\n", r.Window, r.Window*r.Sessions)
 	case LimitKeys:
 		b.WriteString("the number of keys limited the rate, because each outstanding request needs unused keys; raise --keys\n")
 	case LimitGenerator:

@@ -29,7 +29,9 @@ var goalSyntax = regexp.MustCompile(`^(?:(median|max|p?[0-9.]+%?)\s*(?:<=|[=<:â‰
 
 // ParseGoal parses a goal such as "p99=5ms", "p99.9<20ms" or "median=500us". A duration alone applies to p99.
 func ParseGoal(text string) (Goal, error) {
-	invalid := func(reason string) (Goal, error) { return Goal{}, fmt.Errorf("invalid latency goal %q: %s", text, reason) }
+	invalid := func(reason string) (Goal, error) {
+		return Goal{}, fmt.Errorf("invalid latency goal %q: %s", text, reason)
+	}
 	m := goalSyntax.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
 	if m == nil {
 		return invalid("must be one percentile and a duration with its unit, such as p99=5ms, p99.9=20ms, median=500us or max=1s")

@@ -14,7 +14,9 @@ import (
 )
 
 // Heading returns the column names for [Step.Row].
-func (g Goal) Heading() []string { return []string{"rate", "ops/s", g.percentile(), "goal " + g.String()} }
+func (g Goal) Heading() []string {
+	return []string{"rate", "ops/s", g.percentile(), "goal " + g.String()}
+}
 
 // Row returns the step as a row of a table.
 func (s Step) Row() []string {
