@@ -64,7 +64,7 @@ On a narrow terminal the table omits some columns; --json has all results.`,
 		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
 		idleCommand(), stormCommand(), failoverCommand(), fillCommand(), loneCommand(),
 		latencyCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
-		diffCommand(),
+		diffCommand(), mergeCommand(),
 	)
 	return root
 }
