@@ -69,7 +69,7 @@ func (f *flags) diff(c *cobra.Command, files []string) error {
 	return writePage(c, d.Page(), f.html, f.png)
 }
 
-// checkNotInput rejects an output file that is one of the input files.
+// checkNotInput rejects an output file that is one of the files to compare.
 func (f *flags) checkNotInput(files []string) error {
 	for _, output := range []string{f.json, f.html, f.png} {
 		out, err := os.Stat(output)
@@ -78,7 +78,7 @@ func (f *flags) checkNotInput(files []string) error {
 		}
 		for _, input := range files {
 			if in, err := os.Stat(input); err == nil && in.Mode().IsRegular() && os.SameFile(in, out) {
-				return fmt.Errorf("cannot write the report to %s: it is one of the input files; specify another name", output)
+				return fmt.Errorf("cannot write the report to %s: it is one of the files to compare; specify another name", output)
 			}
 		}
 	}
