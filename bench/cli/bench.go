@@ -14,13 +14,25 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/screen"
+	protocol "github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
+)
+
+const (
+	// sessionsUsage describes the flag --sessions.
+	sessionsUsage = "number of connections, each with its own session; more than 60 per server need a higher maxClientCnxns there"
+	// limitHelp ends the help of a scenario whose default exceeds a server's default connection limit.
+	limitHelp = `
+
+By default a server accepts only 60 connections from one address (maxClientCnxns). For more, start
+Troupe with "--set maxClientCnxns=0", or add maxClientCnxns=0 to ZooKeeper's zoo.cfg.`
 )
 
 // flags are what most scenarios understand.
@@ -45,9 +57,10 @@ func New() *cobra.Command {
 Every reply is checked for order, error code, length and content. A wrong reply
 fails the run with a non-zero exit code. Ctrl-C stops a run early and prints the
 results so far. Pass --pid to also measure the server's CPU and memory usage.
-On a narrow terminal the table omits some columns; --json has all results.`,
+On a narrow terminal the table omits some columns; --json has all results.
+The manual page is "troupe help benchmarking".`,
 		Example: `  troupe bench read -c 8 -w 32
-  troupe bench lone --servers 127.0.0.1:2181
+  troupe bench lone --server 127.0.0.1
   troupe bench fill --keys 1000000 --pid $(pidof troupe)
   troupe bench compare --troupe ./troupe`,
 	}
@@ -55,7 +68,7 @@ On a narrow terminal the table omits some columns; --json has all results.`,
 		steadyCommand("read", "Get random keys", scenario.Read()),
 		steadyCommand("write", "Set random keys", scenario.Write()),
 		mixedCommand(), bigCommand(),
-		steadyCommand("prod-mix", "Simulate a production workload: mostly reads, with some of every other operation", scenario.ProdMix()),
+		prodMixCommand(),
 		createCommand(), multiCommand(),
 		steadyCommand("list", "List the children of random nodes", scenario.List()),
 		recipeCommand("lock", "Pass a lock from session to session", 50, scenario.Lock()),
@@ -73,8 +86,10 @@ On a narrow terminal the table omits some columns; --json has all results.`,
 func (f *flags) bind(c *cobra.Command) {
 	f.cfg = load.DefaultConfig()
 	set := c.Flags()
-	set.StringVarP(&f.servers, "servers", "s", strings.Join(f.cfg.Servers, ","), "comma-separated host:port of the servers")
+	set.StringVarP(&f.servers, "servers", "s", strings.Join(f.cfg.Servers, ","),
+		"comma-separated host[:port] of the servers; --server is a synonym")
 	f.access = connect.Add(set, map[string]string{"server": "servers"})
+	acceptServerFlag(set)
 	f.access.Named = true
 	f.access.Complete(c)
 	set.StringVar(&f.cfg.Keys.Root, "root", f.cfg.Keys.Root, "znode under which all keys are created")
@@ -89,10 +104,21 @@ func (f *flags) bind(c *cobra.Command) {
 	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 }
 
+// acceptServerFlag makes --server, the flag of the other commands, a synonym of --servers.
+func acceptServerFlag(set *pflag.FlagSet) {
+	normalize := set.GetNormalizeFunc()
+	set.SetNormalizeFunc(func(set *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "server" {
+			return "servers"
+		}
+		return normalize(set, name)
+	})
+}
+
 // bindLoad adds the flags that shape the load.
 func (f *flags) bindLoad(c *cobra.Command) {
 	set := c.Flags()
-	set.IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
+	set.IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, sessionsUsage)
 	set.IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection; with --rate, as many as needed by default")
 	set.IntVar(&f.cfg.Threads, "threads", f.cfg.Threads, "number of load generator threads")
 	set.Float64Var(&f.cfg.Rate, "rate", 0, "operations per second for an open loop; 0 runs a closed loop")
@@ -172,11 +198,11 @@ func (f *flags) connect(c *cobra.Command) error {
 		}
 		f.cfg.Access = client.Access{TLS: to.TLS, SASL: to.SASL, Auth: to.Auth}
 	}
-	servers, chroot, _ := strings.Cut(f.servers, "/")
-	f.cfg.Servers = strings.Split(servers, ",")
-	if chroot != "" {
-		f.cfg.Keys.Root = "/" + chroot + f.cfg.Keys.Root
+	servers, chroot, err := protocol.ParseServers(f.servers)
+	if err != nil {
+		return wrongUse(fmt.Errorf("--servers must be host:port or host, separated by commas: %w", err))
 	}
+	f.cfg.Servers, f.cfg.Keys.Root = servers, chroot+f.cfg.Keys.Root
 	return nil
 }
 

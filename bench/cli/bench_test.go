@@ -92,7 +92,7 @@ func TestWrongValuesNameTheRange(t *testing.T) {
 		"sets per transaction 0: must be":       {"multi", "--sets", "0"},
 		"distribution \"odd\": must be":         {"list", "--dist", "odd"},
 		"servers 99: must be 1 to 9":            {"grow", "--only", "troupe", "--troupe", "true", "--servers", "99"},
-		"must be host:port":                     {"read", "-s", "nonsense"},
+		"must be host:port":                     {"read", "-s", "non:sen:se"},
 		"must be zookeeper or troupe":           {"compare", "--only", "etcd"},
 		"key 5: must be 0 to 4":                 {"start", "--keys", "5", "--key", "5", "--", "false"},
 		"find the binary to measure":            {"compare", "--only", "troupe", "--troupe", "/does/not/exist"},

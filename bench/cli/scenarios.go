@@ -60,6 +60,21 @@ func mixedCommand() *cobra.Command {
 		func() (load.Scenario, error) { return scenario.Mixed(reads) })
 }
 
+func prodMixCommand() *cobra.Command {
+	c := steadyCommand("prod-mix", "Simulate a production workload: mostly reads, with some of every other operation", scenario.ProdMix())
+	c.Long = c.Short + `. The mix is:
+
+  65%  get
+   5%  get that sets a watch
+  10%  exists
+   5%  list children
+   7%  set, which fires the watches
+   3%  create an ephemeral sequential node
+   3%  delete such a node
+   2%  multi of 4 sets`
+	return c
+}
+
 func createCommand() *cobra.Command {
 	var kind string
 	return shapedCommand("create", "Create new keys and delete each one afterwards",
@@ -107,7 +122,7 @@ func recipeCommand(use, short string, sessions int, scenario load.Scenario) *cob
 	c := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario) }
 	f.bind(c)
-	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", sessions, "number of connections, each with its own session")
+	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", sessions, sessionsUsage)
 	if use == "queue" {
 		c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
 	}
@@ -126,7 +141,10 @@ func setDefault(c *cobra.Command, name string, value int) {
 
 func idleCommand() *cobra.Command {
 	f := &flags{}
-	c := &cobra.Command{Use: "idle", Short: "Hold sessions that do nothing but ping", Args: cobra.NoArgs}
+	c := &cobra.Command{
+		Use: "idle", Short: "Hold sessions that do nothing but ping", Args: cobra.NoArgs,
+		Long: "Hold sessions that do nothing but ping. With --pid, report the server's memory per session." + limitHelp,
+	}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario.Idle()) }
 	f.bind(c)
 	f.cfg.Sessions, f.cfg.Warmup = 5000, 0
@@ -142,7 +160,7 @@ func stormCommand() *cobra.Command {
 		Use: "storm", Short: "Set a key that many sessions watch and time the notifications", Args: cobra.NoArgs,
 		Long: `Set a key that many sessions watch. Measure the latency of each watch event, and the time until the
 last watcher is notified. Watchers immediately read the key again to renew their watch. The key is
-set again when all watches have been renewed.`,
+set again when all watches have been renewed.` + limitHelp,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		f.cfg.Sessions = watchers + 1
@@ -220,7 +238,7 @@ func fillCommand() *cobra.Command {
 	f.bind(c)
 	f.cfg.Window, f.cfg.Warmup, f.cfg.Duration = 64, 0, 0
 	f.bindStart(c)
-	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, "number of connections, each with its own session")
+	c.Flags().IntVarP(&f.cfg.Sessions, "sessions", "c", f.cfg.Sessions, sessionsUsage)
 	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "outstanding requests per connection")
 	return c
 }

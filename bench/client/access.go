@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -37,7 +38,12 @@ func (a *Access) secure(conn net.Conn, address string, timeout time.Duration) (n
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return protocol.Secure(context.Background(), conn, address, a.TLS(host))
+	secured, err := protocol.Secure(context.Background(), conn, address, a.TLS(host))
+	if connlimit.Closed(err) {
+		return nil, fmt.Errorf("connect to %s: %w; the port may not use TLS, or the server may have reached its limit per client address; "+
+			"to lift the limit, %s", address, err, connlimit.Remedy)
+	}
+	return secured, err
 }
 
 // logIn authenticates on a connection that already has a session.

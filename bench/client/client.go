@@ -85,7 +85,7 @@ func (c *Client) greet(timeout time.Duration) error {
 		return err
 	}
 	if _, err := c.conn.Write(wire.AppendReconnectRequest(nil, cmp.Or(c.timeoutMS, sessionTimeoutMS), c.zxid, c.session)); err != nil {
-		return err
+		return wire.ExplainGreeting(err)
 	}
 	body, err := c.greeting(timeout)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -71,6 +72,8 @@ func Start(cfg load.Config, clients int) (*Outage, error) {
 		w := &writer{outage: o, key: uint32(i), at: i % len(cfg.Servers)}
 		w.client.Access = cfg.Access
 		if err := w.client.Dial(cfg.Servers[w.at], cfg.ReplyTimeout); err != nil {
+			servers := len(cfg.Servers)
+			err = connlimit.Explain(err, cfg.Servers[w.at], i/servers, (clients-w.at+servers-1)/servers)
 			return nil, errors.Join(err, o.Stop())
 		}
 		o.writers = append(o.writers, w)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -35,18 +36,22 @@ func (l *loop) signalOpened() {
 	select {
 	case <-l.opened:
 	default:
+		l.accepted = l.countOpen()
 		close(l.opened)
 	}
 }
 
 // giveUp ends the opening phase with an error: a run with fewer sessions than
-// asked for would measure something else.
+// asked for would measure something else. After a refused connection, the phase ends only when the handshakes in flight have finished,
+// because a refusal can arrive before the replies to connections that the server accepted earlier.
 func (l *loop) giveUp(err error) {
 	if l.started || l.openErr != nil {
 		return
 	}
 	l.openErr, l.toOpen = err, nil
-	l.signalOpened()
+	if !connlimit.Closed(err) {
+		l.signalOpened()
+	}
 }
 
 // open starts to connect one session.
@@ -110,6 +115,7 @@ func (l *loop) welcome(s *Session, c wire.ConnectResponse) {
 // drop closes a session that failed and accounts for what it leaves open.
 func (l *loop) drop(s *Session, err error) {
 	if s.state.opening() {
+		err = l.markRefusal(s, err)
 		l.opening--
 		l.rec.lose(1, err)
 		l.giveUp(err)

@@ -152,6 +152,9 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 		if errors.Is(l.openErr, wire.ErrNoAnswer) {
 			return false, wire.ExplainSilence(l.openErr, r.cfg.Servers...)
 		}
+		if refused, ok := errors.AsType[*refusedError](l.openErr); ok {
+			return false, r.explainRefusal(refused)
+		}
 		if l.openErr != nil {
 			return false, l.openErr
 		}

@@ -75,6 +75,9 @@ type loop struct {
 	started  bool
 	openErr  error
 
+	accepted  map[string]int // open sessions per server; set before opened is closed
+	reopenErr error          // the first refusal of a connection after the opening phase
+
 	input   []byte
 	scratch []byte
 

@@ -211,6 +211,9 @@ func (s *Session) flush() error {
 	}
 	n, err := socket.Write(s.fd, s.out)
 	if err != nil && !errors.Is(err, socket.ErrAgain) {
+		if s.state == stateGreeting {
+			err = wire.ExplainGreeting(err)
+		}
 		return fmt.Errorf("write to %v: %w", s.addr, err)
 	}
 	rest := s.out[n:]

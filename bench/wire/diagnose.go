@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 )
 
 // Errors of opening a session, with what to do about them.
@@ -49,9 +51,9 @@ func CheckGreeting(first []byte) error {
 
 // ExplainGreeting says what a connection that ends in the handshake may mean.
 func ExplainGreeting(err error) error {
-	if errors.Is(err, io.EOF) {
-		return fmt.Errorf("the server closed the connection during the handshake; it may have reached its connection limit per address "+
-			"(maxClientCnxns), have no quorum, require TLS (--tls), or not be a ZooKeeper server: %w", err)
+	if connlimit.Closed(err) {
+		return fmt.Errorf("the server closed the connection during the handshake (%w); it may have no quorum, require TLS (--tls), not be a "+
+			"ZooKeeper server, or have reached its limit per client address; to lift the limit, %s", err, connlimit.Remedy)
 	}
 	return err
 }

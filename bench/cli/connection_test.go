@@ -1,0 +1,73 @@
+//go:build unix
+
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/server"
+)
+
+// startServer starts a standalone server with the given settings and returns its address.
+func startServer(t *testing.T, keys map[string]string) string {
+	t.Helper()
+	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: keys})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(e.Stop)
+	return e.ConnectString()
+}
+
+func TestRefusedConnectionIsExplained(t *testing.T) {
+	// The scenarios that create keys first are not checked for the exact number, because the server may still count those connections.
+	for line, want := range map[string]string{
+		"idle -c 30":                      "connection 21 of 30 to ",
+		"idle -c 30 --auth digest:amy:pw": "connection 21 of 30 to ",
+		"churn -c 30 --threads 3":         "connection 21 of 30 to ",
+		"write -c 30":                     " of 30 to ",
+		"lock -c 30":                      " of 30 to ",
+		"storm --watchers 29":             " of 30 to ",
+		"failover -c 30":                  " of 30 to ",
+	} {
+		address := startServer(t, map[string]string{"maxClientCnxns": "20"})
+		out, err := execute(append(strings.Fields(line), "--server", address, "--keys", "50", "-d", "100ms")...)
+		if err == nil || !strings.Contains(err.Error(), want+address+" was refused") || !strings.Contains(err.Error(), "--set maxClientCnxns=0") ||
+			!strings.Contains(err.Error(), "zoo.cfg") {
+			t.Errorf("%s: got %v, want %q and the remedy\n%s", line, err, want, out)
+		}
+	}
+}
+
+func TestHelpNamesTheConnectionLimit(t *testing.T) {
+	for _, c := range New().Commands() {
+		if c.Flags().Lookup("pid") == nil { // the command starts its own servers
+			continue
+		}
+		for _, name := range []string{"sessions", "watchers"} {
+			if n, err := c.Flags().GetInt(name); err == nil && n >= 60 && !strings.Contains(c.Long, "maxClientCnxns") {
+				t.Errorf("%s opens %d connections by default, but its help does not name maxClientCnxns", c.Name(), n)
+			}
+		}
+	}
+}
+
+func TestServerFlagAndDefaultPort(t *testing.T) {
+	for _, flag := range []string{"-s", "--server", "--servers"} {
+		f, c := &flags{}, &cobra.Command{}
+		f.bind(c)
+		if err := c.ParseFlags([]string{flag, "zk1,zk2:2182,[::1]/app"}); err != nil {
+			t.Fatal(err)
+		}
+		if err := f.connect(c); err != nil {
+			t.Fatal(err)
+		}
+		if want := []string{"zk1:2181", "zk2:2182", "[::1]:2181"}; !slices.Equal(f.cfg.Servers, want) || f.cfg.Keys.Root != "/app/bench" {
+			t.Errorf("%s: got %v and the root %s, want %v and /app/bench", flag, f.cfg.Servers, f.cfg.Keys.Root, want)
+		}
+	}
+}

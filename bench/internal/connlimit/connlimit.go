@@ -1,0 +1,42 @@
+package connlimit
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// Remedy is the advice for lifting the limit of connections per client address.
+const Remedy = "start Troupe with `--set maxClientCnxns=0`, or add maxClientCnxns=0 to ZooKeeper's zoo.cfg and restart it"
+
+// Closed reports whether err means that the server closed the connection. Timing decides whether the client sees the end of the stream,
+// a reset or a broken pipe.
+func Closed(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) ||
+		errors.Is(err, client.ErrClosedByServer)
+}
+
+// Explain adds the number of the refused connection and the remedy to an error from opening a session. The server had accepted open
+// connections, of the wanted connections that the run needs to that server. Errors that are not Closed are returned unchanged.
+func Explain(err error, server string, open, wanted int) error {
+	switch {
+	case !Closed(err):
+		return err
+	case open == 0: // the cause is unknown, and err lists the possible ones
+		return fmt.Errorf("connection 1 of %d was refused: %w", wanted, err)
+	}
+	return &refusal{cause: err, text: fmt.Sprintf("connection %d of %d to %s was refused: the server accepted only %d, "+
+		"probably because of its limit per client address (maxClientCnxns, 60 by default); %s", open+1, wanted, server, open, Remedy)}
+}
+
+// refusal replaces the text of its cause, which lists explanations that the accepted connections rule out.
+type refusal struct {
+	cause error
+	text  string
+}
+
+func (r *refusal) Error() string { return r.text }
+func (r *refusal) Unwrap() error { return r.cause }
