@@ -107,10 +107,23 @@ func (s *sampler) fetchTimings(ctx context.Context, sampled []load.Reply) []Writ
 	}
 	for i := range writes {
 		if own := writes[i].own(); own != nil {
-			writes[i].RestUS = max(writes[i].LatencyUS-own.TotalUS, 0)
+			own.clip(writes[i].LatencyUS)
+			writes[i].RestUS = writes[i].LatencyUS - own.TotalUS
 		}
 	}
 	return writes
+}
+
+// clip removes the time after the client received the reply, so that the stages add up to at most the latency. The server reads its clock
+// after it has written the reply, and may be descheduled in between, often in favor of the client that the reply has woken.
+func (s *Stages) clip(latencyUS int64) {
+	s.TotalUS = 0
+	for _, name := range partNames {
+		if us, ok := s.PartsUS[name]; ok {
+			s.PartsUS[name] = min(us, latencyUS-s.TotalUS)
+			s.TotalUS += s.PartsUS[name]
+		}
+	}
 }
 
 // median returns the sampled write whose latency is closest to the given value, in microseconds.

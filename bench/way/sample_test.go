@@ -34,3 +34,24 @@ func TestEndOfRunDoesNotCancelRequest(t *testing.T) {
 		t.Errorf("%d writes known, want 1; %v", len(sampler.slowest), sampler.failed)
 	}
 }
+
+// The server's last timestamp can be later than the client's, but the parts must still add up to the latency.
+func TestPartsAddUpToTheLatency(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = fmt.Fprint(w, `{"writes": [{"zxid": "0x7", "whole": true, "total_us": 2898, "parts_us": {"fsync": 2000, "reply": 898}}]}`)
+	}))
+	defer s.Close()
+	port, err := adminport.Find(t.Context(), adminport.Options{Admin: s.URL, HTTP: s.Client()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sampler := &sampler{ports: []*adminport.Port{port}}
+	for latency, want := range map[time.Duration][3]int64{3000: {102, 2000, 898}, 2207: {0, 2000, 207}, 1900: {0, 1900, 0}} {
+		w := sampler.fetchTimings(t.Context(), []load.Reply{{Zxid: 7, Latency: latency * time.Microsecond}})[0]
+		own := w.own()
+		if got := [3]int64{w.RestUS, own.PartsUS["fsync"], own.PartsUS["reply"]}; got != want || w.RestUS+own.TotalUS != w.LatencyUS {
+			t.Errorf("latency %d: network, fsync and reply are %v with the total %d, want %v", latency, got, own.TotalUS, want)
+		}
+	}
+}

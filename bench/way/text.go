@@ -21,8 +21,14 @@ func (r *Report) WriteText(w io.Writer, width int) error {
 	if _, err := io.WriteString(w, "\nWrite latency by stage, in us:\n"); err != nil {
 		return err
 	}
-	if err := r.stageTable().Write(w, width); err != nil {
+	stages := r.stageTable()
+	if err := stages.Write(w, width); err != nil {
 		return err
+	}
+	if ownRows := 3 + len(partNames); len(stages.Rows) > ownRows { // the heading, the latency and the network precede the stages
+		if _, err := io.WriteString(w, "The rows of other servers overlap the stages\nabove them and are not part of the sum.\n"); err != nil {
+			return err
+		}
 	}
 	for _, s := range r.Servers {
 		if err := s.writeText(w, width); err != nil {
