@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -43,6 +44,7 @@ type flags struct {
 	html    string
 	png     string
 	quiet   bool
+	version *string // see identifyServers
 	startAt string
 	goal    string
 	access  *connect.Flags // nil for a server of this process
@@ -154,6 +156,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	if err := f.schedule(c, slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Exclusive })); err != nil {
 		return err
 	}
+	f.identifyServers(ctx)
 	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
 	var failed error
@@ -244,6 +247,10 @@ func (f *flags) progress(stderr io.Writer) (clear func()) {
 
 // write prints the table, or the JSON in its place or beside it.
 func (f *flags) write(c *cobra.Command, results []*load.Result) error {
+	version := f.identifyServers(c.Context())
+	for _, r := range results {
+		r.ServerVersion = cmp.Or(r.ServerVersion, version)
+	}
 	w := c.OutOrStdout()
 	if f.json != "-" {
 		if err := load.WriteTextWithin(w, results, screen.Width(w)); err != nil {

@@ -196,12 +196,14 @@ sessions on the next server in the list. The run fails if a session or an acknow
 		if err := f.check(nil); err != nil {
 			return err
 		}
+		version := f.identifyServers(ctx)
 		clear := f.progress(c.ErrOrStderr())
 		report, err := failover.Run(ctx, f.cfg, clients, threshold)
 		clear()
 		if report == nil {
 			return err
 		}
+		report.ServerVersion = version
 		defer f.printCleanupHint(c)
 		return errors.Join(f.writeFailOver(c, report), err)
 	}

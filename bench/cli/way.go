@@ -73,12 +73,14 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	if err != nil {
 		return err
 	}
+	version := f.identifyServers(ctx)
 	clear := f.progress(c.ErrOrStderr())
 	report, err := way.Run(ctx, f.cfg, ports)
 	clear()
 	if err != nil {
 		return err
 	}
+	report.Result.ServerVersion = version
 	defer f.printCleanupHint(c)
 	if f.json != "-" {
 		if err := report.WriteText(c.OutOrStdout(), screen.Width(c.OutOrStdout())); err != nil {

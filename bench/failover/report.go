@@ -25,6 +25,8 @@ type Report struct {
 	StepSeconds float64 `json:"step_seconds"`
 	Course      []int64 `json:"course"`
 	Interrupted bool    `json:"interrupted,omitempty"`
+	// ServerVersion lists the distinct programs and versions of the servers. The command sets it if the servers report them.
+	ServerVersion string `json:"server_version,omitempty"`
 }
 
 // Break is one outage.
@@ -61,6 +63,9 @@ func (f *Report) WriteText(w io.Writer) error {
 			all = fmt.Sprintf("some clients had not recovered when the run ended %.0f ms later", k.AllMS)
 		}
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
+	}
+	if f.ServerVersion != "" {
+		fmt.Fprintf(&b, "server: %s\n", f.ServerVersion)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

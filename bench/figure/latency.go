@@ -36,6 +36,13 @@ type Latency struct {
 	Histogram string `json:"histogram,omitempty"`
 }
 
+// Supports reports whether there are enough samples for a percentile: 1 for the median, 10 for p90, 100 for p99, 1,000 for p99.9.
+// With fewer samples the percentile only repeats the maximum.
+func (l Latency) Supports(percent float64) bool {
+	const rounding = 1e-6
+	return l.Count > 0 && (percent <= 50 || percent >= 100 || (100-percent)/100*float64(l.Count) >= 1-rounding)
+}
+
 // Quantile says that this percentage of answers took at most so long.
 type Quantile struct {
 	Percent float64 `json:"percent"`
@@ -49,7 +56,7 @@ var curvePercents = []float64{1, 10, 25, 50, 75, 90, 95, 99, 99.5, 99.9, 99.95, 
 func curve(h *hdrhistogram.Histogram) []Quantile {
 	var all []Quantile
 	for _, percent := range curvePercents {
-		if percent > 50 && (100-percent)/100*float64(h.TotalCount()) < 1 {
+		if percent > 50 && !(Latency{Count: h.TotalCount()}).Supports(percent) {
 			break
 		}
 		all = append(all, Quantile{percent, float64(h.ValueAtQuantile(percent)) / 1e3})

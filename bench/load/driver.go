@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/usage"
@@ -26,6 +27,9 @@ type run struct {
 	wait     sync.WaitGroup
 	began    time.Time
 	marks    struct{ start, from, to usage.Snapshot }
+
+	bystanders   *bystander.Meter // nil if other processes are not measured individually
+	bystanderCPU time.Duration
 
 	warmed      bool   // the load ran before the measured time
 	windowLimit string // what limits an open loop whose windows are full
@@ -69,6 +73,7 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 	}
 	interrupted, err := r.direct(ctx)
 	r.phase.Store(int32(phaseDrain))
+	r.bystanderCPU = r.bystanders.Stop()
 	r.wait.Wait()
 	if err != nil {
 		return nil, err
@@ -170,6 +175,7 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 			interrupted = true
 		}
 	}
+	r.watchBystanders()
 	r.marks.from = usage.Take(r.cfg.ServerPIDs)
 	if !interrupted {
 		r.phase.Store(int32(phaseMeasure))

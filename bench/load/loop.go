@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/usage"
@@ -238,6 +239,9 @@ func (l *loop) tick() {
 		l.rec.roll(l.now)
 		last := l.rec.series[len(l.rec.series)-1]
 		l.p50.Store(int64(last.P50US * 1e3))
+		if !(figure.Latency{Count: last.Answers}).Supports(99) {
+			last.P99US = 0
+		}
 		l.p99.Store(int64(last.P99US * 1e3))
 	}
 	if l.now-l.lastScan >= min(time.Second, l.options.SessionTimeout/4) {

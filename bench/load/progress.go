@@ -77,8 +77,11 @@ func (p Progress) String() string {
 		line += fmt.Sprintf("/%.0f", p.Limit.Seconds())
 	}
 	line += fmt.Sprintf(" s, %s ops/s, %d replies", figure.Count(p.PerSecond), p.Answers)
+	if p.P50US > 0 {
+		line += ", p50 " + figure.US(p.P50US)
+	}
 	if p.P99US > 0 {
-		line += fmt.Sprintf(", p50 %s, p99 %s", figure.US(p.P50US), figure.US(p.P99US))
+		line += ", p99 " + figure.US(p.P99US)
 	}
 	if p.Left > 0 {
 		line += fmt.Sprintf(", %s left", p.Left.Round(time.Second))

@@ -56,8 +56,15 @@ type Result struct {
 	// Server is nil when no process of the server was given.
 	Server *ServerUsage `json:"server,omitempty"`
 	// ForeignCores is how many processors were busy with other programs on
-	// average; negative when unknown. Above 0.3 a run is not quiet.
+	// average; negative when unknown. Without the process IDs of all servers it is a lower bound.
 	ForeignCores float64 `json:"foreign_cores"`
+	// Disturbed reports whether other processes or virtual machines competed with the run for the CPU.
+	Disturbed bool `json:"disturbed,omitempty"`
+	// Warnings explain why the result may not reflect the server's performance.
+	Warnings []string `json:"warnings,omitempty"`
+	// ServerVersion lists the distinct programs and versions of the servers, such as "Troupe 0.1.0". The command sets it if the servers
+	// report them; [Run] leaves it empty.
+	ServerVersion string `json:"server_version,omitempty"`
 
 	// OpenLoop is nil for a closed loop.
 	OpenLoop *OpenLoop `json:"open_loop,omitempty"`
@@ -215,6 +222,7 @@ func (r *run) result(interrupted bool) *Result {
 	}
 	slices.SortStableFunc(res.Messages, func(a, b Message) int { return cmp.Compare(b.Count, a.Count) })
 	r.addUsage(res, loopCPU)
+	r.addConditions(res)
 	return res
 }
 

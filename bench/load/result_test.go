@@ -59,7 +59,8 @@ func TestWriteText(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"1,234,567", "120", "300", "1.2", "0.40", "64", "0.05", "interrupted after 2.0 s", "2 lost", "2 times: lost: EOF",
+		"2,469,134", "1,234,567", "120 us", "300 us", "2.00 ms", "server 1.25 us, generator 0.40 us", "64 MiB", "0.05 cores",
+		"interrupted after 2.0 s", "2 errors: 0 refused, 2 lost, 0 wrong", "2 times: lost: EOF",
 	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())

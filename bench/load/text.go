@@ -5,69 +5,59 @@ package load
 import (
 	"fmt"
 	"io"
-	"strconv"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 )
 
-// WriteText writes results as a table with one row per request type, followed by notes and errors.
+// WriteText writes results as a table with one row per request type and a total, followed by notes and errors.
 func WriteText(w io.Writer, results []*Result) error { return WriteTextWithin(w, results, 0) }
 
-// WriteTextWithin is like WriteText, but omits columns that do not fit in width. A width of 0 means unlimited.
+// WriteTextWithin is like WriteText, but omits columns and wraps notes that do not fit in width. A width of 0 means unlimited.
 func WriteTextWithin(w io.Writer, results []*Result, width int) error {
-	heading := []string{
-		"scenario", "op", "sessions", "window", "ops/s", "p50 us", "p99 us", "p99.9 us", "max us",
-		"server us/op", "client us/op", "server MiB", "foreign",
-	}
+	heading := []string{"scenario", "op", "sessions", "window", "count", "ops/s", "p50", "p99", "p99.9", "max"}
 	t := screen.Table{
-		Rows: [][]string{heading},
-		Spare: screen.Columns(heading, "foreign", "client us/op", "window", "sessions", "server MiB", "server us/op", "p99.9 us",
-			"max us", "op", "p50 us"),
+		Rows:  [][]string{heading},
+		Spare: screen.Columns(heading, "window", "sessions", "p99.9", "max", "count", "p50"),
 	}
-	for _, r := range results {
-		for i, l := range r.Latency {
-			server, memory, client, foreign := "-", "-", "", ""
-			if i == 0 {
-				client = fmt.Sprintf("%.2f", r.GeneratorCPUUS)
-				foreign = formatForeign(r.ForeignCores)
-			} else {
-				server, memory = "", ""
-			}
-			if r.Server != nil && i == 0 {
-				server = fmt.Sprintf("%.1f", r.Server.CPUUS)
-				if r.Server.RSSAfter > 0 {
-					memory = fmt.Sprintf("%.0f", float64(r.Server.RSSAfter)/(1<<20))
-				}
-			}
-			us := func(v float64) string { return fmt.Sprintf("%.0f", v) }
-			t.Rows = append(t.Rows, []string{
-				r.Scenario, fmt.Sprint(l.Op), strconv.Itoa(r.Sessions), strconv.Itoa(r.Window),
-				figure.Count(float64(l.Count) / max(r.Seconds, 1e-9)),
-				us(l.P50US), us(l.P99US), us(l.P999US), us(l.MaxUS), server, client, memory, foreign,
-			})
+	var notes strings.Builder
+	for i, r := range results {
+		if r.ServerVersion != "" && (i == 0 || r.ServerVersion != results[i-1].ServerVersion) {
+			notes.WriteString("server: " + r.ServerVersion + "\n")
 		}
+		for _, l := range summary.Rows(r.Latency, r.Answers) {
+			t.Rows = append(t.Rows, slices.Concat([]string{
+				r.Scenario, l.Op, figure.Count(float64(r.Sessions)), figure.Count(float64(r.Window)),
+				figure.Count(float64(l.Count)), figure.Count(float64(l.Count) / max(r.Seconds, 1e-9)),
+			}, summary.Percentiles(l, figure.US, 50, 99, 99.9, 100)))
+		}
+		notes.WriteString(r.Notes())
 	}
 	if err := t.Write(w, width); err != nil {
 		return err
 	}
-	for _, r := range results {
-		if _, err := io.WriteString(w, r.Notes()); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := io.WriteString(w, wrap(notes.String(), width))
+	return err
 }
 
-// Notes returns lines of text for results that have no column in the table: session setup time, memory per session and all errors.
+// Notes returns lines of text about the run as a whole: its errors, its CPU and memory usage, and warnings.
 func (r *Result) Notes() string {
 	var b strings.Builder
+	fmt.Fprintf(&b, "%s: %s replies in %s, %s\n", r.Scenario, figure.Count(float64(r.Answers)), figure.US(r.Seconds*1e6), r.errorCounts())
+	if used := r.resources(); used != "" {
+		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, used)
+	}
 	if r.Interrupted {
 		fmt.Fprintf(&b, "%s: interrupted after %.1f s\n", r.Scenario, r.Seconds)
 	}
 	if r.Scenario == "idle" {
-		fmt.Fprintf(&b, "%s: %d sessions opened, handshake p50 %.0f us\n", r.Scenario, r.Opening.Count, r.Opening.P50US)
+		fmt.Fprintf(&b, "%s: %s sessions opened, handshake p50 %s\n", r.Scenario, figure.Count(float64(r.Opening.Count)),
+			figure.US(r.Opening.P50US))
 		if s := r.Server; s != nil {
 			fmt.Fprintf(&b, "%s: server memory grew by %.1f KiB per session, server used %.1f%% of a core\n", r.Scenario,
 				float64(s.RSSAfter-s.RSSBefore)/1024/float64(max(1, r.Sessions)), 100*s.Cores)
@@ -76,7 +66,7 @@ func (r *Result) Notes() string {
 	if count, name := r.Operations(); count != r.Answers {
 		fmt.Fprintf(&b, "%s: %s: %s per second", r.Scenario, name, figure.Value(float64(count)/max(r.Seconds, 1e-9)))
 		if cpu, ok := r.ServerCPUUS(); ok {
-			fmt.Fprintf(&b, ", %.1f us of server CPU each", cpu)
+			fmt.Fprintf(&b, ", %s of server CPU each", figure.US(cpu))
 		}
 		b.WriteByte('\n')
 	}
@@ -84,19 +74,71 @@ func (r *Result) Notes() string {
 		fmt.Fprintf(&b, "%s: open loop at %s/s; latency is measured from when each request was due\n", r.Scenario, figure.Value(r.Rate))
 	}
 	b.WriteString(r.rateNotes() + r.originNotes())
-	if r.Refused+r.Lost+r.Wrong > 0 {
-		fmt.Fprintf(&b, "%s: %d refused, %d lost, %d wrong\n", r.Scenario, r.Refused, r.Lost, r.Wrong)
-	}
 	for _, m := range r.Messages {
-		fmt.Fprintf(&b, "%s: %d times: %s\n", r.Scenario, m.Count, m.Text)
+		fmt.Fprintf(&b, "%s: %s times: %s\n", r.Scenario, figure.Count(float64(m.Count)), m.Text)
+	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(&b, "%s: warning: %s\n", r.Scenario, warning)
 	}
 	return b.String()
 }
 
-// formatForeign formats the CPU usage of other processes, in cores.
-func formatForeign(cores float64) string {
-	if cores < 0 {
-		return "-"
+// errorCounts returns the number of errors, and their kinds if there are any.
+func (r *Result) errorCounts() string {
+	count := func(n int64) string { return figure.Count(float64(n)) }
+	total, noun := r.Refused+r.Lost+r.Wrong, "errors"
+	switch total {
+	case 0:
+		return "0 errors"
+	case 1:
+		noun = "error"
 	}
-	return fmt.Sprintf("%.2f", cores)
+	return fmt.Sprintf("%s %s: %s refused, %s lost, %s wrong", count(total), noun, count(r.Refused), count(r.Lost), count(r.Wrong))
+}
+
+// resources describes the known CPU and memory usage of the whole run.
+func (r *Result) resources() string {
+	var cpu, all []string
+	if r.Server != nil {
+		cpu = append(cpu, "server "+figure.US(r.Server.CPUUS))
+	}
+	if r.GeneratorCPUUS > 0 {
+		cpu = append(cpu, "generator "+figure.US(r.GeneratorCPUUS))
+	}
+	if len(cpu) > 0 && r.Answers > 0 {
+		all = append(all, "CPU per reply: "+strings.Join(cpu, ", "))
+	}
+	if r.Server != nil && r.Server.RSSAfter > 0 {
+		all = append(all, "server memory "+messages.FormatSize(r.Server.RSSAfter))
+	}
+	if r.ForeignCores >= 0 && r.Seconds >= minJudgedTime.Seconds() {
+		all = append(all, fmt.Sprintf("other processes %.2f cores", r.ForeignCores))
+	}
+	return strings.Join(all, "; ")
+}
+
+// wrap breaks lines at spaces so that they fit in width, and indents the continuations. A width of 0 means unlimited.
+func wrap(text string, width int) string {
+	if width <= 0 {
+		return text
+	}
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		column := 0
+		for i, word := range strings.Fields(line) {
+			length := utf8.RuneCountInString(word)
+			if i > 0 && column+1+length > width {
+				b.WriteString("\n ")
+				column = 1
+			}
+			if i > 0 {
+				b.WriteByte(' ')
+				column++
+			}
+			b.WriteString(word)
+			column += length
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
 }

@@ -20,6 +20,9 @@ func OfFailOver(f *failover.Report) *Page {
 				"ms.",
 			f.Clients, strings.Join(f.Servers, ", "), f.Seconds, f.Began, f.ThresholdMS)},
 	}
+	if f.ServerVersion != "" {
+		p.Lead = append(p.Lead, "Server: "+f.ServerVersion)
+	}
 	table := Table{Head: []string{"outage", "at", "clients", "no client could write for", "all clients recovered after"}}
 	bars := &chart.Bars{Title: "Outages", Note: "each row has its own scale; shorter is better",
 		Names: []string{"no client can write", "some clients cannot write"}, Inks: []int{0, 1}}

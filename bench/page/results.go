@@ -5,12 +5,13 @@ package page
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // OfResults shows runs that were made one after the other.
@@ -33,6 +34,9 @@ func OfResults(results []*load.Result) *Page {
 	if bars := kindsOf(results); len(bars.Rows) > 0 {
 		charts = append(charts, bars)
 	}
+	if rate, ok := charts[0].(*chart.Lines); ok && slices.ContainsFunc(results, func(r *load.Result) bool { return r.Disturbed }) {
+		rate.Note += "; the run was disturbed" // a PNG has only the charts
+	}
 	p.Sections = append(p.Sections, Section{Title: "Charts", Drawings: charts})
 	return p
 }
@@ -50,11 +54,17 @@ func leadOf(r *load.Result) string {
 	text := fmt.Sprintf("%s: %s, connections %d, window %d, %s keys of %d bytes, %s; %.1f s from %s on %s",
 		r.Scenario, title, r.Sessions, r.Window, chart.Short(float64(r.Keys)), r.ValueBytes, how, r.Seconds, r.Began,
 		strings.Join(r.Servers, ", "))
+	if r.ServerVersion != "" {
+		text += " (" + r.ServerVersion + ")"
+	}
 	if r.Distribution == "zipf" {
 		text += ", zipf key distribution"
 	}
 	if r.Interrupted {
 		text += " (interrupted)"
+	}
+	if r.Disturbed {
+		text += ". This run was disturbed; see the notes."
 	}
 	return text
 }
@@ -70,24 +80,11 @@ func notesOf(results []*load.Result) []string {
 
 // tableOf is the table that the command prints.
 func tableOf(results []*load.Result) Table {
-	t := Table{Head: []string{
-		"scenario", "request", "per second", "p50", "p90", "p99", "p99.9", "max", "server CPU", "generator CPU", "server memory",
-	}}
+	t := Table{Head: []string{"scenario", "request", "count", "per second", "p50", "p90", "p99", "p99.9", "max"}}
 	for _, r := range results {
-		for i, l := range r.Latency {
-			server, client, memory := "", "", ""
-			if i == 0 {
-				client = chart.Duration(r.GeneratorCPUUS)
-			}
-			if r.Server != nil && i == 0 {
-				server = chart.Duration(r.Server.CPUUS)
-				if r.Server.RSSAfter > 0 {
-					memory = messages.FormatSize(r.Server.RSSAfter)
-				}
-			}
-			t.Rows = append(t.Rows, []string{r.Scenario, l.Op, chart.Short(float64(l.Count) / max(r.Seconds, 1e-9)),
-				chart.Duration(l.P50US), chart.Duration(l.P90US), chart.Duration(l.P99US), chart.Duration(l.P999US), chart.Duration(l.MaxUS),
-				server, client, memory})
+		for _, l := range summary.Rows(r.Latency, r.Answers) {
+			row := []string{r.Scenario, l.Op, figure.Count(float64(l.Count)), figure.Count(float64(l.Count) / max(r.Seconds, 1e-9))}
+			t.Rows = append(t.Rows, append(row, summary.Percentiles(l, chart.Duration, 50, 90, 99, 99.9, 100)...))
 		}
 	}
 	return t
@@ -108,11 +105,16 @@ func courseOf(results []*load.Result) []chart.Drawing {
 			ofRate.X, ofRate.Y = append(ofRate.X, step.AtSeconds), append(ofRate.Y, float64(step.Answers)/step.Seconds)
 			if step.P50US > 0 {
 				median.X, median.Y = append(median.X, step.AtSeconds), append(median.Y, step.P50US)
+			}
+			if step.P99US > 0 && (figure.Latency{Count: step.Answers}).Supports(99) {
 				tail.X, tail.Y = append(tail.X, step.AtSeconds), append(tail.Y, step.P99US)
 			}
 		}
 		rate.Series = append(rate.Series, ofRate)
-		latency.Series = append(latency.Series, median, tail)
+		latency.Series = append(latency.Series, median)
+		if len(tail.X) > 0 {
+			latency.Series = append(latency.Series, tail)
+		}
 	}
 	return []chart.Drawing{rate, latency}
 }
@@ -163,8 +165,10 @@ func kindsOf(results []*load.Result) *chart.Bars {
 			return float64(l.Count) / max(r.Seconds, 1e-9)
 		}, chart.Short},
 		{"median latency", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return l.P50US }, chart.Duration},
-		{"99th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return l.P99US }, chart.Duration},
-		{"99.9th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return l.P999US }, chart.Duration},
+		{"99th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return summary.Percentile(l, 99) },
+			chart.Duration},
+		{"99.9th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return summary.Percentile(l, 99.9) },
+			chart.Duration},
 	}
 	for _, r := range results {
 		for _, l := range r.Latency {
@@ -178,14 +182,16 @@ func kindsOf(results []*load.Result) *chart.Bars {
 		bar := chart.BarRow{Label: row.label, Unit: row.unit}
 		for _, r := range results {
 			for _, l := range r.Latency {
-				v := row.of(r, l)
-				if math.IsInf(v, 0) {
-					v = math.NaN()
+				v, text := row.of(r, l), "too few samples"
+				if !math.IsNaN(v) {
+					text = row.format(v)
 				}
-				bar.Values, bar.Texts = append(bar.Values, v), append(bar.Texts, row.format(v))
+				bar.Values, bar.Texts = append(bar.Values, v), append(bar.Texts, text)
 			}
 		}
-		b.Rows = append(b.Rows, bar)
+		if slices.ContainsFunc(bar.Values, func(v float64) bool { return !math.IsNaN(v) }) {
+			b.Rows = append(b.Rows, bar)
+		}
 	}
 	return b
 }

@@ -17,6 +17,8 @@ type Machine struct {
 	// Busy is the time spent on anything, summed over the processors; what a
 	// hypervisor took away counts.
 	Busy time.Duration
+	// Steal is the part of Busy in which a hypervisor ran other virtual machines.
+	Steal time.Duration
 }
 
 // Snapshot is everything that is read at the borders of the measured time.

@@ -65,7 +65,7 @@ func parseMachine(stat []byte) (Machine, bool) {
 	if len(fields) <= steal || fields[0] != "cpu" {
 		return Machine{}, false
 	}
-	var ticks int64
+	var m Machine
 	for i := user; i <= steal; i++ {
 		if i == idle || i == iowait {
 			continue
@@ -74,9 +74,12 @@ func parseMachine(stat []byte) (Machine, bool) {
 		if err != nil {
 			return Machine{}, false
 		}
-		ticks += v
+		m.Busy += time.Duration(v) * tickDuration
+		if i == steal {
+			m.Steal = time.Duration(v) * tickDuration
+		}
 	}
-	return Machine{Busy: time.Duration(ticks) * tickDuration}, true
+	return m, true
 }
 
 // ThreadCPU returns a function that tells the CPU used by the calling thread.

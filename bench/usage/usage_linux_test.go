@@ -20,8 +20,8 @@ func TestParseStat(t *testing.T) {
 
 func TestParseMachine(t *testing.T) {
 	m, ok := parseMachine([]byte("cpu  100 10 50 9999 8888 5 5 30 70 0\ncpu0 1 2 3\n"))
-	if !ok || m.Busy != 200*tickDuration {
-		t.Errorf("got %v, %v", m.Busy, ok)
+	if !ok || m.Busy != 200*tickDuration || m.Steal != 30*tickDuration {
+		t.Errorf("got %v, %v", m, ok)
 	}
 	if _, ok := parseMachine([]byte("intr 1 2 3")); ok {
 		t.Error("nonsense was accepted")

@@ -1,0 +1,87 @@
+//go:build unix
+
+package cli
+
+import (
+	"context"
+	"io"
+	"net"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	protocol "github.com/troupekeeper/troupe/server/client"
+)
+
+const (
+	// versionTimeout limits the query for a server's version.
+	versionTimeout = 2 * time.Second
+	// maxVersionReply is the number of bytes of the response that are read.
+	maxVersionReply = 4096
+)
+
+// versionLine matches the first line of the response to srvr, such as "Zookeeper version: 3.9.4-troupe-0.1.0, built on …".
+var versionLine = regexp.MustCompile(`^([A-Za-z][\w ]{0,40}) version: ([\w.+~-]{1,100})`)
+
+// identifyServers returns the distinct programs and versions of the servers, or "" if none reports them. Only the first call queries them,
+// so a call before the run also covers a server that fails during the run.
+func (f *flags) identifyServers(ctx context.Context) string {
+	if f.version == nil {
+		f.version = new(f.queryVersions(ctx))
+	}
+	return *f.version
+}
+
+func (f *flags) queryVersions(ctx context.Context) string {
+	if f.cfg.ServerInside {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
+	defer cancel()
+	versions := make([]string, len(f.cfg.Servers))
+	var queries sync.WaitGroup
+	for i, server := range f.cfg.Servers {
+		queries.Go(func() { versions[i] = parseVersion(f.querySrvr(ctx, server)) })
+	}
+	queries.Wait()
+	slices.Sort(versions)
+	return strings.Join(slices.DeleteFunc(slices.Compact(versions), func(v string) bool { return v == "" }), ", ")
+}
+
+// querySrvr returns a server's response to the four-letter word srvr. The version is optional, so a failure only gives an empty response.
+func (f *flags) querySrvr(ctx context.Context, server string) string {
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", server)
+	if err != nil {
+		return ""
+	}
+	hangUp := func() { _ = raw.Close() }
+	defer hangUp()
+	defer context.AfterFunc(ctx, hangUp)()
+	conn := raw
+	if f.cfg.Access.TLS != nil {
+		host, _, _ := net.SplitHostPort(server) // the address was dialed, so it is valid
+		if conn, err = protocol.Secure(ctx, raw, server, f.cfg.Access.TLS(host)); err != nil {
+			return ""
+		}
+	}
+	if _, err := io.WriteString(conn, "srvr"); err != nil {
+		return ""
+	}
+	response, _ := io.ReadAll(io.LimitReader(conn, maxVersionReply)) // the first line may arrive before an error
+	return string(response)
+}
+
+// parseVersion returns the program and version in a response to srvr, such as "Troupe 0.1.0", or "" if the response has none.
+func parseVersion(response string) string {
+	m := versionLine.FindStringSubmatch(response)
+	if m == nil {
+		return ""
+	}
+	program, version := m[1], m[2]
+	if _, own, ok := strings.Cut(version, "-troupe-"); ok {
+		return "Troupe " + own
+	}
+	return strings.Replace(program, "Zookeeper", "ZooKeeper", 1) + " " + version
+}
