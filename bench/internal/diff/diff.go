@@ -16,7 +16,7 @@ const (
 	verdictBetter   = "better"
 	verdictWorse    = "worse"
 	verdictWithin   = "within the spread"
-	verdictNoSpread = "no spread"
+	verdictNoSpread = "spread unknown"
 )
 
 // Diff is the difference between the runs A and B. It is the output of --json.

@@ -51,6 +51,12 @@ func (r *Run) addOrigin(result *load.Result) {
 		r.describe("started %s", result.Began)
 	}
 	r.describe("servers %s", strings.Join(result.Servers, ","))
+	for _, origin := range result.Origins {
+		if origin.Host != "" {
+			r.machines = appendNew(r.machines, "host "+origin.Host)
+		}
+	}
+	slices.Sort(r.machines)
 }
 
 // loadOf returns the parameters that shape the load of a result.
@@ -78,7 +84,9 @@ func (r *Run) warnOfErrors(group string, result *load.Result) {
 	if result.Interrupted {
 		r.warn("%s was interrupted after %.1f s", group, result.Seconds)
 	}
-	if result.Rate > 0 && float64(result.Unsent) > result.Rate/10 { // A backlog of up to 100 ms can occur by chance.
+	if result.OpenLoop != nil && result.OpenLoop.LimitedBy != "" {
+		r.warn("%s did not reach its rate, because of the %s", group, result.OpenLoop.LimitedBy)
+	} else if result.Rate > 0 && float64(result.Unsent) > result.Rate/10 { // A backlog of up to 100 ms can occur by chance.
 		r.warn("%s did not reach its rate: %s requests were due but unsent", group, figure.Count(float64(result.Unsent)))
 	}
 	if !answered(result) {
