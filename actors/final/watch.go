@@ -4,13 +4,14 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // noZxid is the zxid of events that no single transaction has caused.
 const noZxid int64 = -1
 
 // watchesAtOnce is how many watches of a client that has left are forgotten before others' requests get their turn.
-const watchesAtOnce = 16
+const watchesAtOnce = 64
 
 // mayWatch tells whether a connection may set so many more watches. If not, it answers the request.
 func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
@@ -54,7 +55,12 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 			f.fail(c, r, messages.ErrMarshalling)
 			return
 		}
-		for _, path := range list.paths {
+		var hints tree.Hints
+		for i, path := range list.paths {
+			if next := list.paths[i:]; i%tree.PrefetchGroup == 0 {
+				hints = f.tree.Prefetch(len(next), func(j int) string { return next[j] })
+			}
+			f.hint = hints[i%tree.PrefetchGroup]
 			list.set(c, q.RelativeZxid, path)
 		}
 	}
@@ -62,7 +68,7 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 }
 
 func (f *Processor) resetData(c *connState, seen messages.Zxid, path string) {
-	n, ok := f.tree.LookupString(path)
+	n, ok := f.tree.LookupStringHinted(path, f.hint)
 	switch {
 	case !ok:
 		f.event(c, noZxid, messages.EventNodeDeleted, path)
@@ -74,7 +80,7 @@ func (f *Processor) resetData(c *connState, seen messages.Zxid, path string) {
 }
 
 func (f *Processor) resetExist(c *connState, _ messages.Zxid, path string) {
-	if _, ok := f.tree.LookupString(path); ok {
+	if _, ok := f.tree.LookupStringHinted(path, f.hint); ok {
 		f.event(c, noZxid, messages.EventNodeCreated, path)
 	} else {
 		f.watches.AddData(c.id, path)
@@ -82,11 +88,11 @@ func (f *Processor) resetExist(c *connState, _ messages.Zxid, path string) {
 }
 
 func (f *Processor) resetChild(c *connState, seen messages.Zxid, path string) {
-	n, ok := f.tree.LookupString(path)
+	n, ok := f.tree.LookupStringHinted(path, f.hint)
 	switch {
 	case !ok:
 		f.event(c, noZxid, messages.EventNodeDeleted, path)
-	case int64(n.Stat().Pzxid) > int64(seen):
+	case int64(n.Pzxid()) > int64(seen):
 		f.event(c, noZxid, messages.EventNodeChildrenChanged, path)
 	default:
 		f.watches.AddChild(c.id, path)

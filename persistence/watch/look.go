@@ -47,7 +47,7 @@ func (t *Table) OfConn(conn messages.ConnID, yield func(path string, kinds Kinds
 // recursive watches on its ancestors. The second argument of yield is the path on which the watch is set.
 func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, kinds Kinds) bool) {
 	for at := path; ; at = messages.ParentPath(at) {
-		if p, ok := t.byPath[at]; ok && (at == path || t.paths.at(p).recursive > 0) {
+		if p := t.path(at); p != none && (at == path || t.paths.at(p).recursive > 0) {
 			for r := t.paths.at(p).first; r != none; r = t.records.at(r).pathNext {
 				rec := t.records.at(r)
 				kinds := rec.modes
@@ -68,9 +68,9 @@ func (t *Table) OfPath(path string, yield func(conn messages.ConnID, at string, 
 // Below calls yield with the connection of each watch at or below path. It scans up to limit of the table's watched paths, starting at
 // the index given as from. It returns the index at which to continue, or 0 if the scan is complete.
 func (t *Table) Below(path string, from, limit int, yield func(conn messages.ConnID)) (next int) {
-	end := min(from+limit, len(t.paths.items))
+	end := min(from+limit, t.paths.size)
 	for i := from; i < end; i++ {
-		p := &t.paths.items[i]
+		p := t.paths.at(uint32(i))
 		if p.name == "" || !messages.HasPathPrefix(p.name, path) {
 			continue
 		}
@@ -78,7 +78,7 @@ func (t *Table) Below(path string, from, limit int, yield func(conn messages.Con
 			yield(t.conns.at(t.records.at(r).conn).id)
 		}
 	}
-	if end >= len(t.paths.items) {
+	if end >= t.paths.size {
 		return 0
 	}
 	return end

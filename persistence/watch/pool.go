@@ -1,32 +1,35 @@
 package watch
 
-// pool hands out items by a 32-bit index and uses the places of removed ones again.
+// pool hands out items by a 32-bit index and reuses the places of removed ones. It grows by chunks, so growing never copies items.
 type pool[T any] struct {
-	items  []T
+	chunks []*[chunkSize]T
+	size   int // number of places that have been used, including the vacant ones
 	vacant []uint32
 }
 
-func (p *pool[T]) at(i uint32) *T { return &p.items[i] }
+const chunkSize = 256
+
+func (p *pool[T]) at(i uint32) *T { return &p.chunks[i/chunkSize][i%chunkSize] }
 
 func (p *pool[T]) add(v T) uint32 {
+	i := uint32(p.size)
 	if n := len(p.vacant); n > 0 {
-		i := p.vacant[n-1]
-		p.vacant = p.vacant[:n-1]
-		p.items[i] = v
-		return i
+		i, p.vacant = p.vacant[n-1], p.vacant[:n-1]
+	} else if p.size++; p.size > len(p.chunks)*chunkSize {
+		p.chunks = append(p.chunks, new([chunkSize]T))
 	}
-	p.items = append(p.items, v)
-	return uint32(len(p.items) - 1)
+	*p.at(i) = v
+	return i
 }
 
 // remove zeroes an item. When none is left, the memory goes back.
 func (p *pool[T]) remove(i uint32) {
-	if len(p.vacant)+1 == len(p.items) && len(p.items) > poolKeep {
+	if len(p.vacant)+1 == p.size && p.size > poolKeep {
 		*p = pool[T]{}
 		return
 	}
 	var zero T
-	p.items[i] = zero
+	*p.at(i) = zero
 	p.vacant = append(p.vacant, i)
 }
 

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"hash/maphash"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -35,12 +36,12 @@ type pathEntry struct {
 	name                   string
 	first, last            uint32
 	data, child, recursive uint32 // records that are in the data table, in the child table, that are recursive
-	indexed                bool   // its records are in Table.byBoth
+	hash                   uint32 // of the name
 }
 
-// fewRecords is how many records a path's list has at most before they are indexed. Most paths have one watcher, whom the list
-// finds faster.
-const fewRecords = 2
+// fewRecords is how many records a connection can have before they are indexed. Many connections watch only a path or two, which their
+// lists find faster.
+const fewRecords = 4
 
 // connEntry is a connection that watches something.
 type connEntry struct {
@@ -50,6 +51,8 @@ type connEntry struct {
 	seen  uint64 // the last firing that told this connection
 	load  int    // see Load
 	paths int    // records
+	// byPath finds the records by the index of their path. It is empty if the connection has few records or is being removed.
+	byPath index
 }
 
 // Table holds the watches of all connections of one server. It is not safe for use by several goroutines.
@@ -57,9 +60,9 @@ type Table struct {
 	records pool[record]
 	paths   pool[pathEntry]
 	conns   pool[connEntry]
-	byPath  map[string]uint32
+	byPath  index // by the hash of the name
 	byConn  map[messages.ConnID]uint32
-	byBoth  map[uint64]uint32 // connection and path → record, for paths with many
+	seed    maphash.Seed
 
 	firing     uint64
 	recursive  int
@@ -71,7 +74,7 @@ type Table struct {
 
 // New returns an empty table.
 func New() *Table {
-	return &Table{byPath: map[string]uint32{}, byConn: map[messages.ConnID]uint32{}, byBoth: map[uint64]uint32{}}
+	return &Table{byConn: map[messages.ConnID]uint32{}, seed: maphash.MakeSeed()}
 }
 
 // AddData sets a watch that fires once when path is created or deleted or its data changes.
@@ -125,7 +128,7 @@ func modesOf(kind messages.WatcherType) modes {
 }
 
 // RemoveConn forgets a connection and all of its watches.
-func (t *Table) RemoveConn(conn messages.ConnID) { t.RemoveSome(conn, len(t.records.items)) }
+func (t *Table) RemoveConn(conn messages.ConnID) { t.RemoveSome(conn, t.records.size) }
 
 // RemoveSome forgets up to so many watches of a connection, and tells whether it has more.
 func (t *Table) RemoveSome(conn messages.ConnID, most int) (more bool) {
@@ -133,7 +136,9 @@ func (t *Table) RemoveSome(conn messages.ConnID, most int) (more bool) {
 	if !ok {
 		return false
 	}
-	r := t.conns.at(c).first
+	ce := t.conns.at(c)
+	ce.byPath = index{} // dropping the index is cheaper than removing each of its entries
+	r := ce.first
 	for ; r != none && most > 0; most-- {
 		next := t.records.at(r).connNext
 		t.set(r, 0)
@@ -170,8 +175,8 @@ func (t *Table) All() int { return t.dataTotal + t.childTotal }
 // Each calls yield for each pair of connection and path in the data table, grouped by path. The table must not change
 // meanwhile.
 func (t *Table) Each(yield func(conn messages.ConnID, path string)) {
-	for i := range t.paths.items {
-		if p := &t.paths.items[i]; p.data > 0 {
+	for i := range uint32(t.paths.size) {
+		if p := t.paths.at(i); p.data > 0 {
 			for r := p.first; r != none; r = t.records.at(r).pathNext {
 				if rec := t.records.at(r); rec.modes&inDataTable != 0 {
 					yield(t.conns.at(rec.conn).id, p.name)
@@ -186,45 +191,39 @@ func (t *Table) find(conn messages.ConnID, path string) uint32 {
 	if !ok {
 		return none
 	}
-	p, ok := t.byPath[path]
-	if !ok {
+	p := t.path(path)
+	if p == none {
 		return none
 	}
 	return t.record(c, p)
 }
 
+func (t *Table) hash(path string) uint32 { return uint32(maphash.String(t.seed, path)) }
+
+// path returns the index of a watched path, or none.
+func (t *Table) path(name string) uint32 { return t.hashedPath(name, t.hash(name)) }
+
+func (t *Table) hashedPath(name string, hash uint32) uint32 {
+	return t.byPath.find(hash, func(p uint32) bool { return t.paths.at(p).name == name })
+}
+
 // record finds a connection's record of a path.
 func (t *Table) record(c, p uint32) uint32 {
-	pe := t.paths.at(p)
-	if pe.indexed {
-		if r, ok := t.byBoth[both(c, p)]; ok {
-			return r
+	ce := t.conns.at(c)
+	if ce.byPath.count == 0 && ce.paths > fewRecords {
+		for r := ce.first; r != none; r = t.records.at(r).connNext {
+			ce.byPath.add(t.records.at(r).path, r)
 		}
-		return none
 	}
-	r := pe.first
-	for r != none && t.records.at(r).conn != c {
-		r = t.records.at(r).pathNext
+	if ce.byPath.count > 0 {
+		return ce.byPath.find(p, nil)
+	}
+	r := ce.first
+	for r != none && t.records.at(r).path != p {
+		r = t.records.at(r).connNext
 	}
 	return r
 }
-
-// index puts a path's records into byBoth as soon as there are too many for a list.
-func (t *Table) index(p uint32) {
-	pe, n := t.paths.at(p), 0
-	for r := pe.first; r != none; r = t.records.at(r).pathNext {
-		n++
-	}
-	if n <= fewRecords {
-		return
-	}
-	pe.indexed = true
-	for r := pe.first; r != none; r = t.records.at(r).pathNext {
-		t.byBoth[both(t.records.at(r).conn, p)] = r
-	}
-}
-
-func both(conn, path uint32) uint64 { return uint64(conn)<<32 | uint64(path) }
 
 func (t *Table) add(conn messages.ConnID, path string, m modes) {
 	c, ok := t.byConn[conn]
@@ -232,11 +231,12 @@ func (t *Table) add(conn messages.ConnID, path string, m modes) {
 		c = t.conns.add(connEntry{id: conn, first: none})
 		t.byConn[conn] = c
 	}
-	p, ok := t.byPath[path]
-	if !ok {
+	hash := t.hash(path)
+	p := t.hashedPath(path, hash)
+	if p == none {
 		name := strings.Clone(path) // path may be a piece of a whole request
-		p = t.paths.add(pathEntry{name: name, first: none, last: none})
-		t.byPath[name] = p
+		p = t.paths.add(pathEntry{name: name, hash: hash, first: none, last: none})
+		t.byPath.add(hash, p)
 	}
 	r := t.record(c, p)
 	if r == none {
@@ -261,10 +261,8 @@ func (t *Table) link(c, p uint32) uint32 {
 		t.records.at(ce.first).connPrev = r
 	}
 	ce.first = r
-	if pe.indexed {
-		t.byBoth[both(c, p)] = r
-	} else {
-		t.index(p)
+	if ce.byPath.count > 0 {
+		ce.byPath.add(p, r)
 	}
 	ce.load += load(pe)
 	ce.paths++
@@ -338,12 +336,12 @@ func (t *Table) unlink(r uint32) {
 	}
 	ce.load -= load(pe)
 	ce.paths--
-	if pe.indexed {
-		delete(t.byBoth, both(rec.conn, rec.path))
+	if ce.byPath.count > 0 {
+		ce.byPath.remove(rec.path, r)
 	}
 	t.records.remove(r)
 	if pe.first == none {
-		delete(t.byPath, pe.name)
+		t.byPath.remove(pe.hash, rec.path)
 		t.paths.remove(rec.path)
 	}
 	if ce.first == none {

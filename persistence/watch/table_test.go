@@ -110,7 +110,7 @@ func TestDeleteConsumesBothTables(t *testing.T) {
 	w.AddChild(2, "/n")
 	w.AddChild(1, "/")
 	expect(t, fired(w, deleted, "/n"), "1 deleted /n", "2 deleted /n", "1 children /")
-	if w.All() != 0 || len(w.byConn)+len(w.byPath)+len(w.byBoth) != 0 {
+	if w.All() != 0 || len(w.byConn)+w.byPath.count != 0 {
 		t.Errorf("%d watches left", w.All())
 	}
 }

@@ -42,8 +42,8 @@ type firing struct {
 // once per firing number.
 func (f *firing) table(of, once modes, at string) {
 	t := f.t
-	p, ok := t.byPath[at]
-	if !ok {
+	p := t.path(at)
+	if p == none {
 		return
 	}
 	pe := t.paths.at(p)
