@@ -54,7 +54,7 @@ type tlsTransport struct {
 
 	plain   atomic.Bool // phase is tlsPlain
 	writing bool        // the inner transport is writing bytes that the socket did not accept
-	ahead   int         // number of leading bytes of the next WriteRest that are already encrypted
+	ahead   int         // number of bytes that were reported as unwritten although they are already encrypted
 	rest    []byte
 	done    func(error) // nil if no WriteRest is in progress
 	broken  error       // the error that prevents further writes
@@ -252,26 +252,6 @@ func (t *tlsTransport) Pause(stop bool) {
 			t.inner.Pause(stop)
 		}
 	})
-}
-
-// TryWrite implements Transport. If the socket accepts only part of a TLS record, the whole record is reported as unwritten, so that
-// the caller notices a client that is not reading. WriteRest later skips those bytes, because they are already encrypted.
-func (t *tlsTransport) TryWrite(b []byte) (n int, err error) {
-	switch {
-	case t.plain.Load():
-		return t.inner.TryWrite(b)
-	case t.loop == nil:
-		return 0, nil // without a loop, writes must go through WriteRest
-	}
-	for n < len(b) && t.canWrite() {
-		piece := b[n:min(n+sealSize, len(b))]
-		if t.seal(piece); t.writing {
-			t.ahead = len(piece)
-			break
-		}
-		n += len(piece)
-	}
-	return n, t.broken
 }
 
 func (t *tlsTransport) canWrite() bool {
