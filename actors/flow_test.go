@@ -221,3 +221,27 @@ func TestWatchesOfAConnectionAreLimited(t *testing.T) {
 		t.Errorf("with room for another watch: %v", f)
 	}
 }
+
+// Clients that wait for the same long list share its memory, so together they do not exhaust the budget.
+func TestReadersOfOneListShareTheBudget(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.OutputBudget = 1 << 20 }})
+	writer := p.connect(nil)
+	writer.mustCreate("/providers")
+	for i := range 200 {
+		writer.mustCreate(fmt.Sprintf("/providers/%0600d", i))
+	}
+	readers := make([]*client, 30)
+	for i := range readers {
+		c := p.connect(nil)
+		c.peer.Window, readers[i] = 0, c
+		c.ask(messages.OpGetChildren, getRequest("/providers", i%2 == 0))
+	}
+	p.settle()
+	for i, c := range readers {
+		c.peer.Open(1 << 40)
+		p.settle()
+		if got := c.take(); len(got) != 1 || len(got[0].body) != 4+200*604 {
+			t.Fatalf("reader %d got %d replies; closed: %v", i, len(got), c.peer.Closed())
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -28,6 +29,11 @@ func TestRestoreOfAServerThatRunsAlone(t *testing.T) {
 	var config tree.ConfigNode
 	other.view.Load().Tree.Read(func(t *tree.Tree) { backup, config = t, t.ConfigNode() })
 	create(c, "/later")
+	create(c, "/kept/"+strings.Repeat("n", 20_000))
+	listed := func(c *client) int { return len(c.call(messages.OpGetChildren, getRequest("/kept", false)).body) }
+	if size := listed(c); size < 20_000 { // the list is now cached
+		t.Fatalf("the list has %d bytes", size)
+	}
 	seen := c.last
 
 	prepared, err := p.store.PrepareReplacement(backup, persistence.RestoreZxidAlone(seen, backup.LastZxid()), config)
@@ -53,6 +59,9 @@ func TestRestoreOfAServerThatRunsAlone(t *testing.T) {
 	c = p.connect(nil)
 	if !exists(c, "/kept") || exists(c, "/later") || c.last <= seen {
 		t.Errorf("the backup's state isn't served, at %v after %v", c.last, seen)
+	}
+	if size := listed(c); size != 4 {
+		t.Errorf("a list of %d bytes outlives the restore", size)
 	}
 	create(c, "/new")
 	p.stop()

@@ -46,7 +46,7 @@ type Output struct {
 type Piece struct {
 	At   int
 	Data []byte
-	Own  bool // Data was made for outputs alone, so it takes memory as long as they wait
+	Own  bool // Data is not part of the tree, so it counts toward the output budget, once for all outputs that share it
 }
 
 // Join returns the whole output in one piece.

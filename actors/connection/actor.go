@@ -51,7 +51,7 @@ type connActor struct {
 	budgets   *budgets
 	large     int64 // this connection's share of the budget for requests …
 	limited   int64 // … of the limit for large ones …
-	kept      int64 // … and of the budget for output
+	holds     bool  // … and whether it has a share of the budget for output
 	paused    bool
 	leaving   bool // the connection ends as soon as its output is written
 	stopping  bool
@@ -267,6 +267,9 @@ func (a *connActor) drained(ctx actor.Context) {
 		a.stats.Identities.Store(&ids)
 	}
 	a.write(ctx)
+	if a.stopping { // the connection has left the budgets
+		return
+	}
 	a.flow(ctx)
 	if _, _, closing := a.core.Closing(); closing {
 		a.leave(ctx)

@@ -1,8 +1,6 @@
 package connection
 
 import (
-	"cmp"
-	"slices"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -41,9 +39,7 @@ type budgets struct {
 	limited atomic.Int64
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
 	// closed. At least one connection with pending output is always left open.
-	output  atomic.Int64
-	ending  atomic.Int64 // the part of output held by connections that were ordered to close
-	closing atomic.Bool  // set while a connection is running closeLargest
+	output ledger
 }
 
 // outputTooLarge orders a connection to close immediately and discard its remaining output.
@@ -64,56 +60,32 @@ func (a *connActor) account(ctx actor.Context) {
 		a.budgets.limited.Add(n - a.limited)
 		a.limited = n
 	}
-	kept := int64(0)
-	if a.stuck() && a.relay == nil { // the output of operator connections has its own limit
-		kept = int64(memory(a.out.frames, a.out.pieces) + a.core.keeps())
-	}
-	grown := kept - a.kept
-	if grown == 0 {
+	if !a.stuck() || a.relay != nil { // the output of operator connections has its own limit
+		a.releaseOutput()
 		return
 	}
-	a.kept = kept
-	a.stats.Unwritten.Store(kept)
-	used := a.budgets.output.Add(grown) - a.budgets.ending.Load()
-	if grown > 0 && used > a.core.opts.OutputBudget && a.budgets.closing.CompareAndSwap(false, true) {
-		a.closeLargest(ctx)
-		a.budgets.closing.Store(false)
+	held, evicted := a.budgets.output.record(a.id, a.core.backlog(&a.out, !a.holds), a.core.opts.OutputBudget)
+	a.holds = true
+	a.stats.Unwritten.Store(held)
+	for _, id := range evicted {
+		if e := a.rt.Conns.Entry(id); e.PID != nil {
+			e.Stats.Ending.Store(e.Stats.Unwritten.Load())
+			ctx.Send(e.PID, outputTooLarge{})
+		}
 	}
 }
 
-// leaveBudgets subtracts a closing connection's amounts from the budgets. The connection must already be removed from the connection
-// table.
+func (a *connActor) releaseOutput() {
+	if a.holds {
+		a.holds = false
+		a.stats.Unwritten.Store(0)
+		a.budgets.output.forget(a.id)
+	}
+}
+
+// leaveBudgets subtracts a closing connection's amounts from the budgets.
 func (a *connActor) leaveBudgets() {
 	a.budgets.requests.Add(-a.large)
 	a.budgets.limited.Add(-a.limited)
-	a.budgets.output.Add(-a.kept)
-	a.budgets.ending.Add(-a.stats.Ending.Swap(0))
-}
-
-// share is the amount of output memory that one connection holds.
-type share struct {
-	engine.ConnEntry
-	bytes int64
-}
-
-// closeLargest closes the connections with the most pending output until usage drops to three quarters of the budget.
-func (a *connActor) closeLargest(ctx actor.Context) {
-	var waiting []share
-	for _, e := range a.rt.Conns.All() {
-		if n := e.Stats.Unwritten.Load(); n > 0 && e.Stats.Ending.Load() == 0 {
-			waiting = append(waiting, share{e, n})
-		}
-	}
-	slices.SortStableFunc(waiting, func(x, y share) int { return cmp.Compare(y.bytes, x.bytes) })
-	over := a.budgets.output.Load() - a.budgets.ending.Load() - a.core.opts.OutputBudget*3/4
-	for i := 0; i < len(waiting)-1 && over > 0; i++ {
-		s := waiting[i]
-		over -= s.bytes
-		s.Stats.Ending.Store(s.bytes)
-		a.budgets.ending.Add(s.bytes)
-		if a.rt.Conns.PID(s.ID) == nil { // the connection has closed in the meantime and may not have subtracted Stats.Ending
-			a.budgets.ending.Add(-s.Stats.Ending.Swap(0))
-		}
-		ctx.Send(s.PID, outputTooLarge{})
-	}
+	a.releaseOutput()
 }

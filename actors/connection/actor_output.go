@@ -28,7 +28,7 @@ func (a *connActor) write(ctx actor.Context) {
 			left = turnSize
 		}
 		offered, n, err := a.writeSome(left)
-		a.out.wrote(n)
+		a.wrote(n)
 		if err != nil {
 			a.core.close("write failed: "+err.Error(), true)
 			return
@@ -48,6 +48,12 @@ func (a *connActor) write(ctx actor.Context) {
 		a.core.report = false
 		a.tell(ctx, a.links.Final, &messages.OutputWritten{Conn: a.id})
 	}
+}
+
+func (a *connActor) wrote(n int) {
+	before := a.out.pieces
+	a.out.wrote(n)
+	clear(before[:len(before)-len(a.out.pieces)]) // the output budget no longer counts these pieces, so they must not be retained
 }
 
 // takeOutput fetches the next output if necessary and reports whether there is anything to write.
@@ -107,7 +113,7 @@ func (a *connActor) writeRest(ctx actor.Context) {
 }
 
 func (a *connActor) restWritten(err error) {
-	a.out.wrote(len(a.rest))
+	a.wrote(len(a.rest))
 	a.taken, a.writing, a.rest = true, false, nil
 	if err != nil {
 		a.core.close("write failed: "+err.Error(), true)

@@ -63,6 +63,8 @@ type Conn struct {
 	full         []Unwritten      // what comes before it
 	fullBytes    int              // of full …
 	fullMemory   int              // … which take so many of memory
+	fullPieces   int              // number of pieces in full
+	newPieces    int              // number of pieces queued since the last backlog
 	report       bool             // final wants to know when all that is written
 	authFailed   bool
 	linearizable bool // the client's reads are linearizable

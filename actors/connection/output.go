@@ -14,7 +14,8 @@ func (c *Conn) Output(m *messages.Output) {
 	if len(c.out) >= maxCoalesce && len(c.out)+len(m.Frames) > cap(c.out) {
 		c.full = append(c.full, c.newest())
 		c.fullBytes += c.full[len(c.full)-1].Bytes
-		c.fullMemory += memory(c.out, c.pieces)
+		c.fullMemory += cap(c.out)
+		c.fullPieces += len(c.pieces)
 		c.out, c.pieces = nil, nil
 	}
 	if len(c.out) == 0 {
@@ -27,6 +28,7 @@ func (c *Conn) Output(m *messages.Output) {
 			c.pieces = append(c.pieces, messages.Piece{At: before + p.At, Data: p.Data, Own: p.Own})
 		}
 	}
+	c.newPieces += len(m.Pieces)
 	c.report = c.report || m.Report
 	c.outstanding -= int64(m.Replies)
 	c.input.replies(m.Replies)
@@ -42,7 +44,8 @@ func (c *Conn) TakeOutput() (u Unwritten) {
 		u, c.full[0] = c.full[0], u
 		c.full = c.full[1:]
 		c.fullBytes -= u.Bytes
-		c.fullMemory -= memory(u.frames, u.pieces)
+		c.fullMemory -= cap(u.frames)
+		c.fullPieces -= len(u.pieces)
 		return u
 	}
 	u = c.newest()
@@ -51,17 +54,36 @@ func (c *Conn) TakeOutput() (u Unwritten) {
 }
 
 func (c *Conn) dropOutput() {
-	c.out, c.pieces, c.full, c.fullBytes, c.fullMemory = nil, nil, nil, 0, 0
+	c.out, c.pieces, c.full, c.fullBytes, c.fullMemory, c.fullPieces = nil, nil, nil, 0, 0, 0
 }
 
 func (c *Conn) newest() Unwritten {
 	return Unwritten{frames: c.out, pieces: c.pieces, Bytes: len(c.out) + dataLength(c.pieces)}
 }
 
-// `waiting` returns the number of bytes still to be written. The keeps method returns the memory that those bytes occupy.
+// `waiting` returns the number of bytes still to be written.
 func (c *Conn) waiting() int { return c.fullBytes + len(c.out) + dataLength(c.pieces) }
 
-func (c *Conn) keeps() int { return c.fullMemory + memory(c.out, c.pieces) }
+// `backlog` describes the pending output, which starts with the output in hand. If `all` is true, it lists every piece as added.
+func (c *Conn) backlog(inHand *Unwritten, all bool) backlog {
+	b := backlog{private: int64(cap(inHand.frames) + c.fullMemory + cap(c.out)), pieces: len(inHand.pieces) + c.fullPieces + len(c.pieces)}
+	missing := min(c.newPieces, b.pieces)
+	if c.newPieces = 0; all {
+		missing = b.pieces
+	}
+	b.added = make([]messages.Piece, missing)
+	prepend := func(pieces []messages.Piece) {
+		n := min(missing, len(pieces))
+		missing -= n
+		copy(b.added[missing:], pieces[len(pieces)-n:])
+	}
+	prepend(c.pieces)
+	for i := len(c.full) - 1; i >= 0 && missing > 0; i-- {
+		prepend(c.full[i].pieces)
+	}
+	prepend(inHand.pieces)
+	return b
+}
 
 func dataLength(pieces []messages.Piece) (n int) {
 	for i := range pieces {
@@ -127,16 +149,4 @@ func (u *Unwritten) parts(limit int) (parts [][]byte, size int) {
 		next.wrote(len(part))
 	}
 	return parts, size
-}
-
-// memory returns the number of bytes that only this output references, and that therefore cannot be garbage collected until it is
-// written.
-func memory(frames []byte, pieces []messages.Piece) int {
-	n := cap(frames)
-	for i := range pieces {
-		if pieces[i].Own {
-			n += len(pieces[i].Data)
-		}
-	}
-	return n
 }

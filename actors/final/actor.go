@@ -35,7 +35,10 @@ type finalActor struct {
 func NewStage(env *stage.Env) actor.Actor {
 	alive := func(id messages.ConnID) bool { return env.Conns.PID(id) != nil }
 	a := &finalActor{env: env, core: New(env.Tree.Own(), env.Auth, env.Metrics, alive)}
-	a.reads, _ = env.Reads.(*DirectReads)
+	if a.reads, _ = env.Reads.(*DirectReads); a.reads != nil {
+		a.core.lists = a.reads.lists
+	}
+	a.core.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
 	a.core.wantsReasons = env.Conns.WantsReasons
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}
@@ -113,7 +116,7 @@ func (a *finalActor) deliveries(ctx actor.Context, m *messages.Deliveries) {
 	a.measure(m.Items)
 	a.tell(ctx, m.Items)
 	a.env.DoneWith(m)
-	if len(a.core.orders) > 0 {
+	if len(a.core.orders) > 0 || !a.core.lists.empty() {
 		a.keepOrders(ctx)
 	}
 }

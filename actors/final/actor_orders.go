@@ -10,8 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// sortMore makes the final stage continue sorting children. dropOrders is sent periodically while sorted child lists exist. Both
-// messages are sent by timers, so that other actors can run in between.
+// sortMore makes the final stage continue sorting children. dropOrders is sent periodically while sorted or encoded child lists are
+// cached. Both messages are sent by timers, so that other actors can run in between.
 type (
 	sortMore   struct{}
 	dropOrders struct{}
@@ -31,7 +31,8 @@ func (a *finalActor) other(ctx actor.Context) {
 		a.sorting = nil
 		a.keepOrders(ctx)
 	case dropOrders:
-		if a.unused = nil; a.core.DropOrders(a.env.Clock.MonoUs()) {
+		a.core.lists.dropUnused()
+		if a.unused = nil; a.core.DropOrders(a.env.Clock.MonoUs()) || !a.core.lists.empty() {
 			a.keepOrders(ctx)
 		}
 	case *actor.Stopping:

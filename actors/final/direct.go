@@ -29,6 +29,7 @@ type DirectReads struct {
 	unsettled atomic.Bool
 	closed    atomic.Bool // the tree is inconsistent, or the final stage has stopped
 	readers   sync.Pool
+	lists     *listCache
 	excluded  atomic.Pointer[exclusion]
 }
 
@@ -37,8 +38,12 @@ type exclusion = func(*messages.Request) bool
 
 // NewDirectReads returns the DirectReads of one pipeline, shared by its final stage and its connections.
 func NewDirectReads(t *tree.Shared, reg *auth.Registry, rt *engine.Runtime) *DirectReads {
-	d := &DirectReads{tree: t, clock: rt.Clock, metrics: rt.Metrics}
-	d.readers.New = func() any { return newReader(New(t.Own(), reg, rt.Metrics, nil)) }
+	d := &DirectReads{tree: t, clock: rt.Clock, metrics: rt.Metrics, lists: newListCache()}
+	d.readers.New = func() any {
+		core := New(t.Own(), reg, rt.Metrics, nil)
+		core.lists = d.lists
+		return newReader(core)
+	}
 	return d
 }
 

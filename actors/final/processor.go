@@ -46,7 +46,8 @@ type Processor struct {
 	lent       int              // bytes that the reply in hand refers to
 	held       int              // requests that wait for their connection's window
 	overdrawn  int              // cost of what was answered because a write couldn't wait
-	lists      lists
+	lists      *listCache
+	scratch    []byte // for encoding child lists
 	events     events
 	firing     *tree.Change // the change whose watches are being told
 	fired      int64        // watches of the node itself, …
@@ -77,7 +78,7 @@ type connState struct {
 // New makes the processor around a tree. alive tells whether a connection still exists.
 func New(t *tree.Tree, reg *auth.Registry, m *engine.Metrics, alive func(messages.ConnID) bool) *Processor {
 	f := &Processor{
-		tree: t, watches: watch.New(), auth: reg, metrics: m, alive: alive,
+		tree: t, watches: watch.New(), auth: reg, metrics: m, alive: alive, lists: newListCache(),
 		conns:   map[messages.ConnID]*connState{},
 		nsReads: namespaces{set: &m.NamespaceReads}, nsWrites: namespaces{set: &m.NamespaceWrites},
 	}
@@ -201,7 +202,7 @@ func (f *Processor) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	return start
 }
 
-// lend puts data into the reply in hand without copying it. own tells that the data was made for this reply.
+// lend puts data into the reply in hand without copying it. own is true if the data is not part of the tree.
 func (f *Processor) lend(c *connState, data []byte, own bool) {
 	o := &c.pending
 	o.Pieces = append(o.Pieces, messages.Piece{At: len(o.Frames), Data: data, Own: own})
