@@ -77,8 +77,13 @@ func (a *Access) logIn(conn net.Conn, address string, timeout time.Duration) err
 // Greet performs the TLS handshake on a new connection, opens a session and authenticates. The caller must use the returned connection
 // instead of conn. On error the connection is closed.
 func (a *Access) Greet(conn net.Conn, address string, timeoutMS int32, timeout time.Duration) (net.Conn, wire.ConnectResponse, error) {
-	c := &Client{Access: *a}
-	c.timeoutMS = timeoutMS
+	return a.Resume(conn, address, timeoutMS, timeout, 0, wire.ConnectResponse{})
+}
+
+// Resume is like Greet, but resumes a session that has seen the given zxid. The zero session opens a new one.
+func (a *Access) Resume(conn net.Conn, address string, timeoutMS int32, timeout time.Duration, zxid int64, session wire.ConnectResponse,
+) (net.Conn, wire.ConnectResponse, error) {
+	c := &Client{Access: *a, timeoutMS: timeoutMS, zxid: zxid, session: session}
 	err := c.attach(conn, address, timeout)
 	return c.conn, c.session, err
 }

@@ -3,6 +3,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -59,7 +60,10 @@ func (l *loop) open(s *Session) error {
 	l.opening++
 	s.dialed = l.now
 	s.wantWrite = false
-	s.xid, s.zxid, s.heard, s.answered, s.partial, s.need = 0, 0, 0, 0, nil, 0
+	s.xid, s.heard, s.answered, s.partial, s.need = 0, 0, 0, nil, 0
+	if !s.resume {
+		s.zxid, s.greeting = 0, wire.ConnectResponse{}
+	}
 	s.waiting.clear()
 	clear(s.armed)
 	s.number = -1
@@ -76,8 +80,13 @@ func (l *loop) open(s *Session) error {
 	}
 	s.fd, s.state, s.wantWrite = fd, stateDialing, true
 	l.keepFD(s)
-	s.out = wire.AppendConnectRequest(nil, int32(l.options.SessionTimeout/time.Millisecond))
+	s.out = wire.AppendReconnectRequest(nil, s.requestedMS(), s.zxid, s.greeting)
 	return nil
+}
+
+// requestedMS returns the session timeout to request, in milliseconds.
+func (s *Session) requestedMS() int32 {
+	return int32(cmp.Or(s.requested, s.loop.options.SessionTimeout) / time.Millisecond)
 }
 
 // keepFD lets the events of a session's socket find it.
@@ -94,6 +103,9 @@ func (l *loop) greeted(s *Session, body []byte) error {
 	if err != nil {
 		return fmt.Errorf("open a session with %v: %w", s.addr, err)
 	}
+	if s.resume && c.SessionID != s.greeting.SessionID {
+		return fmt.Errorf("resume session %#x with %v: the server returned session %#x", s.greeting.SessionID, s.addr, c.SessionID)
+	}
 	l.welcome(s, c)
 	return nil
 }
@@ -102,7 +114,7 @@ func (l *loop) greeted(s *Session, body []byte) error {
 func (l *loop) welcome(s *Session, c wire.ConnectResponse) {
 	l.opening--
 	l.live++
-	s.state = stateOpen
+	s.state, s.greeting = stateOpen, c
 	s.timeout = time.Duration(c.TimeoutMS) * time.Millisecond
 	if l.started {
 		l.rec.done(wire.OpConnect, l.now-s.dialed)

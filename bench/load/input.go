@@ -53,6 +53,12 @@ func (l *loop) receive(s *Session) (more bool, err error) {
 			return false, fmt.Errorf("read from %v: %w", s.addr, err)
 		}
 		if need > 0 {
+			if shorter := l.consume(s, rest); shorter != nil && len(shorter) < len(l.input)/2 {
+				s.keep(shorter, len(shorter))
+				return more || kept+n == len(buf), nil
+			} else if shorter != nil {
+				rest, need = shorter, need-(len(rest)-len(shorter))
+			}
 			s.keep(rest, need)
 			return more, nil
 		}

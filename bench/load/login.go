@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"sync"
-	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -58,10 +57,11 @@ func (l *loop) openSecured(s *Session) error {
 	s.state = stateLoggingIn
 	l.logins.inFlight++
 	access, wait := l.options.Access, l.options.ReplyTimeout
-	timeout, done, wake := int32(l.options.SessionTimeout/time.Millisecond), l.logins.ready, l.logins.wake[1]
+	timeout, done, wake := s.requestedMS(), l.logins.ready, l.logins.wake[1]
+	zxid, session := s.zxid, s.greeting
 	l.logins.running.Go(func() {
 		g := login{session: s, raw: socket.NewConn(fd, s.addr)}
-		g.conn, g.greeting, g.err = access.Greet(g.raw, s.server, timeout, wait)
+		g.conn, g.greeting, g.err = access.Resume(g.raw, s.server, timeout, wait, zxid, session)
 		done <- g
 		_, _ = unix.Write(wake, []byte{0}) // if the pipe is full, the loop wakes anyway
 	})

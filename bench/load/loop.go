@@ -47,6 +47,8 @@ const (
 type loop struct {
 	poll     *socket.Poller
 	load     Load
+	consumer Consumer      // the load, if it checks replies while they arrive
+	maxWait  time.Duration // for sockets, in one step
 	rec      *recorder
 	keys     keyspace.Keyspace
 	options  *Config
@@ -104,7 +106,7 @@ func newLoop(cfg *Config, number int, load Load, ph *atomic.Int32, base time.Tim
 		seq:   uint64(number)<<56 | uint64(base.UnixNano())&(1<<56-1),
 		quota: math.MaxInt64, rollStep: max(progressInterval, cfg.Duration/intervalsMax),
 		input: make([]byte, inputBytes), scratch: make([]byte, 0, inputBytes),
-		opened: make(chan struct{}), idle: make(chan struct{}),
+		opened: make(chan struct{}), idle: make(chan struct{}), maxWait: waitMS * time.Millisecond,
 	}
 	if !cfg.Access.Open() {
 		l.logins, err = newLogins(poll)
@@ -144,7 +146,7 @@ func (l *loop) run() {
 // step waits for sockets and handles those that are ready. It reports false
 // when the poller is broken, which ends the loop.
 func (l *loop) step() bool {
-	timeout := l.pace.untilDue(l, waitMS*time.Millisecond)
+	timeout := l.pace.untilDue(l, l.maxWait)
 	before := l.now
 	events, err := l.poll.Wait(timeout)
 	l.clock()

@@ -46,6 +46,10 @@ type Session struct {
 	secured net.Conn     // TLS over raw, or nil
 	state   sessionState
 
+	greeting  wire.ConnectResponse // identifies the session when it is resumed
+	resume    bool                 // the next connection resumes the session instead of opening a new one
+	requested time.Duration        // session timeout to request; 0 means the Config's
+
 	timeout   time.Duration // as negotiated
 	dialed    time.Duration // when the connection attempt began
 	wantWrite bool
