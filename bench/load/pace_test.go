@@ -4,6 +4,7 @@ package load_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,5 +40,28 @@ func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 	// on average by half the length of the pause.
 	if got := r.Of(wire.OpGet); r.Err() != nil || got.P50US < 50_000 {
 		t.Errorf("median %v us, want more than 50,000; %v", got.P50US, r.Err())
+	}
+}
+
+// With an automatic window, requests are sent on schedule although the server withholds every reply, but only up to a bound.
+func TestAutoWindowAgainstAStalledServer(t *testing.T) {
+	release := make(chan struct{})
+	f := benchtest.StartFake(t, func(_ int, _ int32, b []byte) []byte { <-release; return b })
+	defer close(release)
+	cfg := f.Config()
+	cfg.Sessions, cfg.Window, cfg.AutoWindow, cfg.Rate, cfg.SkipPrepare = 1, 1, true, 1e7, true
+	cfg.Requests, cfg.ReplyTimeout, cfg.SessionTimeout = 1e6, 300*time.Millisecond, 400*time.Millisecond
+	r := benchtest.Run(t, cfg, scenario.Read())
+	if r.Lost <= 1 || r.Lost > int64(r.Window) || r.RateErr() == nil {
+		t.Errorf("%d requests were outstanding with a window of %d; error %v", r.Lost, r.Window, r.RateErr())
+	}
+}
+
+func TestLateStartIsReported(t *testing.T) {
+	cfg := benchtest.StartFake(t, nil).Config()
+	cfg.Requests, cfg.Warmup, cfg.StartAt = 10, time.Hour, time.Now().Add(-time.Minute)
+	r := benchtest.Run(t, cfg, scenario.Read())
+	if r.Origins[0].LateSeconds < 60 || !strings.Contains(r.Notes(), "s late") {
+		t.Errorf("origin %+v, notes %q", r.Origins, r.Notes())
 	}
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
+// saturatedShare is the share of the time above which a busy generator delays both requests and the reading of replies.
+const saturatedShare = 0.9
+
 // Step is one open loop of a search.
 type Step struct {
 	Rate float64 `json:"rate"`
@@ -56,10 +59,10 @@ func (g Goal) judge(rate float64, r *load.Result) (Step, error) {
 		s.Met, s.LimitedBy = true, ""
 		return s, nil
 	}
-	// The generator is responsible if its own delay exceeds the goal and accounts for most of the latency.
-	if delay := at(delays); delay > g.microseconds() && delay > s.LatencyUS/2 {
-		s.Reason, s.LimitedBy = s.Reason+", the generator sent late", load.LimitGenerator
-	} else if !r.OpenLoop.AutoWindow && delays.TotalCount() < int64(float64(all.TotalCount())*g.Percent/100)/2 {
+	// The generator is responsible if it is saturated, or if its own delay exceeds the goal and accounts for most of the latency.
+	if delay := at(delays); delay > g.microseconds() && delay > s.LatencyUS/2 || r.OpenLoop.GeneratorBusy >= saturatedShare {
+		s.Reason, s.LimitedBy = s.Reason+", limited by the generator", load.LimitGenerator
+	} else if !r.OpenLoop.AutoWindow && delays.TotalCount() < all.TotalCount()/2 {
 		s.Reason, s.LimitedBy = s.Reason+", most requests waited for the window", load.LimitWindow
 	}
 	return s, nil

@@ -1,0 +1,147 @@
+//go:build unix
+
+package cli
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/bench/internal/merge"
+)
+
+func TestParseStart(t *testing.T) {
+	now := time.Date(2030, 1, 31, 14, 0, 0, 0, time.FixedZone("", 3600))
+	want := now.Add(30 * time.Minute)
+	for _, text := range []string{"14:30", "14:30:00", "13:30:00Z", "2030-01-31T13:30:00Z", "2030-01-31 14:30:00", fmt.Sprint(want.Unix())} {
+		if got, err := parseStart(text, now); err != nil || !got.Equal(want) {
+			t.Errorf("%q: got %v, %v", text, got, err)
+		}
+	}
+}
+
+func TestInvalidSchedulesAreUsageErrors(t *testing.T) {
+	for line, want := range map[string]string{
+		"--start-at 2001-01-01T00:00:00Z":      "in the past",
+		"--start-at soon":                      "RFC 3339",
+		"--find-rate fast":                     "such as p99=5ms",
+		"--find-rate p99=5ms -n 10":            "--requests",
+		"--find-rate p99=5ms -d 0s":            "positive length",
+		"--find-rate p99=5ms --start-at 23:59": "--start-at",
+	} {
+		_, err := execute(strings.Fields("read -s " + benchtest.Nobody(t) + " " + line)...)
+		if _, ok := errors.AsType[UsageError](err); !ok || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}
+
+func TestMissedRateFailsTheRun(t *testing.T) {
+	out, err := execute("echo", "--rate", "1e8", "-w", "1", "-d", "200ms", "--warmup", "0s", "-q")
+	if err == nil || !strings.Contains(err.Error(), "rate was not reached") || !strings.Contains(out, "-w 1") {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+func TestUnattainableGoalFailsAndWritesTheReport(t *testing.T) {
+	dir := t.TempDir()
+	out, err := execute("create", "-s", benchtest.StartFake(t, nil).Address(), "--keys", "100", "--find-rate", "max=1us", "-d", "20ms",
+		"--json", filepath.Join(dir, "a.json"), "--html", filepath.Join(dir, "a.html"), "--png", filepath.Join(dir, "a.png"))
+	if err == nil || err.Error() != "no rate met the goal max <= 1µs" || !strings.Contains(out, "missed: ") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	var report findrate.Report
+	data, _ := os.ReadFile(filepath.Join(dir, "a.json"))
+	if err := json.Unmarshal(data, &report); err != nil || report.Rate != 0 || len(report.Steps) < 2 {
+		t.Fatalf("%v: %s", err, data)
+	}
+	if second := report.Steps[1].Result; second.Refused > 0 || second.Window == 1 {
+		t.Errorf("the second step has window %d and errors %v", second.Window, second.Messages)
+	}
+	if html, _ := os.ReadFile(filepath.Join(dir, "a.html")); !strings.Contains(string(html), "Latency over rate") {
+		t.Error("the report has no chart")
+	}
+}
+
+const generatorVariable = "TROUPE_TEST_GENERATOR"
+
+// startGenerator starts a process that runs TestTwoProcessesStartTogetherAndMerge as a generator, and waits until it is ready for
+// its command line.
+func startGenerator(t *testing.T) (commandLine io.WriteCloser, wait func()) {
+	t.Helper()
+	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestTwoProcessesStartTogetherAndMerge$")
+	child.Env = append(os.Environ(), generatorVariable+"=1")
+	commandLine, errIn := child.StdinPipe()
+	stdout, errOut := child.StdoutPipe()
+	if err := errors.Join(errIn, errOut, child.Start()); err != nil {
+		t.Fatal(err)
+	}
+	output := bufio.NewReader(stdout)
+	if _, err := output.ReadString('\n'); err != nil {
+		t.Fatal(err)
+	}
+	return commandLine, func() {
+		text, _ := io.ReadAll(output)
+		if err := child.Wait(); err != nil {
+			t.Errorf("%v: %s", err, text)
+		}
+	}
+}
+
+func TestTwoProcessesStartTogetherAndMerge(t *testing.T) {
+	if os.Getenv(generatorVariable) != "" {
+		fmt.Println("ready")
+		var arguments []string
+		if err := json.NewDecoder(os.Stdin).Decode(&arguments); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := execute(arguments...); err != nil {
+			t.Fatal(err, out)
+		}
+		return
+	}
+	for _, scenario := range []string{"mixed", "create"} {
+		t.Run(scenario, func(t *testing.T) {
+			t.Parallel()
+			server, dir := benchtest.StartFake(t, nil), t.TempDir()
+			a, b, total := filepath.Join(dir, "a.json"), filepath.Join(dir, "b.json"), filepath.Join(dir, "total.json")
+			inA, waitA := startGenerator(t)
+			inB, waitB := startGenerator(t)
+			at := time.Now().Add(time.Second)
+			for file, in := range map[string]io.Writer{a: inA, b: inB} {
+				if err := json.NewEncoder(in).Encode([]string{scenario, "-s", server.Address(), "--keys", "20", "-c", "1", "--warmup", "0s",
+					"-d", "500ms", "--start-at", at.Format(time.RFC3339Nano), "--json", file}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			waitA()
+			waitB()
+			if out, err := execute("merge", a, b, "--json", total, "--html", total+".html", "--png", total+".png"); err != nil {
+				t.Fatal(err, out)
+			}
+			fileA, errA := merge.Read(a)
+			fileB, errB := merge.Read(b)
+			merged, err := merge.Read(total)
+			if err := errors.Join(errA, errB, err); err != nil {
+				t.Fatal(err)
+			}
+			m := merged.Results[0]
+			if m.Answers != fileA.Results[0].Answers+fileB.Results[0].Answers || m.Origins[0].From.Before(at.Add(-time.Millisecond)) {
+				t.Errorf("%d replies from %+v, with a start time of %v", m.Answers, m.Origins, at)
+			}
+			if _, err := execute("merge", total, a); err == nil || !strings.Contains(err.Error(), "same run") {
+				t.Errorf("a run was merged twice: %v", err)
+			}
+		})
+	}
+}
