@@ -36,8 +36,8 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 	} {
 		address := startServer(t, map[string]string{"maxClientCnxns": "20"})
 		out, err := execute(append(strings.Fields(line), "--server", address, "--keys", "50", "-d", "100ms")...)
-		if err == nil || !strings.Contains(err.Error(), want+address+" was refused") || !strings.Contains(err.Error(), "--set maxClientCnxns=0") ||
-			!strings.Contains(err.Error(), "zoo.cfg") {
+		if err == nil || !strings.Contains(err.Error(), want+address+" was refused") ||
+			!strings.Contains(err.Error(), "--set maxClientCnxns=0") || !strings.Contains(err.Error(), "zoo.cfg") {
 			t.Errorf("%s: got %v, want %q and the remedy\n%s", line, err, want, out)
 		}
 	}

@@ -85,12 +85,17 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, measure func(con
 			_, writeErr = fmt.Fprintln(out, line)
 		}
 	}
+	version := f.identifyServers(ctx)
 	erase := f.progress(c.ErrOrStderr())
 	o.Measure = func(ctx context.Context, rate float64) (*load.Result, error) {
 		defer erase()
 		cfg := f.cfg
 		cfg.Rate = rate
-		return measure(ctx, cfg)
+		result, err := measure(ctx, cfg)
+		if result != nil {
+			result.ServerVersion = version
+		}
+		return result, err
 	}
 	steps := 0
 	o.Show = func(s findrate.Step) {

@@ -83,5 +83,5 @@ func parseVersion(response string) string {
 	if _, own, ok := strings.Cut(version, "-troupe-"); ok {
 		return "Troupe " + own
 	}
-	return strings.Replace(program, "Zookeeper", "ZooKeeper", 1) + " " + version
+	return strings.Replace(program, "Zookeeper", "ZooKeeper", 1) + " " + strings.TrimRight(version, "-") // Debian's build has no commit
 }

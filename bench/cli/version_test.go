@@ -17,6 +17,7 @@ func TestParseVersion(t *testing.T) {
 	for response, want := range map[string]string{
 		"Zookeeper version: 3.9.4-troupe-0.1.0-8733bd2, built on 2026-01-02 03:04 UTC\nMode: leader\n": "Troupe 0.1.0-8733bd2",
 		"Zookeeper version: 3.8.4-9316c2a, built on 2024-02-12 22:16 UTC\n":                            "ZooKeeper 3.8.4-9316c2a",
+		"Zookeeper version: 3.8.0-${mvngit.commit.id}, built on 2024-12-29 17:54 UTC\n":                "ZooKeeper 3.8.0",
 		"ClickHouse Keeper version: v24.3.1-stable\n":                                                  "ClickHouse Keeper v24.3.1-stable",
 		"srvr is not executed because it is not in the whitelist.\n":                                   "",
 		"HTTP/1.1 400 Bad Request\r\n":                                                                 "",

@@ -13,8 +13,6 @@ import (
 )
 
 const (
-	// maxForeignCores is the CPU usage of other processes and virtual machines above which a run is disturbed.
-	maxForeignCores = 0.3
 	// minJudgedTime is the shortest run that can be judged, because the kernel reports CPU time in steps of 10 ms.
 	minJudgedTime = 250 * time.Millisecond
 	// maxLoopLoad is the share of a core above which a generator thread is saturated.
@@ -69,7 +67,7 @@ func (c conditions) judge() (disturbed bool, warnings []string) {
 		return false, nil
 	}
 	// Other processes cannot slow down a remote server, nor the generator while a core is idle.
-	if disturbed = c.foreign > maxForeignCores && (!c.remote || c.idle < 1 || c.steal > maxForeignCores); disturbed {
+	if disturbed = c.foreign > bystander.MaxCores && (!c.remote || c.idle < 1 || c.steal > bystander.MaxCores); disturbed {
 		cause := fmt.Sprintf("other processes used %.2f CPU cores", c.foreign)
 		if c.steal > c.foreign/2 {
 			cause = fmt.Sprintf("the hypervisor withheld %.2f CPU cores (steal time)", c.steal)

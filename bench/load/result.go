@@ -60,7 +60,7 @@ type Result struct {
 	ForeignCores float64 `json:"foreign_cores"`
 	// Disturbed reports whether other processes or virtual machines competed with the run for the CPU.
 	Disturbed bool `json:"disturbed,omitempty"`
-	// Warnings explain why the result may not reflect the server's performance.
+	// Warnings explain why the result may not reflect the server's performance. In a disturbed run, the first describes the disturbance.
 	Warnings []string `json:"warnings,omitempty"`
 	// ServerVersion lists the distinct programs and versions of the servers, such as "Troupe 0.1.0". The command sets it if the servers
 	// report them; [Run] leaves it empty.

@@ -48,7 +48,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 // Notes returns lines of text about the run as a whole: its errors, its CPU and memory usage, and warnings.
 func (r *Result) Notes() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s replies in %s, %s\n", r.Scenario, figure.Count(float64(r.Answers)), figure.US(r.Seconds*1e6), r.errorCounts())
+	fmt.Fprintf(&b, "%s: %s replies in %.3f s, %s\n", r.Scenario, figure.Count(float64(r.Answers)), r.Seconds, r.errorCounts())
 	if used := r.resources(); used != "" {
 		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, used)
 	}

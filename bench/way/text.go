@@ -92,7 +92,10 @@ func (r *Report) addRemoteStages(s Server, row func(name string, value func(*Wri
 }
 
 func (s *Server) name() string {
-	_, address, _ := strings.Cut(s.Admin, "://")
+	address := s.Admin // a client port has no scheme
+	if _, rest, ok := strings.Cut(address, "://"); ok {
+		address = rest
+	}
 	if s.Leader {
 		return "leader " + address
 	}

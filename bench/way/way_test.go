@@ -44,14 +44,14 @@ func TestTextOnANarrowTerminal(t *testing.T) {
 	parts := map[string]int64{"prep": 10, "propose": 1, "log": 20, "fsync": 4000, "commit": 5, "apply": 6, "reply": 7}
 	write := func(latency int64) Write {
 		return Write{LatencyUS: latency, RestUS: 51, Servers: []Stages{
-			{Admin: "http://a:8080", Own: true, PartsUS: parts}, {Admin: "http://b:8080", PartsUS: parts},
+			{Admin: "a:2181", Own: true, PartsUS: parts}, {Admin: "http://b:8080", PartsUS: parts},
 		}}
 	}
 	prep := []Actor{{Name: "prep", Loop: "stages", USPerWrite: 2}}
 	r := &Report{
 		Result: &load.Result{Scenario: "write", Seconds: 1, Latency: []figure.Latency{{Op: "set", Count: 9}}},
 		Median: write(4100), Slowest: []Write{write(9100), write(8100), write(7100)},
-		Servers: []Server{{Admin: "http://a:8080"}, {Admin: "http://b:8080", Leader: true, Actors: prep}},
+		Servers: []Server{{Admin: "a:2181"}, {Admin: "http://b:8080", Leader: true, Actors: prep}},
 	}
 	var wide, narrow strings.Builder
 	if err := r.WriteText(&wide, 0); err != nil {
@@ -65,7 +65,7 @@ func TestTextOnANarrowTerminal(t *testing.T) {
 			t.Errorf("%q is too long for the terminal", line)
 		}
 	}
-	for _, part := range []string{"4,100", "9,100", "fsync", "4,000", "leader b:8080", "2.00"} {
+	for _, part := range []string{"4,100", "9,100", "fsync", "4,000", "leader b:8080", "write, a:2181:", "2.00", "not part of the sum"} {
 		if !strings.Contains(narrow.String(), part) {
 			t.Errorf("%q isn't in\n%s", part, narrow.String())
 		}

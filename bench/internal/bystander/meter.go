@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// MaxCores is the CPU usage of other processes and virtual machines above which a run is disturbed.
+const MaxCores = 0.3
+
 const (
 	// minInterval is the shortest time between two samples.
 	minInterval = 500 * time.Millisecond

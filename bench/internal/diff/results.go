@@ -51,6 +51,9 @@ func (r *Run) addOrigin(result *load.Result) {
 		r.describe("started %s", result.Began)
 	}
 	r.describe("servers %s", strings.Join(result.Servers, ","))
+	if result.ServerVersion != "" {
+		r.describe("%s", result.ServerVersion)
+	}
 	for _, origin := range result.Origins {
 		if origin.Host != "" {
 			r.machines = appendNew(r.machines, "host "+origin.Host)

@@ -27,6 +27,9 @@ func (s Step) Row() []string {
 	if !s.Met {
 		outcome = "missed: " + s.Reason
 	}
+	if s.Result.Disturbed {
+		outcome += " (disturbed)"
+	}
 	return []string{figure.Value(s.Rate), figure.Value(s.Result.PerSecond), latency, outcome}
 }
 
@@ -34,6 +37,12 @@ func (s Step) Row() []string {
 func (r *Report) Summary() []string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	if len(r.Steps) > 0 && r.Steps[0].Result.ServerVersion != "" {
+		add("server: %s", r.Steps[0].Result.ServerVersion)
+	}
+	if slices.ContainsFunc(r.Steps, func(s Step) bool { return s.Result.Disturbed }) {
+		add("warning: other processes disturbed some steps; repeat the search on a quiet machine")
+	}
 	switch {
 	case r.Interrupted && r.Rate > 0:
 		add("interrupted; the highest rate so far that meets %s: %s operations per second", r.Goal, figure.Value(r.Rate))

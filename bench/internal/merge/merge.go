@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -130,6 +131,8 @@ func add(m, r *load.Result) {
 	m.Interrupted = m.Interrupted || r.Interrupted
 	m.Origins = append(m.Origins, r.Origins...)
 	m.Servers = appendMissing(m.Servers, r.Servers...)
+	versions := appendMissing(nil, strings.Split(m.ServerVersion+", "+r.ServerVersion, ", ")...)
+	m.ServerVersion = strings.Join(slices.DeleteFunc(versions, func(v string) bool { return v == "" }), ", ")
 	for _, message := range r.Messages {
 		if i := slices.IndexFunc(m.Messages, func(known load.Message) bool { return known.Text == message.Text }); i >= 0 {
 			m.Messages[i].Count += message.Count

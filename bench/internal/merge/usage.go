@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -20,10 +21,22 @@ func processes(r *load.Result) (names []string) {
 	return names
 }
 
-// addUsage sets the server's usage and the CPU usage of other processes in the merged result m.
+// addUsage sets the server's usage, the CPU usage of other processes and the warnings in the merged result m.
 func addUsage(m *load.Result, parts []*load.Result) {
 	for _, r := range parts {
-		m.ForeignCores = max(m.ForeignCores, foreignCores(r, parts))
+		cores, warnings := foreignCores(r, parts), r.Warnings
+		m.ForeignCores = max(m.ForeignCores, cores)
+		if r.Disturbed && cores > bystander.MaxCores {
+			m.Disturbed = true
+		}
+		if r.Disturbed && len(warnings) > 0 {
+			warnings = warnings[1:] // the first warning includes the usage of the other generators
+		}
+		m.Warnings = appendMissing(m.Warnings, warnings...)
+	}
+	if m.Disturbed {
+		m.Warnings = slices.Insert(m.Warnings, 0, fmt.Sprintf(
+			"a merged run was disturbed: other processes used up to %.2f CPU cores; repeat the runs on quiet machines", m.ForeignCores))
 	}
 	measuring := slices.DeleteFunc(slices.Clone(parts), func(r *load.Result) bool { return r.Server == nil })
 	// A result is skipped if earlier ones cover its processes, so those with more processes and a longer time come first.
