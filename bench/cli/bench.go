@@ -79,6 +79,7 @@ The manual page is "troupe help benchmarking".`,
 		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
 		idleCommand(), stormCommand(), failoverCommand(), fillCommand(), loneCommand(),
 		latencyCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
+		recordCommand(), replayCommand(),
 		diffCommand(), mergeCommand(),
 	)
 	return root

@@ -1,0 +1,200 @@
+//go:build unix
+
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/internal/record"
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/userfile"
+)
+
+const (
+	recordStatusInterval = 200 * time.Millisecond
+	// progressLogInterval separates the progress lines of record and replay when standard error is not a terminal.
+	progressLogInterval = 10 * time.Second
+)
+
+type recordFlags struct {
+	servers, listen string
+	force, quiet    bool
+}
+
+func recordCommand() *cobra.Command {
+	f := &recordFlags{}
+	c := &cobra.Command{
+		Use: "record FILE", Short: "Record the traffic of real clients, without data or credentials", Args: cobra.ExactArgs(1),
+		Long: `Run a proxy that forwards clients to the servers and records their requests in FILE,
+for "troupe bench replay". Point the clients at the --listen address. Ctrl-C ends the
+recording and closes their connections. The file keeps paths, sizes, times and results,
+but no node data, credentials or ACL identities. TLS connections are forwarded without
+being recorded. See "troupe help replay".`,
+		Example: "  troupe bench record traffic.jsonl --servers zk1,zk2,zk3 --listen 127.0.0.1:2182",
+		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+	}
+	set := c.Flags()
+	set.StringVarP(&f.servers, "servers", "s", "127.0.0.1:2181", "comma-separated host:port of the servers to forward to")
+	set.StringVar(&f.servers, "server", f.servers, "same as --servers")
+	set.Lookup("server").Hidden = true
+	set.StringVar(&f.listen, "listen", "127.0.0.1:2182", "address for the clients; a port alone means loopback, 0.0.0.0:PORT all interfaces")
+	set.BoolVar(&f.force, "force", false, "replace FILE if it exists")
+	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
+	return c
+}
+
+func (f *recordFlags) run(c *cobra.Command, name string) error {
+	c.SilenceUsage = true
+	servers, chroot, err := client.ParseServers(f.servers)
+	if err != nil {
+		return wrongUse(fmt.Errorf("invalid --servers: %w", err))
+	}
+	if chroot != "" {
+		return wrongUse(fmt.Errorf("--servers has the chroot %s, but the proxy does not change paths; give the chroot to the clients", chroot))
+	}
+	listener, err := listenForClients(f.listen, servers)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = listener.Close() }()
+	out, closeFile, err := createRecording(c, name, f.force)
+	if err != nil {
+		return err
+	}
+	// A closed pipe on standard output or error must not end the process, and the clients' connections with it.
+	pipes := make(chan os.Signal, 1)
+	signal.Notify(pipes, syscall.SIGPIPE)
+	defer signal.Stop(pipes)
+	proxy, err := record.New(servers, out)
+	if err != nil {
+		return errors.Join(err, closeFile())
+	}
+	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends a process that waits for a stalled file
+	stderr := c.ErrOrStderr()
+	_, _ = fmt.Fprintf(stderr, "recording to %s: connect clients to %s, which forwards to %s; Ctrl-C stops\n",
+		name, listener.Addr(), strings.Join(servers, ","))
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		proxy.Serve(ctx, listener)
+	}()
+	s := followRecording(proxy, done, stderr, progressOf(c, f.quiet))
+	if err := errors.Join(s.WriteErr, closeFile()); err != nil {
+		return fmt.Errorf("the recording %s is incomplete: %w; the part that was written can be replayed", name, err)
+	}
+	_, _ = fmt.Fprintf(stderr, "recorded %s in %s\n", recordStatus(s), name)
+	return nil
+}
+
+func progressOf(c *cobra.Command, quiet bool) *screen.Progress {
+	if quiet {
+		return screen.NewProgress(nil)
+	}
+	return screen.ProgressFor(c.ErrOrStderr(), progressLogInterval)
+}
+
+func listenForClients(address string, servers []string) (net.Listener, error) {
+	if port := strings.TrimPrefix(address, ":"); !strings.Contains(port, ":") && strings.Trim(port, "0123456789") == "" {
+		address = "127.0.0.1:" + port
+	}
+	own, err := net.ResolveTCPAddr("tcp", address)
+	if err != nil {
+		return nil, wrongUse(fmt.Errorf("invalid --listen: %w; use PORT or HOST:PORT", err))
+	}
+	for _, server := range servers {
+		to, err := net.ResolveTCPAddr("tcp", server)
+		if err == nil && to.Port == own.Port && (to.IP.Equal(own.IP) || own.IP.IsUnspecified() && to.IP.IsLoopback()) {
+			return nil, wrongUse(fmt.Errorf("the server %s is the proxy's own address; choose another port with --listen", server))
+		}
+	}
+	listener, err := net.ListenTCP("tcp", own)
+	if err != nil {
+		return nil, fmt.Errorf("start the proxy: %w; choose another address with --listen", err)
+	}
+	return listener, nil
+}
+
+// createRecording opens the output. Unlike other output files, a recording has its name from the start, so that it survives a kill.
+func createRecording(c *cobra.Command, name string, force bool) (out io.Writer, closeFile func() error, err error) {
+	if userfile.IsStdout(name) {
+		return c.OutOrStdout(), func() error { return nil }, nil
+	}
+	mode, stream := os.O_WRONLY|os.O_CREATE|os.O_EXCL, userfile.IsStream(name)
+	if stream {
+		mode = os.O_WRONLY
+	} else if info, err := os.Lstat(name); err == nil && !info.IsDir() && (force || info.Size() == 0) {
+		// A new file gets private permissions, whatever those of the old one were.
+		if err := os.Remove(name); err != nil {
+			return nil, nil, fmt.Errorf("replace the recording: %w", err)
+		}
+	}
+	file, err := os.OpenFile(name, mode, 0o600)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		return nil, nil, fmt.Errorf("%s already exists; specify another name, or replace the file with --force", name)
+	case err != nil:
+		return nil, nil, fmt.Errorf("create the recording: %w", err)
+	case stream:
+		return file, file.Close, nil
+	}
+	return file, func() error { return errors.Join(file.Sync(), file.Close()) }, nil
+}
+
+func recordStatus(s record.Status) string {
+	text := fmt.Sprintf("%d requests of %d connections (%s)", s.Requests, s.Sessions, messages.FormatSize(s.Bytes))
+	if s.Dropped > 0 {
+		text += fmt.Sprintf(", %d entries dropped", s.Dropped)
+	}
+	if s.TLS > 0 {
+		text += fmt.Sprintf(", %d TLS connections not recorded", s.TLS)
+	}
+	return text
+}
+
+// followRecording shows progress and warnings until done is closed, and returns the final status. Each warning is printed once.
+func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress) record.Status {
+	defer progress.Done()
+	ticker := time.NewTicker(recordStatusInterval)
+	defer ticker.Stop()
+	warned := map[string]bool{}
+	warn := func(applies bool, format string, args ...any) {
+		if applies && !warned[format] {
+			warned[format] = true
+			progress.Done()
+			_, _ = fmt.Fprintf(stderr, "warning: "+format+"\n", args...)
+		}
+	}
+	for stopped := false; ; {
+		select {
+		case <-done:
+			stopped = true
+		case <-ticker.C:
+		}
+		s := proxy.Status()
+		warn(s.WriteErr != nil, "recording has stopped, but traffic is still forwarded: %v", s.WriteErr)
+		warn(s.WriteErr == nil && s.Dropped > 0, "the file is too slow, so entries are being dropped; traffic is still forwarded")
+		warn(s.TLS > 0, "a client uses TLS; its traffic is forwarded, but cannot be recorded")
+		warn(s.Undecoded > 0, "a connection has a frame that cannot be decoded; the rest of its traffic is forwarded, but not recorded")
+		warn(s.Unreachable > 0, "a client was disconnected because no server is reachable: %v; check --servers", s.DialErr)
+		if stopped {
+			return s
+		}
+		progress.Show("recorded %s; %d connections open", recordStatus(s), s.Connections)
+	}
+}

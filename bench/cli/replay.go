@@ -1,0 +1,145 @@
+//go:build unix
+
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/troupekeeper/troupe/bench/internal/replay"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/userfile"
+)
+
+const maxCopies = 1000
+
+type replayFlags struct {
+	flags
+	speed  string
+	copies int
+	keep   bool
+}
+
+func replayCommand() *cobra.Command {
+	f := &replayFlags{}
+	c := &cobra.Command{
+		Use: "replay FILE", Short: "Play recorded traffic against a server and report results that differ", Args: cobra.ExactArgs(1),
+		Long: `Play a recording from "troupe bench record" against a server, measure it, and compare
+each result with the recorded one. The replay works below a new znode, which it deletes
+afterwards, so it does not touch existing data. The exit code is 1 if a result differs
+or the replay does not finish. See "troupe help replay".`,
+		Example: `  troupe bench replay traffic.jsonl --servers troupe1,troupe2,troupe3
+  troupe bench replay traffic.jsonl --speed max --copies 10 --json replay.json`,
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+	}
+	// The recording determines the keys, their sizes and the session timeouts.
+	f.bindExcept(c, "keys", "size", "session-timeout", "root")
+	set := c.Flags()
+	set.StringVar(&f.cfg.Keys.Root, "root", "", "new znode under which the recording is played (default /troupe-replay-RANDOM)")
+	set.StringVar(&f.speed, "speed", "1", "factor by which to speed up the recording, such as 0.5 or 10; max or 0 plays it without pauses")
+	set.IntVar(&f.copies, "copies", 1, "number of copies to play concurrently, each under its own root")
+	set.BoolVar(&f.keep, "keep", false, "do not delete the znodes afterwards")
+	return c
+}
+
+// bindExcept is like bind, but omits the named flags.
+func (f *flags) bindExcept(c *cobra.Command, omitted ...string) {
+	f.bind(c)
+	all := c.Flags()
+	c.ResetFlags()
+	all.VisitAll(func(flag *pflag.Flag) {
+		if !slices.Contains(omitted, flag.Name) {
+			c.Flags().AddFlag(flag)
+		}
+	})
+	c.Flags().SetNormalizeFunc(all.GetNormalizeFunc())
+}
+
+func (f *replayFlags) config(c *cobra.Command) (cfg replay.Config, err error) {
+	if f.speed != "max" {
+		cfg.Speed, err = strconv.ParseFloat(strings.TrimSuffix(f.speed, "x"), 64)
+	}
+	if !c.Flags().Changed("root") {
+		f.cfg.Keys.Root = "/troupe-replay-" + strings.ToLower(rand.Text()[:8])
+	}
+	switch root := f.cfg.Keys.Root; {
+	case err != nil || cfg.Speed < 0 || math.IsNaN(cfg.Speed) || math.IsInf(cfg.Speed, 0):
+		return cfg, wrongUse(fmt.Errorf("invalid --speed %q: use a positive factor, such as 0.5 or 10, or max", f.speed))
+	case f.copies < 1 || f.copies > maxCopies:
+		return cfg, wrongUse(fmt.Errorf("invalid --copies %d: must be 1 to %d", f.copies, maxCopies))
+	case f.cfg.ReplyTimeout <= 0:
+		return cfg, wrongUse(fmt.Errorf("invalid --reply-timeout %v: must be positive", f.cfg.ReplyTimeout))
+	case !messages.ValidPath(root) || root == messages.RootPath:
+		return cfg, wrongUse(fmt.Errorf("invalid --root %q: name a znode that does not exist yet, such as /replay", root))
+	}
+	if err := f.connect(c); err != nil {
+		return cfg, err
+	}
+	cfg.Servers, cfg.Access, cfg.Root, cfg.ReplyTimeout = f.cfg.Servers, f.cfg.Access, f.cfg.Keys.Root, f.cfg.ReplyTimeout
+	cfg.Copies, cfg.Keep, cfg.ServerPIDs, cfg.Progress = f.copies, f.keep, f.cfg.ServerPIDs, progressOf(c, f.quiet)
+	return cfg, nil
+}
+
+func (f *replayFlags) run(c *cobra.Command, name string) error {
+	c.SilenceUsage = true
+	cfg, err := f.config(c)
+	if err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second signal ends the cleanup
+	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin()}.Open(ctx, userfile.JSON)
+	if err != nil {
+		return fmt.Errorf("open the recording: %w", err)
+	}
+	defer in.Close()
+	report, err := replay.Run(ctx, cfg, func() io.Reader { return in.Reader(ctx) })
+	if report == nil {
+		return err
+	}
+	report.Title = "replay of " + filepath.Base(name)
+	if report.Interrupted {
+		err = errors.Join(err, errors.New("the replay was interrupted, so only a part of the recording was checked"))
+	}
+	if report.Wrong > 0 {
+		err = errors.Join(err, fmt.Errorf("%d results differ from the recording; later differences may follow from the first", report.Wrong))
+	} else if report.Answers == 0 && err == nil {
+		err = errors.New("no request of the recording could be replayed")
+	}
+	err = errors.Join(err, f.writeReport(c, report))
+	if f.keep {
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "the znodes stay on the server; remove them with `troupe cli deleteall %s`\n", cfg.Root)
+	}
+	return err
+}
+
+func (f *replayFlags) writeReport(c *cobra.Command, report *replay.Report) error {
+	results := []*load.Result{report.Result}
+	if w := c.OutOrStdout(); !userfile.IsStdout(f.json) {
+		if err := load.WriteTextWithin(w, results, screen.Width(w)); err != nil {
+			return err
+		}
+		if _, err := io.WriteString(w, report.Text()); err != nil {
+			return err
+		}
+	}
+	return errors.Join(writeJSON(c, f.json, []*replay.Report{report}), writePage(c, page.OfResults(results), f.html, f.png))
+}

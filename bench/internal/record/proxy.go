@@ -1,0 +1,118 @@
+//go:build unix
+
+package record
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/bench/internal/recording"
+)
+
+const (
+	dialTimeout   = 2 * time.Second
+	acceptBackoff = 50 * time.Millisecond
+)
+
+// Proxy forwards client connections to servers and records their traffic.
+type Proxy struct {
+	servers []string
+	journal *journal
+}
+
+// New creates a proxy for the given servers, and writes the header of the recording to out.
+func New(servers []string, out io.Writer) (*Proxy, error) {
+	j := &journal{out: out, started: time.Now(), limit: maxQueueBytes, wake: make(chan struct{}, 1)}
+	if err := recording.WriteHeader(j, j.started); err != nil {
+		return nil, fmt.Errorf("write the recording: %w", err)
+	}
+	return &Proxy{servers: servers, journal: j}, nil
+}
+
+// Status returns the current counts.
+func (p *Proxy) Status() (status Status) {
+	p.journal.update(func(s *Status) { status = *s })
+	return status
+}
+
+// Serve accepts connections until ctx is canceled. It then closes the listener and all connections, and completes the recording.
+func (p *Proxy) Serve(ctx context.Context, listener net.Listener) {
+	var writer, connections sync.WaitGroup
+	writer.Go(p.journal.drain)
+	context.AfterFunc(ctx, func() { _ = listener.Close() })
+	for turn := 0; ; turn++ {
+		client, err := listener.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			break
+		}
+		if err != nil { // for example, no file descriptor is free; the open connections must not suffer
+			time.Sleep(acceptBackoff)
+			continue
+		}
+		connections.Go(func() { p.forward(ctx, client, turn) })
+	}
+	connections.Wait()
+	p.journal.add(&recording.Entry{Type: recording.End, At: p.journal.now()})
+	writer.Wait()
+}
+
+// dial connects to the first reachable server, starting at the one whose turn it is.
+func (p *Proxy) dial(ctx context.Context, turn int) (conn net.Conn, err error) {
+	dialer := net.Dialer{Timeout: dialTimeout}
+	for i := range p.servers {
+		if conn, err = dialer.DialContext(ctx, "tcp", p.servers[(turn+i)%len(p.servers)]); err == nil {
+			break
+		}
+	}
+	return conn, err
+}
+
+func (p *Proxy) forward(ctx context.Context, client net.Conn, turn int) {
+	server, err := p.dial(ctx, turn)
+	if err != nil {
+		if ctx.Err() == nil {
+			p.journal.update(func(s *Status) { s.Unreachable, s.DialErr = s.Unreachable+1, err })
+		}
+		_ = client.Close()
+		return
+	}
+	closeBoth := func() { _, _ = client.Close(), server.Close() }
+	defer context.AfterFunc(ctx, closeBoth)()
+	p.journal.update(func(s *Status) { s.Connections++ })
+	c := &conversation{journal: p.journal}
+	var requests sync.WaitGroup
+	requests.Go(func() {
+		relay(server, client, c.fromClient)
+		// A client may close its sending side and still wait for the reply, as nc does with a four-letter word.
+		if tcp, ok := server.(*net.TCPConn); !ok || tcp.CloseWrite() != nil {
+			_ = server.SetReadDeadline(time.Now().Add(dialTimeout))
+		}
+	})
+	relay(client, server, c.fromServer)
+	closeBoth()
+	requests.Wait()
+	c.finish()
+	p.journal.update(func(s *Status) { s.Connections-- })
+}
+
+// relay copies until either side fails. It calls observe first, so that a request is known before its reply can arrive.
+func relay(to io.Writer, from io.Reader, observe func([]byte)) {
+	buf := make([]byte, 16<<10)
+	for {
+		n, err := from.Read(buf)
+		if n > 0 {
+			observe(buf[:n])
+			if _, err := to.Write(buf[:n]); err != nil {
+				return
+			}
+		}
+		if err != nil {
+			return
+		}
+	}
+}

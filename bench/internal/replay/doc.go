@@ -1,0 +1,14 @@
+// Package replay plays a recording against a server and compares the results.
+//
+// The entries are sorted into the order in which the recorded server executed them (order.go), and applied to a model of the tree
+// (tree.go, actions.go). Where a recorded reply contradicts the model, the node existed before the recording or was changed by something
+// that the proxy did not see. A first pass collects the nodes of the first kind, and the second pass inserts a write for each change of
+// the second kind. The model therefore always equals the tree that a correct server has, and supplies the expected results.
+//
+// Invariants:
+//
+//   - Every path that is sent is below a root that the replay has created itself.
+//   - A step waits only for earlier steps, so the replay cannot deadlock.
+//   - Two steps of different sessions are concurrent only if their order affects neither result (locks.go).
+//   - Memory depends on the size of the tree and the number of open sessions, not on the length of the recording.
+package replay

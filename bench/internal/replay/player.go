@@ -1,0 +1,285 @@
+//go:build unix
+
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// A player executes the steps in one copy.
+type player struct {
+	*run
+	index    int
+	root     string
+	sessions map[int]*connection // used only by the planner's goroutine
+	writes   *fifo[*step]
+}
+
+// A fifo is an unbounded queue with one consumer. The run's window limits the contents of all queues together.
+type fifo[T any] struct {
+	mu    sync.Mutex
+	items []T
+	wake  chan struct{}
+}
+
+func newFifo[T any]() *fifo[T] { return &fifo[T]{wake: make(chan struct{}, 1)} }
+
+func (q *fifo[T]) push(item T) {
+	q.mu.Lock()
+	q.items = append(q.items, item)
+	q.mu.Unlock()
+	select {
+	case q.wake <- struct{}{}:
+	default:
+	}
+}
+
+// each calls visit for the items until it returns false or ctx is canceled.
+func (q *fifo[T]) each(ctx context.Context, visit func(T) bool) {
+	for await(ctx, q.wake) {
+		q.mu.Lock()
+		items := q.items
+		q.items = nil
+		q.mu.Unlock()
+		for i, item := range items {
+			if ctx.Err() != nil || !visit(item) {
+				return
+			}
+			clear(items[i : i+1])
+		}
+	}
+}
+
+// await reports whether the signal arrived before ctx was canceled.
+func await(ctx context.Context, signal <-chan struct{}) bool {
+	select {
+	case <-signal:
+		return true
+	default:
+	}
+	select {
+	case <-signal:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (c *player) submit(s *step) {
+	conn := c.sessions[s.session]
+	if conn == nil {
+		conn = &connection{player: c, steps: newFifo[*step](), calls: newFifo[call](), events: map[arrival]int{}}
+		c.sessions[s.session] = conn
+		c.workers.Go(conn.send)
+	}
+	conn.steps.push(s)
+	if s.code == messages.OpCloseSession {
+		delete(c.sessions, s.session)
+	}
+	if s.prefix != nil {
+		c.writes.push(s)
+	}
+}
+
+// followWrites completes the prefix of each write when that write and all earlier ones are complete.
+func (c *player) followWrites() {
+	var zxid messages.Zxid
+	c.writes.each(c.ctx, func(s *step) bool {
+		if !await(c.ctx, s.copies[c.index].done) {
+			return false
+		}
+		zxid = max(zxid, s.copies[c.index].zxid)
+		c.complete(s.prefix, zxid)
+		return true
+	})
+}
+
+func (c *player) complete(m *mark, zxid messages.Zxid) {
+	m.copies[c.index].zxid = zxid
+	close(m.copies[c.index].done)
+}
+
+// A connection is one session in one copy. One goroutine sends its requests and another checks the replies.
+type connection struct {
+	*player
+	client *client.Client
+	steps  *fifo[*step]
+	calls  *fifo[call]
+
+	mu                 sync.Mutex
+	events             map[arrival]int // received, and not yet matched with an expected event
+	connected, closing bool
+}
+
+type arrival struct {
+	kind messages.EventType
+	path string
+}
+
+type call struct {
+	step *step
+	call *client.Call
+	sent time.Time
+}
+
+func (c *connection) send() {
+	ctx, stop := context.WithCancel(c.ctx)
+	defer stop()
+	c.steps.each(ctx, func(s *step) bool {
+		needed, ok := c.ready(s)
+		if !ok {
+			return false
+		}
+		if c.client == nil {
+			if err := c.open(s); err != nil {
+				c.abort(err)
+				return false
+			}
+			c.workers.Go(func() { c.calls.each(ctx, c.receive) })
+		}
+		switch s.code {
+		case messages.OpCreateSession:
+			c.complete(s.mark, 0)
+			return true
+		case messages.OpCloseSession:
+			began := time.Now()
+			if err := c.close(); err != nil {
+				c.abort(fmt.Errorf("close a session: %w", err))
+				return false
+			}
+			c.tally.answered(s, time.Since(began))
+			c.complete(s.mark, c.client.LastZxid())
+			return false
+		}
+		if len(c.cfg.Servers) > 1 && !s.code.IsWrite() && needed > c.client.LastZxid() {
+			// Another member has acknowledged a write that this session's member may not have applied yet.
+			c.client.Send(messages.OpSync, encoded(c.encode(nil, &action{code: messages.OpSync, place: place{node: &node{}}})))
+		}
+		record := encoded(c.encode(nil, &s.action))
+		c.calls.push(call{step: s, sent: time.Now(), call: c.client.Send(s.wireCode(), record)})
+		return true
+	})
+	if c.client != nil {
+		_ = c.close() // after an interruption; a session that stays open expires
+	}
+}
+
+// ready waits until a step may be sent. It returns the latest zxid that the step must see.
+func (c *connection) ready(s *step) (needed messages.Zxid, ok bool) {
+	due := c.due(s)
+	if wait := time.Until(due); !due.IsZero() && wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-c.ctx.Done():
+			return 0, false
+		}
+	}
+	for _, m := range s.after {
+		if m != nil && !await(c.ctx, m.copies[c.index].done) {
+			return 0, false
+		}
+	}
+	for _, group := range s.conflicts {
+		for _, m := range group {
+			if m == nil || m.session == s.session {
+				continue
+			}
+			if !await(c.ctx, m.copies[c.index].done) {
+				return 0, false
+			}
+			needed = max(needed, m.copies[c.index].zxid)
+		}
+	}
+	if s.measured && !due.IsZero() {
+		c.tally.late(time.Since(due))
+	}
+	return needed, true
+}
+
+func (c *connection) open(s *step) (err error) {
+	began := time.Now()
+	server := c.cfg.Servers[(s.session+c.index)%len(c.cfg.Servers)]
+	c.client, err = c.connect(c.ctx, []string{server}, time.Duration(s.timeout)*time.Millisecond, c.notify)
+	if err != nil {
+		return fmt.Errorf("open a session for the replay: %w; all sessions come from one address, so the server may need maxClientCnxns=0", err)
+	}
+	if s.label != "" {
+		c.tally.opened(time.Since(began))
+	}
+	return nil
+}
+
+func (c *connection) close() error {
+	c.mu.Lock()
+	c.closing = true
+	c.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), c.cfg.ReplyTimeout)
+	defer cancel()
+	return c.client.CloseSession(ctx)
+}
+
+func (c *connection) notify(e client.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case e.Type != client.EventSession:
+		c.events[arrival{e.Type, e.Path}]++
+	case e.State.Connected():
+		c.connected = true
+	case c.connected && !c.closing:
+		c.abort(errors.New("the server closed a connection; it may have stopped, or a request may exceed its jute.maxbuffer"))
+	}
+}
+
+func (c *connection) receive(r call) bool {
+	s := r.step
+	select {
+	case <-r.call.Done:
+	case <-c.ctx.Done():
+		return false
+	case <-time.After(c.cfg.ReplyTimeout):
+		c.abort(fmt.Errorf("no reply to %s %s within %v (--reply-timeout)", s.op.Name, s.op.Path, c.cfg.ReplyTimeout))
+		return false
+	}
+	latency := time.Since(r.sent)
+	if r.call.Err != nil && r.call.Header.Err == messages.ErrOK {
+		c.abort(fmt.Errorf("no reply to %s %s: %w", s.op.Name, s.op.Path, r.call.Err))
+		return false
+	}
+	got := s.blank()
+	if err := got.DecodeReply(r.call.Header.Err, r.call.Body); err != nil {
+		c.differs(s, s.op.Name, s.op.Path, "a valid reply", err.Error())
+	} else if expected, actual := c.compare(&s.action, &got); expected != "" {
+		c.differs(s, s.op.Name, s.op.Path, expected, actual)
+	}
+	for _, e := range s.events {
+		if !c.take(arrival{e.kind, c.path(e.place)}) {
+			c.differs(s, "watch", e.place.node.path, "the event "+client.EventName(e.kind), "no event")
+		}
+	}
+	c.tally.answered(s, latency)
+	c.complete(s.mark, r.call.Header.Zxid)
+	return true
+}
+
+// take reports whether an event has arrived, and removes it.
+func (c *connection) take(a arrival) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := c.events[a]
+	if c.events[a] = n - 1; n <= 1 {
+		delete(c.events, a)
+	}
+	return n > 0
+}
+
+func (c *connection) differs(s *step, op, path, expected, actual string) {
+	c.tally.differs(Difference{Copy: c.index + 1, Session: s.label, AtUS: s.at, Op: op, Path: path, Expected: expected, Actual: actual})
+}

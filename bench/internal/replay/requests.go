@@ -1,0 +1,164 @@
+//go:build unix
+
+package replay
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/bench/internal/recording"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// maxTTLMS is the longest TTL that the protocol can express.
+const maxTTLMS = 1<<40 - 1
+
+var openACL = []messages.ACL{{Perms: 31, ID: messages.Identity{Scheme: "world", ID: "anyone"}}}
+
+// encoded is a request record that is already encoded.
+type encoded []byte
+
+func (e encoded) Append(dst []byte) []byte { return append(dst, e...) }
+
+// wireCode returns the operation to send. A server deletes containers on its own schedule, which would change later results, so they are
+// created as persistent nodes and deleted when the recording shows that they are gone.
+func (a *action) wireCode() messages.OpCode {
+	if a.code == messages.OpCreateContainer {
+		return messages.OpCreate2
+	}
+	return a.code
+}
+
+func (c *player) path(p place) string { return c.root + p.in(c.index) }
+
+// encode appends the record of a request.
+func (c *player) encode(b []byte, a *action) []byte {
+	switch a.code {
+	case messages.OpWhoAmI:
+		return b
+	case messages.OpMulti, messages.OpMultiRead:
+		for i := range a.parts {
+			b = c.encode(jute.AppendMultiHeader(b, jute.MultiHeader{Op: a.parts[i].wireCode(), Err: -1}), &a.parts[i])
+		}
+		return jute.AppendMultiEnd(b)
+	case messages.OpSetWatches, messages.OpSetWatches2:
+		var paths [5][]string
+		for i, places := range a.watches {
+			paths[i] = make([]string, len(places))
+			for j, p := range places {
+				paths[i][j] = c.path(p)
+			}
+		}
+		// The replayed session was never disconnected, so it has missed no change.
+		return (&jute.SetWatches{
+			RelativeZxid: math.MaxInt64, Data: paths[0], Exist: paths[1], Child: paths[2], Persistent: paths[3], PersistentRecursive: paths[4],
+		}).Append(b, a.code)
+	}
+	op, at := a.op, c.path(a.place)
+	if isCreate(a.code) {
+		r := jute.CreateRequest{Path: at, Data: make([]byte, op.Size), ACL: openACL, Flags: op.Mode, TTL: maxTTLMS}
+		if r.Flags == modeContainer {
+			r.Flags = modePersistent
+		}
+		return r.Append(b, a.wireCode())
+	}
+	b = jute.AppendString(b, at)
+	switch a.code {
+	case messages.OpDelete, messages.OpCheck:
+		return jute.AppendInt(b, a.version)
+	case messages.OpSetData:
+		return jute.AppendInt(jute.AppendBuffer(b, make([]byte, op.Size)), a.version)
+	case messages.OpSetACL:
+		return jute.AppendInt(jute.AppendACL(b, openACL), a.version)
+	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
+		return jute.AppendBool(b, op.Watch)
+	case messages.OpAddWatch, messages.OpCheckWatches, messages.OpRemoveWatches:
+		return jute.AppendInt(b, op.Mode)
+	}
+	return b
+}
+
+// blank returns an operation into which the reply can be decoded.
+func (a *action) blank() recording.Op {
+	op := recording.Op{Name: a.wireCode().String()}
+	for i := range a.parts {
+		op.Ops = append(op.Ops, a.parts[i].blank())
+	}
+	return op
+}
+
+func codeText(code messages.ErrCode) string {
+	if code == messages.ErrOK {
+		return "success"
+	}
+	return fmt.Sprintf("error %d (%v)", int32(code), code)
+}
+
+// compare stores the names of sequential nodes, and returns how a result differs from the expected one. Both texts are empty if it does not.
+func (c *player) compare(a *action, got *recording.Op) (expected, actual string) {
+	for i := range a.parts {
+		if e, g := c.compare(&a.parts[i], &got.Ops[i]); e != "" && expected == "" {
+			expected, actual = fmt.Sprintf("%s for operation %d (%s %s)", e, i+1, a.parts[i].op.Name, a.parts[i].op.Path), g
+		}
+	}
+	switch {
+	case expected != "" && (got.Code == messages.ErrOK) == (a.op.Code == messages.ErrOK):
+		return expected, actual
+	case (a.code == messages.OpCheckWatches || a.code == messages.OpRemoveWatches) &&
+		(got.Code == messages.ErrOK || got.Code == messages.ErrNoWatcher):
+		return "", "" // the recorded session may have lost watches with a connection
+	case got.Code != a.op.Code:
+		return codeText(a.op.Code), codeText(got.Code)
+	case got.Code != messages.ErrOK:
+		return "", ""
+	}
+	if got.Created != "" {
+		want := c.path(a.place)
+		suffix, ok := strings.CutPrefix(got.Created, want)
+		if isSequential(a.op.Mode) {
+			ok, want = ok && len(suffix) == sequenceDigits && isNumber(suffix), want+"NNNNNNNNNN"
+		} else {
+			ok = got.Created == want
+		}
+		if !ok {
+			return "the path " + want, got.Created
+		}
+		if a.creates != nil {
+			a.creates.assigned[c.index] = path.Base(got.Created)
+		}
+	}
+	if a.count >= 0 && got.Count != a.count {
+		return fmt.Sprintf("a count of %d", a.count), fmt.Sprint(got.Count)
+	}
+	if a.code == messages.OpGetChildren || a.code == messages.OpGetChildren2 {
+		if expected, actual = c.compareChildren(a.children, got.Children); expected != "" {
+			return expected, actual
+		}
+	}
+	if got.Stat != nil && a.stat != nil && *got.Stat != *a.stat {
+		return fmt.Sprintf("%+v", *a.stat), fmt.Sprintf("%+v", *got.Stat)
+	}
+	return "", ""
+}
+
+func (c *player) compareChildren(want []*node, got []string) (expected, actual string) {
+	missing := make(map[string]bool, len(want))
+	for _, n := range want {
+		missing[n.nameIn(c.index)] = true
+	}
+	for _, name := range got {
+		if !missing[name] {
+			return fmt.Sprintf("%d children", len(want)), fmt.Sprintf("%d, including the unexpected %q", len(got), name)
+		}
+		delete(missing, name)
+	}
+	if len(missing) > 0 {
+		return fmt.Sprintf("%d children", len(want)), fmt.Sprintf("%d, without %q", len(got), slices.Min(slices.Collect(maps.Keys(missing))))
+	}
+	return "", ""
+}

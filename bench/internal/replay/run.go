@@ -1,0 +1,259 @@
+//go:build unix
+
+package replay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	benchclient "github.com/troupekeeper/troupe/bench/client"
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/recording"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+const (
+	// The window holds the steps that are planned and not yet retired.
+	windowSteps      = 8192
+	windowBytes      = 64 << 20
+	progressInterval = 200 * time.Millisecond
+)
+
+// Config specifies a replay.
+type Config struct {
+	Servers      []string
+	Access       benchclient.Access
+	Root         string  // must not exist; its parent must
+	Speed        float64 // 0 means as fast as possible
+	Copies       int
+	Keep         bool // do not delete Root afterwards
+	ReplyTimeout time.Duration
+	ServerPIDs   []int
+	Progress     *screen.Progress
+}
+
+type run struct {
+	cfg     Config
+	ctx     context.Context
+	abort   context.CancelCauseFunc
+	workers sync.WaitGroup
+	survey  survey
+	planner *planner
+	players []*player
+	window  []*step
+	weight  int
+	tally   tally
+}
+
+// Run replays the recording that open returns; it calls open twice. The report is nil if the replay did not start. A report and an
+// error together mean that the replay was cut short or that its nodes could not be deleted. Differences are not an error.
+func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error) {
+	r := &run{cfg: cfg, survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
+	defer cfg.Progress.Done()
+	if err := r.scan(open()); err != nil {
+		return nil, err
+	}
+	created, err := r.createRoots(ctx)
+	var report *Report
+	if err == nil {
+		report, err = r.play(ctx, open())
+	}
+	if created && !cfg.Keep {
+		err = errors.Join(err, r.deleteRoot(context.WithoutCancel(ctx)))
+	}
+	return report, err
+}
+
+// scan is the first pass. It also finds a damaged line before anything is sent.
+func (r *run) scan(in io.Reader) error {
+	s, p := &r.survey, newPlanner(&r.survey, 0, nil)
+	err := readSorted(in, func(e *recording.Entry) error {
+		if e.Type == recording.Request || e.Type == recording.Connect {
+			if s.first == 0 || e.At < s.first {
+				s.first = e.At
+			}
+			s.last = max(s.last, e.At)
+		}
+		if e.Type == recording.Request {
+			s.requests++
+			r.cfg.Progress.Show("reading the recording: %d requests", s.requests)
+		}
+		p.visit(e)
+		return nil
+	})
+	if err == nil && s.requests == 0 {
+		return errors.New("the recording has no requests; clients must connect to the proxy's address, without TLS")
+	}
+	return err
+}
+
+func (r *run) connect(ctx context.Context, servers []string, timeout time.Duration, notify func(client.Event)) (*client.Client, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.ReplyTimeout)
+	defer cancel()
+	a := r.cfg.Access
+	return client.Connect(ctx, client.Options{
+		Servers: servers, Timeout: timeout, TLS: a.TLS, SASL: a.SASL, Auth: a.Auth, NoReasons: true, OnEvent: notify,
+	})
+}
+
+// createRoots creates the root of the replay and of each copy. It reports whether it has created the former.
+func (r *run) createRoots(ctx context.Context) (created bool, err error) {
+	c, err := r.connect(ctx, r.cfg.Servers, 0, nil)
+	if err != nil {
+		return false, fmt.Errorf("%w; is a server running there? Set the address with --servers", err)
+	}
+	defer func() { _ = c.Close() }()
+	ctx = context.WithoutCancel(ctx) // an interrupted create would leave it unknown whether the root must be deleted
+	if _, err := c.CreateWith(ctx, r.cfg.Root, []byte{}, client.CreateOptions{}); err != nil {
+		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing one that you may write to", err)
+	}
+	for i := range r.cfg.Copies {
+		p := &player{run: r, index: i, root: r.cfg.Root, sessions: map[int]*connection{}, writes: newFifo[*step]()}
+		if r.cfg.Copies > 1 {
+			p.root += "/" + strconv.Itoa(i+1)
+			if _, err := c.CreateWith(ctx, p.root, []byte{}, client.CreateOptions{}); err != nil {
+				return true, fmt.Errorf("create the root of a copy: %w", err)
+			}
+		}
+		r.players = append(r.players, p)
+	}
+	return true, nil
+}
+
+func (r *run) deleteRoot(ctx context.Context) error {
+	c, err := r.connect(ctx, r.cfg.Servers, 0, nil)
+	if err == nil {
+		defer func() { _ = c.Close() }()
+		_, err = c.DeleteTree(ctx, r.cfg.Root, client.DeleteTreeOptions{
+			Progress: func(deleted int) { r.cfg.Progress.Show("cleaning up: %d nodes deleted", deleted) },
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("delete the nodes of the replay: %w; remove them with `troupe cli deleteall %s`", err, r.cfg.Root)
+	}
+	return nil
+}
+
+// play is the second pass.
+func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
+	r.ctx, r.abort = context.WithCancelCause(outer)
+	r.planner = newPlanner(&r.survey, r.cfg.Copies, r.submit)
+	recorded := time.Duration(r.survey.last-r.survey.first) * time.Microsecond
+	r.tally = tally{
+		latency: map[messages.OpCode]*hdrhistogram.Histogram{}, opening: figure.NewHistogram(), current: figure.NewHistogram(),
+		interval: minSeriesInterval,
+	}
+	if r.cfg.Speed > 0 {
+		r.tally.interval = max(minSeriesInterval, r.scale(recorded)/seriesPoints)
+	}
+	for _, p := range r.players {
+		r.workers.Go(p.followWrites)
+	}
+	r.workers.Go(r.showProgress)
+	r.planner.seed()
+	r.retire(0, 0)
+	before := usage.Take(r.cfg.ServerPIDs)
+	r.tally.began = time.Now()
+	readErr := readSorted(in, func(e *recording.Entry) error {
+		r.planner.visit(e)
+		return r.ctx.Err()
+	})
+	r.planner.finish()
+	r.retire(0, 0)
+	elapsed, after, err := time.Since(r.tally.began), usage.Take(r.cfg.ServerPIDs), context.Cause(r.ctx)
+	r.abort(nil)
+	r.workers.Wait()
+
+	s := r.planner.summary
+	s.Root, s.Speed, s.Copies, s.Requests, s.Seconds = r.cfg.Root, r.cfg.Speed, r.cfg.Copies, r.survey.requests, recorded.Seconds()
+	report := r.tally.report(s, elapsed)
+	report.Servers = r.cfg.Servers
+	addUsage(report.Result, before, after, len(r.cfg.ServerPIDs) > 0)
+	switch {
+	case outer.Err() != nil:
+		report.Interrupted = true
+		return report, nil
+	case err != nil:
+		report.Lost = 1
+		return report, fmt.Errorf("the replay stopped early: %w", err)
+	}
+	return report, readErr
+}
+
+func addUsage(r *load.Result, before, after usage.Snapshot, hasServer bool) {
+	answers, own, server := float64(max(1, r.Answers)), after.Own-before.Own, after.Server.CPU-before.Server.CPU
+	r.GeneratorCPUUS = float64(own.Microseconds()) / answers
+	if err := errors.Join(before.ServerErr, after.ServerErr); err != nil {
+		r.Messages = append(r.Messages, load.Message{Text: err.Error(), Count: 1})
+	} else if hasServer && r.Seconds > 0 {
+		r.Server = &load.ServerUsage{
+			CPUUS: float64(server.Microseconds()) / answers, Cores: server.Seconds() / r.Seconds,
+			RSSBefore: before.Server.RSSBytes, RSSAfter: after.Server.RSSBytes,
+		}
+		if before.MachineOK && after.MachineOK {
+			r.ForeignCores = max(0, (after.Machine.Busy-before.Machine.Busy-own-server).Seconds()/r.Seconds)
+		}
+	}
+}
+
+func (r *run) scale(d time.Duration) time.Duration {
+	return time.Duration(min(float64(d)/r.cfg.Speed, 1<<62))
+}
+
+// due returns when a step is to be sent, or the zero time for immediately.
+func (r *run) due(s *step) time.Time {
+	if r.cfg.Speed == 0 || s.at == 0 {
+		return time.Time{}
+	}
+	return r.tally.began.Add(r.scale(time.Duration(s.at-r.survey.first) * time.Microsecond))
+}
+
+func (r *run) submit(s *step) {
+	if r.ctx.Err() != nil {
+		return
+	}
+	for _, p := range r.players {
+		p.submit(s)
+	}
+	r.window, r.weight = append(r.window, s), r.weight+s.weight
+	r.retire(windowSteps, windowBytes)
+}
+
+// retire waits for the oldest steps until the window is within the given limits.
+func (r *run) retire(maxSteps, maxBytes int) {
+	for len(r.window) > maxSteps || r.weight > maxBytes {
+		s := r.window[0]
+		for i := range s.copies {
+			if !await(r.ctx, s.copies[i].done) {
+				return
+			}
+		}
+		r.planner.order.retire(s)
+		r.window[0], r.window, r.weight = nil, r.window[1:], r.weight-s.weight
+	}
+}
+
+func (r *run) showProgress() {
+	ticker := time.NewTicker(progressInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-ticker.C:
+			answers, wrong := r.tally.counts()
+			r.cfg.Progress.Show("replaying: %d of %d requests, %d differences", answers, r.survey.requests*int64(r.cfg.Copies), wrong)
+		}
+	}
+}
