@@ -69,7 +69,7 @@ The manual page is "troupe help benchmarking".`,
 	root.AddCommand(
 		steadyCommand("read", "Get random keys", scenario.Read()),
 		steadyCommand("write", "Set random keys", scenario.Write()),
-		mixedCommand(), bigCommand(),
+		mixedCommand(), bigCommand(), runCommand(),
 		prodMixCommand(),
 		createCommand(), multiCommand(),
 		steadyCommand("list", "List the children of random nodes", scenario.List()),

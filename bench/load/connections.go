@@ -117,6 +117,7 @@ func (l *loop) welcome(s *Session, c wire.ConnectResponse) {
 	s.state, s.greeting = stateOpen, c
 	s.timeout = time.Duration(c.TimeoutMS) * time.Millisecond
 	if l.started {
+		s.took = l.now - s.dialed
 		l.rec.done(wire.OpConnect, l.now-s.dialed)
 		l.load.Start(s)
 	} else {

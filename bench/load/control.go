@@ -20,7 +20,7 @@ import (
 
 // Control gives a caller direct control of one event loop, for loads that have several measurements on the same sessions or that move
 // sessions between connections. Its methods may be called only from the function that was passed to [Drive], and not from the load's
-// callbacks, except for Now and SendAt.
+// callbacks, except for Now, Open and Refuse.
 type Control struct {
 	run   *run
 	loop  *loop
@@ -106,6 +106,12 @@ func (c *Control) Reconnect(s *Session) {
 		s.resume = true
 		c.loop.toOpen = append(c.loop.toOpen, s)
 	}
+}
+
+// Refuse counts the reply that is being delivered as refused. what names the request.
+func (c *Control) Refuse(what string, code int32) {
+	c.loop.rec.refused++
+	c.loop.rec.note(what + " refused: " + wire.CodeName(code))
 }
 
 // Flush writes the requests that were sent on s outside of its callbacks.

@@ -1,0 +1,233 @@
+//go:build unix
+
+package workload
+
+import (
+	"context"
+	"math"
+	"time"
+)
+
+// activity is the progress of one group in one phase.
+type activity struct {
+	*activitySpec
+	clients  []*client
+	began    time.Duration
+	duration time.Duration // of the phase
+	joined   int           // clients that the ramp-up has started
+	working  int           // clients that have operations left
+	inFlight int           // operations that are not complete, without reactions
+	turn     int           // the next client of an open loop or of lockstep
+	issued   int64
+	unsent   int64 // operations that were due but unsent when the duration was over
+	expired  bool  // the duration is over
+}
+
+func (a *activity) paced() bool { return a.rateFrom+a.rateTo > 0 }
+
+func (a *activity) finished() bool { return a.expired || a.working == 0 }
+
+// dueBy returns how many operations of an open loop are due within the first t seconds. The rate changes linearly over the phase.
+func (a *activity) dueBy(t float64) float64 {
+	if a.rateFrom == a.rateTo {
+		return a.rateFrom * t
+	}
+	return a.rateFrom*t + (a.rateTo-a.rateFrom)*t*t/(2*a.duration.Seconds())
+}
+
+// nextDue returns when the next operation of an open loop is due. It is the inverse of dueBy.
+func (a *activity) nextDue() time.Duration {
+	if a.issued == 0 {
+		return a.began
+	}
+	n, slope := float64(a.issued), 0.0
+	if a.rateFrom != a.rateTo {
+		slope = (a.rateTo - a.rateFrom) / a.duration.Seconds()
+	}
+	square := a.rateFrom*a.rateFrom + 2*slope*n
+	if square < 0 { // a falling rate reaches 0 first
+		return a.began + maxDuration
+	}
+	return a.began + time.Duration(min(2*n/(a.rateFrom+math.Sqrt(square)), maxDuration.Seconds())*float64(time.Second))
+}
+
+func (r *runner) startActivities(ph *phaseSpec) (all []*activity) {
+	r.lastProgress = r.control.Now()
+	for _, spec := range ph.activities {
+		a := &activity{activitySpec: spec, clients: r.groups[spec.group.index], began: r.control.Now(), duration: ph.duration}
+		a.working = len(a.clients)
+		for _, c := range a.clients {
+			c.activity, c.joined, c.next, c.round, c.step, c.repetition = a, false, nil, 0, 0, 0
+		}
+		all = append(all, a)
+	}
+	return all
+}
+
+// runActivities runs the event loop until the phase is complete.
+func (r *runner) runActivities(ctx context.Context, ph *phaseSpec, all []*activity) error {
+	began := r.control.Now()
+	for {
+		wait, finished, blocked := time.Second, true, false
+		if left := began + ph.duration - r.control.Now(); left > 0 {
+			wait, finished = left, len(all) > 0
+		}
+		deferred := r.deferred
+		r.deferred = nil
+		for _, c := range deferred {
+			r.fill(c, false)
+			r.control.Flush(c.session)
+		}
+		for _, a := range all {
+			wait = min(wait, r.advance(a))
+			finished = finished && a.finished()
+			blocked = blocked || a.lockstep && a.inFlight == 0
+		}
+		if finished && r.busy == 0 && r.settled() {
+			return nil
+		}
+		if finished && r.busy == 0 || blocked && r.reacting == 0 && !r.settled() {
+			wait = min(wait, r.probeEndings())
+			if err := r.checkStall(); err != nil {
+				return err
+			}
+		}
+		if err := r.poll(ctx, wait); err != nil {
+			return err
+		}
+	}
+}
+
+// advance sends the operations of an activity that replies do not trigger, and returns the time until the next one is due.
+func (r *runner) advance(a *activity) (wait time.Duration) {
+	now, wait := r.control.Now(), time.Second
+	if a.duration > 0 && now >= a.began+a.duration && !a.expired {
+		if a.paced() && a.working > 0 {
+			r.sendDue(a, a.began+a.duration-1)
+			a.unsent = max(0, int64(a.dueBy(a.duration.Seconds()))-a.issued)
+		}
+		a.expired = true
+	}
+	if a.finished() {
+		return wait
+	}
+	for ; a.joined < len(a.clients); a.joined++ {
+		if at := a.began + time.Duration(float64(a.rampUp)*float64(a.joined)/float64(len(a.clients))); at > now {
+			wait = at - now
+			break
+		}
+		c := a.clients[a.joined]
+		c.joined = true
+		r.fill(c, false)
+		r.control.Flush(c.session)
+	}
+	switch {
+	case a.paced():
+		wait = min(wait, r.sendDue(a, now))
+	case a.lockstep && a.inFlight == 0 && r.settled():
+		if c := r.nextReady(a); c != nil {
+			r.start(c, now)
+			r.control.Flush(c.session)
+			wait = 0 // an operation may complete without a reply
+		}
+	}
+	return wait
+}
+
+// sendDue sends the operations of an open loop that are due, and returns the time until the next one.
+func (r *runner) sendDue(a *activity, now time.Duration) time.Duration {
+	for {
+		due := a.nextDue()
+		if due > now {
+			return due - now
+		}
+		c := r.nextReady(a)
+		if c == nil {
+			return time.Second // a reply will end the wait
+		}
+		r.control.SendAt(due)
+		r.start(c, due)
+		r.control.Flush(c.session)
+	}
+}
+
+// nextReady returns the next client in turn that can start an operation, or nil.
+func (r *runner) nextReady(a *activity) *client {
+	for range a.joined {
+		a.turn %= a.joined
+		c := a.clients[a.turn]
+		a.turn++
+		if r.ready(c) {
+			return c
+		}
+	}
+	return nil
+}
+
+// fill starts operations of a closed loop until the client's window is full. It opens a session if the client has work but no session.
+func (r *runner) fill(c *client, inCallback bool) {
+	a := c.activity
+	if a == nil || !c.joined || a.expired || c.done() {
+		return
+	}
+	if c.state == clientClosed {
+		r.open(c)
+	}
+	for !a.paced() && !a.lockstep && r.ready(c) {
+		if inCallback && c.next.kind.endsConnection() {
+			r.deferred = append(r.deferred, c)
+			return
+		}
+		r.start(c, r.control.Now())
+	}
+}
+
+// ready reports whether the client can start its next operation, which it stores in c.next.
+func (r *runner) ready(c *client) bool {
+	a := c.activity
+	if c.state != clientOpen || c.done() || c.inFlight >= a.window {
+		return false
+	}
+	if c.next == nil {
+		c.next = a.ops[c.step]
+		if a.weight > 0 {
+			left := int(r.random.Below(a.weight))
+			for _, c.next = range a.ops {
+				if left -= c.next.weight; left < 0 {
+					break
+				}
+			}
+		}
+	}
+	return !c.next.kind.endsConnection() || c.outstanding() == 0
+}
+
+// start starts the operation that ready has selected. Its latency is measured from the given time.
+func (r *runner) start(c *client, at time.Duration) {
+	a, o := c.activity, c.next
+	position := c.round*o.count + c.repetition
+	c.next = nil
+	if c.repetition++; c.repetition == o.count {
+		c.repetition = 0
+		if c.step++; a.weight > 0 || c.step == len(a.ops) {
+			c.step, c.round = 0, c.round+1
+		}
+	}
+	if c.done() {
+		a.working--
+	}
+	a.issued++
+	a.inFlight++
+	c.inFlight++
+	if o.kind.endsConnection() {
+		r.endConnection(c, o.kind, at)
+	} else {
+		r.send(c, request{op: o, node: r.pick(o, position), at: at, position: position})
+	}
+}
+
+// complete accounts for the end of an operation that start began.
+func (c *client) complete() {
+	c.inFlight--
+	c.activity.inFlight--
+}

@@ -1,0 +1,295 @@
+//go:build unix
+
+package workload
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/keyspace"
+	"github.com/troupekeeper/troupe/bench/load"
+)
+
+const progressInterval = 250 * time.Millisecond
+
+// Report is the outcome of a run.
+type Report struct {
+	// Results has one entry per measured phase, named WORKLOAD/PHASE.
+	Results []*load.Result
+	// Elapsed is the total time of the measured phases.
+	Elapsed time.Duration
+	// Checks has one entry per threshold. It is empty if the run did not complete.
+	Checks []Check
+	// Warnings describe nodes that remain on the server.
+	Warnings []string
+}
+
+// Err returns an error if a threshold was not met.
+func (r *Report) Err() error {
+	var failed []error
+	for _, c := range r.Checks {
+		if !c.Passed {
+			failed = append(failed, errors.New("threshold not met: "+c.Text))
+		}
+	}
+	return errors.Join(failed...)
+}
+
+// runner is the state of one run. It is the load of the event loop.
+type runner struct {
+	load.Quiet
+	w       *Workload
+	cfg     load.Config
+	control *load.Control
+	report  *Report
+	random  *keyspace.Random
+
+	root    string
+	created []string // the root and those of its ancestors that the run created, from the top down
+	trees   []*tree
+	byPath  map[string]*node
+	clients []*client   // by session index: first one probe per server, then the groups
+	groups  [][]*client // by group index
+	serial  uint32      // numbers the values and the names that clients create
+	record  []byte      // reused to encode requests
+
+	watchLists [listCount][]byte // reused to encode setWatches requests
+
+	busy          int       // outstanding requests, and sessions that are connecting or closing
+	reacting      int       // outstanding requests that are reactions to events
+	owed          int       // one-shot watches that have been triggered, but whose events have not arrived
+	subscribers   []*client // clients that have had persistent watches
+	deferred      []*client // clients whose next operation cannot start in a callback
+	ending        endings
+	lastProgress  time.Duration
+	stopped       bool // the phases are over, and callbacks are ignored
+	latency       [kindCount]*hdrhistogram.Histogram
+	replies       int64
+	stage         load.Progress
+	began, showed time.Time // of the stage, and of its last progress report
+}
+
+// Run creates the workload's tree below cfg.Keys.Root, runs its phases and removes the tree, even if ctx is canceled. Of cfg it uses
+// the servers, access, timeouts, server processes and Progress.
+//
+// The error reports that the run was interrupted or failed, which includes any wrong, refused or missing reply; the report then holds
+// the results so far. Thresholds do not affect the error: see [Report.Err].
+func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
+	defaults := load.DefaultConfig()
+	cfg.Sessions, cfg.Window, cfg.Threads = len(cfg.Servers)+w.clients(), 1, 1
+	cfg.Keys = keyspace.Keyspace{Root: cfg.Keys.Root, Count: max(1, w.nodes())}
+	cfg.Warmup, cfg.Duration, cfg.Requests, cfg.Rate, cfg.Distribution = 0, 0, 0, 0, defaults.Distribution
+	r := newRunner(cfg, w)
+	if err := cfg.Validate(); err != nil {
+		return r.report, err
+	}
+	// The loop derives from the Config's session timeout how often it checks for sessions that need a ping.
+	for _, g := range w.groups {
+		if g.timeout > 0 {
+			cfg.SessionTimeout = min(cfg.SessionTimeout, g.timeout)
+		}
+	}
+	err := r.setUp(ctx)
+	if err == nil {
+		err = load.Drive(cfg, r, func(c *load.Control) error { return r.runPhases(ctx, c) })
+	}
+	if err == nil {
+		for _, t := range w.thresholds {
+			r.report.Checks = append(r.report.Checks, t.check(w, r.report.Results))
+		}
+	}
+	switch remains, cleanErr := r.cleanUp(); {
+	case cleanErr != nil:
+		r.report.Warnings = append(r.report.Warnings, fmt.Sprintf("%s remains on the server; remove it with `deleteall` in `troupe cli`", r.root))
+		if err == nil {
+			err = fmt.Errorf("remove the workload's nodes: %w", cleanErr)
+		}
+	case remains:
+		r.report.Warnings = append(r.report.Warnings, r.root+" remains on the server, because another client has created nodes in it")
+	}
+	if err != nil {
+		return r.report, fmt.Errorf("%s: %w", w.Name, err)
+	}
+	return r.report, nil
+}
+
+func newRunner(cfg load.Config, w *Workload) *runner {
+	r := &runner{
+		w: w, cfg: cfg, report: &Report{}, random: keyspace.NewRandom(1), byPath: map[string]*node{},
+		root: path.Join(cfg.Keys.Root, w.Name+"-"+strings.ToLower(rand.Text()[:8])),
+	}
+	for _, spec := range w.trees {
+		r.trees = append(r.trees, newTree(spec, r.root, r.byPath))
+	}
+	for range cfg.Servers {
+		r.clients = append(r.clients, &client{timeout: cfg.SessionTimeout, probe: true})
+	}
+	for _, g := range w.groups {
+		for range g.count {
+			c := &client{timeout: cfg.SessionTimeout}
+			if g.timeout > 0 {
+				c.timeout = g.timeout
+			}
+			r.clients = append(r.clients, c)
+		}
+		r.groups = append(r.groups, r.clients[len(r.clients)-g.count:])
+	}
+	return r
+}
+
+func (r *runner) probes() []*client { return r.clients[:len(r.cfg.Servers)] }
+
+func (r *runner) runPhases(ctx context.Context, control *load.Control) error {
+	defer func() { r.stopped = true }()
+	r.control = control
+	for i, c := range r.clients {
+		c.session = control.Session(i)
+	}
+	for _, ph := range r.w.phases {
+		if err := r.prepare(ctx, ph); err != nil {
+			return fmt.Errorf("before phase %s: %w", ph.name, err)
+		}
+		if err := r.runPhase(ctx, ph); err != nil {
+			return fmt.Errorf("phase %s: %w", ph.name, err)
+		}
+	}
+	return nil
+}
+
+// prepare opens the sessions that a phase needs, and waits until every server has applied all earlier writes.
+func (r *runner) prepare(ctx context.Context, ph *phaseSpec) error {
+	r.startStage("connecting", 0)
+	needed := [][]*client{r.probes()}
+	for _, a := range ph.activities {
+		if !a.connect {
+			needed = append(needed, r.groups[a.group.index])
+		}
+	}
+	for _, clients := range needed {
+		for _, c := range clients {
+			if c.state == clientClosed {
+				r.open(c)
+			}
+		}
+		if err := r.drain(ctx); err != nil {
+			return err
+		}
+	}
+	for _, c := range r.probes() {
+		r.send(c, request{op: &opSpec{kind: opSync}, at: r.control.Now()})
+		r.control.Flush(c.session)
+	}
+	err := r.drain(ctx)
+	for _, n := range r.byPath {
+		n.data.floor = n.data.acked
+		if n.dir != nil {
+			n.dir.changes.floor = n.dir.changes.acked
+		}
+	}
+	return err
+}
+
+// drain waits until no request is outstanding.
+func (r *runner) drain(ctx context.Context) error {
+	for r.busy > 0 {
+		if err := r.poll(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *runner) poll(ctx context.Context, wait time.Duration) error {
+	if err := r.control.Poll(wait); err != nil {
+		return err
+	}
+	r.showProgress()
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("interrupted: %w", err)
+	}
+	return nil
+}
+
+func resultName(w *Workload, phase string) string { return w.Name + "/" + phase }
+
+func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
+	r.startStage(ph.name, ph.duration)
+	r.latency = [kindCount]*hdrhistogram.Histogram{}
+	r.control.Begin(ph.duration)
+	activities := r.startActivities(ph)
+	err := r.runActivities(ctx, ph, activities)
+	result := r.control.End(resultName(r.w, ph.name), r.w.Description, ctx.Err() != nil)
+	for _, c := range r.clients {
+		c.activity = nil
+	}
+	if !ph.measured {
+		return err
+	}
+	if errors.Is(err, errMissing) {
+		result.Lost++
+		result.Messages = append(result.Messages, load.Message{Text: "lost: " + err.Error(), Count: 1})
+	}
+	r.describe(result, activities)
+	r.report.Results = append(r.report.Results, result)
+	r.report.Elapsed += time.Duration(result.Seconds * float64(time.Second))
+	return err
+}
+
+// describe replaces the parts of a result that the loop cannot know, because it sees all requests as one kind and includes the probes.
+func (r *runner) describe(result *load.Result, activities []*activity) {
+	result.Latency, result.Answers, result.Sessions = nil, 0, 0
+	for k, h := range r.latency {
+		if h == nil {
+			continue
+		}
+		result.Latency = append(result.Latency, figure.Summarise(kind(k).String(), h))
+		if k := kind(k); k != opEvent && k != opReconnect && k != opExpire {
+			result.Answers += h.TotalCount()
+		}
+	}
+	result.PerSecond = float64(result.Answers) / result.Seconds
+	for _, c := range r.clients {
+		if c.used && !c.probe {
+			result.Sessions++
+		}
+	}
+	for _, a := range activities {
+		result.Window = max(result.Window, a.window)
+		result.Rate += (a.rateFrom + a.rateTo) / 2
+		result.Unsent += a.unsent
+	}
+}
+
+// measure records a latency.
+func (r *runner) measure(k kind, since time.Duration) {
+	if r.latency[k] == nil {
+		r.latency[k] = figure.NewHistogram()
+	}
+	r.lastProgress = r.control.Now()
+	_ = r.latency[k].RecordValue(int64(max(0, min(r.lastProgress-since, figure.LatencyMax)))) // the value is in range
+}
+
+func (r *runner) startStage(name string, limit time.Duration) {
+	r.stage = load.Progress{Scenario: r.w.Name, Phase: name, Limit: limit}
+	r.began, r.replies = time.Now(), 0
+	r.showed = r.began
+}
+
+func (r *runner) showProgress() {
+	if r.cfg.Progress == nil || time.Since(r.showed) < progressInterval {
+		return
+	}
+	now, p := time.Now(), &r.stage
+	p.PerSecond = float64(r.replies-p.Answers) / now.Sub(r.showed).Seconds()
+	p.Answers, p.Elapsed, r.showed = r.replies, now.Sub(r.began), now
+	p.Left = max(0, p.Limit-p.Elapsed)
+	r.cfg.Progress(*p)
+}
