@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -47,6 +48,7 @@ If ZooKeeper is missing and the command runs as root, ZooKeeper is installed wit
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill and startup measurements are then skipped, and the leader is killed a few times.
 With --both, standalone servers are compared first, then ensembles.
+Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
 To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
@@ -67,6 +69,9 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
 	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
 	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
+	set.StringSliceVar(&f.cfg.Workloads, "workloads", compare.StandardWorkloads(),
+		"comma-separated names of bundled workloads or workload files, or none")
+	set.BoolVar(&f.cfg.WorkloadsOnly, "workloads-only", false, "run only the warm-up and the workloads")
 	set.BoolVar(&f.goals, "goals", false, "also show the Troupe project's own performance goals and whether they are reached")
 	set.StringVar(&f.cfg.Dir, "dir", os.TempDir(), "directory for the servers' data; put it on the disk you want to measure")
 	set.StringVarP(&f.out, "out", "o", "bench-compare", "directory for the raw results, the table and the server logs")
@@ -118,6 +123,9 @@ func (f *compareFlags) forEnsemble(c *cobra.Command) {
 func (f *compareFlags) run(c *cobra.Command) error {
 	ctx, clear, stop := f.prepare(c)
 	defer stop()
+	if slices.Equal(f.cfg.Workloads, []string{"none"}) {
+		f.cfg.Workloads = nil
+	}
 	if err := f.subjects(); err != nil {
 		return err
 	}

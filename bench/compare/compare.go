@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -25,6 +26,8 @@ type Sample struct {
 	// Values are those of which Value is the median, if there was more than one.
 	Values []float64    `json:"values,omitempty"`
 	Result *load.Result `json:"result,omitempty"`
+	// Phases replaces Result for a workload, whose Value is the total time of these phases in seconds.
+	Phases []*load.Result `json:"phases,omitempty"`
 }
 
 // Comparison is everything a comparison measured.
@@ -37,6 +40,8 @@ type Comparison struct {
 	Rounds   int               `json:"rounds"`
 	Notes    []string          `json:"notes,omitempty"` // what went otherwise than planned
 	Samples  []Sample          `json:"samples"`
+	// Workloads lists the names of the workloads, which are also the measures of their samples.
+	Workloads []string `json:"workloads,omitempty"`
 	// Unanswered lists the measurements that received no answer within the measured time. They have no sample.
 	Unanswered []Attempt `json:"unanswered,omitempty"`
 	// HideGoals omits the project's goals from the text and from the HTML report.
@@ -45,8 +50,10 @@ type Comparison struct {
 
 // comparer carries out a comparison.
 type comparer struct {
-	cfg Config
-	out *Comparison
+	cfg       Config
+	out       *Comparison
+	workloads []*workload.Workload
+	failures  []error // of workloads; the comparison continues after them
 }
 
 // several says that each subject is an ensemble.
@@ -59,7 +66,14 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	c := &comparer{cfg: cfg, out: &Comparison{
+	workloads, err := loadWorkloads(cfg.Workloads)
+	if err != nil {
+		return nil, err
+	}
+	if cfg.WorkloadsOnly {
+		cfg.IdleSessions, cfg.FillKeys = 0, 0
+	}
+	c := &comparer{cfg: cfg, workloads: workloads, out: &Comparison{
 		Began:   time.Now().UTC().Format(time.RFC3339),
 		Machine: usage.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
 	}}
@@ -70,24 +84,39 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 		c.out.Subjects = append(c.out.Subjects, s.Name)
 		c.out.Versions[s.Name] = s.Version
 	}
-	return c.out, c.all(ctx)
+	for _, w := range workloads {
+		c.out.Workloads = append(c.out.Workloads, w.Name)
+	}
+	err = c.all(ctx)
+	return c.out, errors.Join(append(c.failures, err)...)
+}
+
+// round measures each subject once, and the limits of the machine before and after them.
+func (c *comparer) round(ctx context.Context, round int) error {
+	if c.cfg.WorkloadsOnly {
+		return c.turns(ctx, round)
+	}
+	for _, step := range []func(context.Context, int) error{c.ceilings, c.disk, c.turns, c.halfCeiling} {
+		if err := step(ctx, round); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *comparer) turns(ctx context.Context, round int) error {
+	for _, s := range c.cfg.Subjects {
+		c.cfg.Say(fmt.Sprintf("round %d of %d: %s", round, c.cfg.Rounds, s.Name))
+		if err := c.turn(ctx, s, round); err != nil {
+			return fmt.Errorf("round %d, %s: %w", round, s.Name, err)
+		}
+	}
+	return nil
 }
 
 func (c *comparer) all(ctx context.Context) error {
 	for round := 1; round <= c.cfg.Rounds; round++ {
-		if err := c.ceilings(ctx, round); err != nil {
-			return err
-		}
-		if err := c.disk(ctx, round); err != nil {
-			return err
-		}
-		for _, s := range c.cfg.Subjects {
-			c.cfg.Say(fmt.Sprintf("round %d of %d: %s", round, c.cfg.Rounds, s.Name))
-			if err := c.turn(ctx, s, round); err != nil {
-				return fmt.Errorf("round %d, %s: %w", round, s.Name, err)
-			}
-		}
-		if err := c.halfCeiling(ctx, round); err != nil {
+		if err := c.round(ctx, round); err != nil {
 			return err
 		}
 	}
@@ -119,6 +148,9 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 		if err := c.again(ctx, who+", warm-up", func() error { return c.warmUp(ctx, cfg) }); err != nil {
 			return err
 		}
+		if c.cfg.WorkloadsOnly {
+			return c.runWorkloads(ctx, servers, round)
+		}
 		if c.several() {
 			return c.ensembleTurn(ctx, servers, round)
 		}
@@ -130,7 +162,10 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 		if err := c.measure(ctx, halfMeasure(c.peak(round)), cfg, s.Name, round); err != nil {
 			return err
 		}
-		return c.large(ctx, cfg, s.Name, round)
+		if err := c.large(ctx, cfg, s.Name, round); err != nil {
+			return err
+		}
+		return c.runWorkloads(ctx, servers, round)
 	})
 }
 

@@ -36,6 +36,10 @@ type Config struct {
 	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
 	// Zero skips the respective measurement.
 	Watchers, Kills int
+	// Workloads lists bundled workloads by name, or workload files. Each runs once per round, after the other loads, and becomes a row.
+	Workloads []string
+	// WorkloadsOnly skips all other measurements. The servers are still warmed up.
+	WorkloadsOnly bool
 	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
 	// Say is called with each status line. Progress has the same meaning as in [load.Config].
@@ -76,6 +80,11 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid number of watchers %d: must be 0 to %d", c.Watchers, load.SessionsMax-1)
 	case c.Kills < 0 || c.Kills > 100:
 		return fmt.Errorf("invalid number of kills %d: must be 0 to 100", c.Kills)
+	case c.WorkloadsOnly && len(c.Workloads) == 0:
+		return errors.New("nothing to measure: only workloads are requested, but none is selected")
+	}
+	if _, err := loadWorkloads(c.Workloads); err != nil {
+		return err
 	}
 	return c.Keys.Validate()
 }

@@ -57,6 +57,9 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if used := usage.Take(servers.PIDs()); used.ServerErr == nil { // unknown but on Linux
 		c.add(measureMemory, servers.Subject.Name, round, float64(used.Server.RSSBytes)/(1<<20), nil)
 	}
+	if err := c.runWorkloads(ctx, servers, round); err != nil {
+		return err
+	}
 	if c.cfg.Kills == 0 {
 		return nil
 	}
@@ -71,30 +74,47 @@ func (c *comparer) again(ctx context.Context, what string, try func() error) err
 	if err == nil || !c.several() || ctx.Err() != nil || errors.Is(err, wire.ErrWrongAnswer) {
 		return err
 	}
-	c.out.Notes = append(c.out.Notes, fmt.Sprintf("%s was retried after an error: %v", what, err))
-	c.cfg.Say("  " + c.out.Notes[len(c.out.Notes)-1])
+	c.note(fmt.Sprintf("%s was retried after an error: %v", what, err))
 	return try()
 }
 
-// measureEnsemble runs one measure, which counts if the same server led all the
-// time.
+// note adds a note to the report and passes it on as a status line.
+func (c *comparer) note(text string) {
+	c.out.Notes = append(c.out.Notes, text)
+	c.cfg.Say("  " + text)
+}
+
+// measureEnsemble runs one measure against an ensemble and records its result.
 func (c *comparer) measureEnsemble(ctx context.Context, servers *subject.Servers, m loadMeasure, round int) error {
+	var r *load.Result
+	err := c.underOneLeader(ctx, servers, m.name, func(cfg load.Config) (err error) {
+		if m.leader {
+			cfg.Servers = cfg.Servers[len(cfg.Servers)-1:]
+		}
+		r, err = c.tryMeasure(ctx, m, cfg)
+		return err
+	})
+	if err == nil {
+		c.keep(m, servers.Subject.Name, round, r)
+	}
+	return err
+}
+
+// underOneLeader runs a measurement. For an ensemble, it first waits for a leader, and it fails if the leader changes.
+func (c *comparer) underOneLeader(ctx context.Context, servers *subject.Servers, name string, measure func(load.Config) error) error {
+	if !c.several() {
+		return measure(c.config(servers.Addresses(), servers.PIDs()))
+	}
 	leader, err := servers.Await(ctx)
 	if err != nil {
 		return err
 	}
-	cfg := c.config(servers.Addresses(), servers.PIDs())
-	if m.leader {
-		cfg.Servers = cfg.Servers[len(cfg.Servers)-1:]
-	}
-	r, err := c.tryMeasure(ctx, m, cfg)
-	if err != nil {
+	if err := measure(c.config(servers.Addresses(), servers.PIDs())); err != nil {
 		return err
 	}
 	if after, err := servers.Leader(); err != nil || after != leader {
-		return errors.Join(fmt.Errorf("%s: the leader changed", m.name), err)
+		return errors.Join(fmt.Errorf("%s: the leader changed", name), err)
 	}
-	c.keep(m, servers.Subject.Name, round, r)
 	return nil
 }
 

@@ -57,7 +57,7 @@ func (c *Comparison) Goals() []Goal {
 	switch {
 	case len(c.Subjects) != 2:
 	case c.Ensemble == 0:
-		goals = c.standaloneGoals()
+		goals = append(c.standaloneGoals(), c.workloadGoals()...)
 	case c.Ensemble == 3:
 		goals = []Goal{
 			c.times(measureSets, "", sampleValue).atLeast(8),
@@ -65,6 +65,7 @@ func (c *Comparison) Goals() []Goal {
 			c.timesLower(measureLoneSet).atLeast(2),
 			c.times(measureHalf, "", sampleValue).atMost(0.3),
 		}
+		goals = append(goals, c.workloadGoals()...)
 	}
 	var measured []Goal
 	for _, g := range goals {

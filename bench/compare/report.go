@@ -52,10 +52,10 @@ func sampleMedian(s Sample) (float64, bool) {
 }
 
 func sampleForeign(s Sample) (float64, bool) {
-	if s.Result == nil || s.Result.ForeignCores < 0 {
-		return 0, false
+	if s.Result == nil {
+		return phasesForeign(s)
 	}
-	return s.Result.ForeignCores, true
+	return s.Result.ForeignCores, s.Result.ForeignCores >= 0
 }
 
 // ratios compares round by round, so that what changed on the machine between
@@ -128,6 +128,9 @@ func (c *Comparison) Tables() []Table {
 	if c.Ensemble > 0 {
 		views = slices.Insert(views, 2, reportTable{"median latency", "us", sampleMedian, true})
 	}
+	if len(c.Workloads) > 0 {
+		views = slices.Insert(views, 2, reportTable{"server CPU per workload", "s", phasesCPU, true})
+	}
 	var tables []Table
 	for _, v := range views {
 		tables = append(tables, c.table(v))
@@ -138,7 +141,7 @@ func (c *Comparison) Tables() []Table {
 // table arranges one view, without the rows that have no figure in it.
 func (c *Comparison) table(view reportTable) Table {
 	t := Table{Title: view.title, Judged: view.judged && len(c.Subjects) == 2}
-	for _, row := range reportRows() {
+	for _, row := range c.rows() {
 		out := Row{Measure: row.measure, Unit: row.unit, Lower: row.lower, unanswered: c.unansweredBy(row.measure)}
 		if c.hasNone(row.measure, view.of) && (view.unit != "" || len(out.unanswered) == 0) {
 			continue

@@ -27,8 +27,10 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		bars := barsOf(c, name, tables[0])
 		p.Picture = append(p.Picture, bars)
 		p.Sections = append(p.Sections,
-			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}},
-			Section{Title: name + ": throughput over time and latency distribution", Drawings: runsOf(c)})
+			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}})
+		if runs := runsOf(c); len(runs) > 0 {
+			p.Sections = append(p.Sections, Section{Title: name + ": throughput over time and latency distribution", Drawings: runs})
+		}
 		more := Section{Title: name + ": costs and percentiles"}
 		for _, t := range tables[1:] {
 			if len(t.Rows) > 0 {

@@ -98,6 +98,7 @@ func TestWarnings(t *testing.T) {
 		`operations "" in A, "half gets" in B`:              func(r *load.Result) { r.Title = "half gets" },
 		"in B, read was disturbed: other programs used 1.6": func(r *load.Result) { r.ForeignCores = 1.66 },
 		"in B, read had errors: 0 refused, 3 lost":          func(r *load.Result) { r.Lost = 3 },
+		"in B, read: too busy":                              func(r *load.Result) { r.Disturbed, r.Warnings = true, []string{"too busy"} },
 		"in B, read was interrupted":                        func(r *load.Result) { r.Interrupted = true },
 		"in B, read did not reach its rate":                 func(r *load.Result) { r.Rate, r.Unsent = 50, 900 },
 		"machines differ: A ran on host a; B ran on host b": func(r *load.Result) { r.Origins = []load.Origin{{Host: "b"}} },

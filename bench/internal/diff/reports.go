@@ -23,17 +23,20 @@ func (r *Run) addComparison(c *compare.Comparison) {
 		r.warnings = append(r.warnings, strings.TrimPrefix(line, "warning: "))
 	}
 	for _, s := range c.Samples {
+		for _, phase := range s.Phases {
+			if phase != nil {
+				r.addLoad(phase.Scenario, phase)
+			}
+		}
 		if s.Result == nil || !slices.Contains(c.Subjects, s.Subject) {
 			continue
 		}
 		if s.Value > 0 {
 			r.warnOfErrors(s.Subject+": "+s.Measure, s.Result)
 		}
-		for _, set := range loadOf(s.Measure, s.Result) {
-			if set.name != "rate" { // The rate of an open loop follows from the throughput measured in the same round.
-				r.settings = appendNew(r.settings, set)
-			}
-		}
+		unpaced := *s.Result
+		unpaced.Rate = 0 // The rate of an open loop follows from the throughput measured in the same round.
+		r.addLoad(s.Measure, &unpaced)
 	}
 	for _, table := range c.Tables() {
 		group, _, _ := strings.Cut(table.Title, ":")

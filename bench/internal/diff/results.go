@@ -30,13 +30,14 @@ func (r *Run) addResults(results []*load.Result) {
 		if n := slices.Index(loads[group], fmt.Sprint(loadOf("", result))); n > 0 {
 			group = fmt.Sprintf("%s (load %d)", group, n+1)
 		}
-		for _, s := range loadOf(group, result) {
-			r.settings = appendNew(r.settings, s)
-		}
+		r.addLoad(group, result)
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
-		if result.ForeignCores > maxForeignCores {
+		if !result.Disturbed && result.ForeignCores > maxForeignCores { // Earlier releases do not record warnings.
 			r.warn("%s was disturbed: other programs used %.2f CPU cores; repeat the run", group, result.ForeignCores)
+		}
+		for _, text := range result.Warnings {
+			r.warn("%s: %s", group, text)
 		}
 		for _, m := range slices.Concat(ratesOf(result), latenciesOf(result), costsOf(result)) {
 			m.group, m.source = group, betweenResults
@@ -60,6 +61,12 @@ func (r *Run) addOrigin(result *load.Result) {
 		}
 	}
 	slices.Sort(r.machines)
+}
+
+func (r *Run) addLoad(scope string, result *load.Result) {
+	for _, s := range loadOf(scope, result) {
+		r.settings = appendNew(r.settings, s)
+	}
 }
 
 // loadOf returns the parameters that shape the load of a result.

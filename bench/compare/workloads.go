@@ -1,0 +1,137 @@
+//go:build unix
+
+package compare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/troupekeeper/troupe/bench/internal/workload"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/subject"
+	"github.com/troupekeeper/troupe/bench/wire"
+)
+
+// loadWorkloads loads the named workloads and files. Each becomes a row, so the names must differ from each other and from the other rows.
+func loadWorkloads(sources []string) ([]*workload.Workload, error) {
+	var all []*workload.Workload
+	rows := reportRows()
+	for _, source := range sources {
+		// A comparison reads its workloads more than once.
+		if info, err := os.Stat(source); source == "-" || err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
+			return nil, fmt.Errorf("invalid workload %s: a comparison cannot read it from a pipe; save it to a file", source)
+		}
+		w, err := workload.Load(source)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(rows, func(row reportRow) bool { return row.measure == w.Name }) {
+			return nil, fmt.Errorf("invalid workload %s: the comparison already has a row named %q; list it once or rename it", source, w.Name)
+		}
+		all, rows = append(all, w), append(rows, workloadRow(w.Name))
+	}
+	return all, nil
+}
+
+func workloadRow(name string) reportRow { return reportRow{measure: name, unit: "s", lower: true} }
+
+// rows returns the standard rows, followed by those of the workloads.
+func (c *Comparison) rows() []reportRow {
+	rows := reportRows()
+	for _, name := range c.Workloads {
+		rows = append(rows, workloadRow(name))
+	}
+	return rows
+}
+
+// runWorkloads runs each workload once on warm servers. A workload that fails without a wrong reply does not stop the comparison, whose
+// other rows take many minutes to measure. Run returns its error at the end.
+func (c *comparer) runWorkloads(ctx context.Context, servers *subject.Servers, round int) error {
+	for _, w := range c.workloads {
+		what := fmt.Sprintf("round %d, %s, %s", round, servers.Subject.Name, w.Name)
+		err := c.again(ctx, what, func() error { return c.runWorkload(ctx, servers, w, round) })
+		if err == nil {
+			continue
+		}
+		if ctx.Err() != nil || errors.Is(err, wire.ErrWrongAnswer) {
+			return err
+		}
+		err = fmt.Errorf("%s failed and has no result: %w", what, err)
+		c.failures = append(c.failures, err)
+		c.note(err.Error())
+	}
+	return nil
+}
+
+func (c *comparer) runWorkload(ctx context.Context, servers *subject.Servers, w *workload.Workload, round int) error {
+	var report *workload.Report
+	err := c.underOneLeader(ctx, servers, w.Name, func(cfg load.Config) (err error) {
+		cfg.Progress = c.cfg.Progress
+		report, err = workload.Run(ctx, cfg, w)
+		return err
+	})
+	if err == nil {
+		c.addSample(Sample{Measure: w.Name, Subject: servers.Subject.Name, Round: round, Value: report.Elapsed.Seconds(), Phases: report.Results})
+	}
+	return err
+}
+
+// phasesCPU returns the CPU time, in seconds, that the servers used during the measured phases of a workload.
+func phasesCPU(s Sample) (seconds float64, ok bool) {
+	for _, r := range s.Phases {
+		if r == nil || r.Server == nil {
+			return 0, false
+		}
+		seconds += r.Server.Cores * r.Seconds
+	}
+	return seconds, len(s.Phases) > 0
+}
+
+// phasesForeign returns the average number of cores that other programs used during the measured phases of a workload.
+func phasesForeign(s Sample) (cores float64, ok bool) {
+	var used, seconds float64
+	for _, r := range s.Phases {
+		if r != nil && r.ForeignCores >= 0 {
+			used, seconds = used+r.ForeignCores*r.Seconds, seconds+r.Seconds
+		}
+	}
+	if seconds <= 0 {
+		return 0, false
+	}
+	return used / seconds, true
+}
+
+// standardWorkloads lists the workloads of a default comparison. The speedup is the goal on one server, relative to the first subject.
+var standardWorkloads = []struct {
+	name    string
+	speedup float64
+}{
+	{"registry-start", 1.5}, {"registry-rollout", 1.5}, {"reconnect", 2.5}, {"large-state", 1.6},
+	{"multi", 2.5}, {"wide-list", 5.3}, {"sessions-end", 6.5}, {"cache-load", 7.9},
+}
+
+// StandardWorkloads returns the names of the bundled workloads that troupe bench compare runs by default, for [Config.Workloads].
+func StandardWorkloads() []string {
+	var names []string
+	for _, w := range standardWorkloads {
+		names = append(names, w.name)
+	}
+	return names
+}
+
+// workloadGoals returns a goal for each workload. Unless standardWorkloads has one, the goal is to be no slower than the first subject.
+func (c *Comparison) workloadGoals() []Goal {
+	var goals []Goal
+	for _, name := range c.Workloads {
+		bound := 1.0
+		if i := slices.Index(StandardWorkloads(), name); i >= 0 && c.Ensemble == 0 {
+			bound = standardWorkloads[i].speedup
+		}
+		goals = append(goals, c.timesLower(name).atLeast(bound))
+	}
+	return goals
+}
