@@ -48,9 +48,8 @@ being recorded. See "troupe help replay".`,
 		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
 	}
 	set := c.Flags()
-	set.StringVarP(&f.servers, "servers", "s", "127.0.0.1:2181", "comma-separated host:port of the servers to forward to")
-	set.StringVar(&f.servers, "server", f.servers, "same as --servers")
-	set.Lookup("server").Hidden = true
+	set.StringVarP(&f.servers, "servers", "s", "127.0.0.1:2181", "comma-separated host[:port] of the servers to forward to")
+	acceptServerFlag(set)
 	set.StringVar(&f.listen, "listen", "127.0.0.1:2182", "address for the clients; a port alone means loopback, 0.0.0.0:PORT all interfaces")
 	set.BoolVar(&f.force, "force", false, "replace FILE if it exists")
 	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")

@@ -115,7 +115,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	if report == nil {
 		return err
 	}
-	report.Title = "replay of " + filepath.Base(name)
+	report.Title, report.ServerVersion = "replay of "+filepath.Base(name), f.identifyServers(c.Context())
 	if report.Interrupted {
 		err = errors.Join(err, errors.New("the replay was interrupted, so only a part of the recording was checked"))
 	}
@@ -126,7 +126,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	}
 	err = errors.Join(err, f.writeReport(c, report))
 	if f.keep {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "the znodes stay on the server; remove them with `troupe cli deleteall %s`\n", cfg.Root)
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "the znodes stay on the server; remove them with `%s`\n", cfg.CleanupCommand())
 	}
 	return err
 }

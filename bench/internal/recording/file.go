@@ -44,7 +44,7 @@ func Read(r io.Reader, visit func(*Entry) error) error {
 		return errors.Join(lines.Err(), errors.New("the file is not a recording; create one with `troupe bench record`"))
 	}
 	if h.Version != formatVersion {
-		return fmt.Errorf("the recording has format version %d, but this release reads only version %d; use the release that recorded it",
+		return fmt.Errorf("it has format version %d, but this release reads only version %d; use the release that recorded it",
 			h.Version, formatVersion)
 	}
 	for line := 2; lines.Scan(); line++ {
@@ -54,7 +54,7 @@ func Read(r io.Reader, visit func(*Entry) error) error {
 			err = e.validate()
 		}
 		if err != nil {
-			return fmt.Errorf("line %d of the recording is damaged: %w; remove that line to replay the others", line, err)
+			return fmt.Errorf("line %d is damaged: %w; remove that line to replay the others", line, err)
 		}
 		if err := visit(e); err != nil {
 			return err

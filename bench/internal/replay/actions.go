@@ -123,7 +123,7 @@ func (p *planner) create(d *draft, a *action) {
 		n.owner = d.owner
 	}
 	n.attach()
-	a.stat, d.undo = n.stat(), append(d.undo, n.detach)
+	a.stat, a.seed, d.undo = n.stat(), n.seed(), append(d.undo, n.detach)
 	d.changes = append(d.changes, event{kind: messages.EventNodeCreated, place: place{node: n}})
 }
 
@@ -177,7 +177,7 @@ func (p *planner) change(d *draft, a *action) {
 		}
 		d.changes = append(d.changes, event{kind: messages.EventNodeDataChanged, place: a.place})
 	}
-	a.stat = n.stat()
+	a.stat, a.seed = n.stat(), n.seed()
 }
 
 func (d *draft) remove(n *node) {
@@ -210,7 +210,7 @@ func (p *planner) read(d *draft, a *action) {
 	if op.Stat != nil {
 		p.observe(n, op.Stat)
 	}
-	a.place, a.stat = p.use(d, op.Path, reads), n.stat()
+	a.place, a.stat, a.seed = p.use(d, op.Path, reads), n.stat(), n.seed()
 }
 
 // obstacle returns the reason why an operation cannot be replayed with a comparable result, or "".

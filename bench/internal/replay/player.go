@@ -258,6 +258,8 @@ func (c *connection) receive(r call) bool {
 		c.differs(s, s.op.Name, s.op.Path, "a valid reply", err.Error())
 	} else if expected, actual := c.compare(&s.action, &got); expected != "" {
 		c.differs(s, s.op.Name, s.op.Path, expected, actual)
+	} else if got.Code == messages.ErrOK && s.hasWrongData(r.call.Body) {
+		c.differs(s, s.op.Name, s.op.Path, "the data that was last written", "other data")
 	}
 	for _, e := range s.events {
 		if !c.take(arrival{e.kind, c.path(e.place)}) {

@@ -87,7 +87,7 @@ func (r *Report) Text() string {
 	line(s.Dropped > 0, "the recording lacks %d entries, because the recorder could not write fast enough", s.Dropped)
 	line(s.Truncated && !r.Interrupted && r.Lost == 0, "the recording has no end mark: the recorder was killed, failed or is still running")
 	line(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
-	line(true, "checked %d replies and %d watch events in %.1f s; differences: %d", r.Answers, s.Events, r.Seconds, r.Wrong)
+	line(true, "checked %d replies and %d watch events; differences: %d", r.Answers, s.Events, r.Wrong)
 	return b.String()
 }
 

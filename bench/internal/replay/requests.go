@@ -3,6 +3,7 @@
 package replay
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -61,7 +62,7 @@ func (c *player) encode(b []byte, a *action) []byte {
 	}
 	op, at := a.op, c.path(a.place)
 	if isCreate(a.code) {
-		r := jute.CreateRequest{Path: at, Data: make([]byte, op.Size), ACL: openACL, Flags: op.Mode, TTL: maxTTLMS}
+		r := jute.CreateRequest{Path: at, Data: filler(a.seed, op.Size), ACL: openACL, Flags: op.Mode, TTL: maxTTLMS}
 		if r.Flags == modeContainer {
 			r.Flags = modePersistent
 		}
@@ -72,7 +73,7 @@ func (c *player) encode(b []byte, a *action) []byte {
 	case messages.OpDelete, messages.OpCheck:
 		return jute.AppendInt(b, a.version)
 	case messages.OpSetData:
-		return jute.AppendInt(jute.AppendBuffer(b, make([]byte, op.Size)), a.version)
+		return jute.AppendInt(jute.AppendBuffer(b, filler(a.seed, op.Size)), a.version)
 	case messages.OpSetACL:
 		return jute.AppendInt(jute.AppendACL(b, openACL), a.version)
 	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
@@ -81,6 +82,31 @@ func (c *player) encode(b []byte, a *action) []byte {
 		return jute.AppendInt(b, op.Mode)
 	}
 	return b
+}
+
+// filler returns the data that stands in for a recorded value: the seed's hexadecimal digits, lowest first, repeated.
+func filler(seed uint32, size int) []byte {
+	digits := fmt.Appendf(nil, "%08x", seed)
+	slices.Reverse(digits)
+	return bytes.Repeat(digits, size/len(digits)+1)[:size]
+}
+
+// hasWrongData reports whether a successful reply that is otherwise as expected has other data than the replay has written.
+func (a *action) hasWrongData(reply []byte) bool {
+	d := jute.NewDecoder(reply)
+	wrong := func(a *action, data []byte) bool { return !bytes.Equal(data, filler(a.seed, len(data))) }
+	switch a.code {
+	case messages.OpGetData:
+		data, _ := d.View()
+		return wrong(a, data) || int(jute.DecodeStat(&d).DataLength) != len(data)
+	case messages.OpMultiRead:
+		for i, result := range jute.DecodeMultiResults(&d) {
+			if wrong(&a.parts[i], result.Data) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // blank returns an operation into which the reply can be decoded.

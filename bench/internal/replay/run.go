@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -43,6 +44,11 @@ type Config struct {
 	Progress     *screen.Progress
 }
 
+// CleanupCommand returns the command line that deletes the nodes of the replay.
+func (c *Config) CleanupCommand() string {
+	return fmt.Sprintf("troupe cli --server %s deleteall %s", strings.Join(c.Servers, ","), c.Root)
+}
+
 type run struct {
 	cfg     Config
 	ctx     context.Context
@@ -62,7 +68,7 @@ func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error
 	r := &run{cfg: cfg, survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
 	defer cfg.Progress.Done()
 	if err := r.scan(open()); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read the recording: %w", err)
 	}
 	created, err := r.createRoots(ctx)
 	var report *Report
@@ -93,7 +99,7 @@ func (r *run) scan(in io.Reader) error {
 		return nil
 	})
 	if err == nil && s.requests == 0 {
-		return errors.New("the recording has no requests; clients must connect to the proxy's address, without TLS")
+		return errors.New("it has no requests; clients must connect to the proxy's address, without TLS")
 	}
 	return err
 }
@@ -140,7 +146,7 @@ func (r *run) deleteRoot(ctx context.Context) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("delete the nodes of the replay: %w; remove them with `troupe cli deleteall %s`", err, r.cfg.Root)
+		return fmt.Errorf("delete the nodes of the replay: %w; remove them with `%s`", err, r.cfg.CleanupCommand())
 	}
 	return nil
 }

@@ -43,6 +43,7 @@ type action struct {
 	op      *recording.Op
 	place   place
 	version int32
+	seed    uint32 // selects the data that is written or expected
 	parts   []action
 	watches [5][]place // in the order of a setWatches2 request
 

@@ -3,6 +3,7 @@
 package replay
 
 import (
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -117,6 +118,9 @@ func (n *node) stat() *recording.Stat {
 		Version: n.version, ACLVersion: n.aversion, Size: n.size, Children: int32(len(n.children)), Ephemeral: n.owner != nil,
 	}
 }
+
+// seed returns a number that differs between nodes and between versions of their data.
+func (n *node) seed() uint32 { return crc32.ChecksumIEEE([]byte(n.path)) + uint32(n.version) }
 
 func (n *node) descendants() (count int64) {
 	for _, child := range n.children {
