@@ -35,12 +35,14 @@ func hostOf(remote string) string {
 // Matches compares the leading bits. An entry that means IPv4 addresses in the form of IPv6 ones matches these, as clients at a socket for
 // both kinds are known by their IPv4 addresses.
 func (IP) Matches(id, aclID string) bool {
-	prefix, ok := parsePrefix(aclID)
-	if !ok {
-		return false
-	}
 	addr, err := netip.ParseAddr(id)
-	return err == nil && prefix.Contains(addr.Unmap())
+	return err == nil && covers(aclID, addr.Unmap())
+}
+
+// covers reports whether the id of an ACL entry includes an address, which must be unmapped.
+func covers(aclID string, addr netip.Addr) bool {
+	prefix, ok := parsePrefix(aclID)
+	return ok && prefix.Contains(addr)
 }
 
 // ValidID accepts an address with or without a number of bits, as ZooKeeper does: it knows no zones, and no IPv6 addresses that end like

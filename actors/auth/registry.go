@@ -106,6 +106,9 @@ func (r *Registry) Allowed(acl []messages.ACL, perms messages.Perm, ids []messag
 	if isWorldAll(acl) || IsSuper(ids) {
 		return true
 	}
+	if len(acl) > shortACL {
+		return r.allowedByLong(acl, perms, ids)
+	}
 	for i := range acl {
 		if acl[i].Perms&perms != 0 && r.meant(&acl[i].ID, ids) {
 			return true
@@ -155,17 +158,11 @@ func (r *Registry) FixACL(list []messages.ACL, ids []messages.Identity) ([]messa
 	if isWorldAll(list) && list[0].Perms == messages.PermAll {
 		return worldAll, nil
 	}
-	out := aclList{entries: make([]messages.ACL, 0, min(len(list), 16))}
-	var seen map[messages.ACL]bool
-	if len(list) > longACL {
-		seen = make(map[messages.ACL]bool, longACL)
-	}
+	out := aclList{entries: make([]messages.ACL, 0, min(len(list), maxPresized))}
+	repeats := newRepeats(list)
 	for i, entry := range list {
-		if seen[entry] || seen == nil && slices.Contains(list[:i], entry) {
+		if repeats.at(i) {
 			continue
-		}
-		if seen != nil {
-			seen[entry] = true
 		}
 		if err := r.fixEntry(entry, ids, &out); err != nil {
 			return nil, err
@@ -174,9 +171,8 @@ func (r *Registry) FixACL(list []messages.ACL, ids []messages.Identity) ([]messa
 	return out.entries, nil
 }
 
-// longACL is the length from which on a set finds the duplicates in a list: to compare each entry with all others would take
-// seconds for a list that fills a request.
-const longACL = 32
+// maxPresized bounds the entries that FixACL allocates in advance, because a request's list may be mostly duplicates.
+const maxPresized = 1024
 
 var worldAll = messages.WorldACL(messages.PermAll)
 
