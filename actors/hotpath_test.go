@@ -134,6 +134,29 @@ var hotRequests = []struct {
 	{"children", messages.OpGetChildren2, getRequest("/", false), messages.ErrOK, 2, 2},
 	{"set", messages.OpSetData, setRequest("/n1", string(make([]byte, 100)), -1), messages.ErrOK, 14, 60 + 4*hotBatch},
 	{"set-watched", messages.OpSetData, setRequest("/n2", string(make([]byte, 100)), -1), messages.ErrOK, 14, 60 + 4*hotBatch},
+	{"multi", messages.OpMulti, hotMulti(), messages.ErrOK, 60, 60 + 48*hotBatch},
+	{"set-long-acl", messages.OpSetACL, hotLongACL(), messages.ErrOK, 20, 60 + 8*hotBatch},
+}
+
+// hotMulti returns a multi that creates five nodes and deletes them.
+func hotMulti() []byte {
+	ops := make([]jute.MultiOp, 10)
+	for i := range 5 {
+		path := fmt.Sprintf("/n3/part-%d", i)
+		create := jute.CreateRequest{Path: path, Data: make([]byte, 100), ACL: messages.WorldACL(messages.PermAll)}
+		ops[i] = jute.MultiOp{Op: messages.OpCreate, Record: create}
+		ops[5+i] = jute.MultiOp{Op: messages.OpDelete, Record: jute.PathVersion{Path: path, Version: -1}}
+	}
+	return jute.AppendMulti(nil, ops)
+}
+
+// hotLongACL returns a setACL request whose entries must not cost an allocation each.
+func hotLongACL() []byte {
+	r := jute.SetACLRequest{Path: "/n4", ACL: messages.WorldACL(messages.PermAll), Version: -1}
+	for i := range 20 {
+		r.ACL = append(r.ACL, messages.ACL{Perms: messages.PermRead, ID: messages.Identity{Scheme: "digest", ID: fmt.Sprint("user:", i)}})
+	}
+	return r.Append(nil)
 }
 
 func TestAllocationsOfRequests(t *testing.T) {

@@ -72,3 +72,28 @@ func ACLSize(list []ACL) int {
 func WorldACL(perms Perm) []ACL {
 	return []ACL{{Perms: perms, ID: Identity{Scheme: SchemeWorld, ID: WorldAnyone}}}
 }
+
+// DetachACL replaces the strings of list with copies, so that they no longer refer to a larger buffer. The copies share one allocation,
+// which makes a long list cheap to build and to garbage-collect.
+func DetachACL(list []ACL) {
+	size := 0
+	for i := range list {
+		if size += len(list[i].ID.ID); i == 0 || list[i].ID.Scheme != list[i-1].ID.Scheme {
+			size += len(list[i].ID.Scheme)
+		}
+	}
+	var text strings.Builder
+	text.Grow(size)
+	clone := func(s string) string {
+		text.WriteString(s)
+		return text.String()[text.Len()-len(s):]
+	}
+	scheme := ""
+	for i := range list {
+		id := &list[i].ID
+		if id.Scheme != scheme {
+			scheme = clone(id.Scheme)
+		}
+		id.Scheme, id.ID = scheme, clone(id.ID)
+	}
+}

@@ -28,17 +28,23 @@ func ValidPath(path string) bool {
 	if path == "" || path[0] != '/' || path[len(path)-1] == '/' {
 		return false
 	}
-	start := 1
-	for i := 1; i <= len(path); i++ {
-		if i == len(path) || path[i] == '/' {
-			if name := path[start:i]; name == "" || name == "." || name == ".." {
+	start, ascii := 1, true
+	for i := 1; i < len(path); i++ {
+		switch c := path[i]; {
+		case c > '/' && c < 0x7f:
+		case c == '/':
+			if !validComponent(path[start:i]) {
 				return false
 			}
 			start = i + 1
+		case c < 0x20 || c >= 0x7f:
+			ascii = false
 		}
 	}
-	return validCharacters(path)
+	return validComponent(path[start:]) && (ascii || validCharacters(path))
 }
+
+func validComponent(name string) bool { return name != "" && name != "." && name != ".." }
 
 // validCharacters checks rune by rune only where a byte is outside the printable ASCII range, which is rare.
 func validCharacters(path string) bool {

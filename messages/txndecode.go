@@ -123,13 +123,21 @@ var (
 )
 
 func (d *txnDecoder) acl() []ACL {
-	if d.shares == sharesAll && d.Passes(encodedOpenACL) {
-		return openACL
+	if d.Passes(encodedOpenACL) {
+		if d.shares == sharesAll {
+			return openACL
+		}
+		return WorldACL(PermAll)
 	}
 	list := make([]ACL, d.List(leastACL))
+	shares := d.shares
+	d.shares = sharesAll
 	for i := range list {
 		d.Array(3)
 		list[i] = ACL{Perms: Perm(d.Int32()), ID: Identity{Scheme: d.string(), ID: d.string()}}
+	}
+	if d.shares = shares; shares != sharesAll {
+		DetachACL(list)
 	}
 	return list
 }

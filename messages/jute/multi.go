@@ -44,7 +44,7 @@ func DecodeMulti(d *Decoder, reads bool) []MultiOp {
 			return ops
 		}
 		if ops == nil {
-			ops = make([]MultiOp, 0, min(len(d.Rest())/multiOpSize+1, 128))
+			ops = make([]MultiOp, 0, min(len(d.Rest())/multiOpSize+1, 16))
 		}
 		ops = append(ops, MultiOp{Op: h.Op, Record: decodeMultiRecord(d, h.Op, reads)})
 	}

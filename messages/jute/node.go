@@ -1,6 +1,10 @@
 package jute
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"bytes"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // StatSize is the size of a Stat in bytes.
 const StatSize = 68
@@ -51,22 +55,40 @@ func AppendACL(dst []byte, list []messages.ACL) []byte {
 	return dst
 }
 
+// Most nodes are open to all clients.
+var encodedOpenACL = AppendACL(nil, messages.WorldACL(messages.PermAll))
+
 // DecodeACL reads a vector of entries; the null vector gives nil. A null scheme reads as "", which no provider
-// has; a null id is malformed where the scheme needs one and reads as "" elsewhere.
+// has; a null id is malformed where the scheme needs one and reads as "" elsewhere. The strings of a list share one allocation.
 func DecodeACL(d *Decoder) []messages.ACL {
+	if d.err == nil && bytes.HasPrefix(d.Rest(), encodedOpenACL) {
+		d.pos += len(encodedOpenACL)
+		return messages.WorldACL(messages.PermAll)
+	}
 	n, null := d.Count(12)
 	if null {
 		return nil
 	}
-	list := make([]messages.ACL, 0, n)
+	ahead := *d
 	for range n {
-		a := messages.ACL{Perms: messages.Perm(d.Int())}
-		a.ID.Scheme, _ = d.NullableString()
+		ahead.Int()
+		ahead.View()
+		ahead.View()
+	}
+	start, text := d.pos, string(d.buf[d.pos:ahead.pos])
+	next := func() (string, bool) {
+		b, ok := d.View()
+		return text[d.pos-start-len(b) : d.pos-start], ok
+	}
+	list := make([]messages.ACL, n)
+	for i := range list {
+		a := &list[i]
+		a.Perms = messages.Perm(d.Int())
+		a.ID.Scheme, _ = next()
 		var ok bool
-		if a.ID.ID, ok = d.NullableString(); !ok && needsID(a.ID.Scheme) {
+		if a.ID.ID, ok = next(); !ok && needsID(a.ID.Scheme) {
 			d.fail("ACL entry with scheme %q has no id", a.ID.Scheme)
 		}
-		list = append(list, a)
 	}
 	return list
 }

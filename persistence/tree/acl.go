@@ -3,7 +3,6 @@ package tree
 import (
 	"encoding/binary"
 	"slices"
-	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -93,14 +92,12 @@ func (t *aclTable) release(id uint32) {
 // cloneACL copies list and its strings, which may point into a bigger buffer.
 func cloneACL(list []messages.ACL) []messages.ACL {
 	out := make([]messages.ACL, len(list))
-	for i, a := range list {
-		out[i].Perms = a.Perms
-		out[i].ID.Scheme = strings.Clone(a.ID.Scheme)
-		out[i].ID.ID = strings.Clone(a.ID.ID)
-	}
+	copy(out, list)
+	messages.DetachACL(out)
 	return out
 }
 
+// hashACL returns a hash that is part of the tree digest. Members of all releases compare that digest, so the hash must never change.
 func hashACL(list []messages.ACL) uint64 {
 	var d xxhash.Digest
 	d.Reset()
