@@ -26,18 +26,39 @@ func (t *Tree) applyMulti(h *messages.TxnHeader, m *messages.MultiTxn, out *Resu
 	return nil
 }
 
-// multiCheck is what the operations seen so far would have done to paths. It is kept and reused.
+// multiCheck tracks the effect that the operations so far would have on the paths that they name. Each path is looked up in the tree only
+// once. The memory is reused for the next multi.
 type multiCheck struct {
-	exists   map[string]bool
-	children map[string]int // difference to the tree
+	index  map[string]int // position in states
+	states []pathState
+	parent int // position of the parent that was used last; the operations of a multi often affect siblings
+}
+
+type pathState struct {
+	path     string
+	exists   bool
+	children int
+}
+
+// maxReusedStates is the maximum number of paths whose memory is reused. Clearing a map takes time proportional to its capacity, so one
+// huge multi would otherwise slow down all later ones.
+const maxReusedStates = 256
+
+func (c *multiCheck) reset() {
+	if cap(c.states) > maxReusedStates {
+		*c = multiCheck{}
+		return
+	}
+	clear(c.index)
+	clear(c.states)
+	c.states = c.states[:0]
 }
 
 func (c *multiCheck) run(t *Tree, m *messages.MultiTxn) error {
-	if c.exists == nil {
-		c.exists, c.children = map[string]bool{}, map[string]int{}
+	if c.index == nil || len(m.Ops) > maxReusedStates {
+		c.index, c.states = make(map[string]int, len(m.Ops)+1), make([]pathState, 0, len(m.Ops)+1)
 	}
-	clear(c.exists)
-	clear(c.children)
+	defer c.reset()
 	for i := range m.Ops {
 		if err := c.op(t, m.Ops[i].Body); err != nil {
 			return fmt.Errorf("operation %d of %d: %w", i, len(m.Ops), err)
@@ -62,50 +83,62 @@ func (c *multiCheck) op(t *Tree, body messages.TxnBody) error {
 	return fmt.Errorf("unexpected transaction type %T", body)
 }
 
-func (c *multiCheck) has(t *Tree, path string) bool {
-	if e, ok := c.exists[path]; ok {
-		return e
+// find returns the position of a path's state.
+func (c *multiCheck) find(t *Tree, path string) int {
+	i, ok := c.index[path]
+	if !ok {
+		s := pathState{path: path}
+		if slot := t.seek(path); slot != none {
+			s.exists, s.children = true, Node{t, slot}.NumChildren()
+		}
+		i, c.states = len(c.states), append(c.states, s)
+		c.index[path] = i
 	}
-	return t.seek(path) != none
+	return i
+}
+
+// findParent returns the position of the state of a path's parent.
+func (c *multiCheck) findParent(t *Tree, path string) int {
+	if parent := messages.ParentPath(path); c.parent >= len(c.states) || c.states[c.parent].path != parent {
+		c.parent = c.find(t, parent)
+	}
+	return c.parent
 }
 
 func (c *multiCheck) create(t *Tree, path string) error {
 	if !messages.ValidPath(path) || path == messages.RootPath {
 		return fmt.Errorf("create %q: invalid path", path)
 	}
-	parent := messages.ParentPath(path)
-	if !c.has(t, parent) {
+	parent, node := c.findParent(t, path), c.find(t, path)
+	if !c.states[parent].exists {
 		return fmt.Errorf("create %q: the parent does not exist", path)
 	}
-	if c.has(t, path) {
+	if c.states[node].exists {
 		return fmt.Errorf("create %q: the node already exists", path)
 	}
-	c.exists[path] = true
-	c.children[parent]++
+	c.states[node].exists = true
+	c.states[parent].children++
 	return nil
 }
 
 func (c *multiCheck) delete(t *Tree, path string) error {
-	if !c.has(t, path) {
+	parent, node := c.findParent(t, path), c.find(t, path)
+	if !c.states[node].exists {
 		return fmt.Errorf("delete %q: the node does not exist", path)
 	}
 	if path == "" || messages.IsBuiltIn(path) {
 		return fmt.Errorf("delete %q: cannot delete a built-in node", path)
 	}
-	children := c.children[path]
-	if slot := t.seek(path); slot != none {
-		children += Node{t, slot}.NumChildren()
-	}
-	if children > 0 {
+	if children := c.states[node].children; children > 0 {
 		return fmt.Errorf("delete %q: the node has %d children", path, children)
 	}
-	c.exists[path] = false
-	c.children[messages.ParentPath(path)]--
+	c.states[node].exists = false
+	c.states[parent].children--
 	return nil
 }
 
 func (c *multiCheck) change(t *Tree, path string) error {
-	if !c.has(t, path) {
+	if node := c.find(t, path); !c.states[node].exists {
 		return fmt.Errorf("change %q: the node does not exist", path)
 	}
 	return nil

@@ -35,6 +35,7 @@ type Tree struct {
 	check    multiCheck
 	last     position // where the writer was
 	expected Hint     // see Expect
+	deep     deepParents
 	far      farTimes
 
 	extension
@@ -127,6 +128,9 @@ func (t *Tree) find(path string) uint32 {
 	}
 	if path[0] != '/' {
 		return none
+	}
+	if len(path) >= 2*deepPath && strings.Count(path, "/") >= deepPath {
+		return t.findDeep(path)
 	}
 	return t.findBelow(rootSlot, path)
 }
