@@ -106,16 +106,18 @@ func heapNow() heapLook {
 	}
 }
 
-// gcPercent lets the floor's worth of garbage collect, within the limits.
-func gcPercent(live uint64) int {
-	return int(min(max(gcFloorBytes*100/max(live, 1), gcPercentLeast), gcPercentMost))
+// gcPercent returns the GOGC value for a live heap of which `scanned` bytes contain pointers. A collection takes time proportional to those
+// bytes. If they exceed the floor, as with many connections or many long ACLs, the allowed garbage grows with them.
+func gcPercent(live, scanned uint64) int {
+	return int(min(max(max(gcFloorBytes, scanned)*100/max(live, 1), gcPercentLeast), gcPercentMost))
 }
 
-// liveHeap is what the last collection has left, in bytes.
-func liveHeap() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+// liveHeap returns the bytes that the last collection has left, and how many of them it had to scan for pointers.
+func liveHeap() (live, scanned uint64) {
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
 	metrics.Read(sample)
-	return sample[0].Value.Uint64()
+	live = sample[0].Value.Uint64()
+	return live, min(sample[1].Value.Uint64(), live)
 }
 
 // afterEachCollection calls f on a goroutine of the runtime's after every collection: an object that nobody refers to

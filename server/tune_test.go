@@ -30,10 +30,10 @@ func TestMemoryGoesBackAfterABurst(t *testing.T) {
 
 func TestGarbageIsLimitedByItsBytes(t *testing.T) {
 	for _, c := range []struct {
-		live uint64
-		want int
-	}{{1 << 20, 800}, {16 << 20, 200}, {200 << 20, 16}, {2000 << 20, 3}} {
-		if got := gcPercent(c.live); got != c.want {
+		live, scanned uint64
+		want          int
+	}{{1 << 20, 0, 800}, {16 << 20, 0, 200}, {200 << 20, 8 << 20, 16}, {2000 << 20, 8 << 20, 3}, {400 << 20, 200 << 20, 50}} {
+		if got := gcPercent(c.live, c.scanned); got != c.want {
 			t.Errorf("with %d bytes: %d %%, want %d %%", c.live, got, c.want)
 		}
 	}
