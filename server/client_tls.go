@@ -52,6 +52,7 @@ func (s *Server) openClientPorts() (p *clientPorts, err error) {
 func clientTLS(source *tlsconfig.Source, handshakes *engine.Handshakes) *tls.Config {
 	c := source.ZooKeeperServer()
 	c.DynamicRecordSizingDisabled = true // replies are written immediately, so small replies are small records anyway
+	c.SessionTicketsDisabled = false     // a client that reconnects then costs no signature with the private key
 	choose := c.GetConfigForClient
 	c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		chosen, err := choose(hello)

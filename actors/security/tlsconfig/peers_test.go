@@ -144,18 +144,44 @@ func TestResumptionDoesNotBypassRevocation(t *testing.T) {
 			Key: ca.store("server", "zk1"), Trust: ca.trust(), ClientAuth: tls.RequireAndVerifyClientCert,
 			CRLFile: ca.Write("list.crl", string(ca.Revoke(&x509.RevocationList{}))),
 		}).ZooKeeperServer()
+		server.SessionTicketsDisabled = false
 		client := &tls.Config{
 			RootCAs: ca.Pool(), ServerName: "zk1", MaxVersion: version, ClientSessionCache: tls.NewLRUClientSessionCache(1),
 			Certificates: []tls.Certificate{{Certificate: [][]byte{amy.Raw}, PrivateKey: key}},
 		}
-		if err, _, _ := connect(t, server, client); err != nil {
-			t.Fatal(err)
+		for _, resumed := range []bool{false, true} {
+			if err, _, seen := connect(t, server, client); err != nil || seen.DidResume != resumed {
+				t.Fatalf("%s: error %v, resumed %v, want %v", tls.VersionName(version), err, seen.DidResume, resumed)
+			}
 		}
 		ca.Write("list.crl", string(ca.Revoke(&x509.RevocationList{}, amy)))
 		if err, _, _ := connect(t, server, client); !fits(err, "was revoked") {
 			t.Error(tls.VersionName(version), err)
 		}
 	}
+}
+
+func TestReloadEndsResumableSessions(t *testing.T) {
+	ca, other := newIssuer(t, "authority"), newIssuer(t, "other")
+	key, trust := ca.store("server", "zk1"), tlsconfig.Store{Path: ca.Write("trusted.pem", readFile(t, ca.Trust()))}
+	source := newSource(t, tlsconfig.Options{Key: key, Trust: trust, Reload: true})
+	server := source.ZooKeeperServer()
+	server.SessionTicketsDisabled = false
+	client := &tls.Config{RootCAs: ca.Pool(), ServerName: "zk1", ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+	expect := func(when string, server *tls.Config, resumed ...bool) {
+		t.Helper()
+		for _, want := range resumed {
+			if err, _, seen := connect(t, server, client); err != nil || seen.DidResume != want {
+				t.Fatalf("%s: error %v, resumed %v, want %v", when, err, seen.DidResume, want)
+			}
+		}
+	}
+	expect("by default", source.ZooKeeperServer(), false, false)
+	expect("at first", server, false, true)
+	renewed(t, key, ca.store("renewed", "zk1"))
+	expect("with a new key", server, false, true)
+	ca.Write("trusted.pem", readFile(t, other.Trust()))
+	expect("with a new CA", server, false, true)
 }
 
 func TestOmittedCertificatesAreReported(t *testing.T) {

@@ -96,8 +96,11 @@ func (s *Source) keys(role certpath.Role) []tls.Certificate {
 }
 
 // Server returns a configuration for accepting connections. Fields that the caller sets before first use, such as NextProtos, are
-// honored, and a VerifyConnection callback runs after this package's checks. Session resumption is disabled so that every connection is
-// verified. A client's certificate must satisfy both ZooKeeper's rules and those of crypto/tls.
+// honored, and a VerifyConnection callback runs after this package's checks. A client's certificate must satisfy both ZooKeeper's rules and
+// those of crypto/tls.
+//
+// Session resumption is disabled unless the caller clears SessionTicketsDisabled. The certificate of a resumed session passes the same
+// checks as that of a new one, including revocation, and a reload of the keystore or truststore invalidates all tickets.
 func (s *Source) Server() *tls.Config { return s.server(false) }
 
 // ZooKeeperServer is like Server, but crypto/tls does not verify client certificates a second time. It therefore accepts the chains that
@@ -109,9 +112,14 @@ func (s *Source) server(ownRulesOnly bool) *tls.Config {
 	base := s.config()
 	base.Certificates, base.ClientAuth, base.ClientCAs = s.keys(certpath.Server), s.o.ClientAuth, s.trust.get().pool
 	base.SessionTicketsDisabled = true
+	var tickets ticketKeys
 	base.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		c := base.Clone()
 		c.Certificates, c.ClientCAs, c.GetConfigForClient = s.keys(certpath.Server), s.trust.get().pool, nil
+		if !c.SessionTicketsDisabled && c.WrapSession == nil && c.UnwrapSession == nil {
+			keys := tickets.forStores(s.key.now.Load(), s.trust.now.Load())
+			c.WrapSession, c.UnwrapSession = keys.EncryptTicket, keys.DecryptTicket
+		}
 		ctx, remote, then, verify := hello.Context(), hello.Conn.RemoteAddr(), c.VerifyConnection, c.ClientAuth >= tls.VerifyClientCertIfGiven
 		switch {
 		case ownRulesOnly && c.ClientAuth == tls.VerifyClientCertIfGiven:
