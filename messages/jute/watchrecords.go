@@ -29,39 +29,15 @@ func (r *SetWatches) Append(dst []byte, op messages.OpCode) []byte {
 func DecodeSetWatches(d *Decoder, op messages.OpCode) SetWatches {
 	r := SetWatches{
 		RelativeZxid: messages.Zxid(d.Long()),
-		Data:         d.paths(),
-		Exist:        d.paths(),
-		Child:        d.paths(),
+		Data:         d.Strings(),
+		Exist:        d.Strings(),
+		Child:        d.Strings(),
 	}
 	if op == messages.OpSetWatches2 {
-		r.Persistent = d.paths()
-		r.PersistentRecursive = d.paths()
+		r.Persistent = d.Strings()
+		r.PersistentRecursive = d.Strings()
 	}
 	return r
-}
-
-// paths is like Strings, but copies all strings with one allocation. Retaining one of them retains them all.
-func (d *Decoder) paths() []string {
-	n, null := d.Count(4)
-	if null {
-		return nil
-	}
-	scan, start := *d, d.pos
-	for range n {
-		scan.View()
-	}
-	all, list := string(d.buf[start:scan.pos]), make([]string, n)
-	for i := range list {
-		b, ok := d.View()
-		if !ok && d.err == nil {
-			d.fail("unexpected null string")
-		}
-		if d.err != nil {
-			return nil
-		}
-		list[i] = all[d.pos-start-len(b) : d.pos-start]
-	}
-	return list
 }
 
 // PathMode serves addWatch (a mode), checkWatches and removeWatches (a watcher type).

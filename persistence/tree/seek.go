@@ -83,3 +83,30 @@ func (t *Tree) leave(slot uint32) {
 		p.path, p.slot = p.path[:strings.LastIndexByte(text(p.path), '/')], t.parent(slot)
 	}
 }
+
+// Finder looks up a series of paths while the tree does not change. It resolves a parent only once for consecutive siblings. The zero
+// value is ready for use.
+type Finder struct {
+	parent string // empty for the root
+	slot   uint32
+}
+
+// Lookup is like Tree.LookupStringHinted. It retains path until the next call.
+func (f *Finder) Lookup(t *Tree, path string, h Hint) (Node, bool) {
+	if h != 0 || len(path) <= 1 || path[0] != '/' {
+		return t.LookupStringHinted(path, h)
+	}
+	slash := len(f.parent)
+	if len(path) <= slash || path[slash] != '/' || path[:slash] != f.parent || strings.IndexByte(path[slash+1:], '/') >= 0 {
+		slash = strings.LastIndexByte(path, '/')
+		f.parent, f.slot = path[:slash], t.findBelow(rootSlot, path[:slash])
+	}
+	if f.slot == none {
+		return Node{}, false
+	}
+	slot := t.findChild(f.slot, path[slash+1:])
+	if slot == none {
+		return Node{}, false
+	}
+	return Node{t, slot}, true
+}

@@ -37,21 +37,25 @@ type pathEntry struct {
 	first, last            uint32
 	data, child, recursive uint32 // records that are in the data table, in the child table, that are recursive
 	hash                   uint32 // of the name
+	newest                 uint64 // the highest serial of any connection that has watched the path
 }
 
-// fewRecords is how many records a connection can have before they are indexed. Many connections watch only a path or two, which their
-// lists find faster.
-const fewRecords = 4
+// A connection's records are indexed when a lookup needs the index, which is never the case for a client that only restores its watches.
+const (
+	fewRecords  = 4    // up to this number, the connection's list is searched instead
+	manyRecords = 8192 // from this number on, the index is always kept, because building it later would delay other clients
+)
 
 // connEntry is a connection that watches something.
 type connEntry struct {
-	id    messages.ConnID
-	first uint32
-	data  uint32 // records that are in the data table
-	seen  uint64 // the last firing that told this connection
-	load  int    // see Load
-	paths int    // records
-	// byPath finds the records by the index of their path. It is empty if the connection has few records or is being removed.
+	id     messages.ConnID
+	serial uint64 // the order in which the entries were created
+	first  uint32
+	data   uint32 // records that are in the data table
+	seen   uint64 // the last firing that told this connection
+	load   int    // see Load
+	paths  int    // records
+	// byPath finds the records by the index of their path. It has all of them or is empty.
 	byPath index
 }
 
@@ -65,6 +69,7 @@ type Table struct {
 	seed    maphash.Seed
 
 	firing     uint64
+	serial     uint64 // of the newest connEntry
 	recursive  int
 	dataTotal  int
 	childTotal int
@@ -209,7 +214,15 @@ func (t *Table) hashedPath(name string, hash uint32) uint32 {
 
 // record finds a connection's record of a path.
 func (t *Table) record(c, p uint32) uint32 {
-	ce := t.conns.at(c)
+	ce, pe := t.conns.at(c), t.paths.at(p)
+	if ce.paths < manyRecords {
+		if ce.serial > pe.newest {
+			return none
+		}
+		if t.records.at(pe.last).conn == c {
+			return pe.last
+		}
+	}
 	if ce.byPath.count == 0 && ce.paths > fewRecords {
 		for r := ce.first; r != none; r = t.records.at(r).connNext {
 			ce.byPath.add(t.records.at(r).path, r)
@@ -228,7 +241,8 @@ func (t *Table) record(c, p uint32) uint32 {
 func (t *Table) add(conn messages.ConnID, path string, m modes) {
 	c, ok := t.byConn[conn]
 	if !ok {
-		c = t.conns.add(connEntry{id: conn, first: none})
+		t.serial++
+		c = t.conns.add(connEntry{id: conn, serial: t.serial, first: none})
 		t.byConn[conn] = c
 	}
 	hash := t.hash(path)
@@ -256,7 +270,7 @@ func (t *Table) link(c, p uint32) uint32 {
 	} else {
 		t.records.at(pe.last).pathNext = r
 	}
-	pe.last = r
+	pe.last, pe.newest = r, max(pe.newest, ce.serial)
 	if ce.first != none {
 		t.records.at(ce.first).connPrev = r
 	}

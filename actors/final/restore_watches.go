@@ -1,0 +1,111 @@
+package final
+
+import (
+	"unsafe"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// The lists of a setWatches request, in their order. Only setWatches2 has the last two.
+const (
+	dataWatches = iota
+	existWatches
+	childWatches
+	persistentWatches
+	recursiveWatches
+	watchLists
+)
+
+// pathList is a validated list of paths in a request. After a failover all clients restore their watches at once, so the paths are used
+// in place instead of being copied.
+type pathList struct {
+	paths jute.Decoder // positioned at the next path
+	count int
+	null  bool
+}
+
+// scanPaths skips a list of paths. It returns false if one of them is malformed or null.
+func scanPaths(d *jute.Decoder) (l pathList, ok bool) {
+	l.count, l.null = d.Count(4)
+	l.paths = *d
+	for range l.count {
+		if _, ok := d.View(); !ok {
+			return l, false
+		}
+	}
+	return l, d.Err() == nil
+}
+
+// next returns the next path. It references the request's body, so whoever retains it must copy it.
+func (l *pathList) next() string {
+	l.count--
+	path, _ := l.paths.View()
+	return unsafe.String(unsafe.SliceData(path), len(path))
+}
+
+// setWatches registers the watches of a client that has reconnected. Changes since the last zxid that the client has seen are reported
+// at once, before the reply.
+func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decoder) {
+	seen, total := d.Long(), 0
+	lists := make([]pathList, watchLists)
+	if r.Op == messages.OpSetWatches {
+		lists = lists[:persistentWatches]
+	}
+	for i := range lists {
+		var ok bool
+		if lists[i], ok = scanPaths(d); !ok {
+			f.fail(c, r, messages.ErrMarshalling)
+			return
+		}
+		total += lists[i].count
+	}
+	f.spend(c, len(r.Body))
+	if !f.mayWatch(c, r, total) {
+		return
+	}
+	for kind := range lists {
+		switch l := &lists[kind]; {
+		case l.null: // as in ZooKeeper, where the lists before a null one count
+			f.fail(c, r, messages.ErrMarshalling)
+			return
+		case kind < persistentWatches:
+			f.restoreOneShots(c, kind, l, seen)
+		default:
+			for l.count > 0 {
+				f.watches.AddPersistent(c.id, l.next(), kind == recursiveWatches)
+			}
+		}
+	}
+	f.header(c, r, f.tree.LastZxid(), messages.ErrOK)
+}
+
+// restoreOneShots sets each watch of a list, or fires it if its node has changed since the zxid `seen`.
+func (f *Processor) restoreOneShots(c *connState, kind int, l *pathList, seen int64) {
+	var group [tree.PrefetchGroup]string
+	var finder tree.Finder
+	for l.count > 0 {
+		paths := group[:min(l.count, len(group))]
+		for i := range paths {
+			paths[i] = l.next()
+		}
+		hints := f.tree.Prefetch(len(paths), func(i int) string { return paths[i] })
+		for i, path := range paths {
+			switch n, exists := finder.Lookup(f.tree, path, hints[i]); {
+			case kind == existWatches && exists:
+				f.event(c, noZxid, messages.EventNodeCreated, path)
+			case kind != existWatches && !exists:
+				f.event(c, noZxid, messages.EventNodeDeleted, path)
+			case kind == dataWatches && int64(n.Mzxid()) > seen:
+				f.event(c, noZxid, messages.EventNodeDataChanged, path)
+			case kind == childWatches && int64(n.Pzxid()) > seen:
+				f.event(c, noZxid, messages.EventNodeChildrenChanged, path)
+			case kind == childWatches:
+				f.watches.AddChild(c.id, path)
+			default:
+				f.watches.AddData(c.id, path)
+			}
+		}
+	}
+}
