@@ -3,6 +3,7 @@
 package replay
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strconv"
@@ -40,8 +41,11 @@ func (p *planner) plan(d *draft, op *recording.Op) action {
 	}
 	switch a.code {
 	case messages.OpMulti, messages.OpMultiRead:
-		for i := range op.Ops {
-			a.parts = append(a.parts, p.plan(d, &op.Ops[i]))
+		steps := p.steps
+		if a.parts = p.planParts(d, op); p.steps != steps {
+			// A write that was added for one operation precedes the whole multi, so it also affects the earlier operations.
+			d.revert()
+			a.parts = p.planParts(d, op)
 		}
 	case messages.OpDelete, messages.OpSetData, messages.OpSetACL, messages.OpCheck:
 		p.change(d, &a)
@@ -67,11 +71,21 @@ func (p *planner) plan(d *draft, op *recording.Op) action {
 	return a
 }
 
+func (p *planner) planParts(d *draft, multi *recording.Op) []action {
+	parts := make([]action, len(multi.Ops))
+	for i := range parts {
+		p.tentative = len(d.undo) > 0
+		parts[i] = p.plan(d, &multi.Ops[i])
+	}
+	p.tentative = false
+	return parts
+}
+
 // use locates a path for a step, which must wait for the names of the sequential nodes on it. An access of 0 takes no lock.
 func (p *planner) use(d *draft, recorded string, how access) place {
 	at := p.locate(recorded)
 	for n := at.node; n != nil; n = n.parent {
-		if n.created != nil && n.created != d.mark {
+		if n.created != nil && n.created.index != 0 { // the index is 0 within the multi that creates the node
 			d.after = append(d.after, n.created)
 		}
 	}
@@ -98,9 +112,10 @@ func (p *planner) create(d *draft, a *action) {
 	}
 	created := op.Path
 	if sequential {
-		created = op.Created // empty in a multi that failed
+		// A multi that failed has no name for the node, but its later operations saw the node.
+		created = cmp.Or(op.Created, op.Path+"unnamed-"+strconv.Itoa(len(d.undo)))
 	}
-	succeeds := op.Code == messages.ErrOK && created != ""
+	succeeds := op.Code == messages.ErrOK
 	if succeeds {
 		p.absent(created)
 	}
@@ -135,7 +150,8 @@ func (p *planner) change(d *draft, a *action) {
 		p.absent(op.Path)
 	case messages.ErrNotEmpty:
 		if len(p.present(op.Path, 0).children) == 0 {
-			p.present(messages.JoinPath(op.Path, "unrecorded-child"), 0)
+			child := p.present(messages.JoinPath(op.Path, "unrecorded-child"), 0)
+			delete(p.survey.initial, child.path) // a later reply may reveal the real children
 		}
 	case messages.ErrOK, messages.ErrBadVersion:
 		if n := p.present(op.Path, 0); a.code == messages.OpDelete && op.Code == messages.ErrOK {
@@ -169,8 +185,8 @@ func (p *planner) change(d *draft, a *action) {
 	case messages.OpSetACL:
 		n.aversion++
 	case messages.OpSetData:
-		size, recorded := n.size, n.recorded
-		d.undo = append(d.undo, func() { n.version, n.size, n.recorded = n.version-1, size, recorded })
+		size, recorded, unsized := n.size, n.recorded, n.unsized
+		d.undo = append(d.undo, func() { n.version, n.size, n.recorded, n.unsized = n.version-1, size, recorded, unsized })
 		n.version, n.size, n.recorded, n.unsized = n.version+1, int32(op.Size), unknownVersion, false
 		if op.Stat != nil {
 			n.recorded = op.Stat.Version

@@ -34,6 +34,7 @@ type session struct {
 	connections    int
 	disconnectedAt int64
 	last           *mark
+	lastRemoval    *mark      // the prefix of the latest write that deleted one of its ephemeral nodes, which closing must not preempt
 	unanswered     []answered // steps whose recorded replies had not arrived when the latest step was sent
 	ephemerals     map[*node]bool
 	watched        map[string]bool
@@ -55,6 +56,7 @@ type planner struct {
 	now, nextExpiry int64
 	steps           int64
 	opened          int
+	tentative       bool // the model contains changes of a multi that has not been emitted
 	summary         Summary
 }
 
@@ -169,10 +171,7 @@ func (p *planner) request(e *recording.Entry) {
 	}
 	d := p.draft(s)
 	if d.action = p.plan(d, &e.Op); e.Code != messages.ErrOK {
-		for _, undo := range slices.Backward(d.undo) {
-			undo()
-		}
-		d.changes = nil
+		d.revert()
 	}
 	p.watches.register(s, &d.action)
 	p.emitRecorded(d, e)
@@ -187,7 +186,7 @@ func (p *planner) close(s *session, e *recording.Entry) {
 	}
 	d := p.draft(s)
 	d.action = action{code: messages.OpCloseSession, op: &recording.Op{Name: messages.OpCloseSession.String()}, count: -1}
-	d.after = append(d.after, s.last)
+	d.after = append(d.after, s.last, s.lastRemoval)
 	for n := range s.ephemerals {
 		d.remove(n)
 	}
@@ -264,6 +263,9 @@ func (p *planner) emit(d *draft) {
 	p.submit(d.step)
 	var crowded []*session
 	for _, change := range d.changes {
+		if owner := change.place.node.owner; owner != nil && change.kind == messages.EventNodeDeleted {
+			owner.lastRemoval = d.prefix
+		}
 		change.cause = d.mark
 		p.watches.trigger(change, func(s *session, e event) {
 			if s.events = append(s.events, e); len(s.events) == maxUncheckedEvents {

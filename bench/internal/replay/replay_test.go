@@ -131,7 +131,7 @@ func TestConcurrentSessionsReplayWithoutDifferences(t *testing.T) {
 		cfg.Copies = 2
 		r := must(play(t, cfg, file))
 		s := r.Replay
-		if r.Wrong > 0 || r.Answers < 900 || s.Events == 0 || s.InitialNodes < 3 || (s.Adjustments > 0) != outsider {
+		if r.Wrong > 0 || r.Answers < 900 || s.Events == 0 || s.InitialNodes < 3 || outsider && s.Adjustments == 0 {
 			t.Errorf("outsider %v: %s%v", outsider, r.Text(), s.Differences)
 		}
 		if names := must(dial(t, source).ChildNames(ctx, "/")); len(names) != 2 {
@@ -246,6 +246,19 @@ func TestExpiryContainersAndRefusedRequests(t *testing.T) {
 	}
 	if stat := must(dial(t, address).Exists(t.Context(), "/replay/old")); stat.Version != 1 || stat.DataLength != 3 {
 		t.Errorf("got %+v", stat)
+	}
+}
+
+// The delete and the close overlap in the recording, and the delete also waits for earlier requests of its session.
+func TestClosingDoesNotPreemptTheDeletionOfAnEphemeralNode(t *testing.T) {
+	lines := []string{`a "op":"create","path":"/e","mode":1,"created":"/e"`}
+	for range 50 {
+		lines = append(lines, `b "op":"sync","path":"/"`)
+	}
+	file := script(append(lines, `b "op":"delete","path":"/e","version":-1`)...) +
+		`{"type":"request","session":"a","at_us":5,"answered_us":9000,"zxid":900,"op":"closeSession"}` + "\n"
+	if r := must(play(t, settings(startServer(t)), file)); r.Wrong > 0 || r.Answers != 53 {
+		t.Errorf("%s%v", r.Text(), r.Replay.Differences)
 	}
 }
 

@@ -125,7 +125,7 @@ func codeText(code messages.ErrCode) string {
 	return fmt.Sprintf("error %d (%v)", int32(code), code)
 }
 
-// compare stores the names of sequential nodes, and returns how a result differs from the expected one. Both texts are empty if it does not.
+// compare stores the names of sequential nodes, and returns how a result differs from the expected one. Empty texts mean no difference.
 func (c *player) compare(a *action, got *recording.Op) (expected, actual string) {
 	for i := range a.parts {
 		if e, g := c.compare(&a.parts[i], &got.Ops[i]); e != "" && expected == "" {

@@ -122,7 +122,7 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 	defer func() { _ = c.Close() }()
 	ctx = context.WithoutCancel(ctx) // an interrupted create would leave it unknown whether the root must be deleted
 	if _, err := c.CreateWith(ctx, r.cfg.Root, []byte{}, client.CreateOptions{}); err != nil {
-		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing one that you may write to", err)
+		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing, writable one", err)
 	}
 	for i := range r.cfg.Copies {
 		p := &player{run: r, index: i, root: r.cfg.Root, sessions: map[int]*connection{}, writes: newFifo[*step]()}

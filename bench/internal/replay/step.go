@@ -3,6 +3,8 @@
 package replay
 
 import (
+	"slices"
+
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -65,6 +67,14 @@ type draft struct {
 	owner   *session
 	locks   []lock
 	changes []event
-	undo    []func() // reverts the model if the request is a multi that failed
-	barrier bool     // the result depends on writes to any path
+	undo    []func()
+	barrier bool // the result depends on writes to any path
+}
+
+// revert takes the draft's changes out of the model.
+func (d *draft) revert() {
+	for _, undo := range slices.Backward(d.undo) {
+		undo()
+	}
+	d.undo, d.changes = nil, nil
 }

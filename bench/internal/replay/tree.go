@@ -153,7 +153,7 @@ func (p *planner) present(path string, size int32) *node {
 func (p *planner) absent(path string) {
 	switch n := p.find(path); {
 	case n == nil:
-	case n.owner != nil && p.mayExpire(n.owner):
+	case n.owner != nil && p.mayExpire(n.owner) && !p.tentative:
 		p.expire(n.owner)
 	default:
 		p.adjust(&recording.Op{Name: messages.OpDelete.String(), Path: path, Version: -1})
