@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -24,15 +26,14 @@ const (
 
 // bindFindRate adds the flag that searches for a rate.
 func (f *flags) bindFindRate(c *cobra.Command) {
-	c.Flags().StringVar(&f.goal, "find-rate", "", fmt.Sprintf(
-		"find the highest rate that meets this latency `goal`, such as p99=5ms; each step lasts --duration (%v by default)", stepDuration))
+	c.Flags().StringVar(&f.goal, "find-rate", "", "find the highest rate that meets this latency `goal`, such as p99=5ms, in short steps")
 }
 
 // searchOptions validates the flags of a search and applies the default times of a step.
-func (f *flags) searchOptions(c *cobra.Command) (findrate.Options, error) {
+func (f *flags) searchOptions(c *cobra.Command, length time.Duration) (findrate.Options, error) {
 	set := c.Flags()
 	if !set.Changed("duration") {
-		f.cfg.Duration = stepDuration
+		f.cfg.Duration = cmp.Or(length, stepDuration)
 	}
 	if !set.Changed("warmup") {
 		f.cfg.Warmup = min(stepWarmup, f.cfg.Duration)
@@ -55,7 +56,7 @@ func (f *flags) searchOptions(c *cobra.Command) (findrate.Options, error) {
 // findScenarioRate runs --find-rate for a scenario.
 func (f *flags) findScenarioRate(ctx context.Context, c *cobra.Command, s load.Scenario) error {
 	prepared := false
-	err := f.findRate(ctx, c, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
+	err := f.findRate(ctx, c, 0, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
 		cfg.SkipPrepare = prepared && !s.Exclusive
 		result, err := load.Run(ctx, cfg, s)
 		prepared = prepared || err == nil
@@ -67,9 +68,31 @@ func (f *flags) findScenarioRate(ctx context.Context, c *cobra.Command, s load.S
 	return err
 }
 
-// findRate searches with steps that measure runs, and writes the report.
-func (f *flags) findRate(ctx context.Context, c *cobra.Command, measure func(context.Context, load.Config) (*load.Result, error)) error {
-	o, err := f.searchOptions(c)
+// findWorkloadRate runs --find-rate for a workload.
+func (f *flags) findWorkloadRate(ctx context.Context, c *cobra.Command, w *workload.Workload) error {
+	search, err := w.Search()
+	if err != nil {
+		return wrongUse(fmt.Errorf("--find-rate: %w", err))
+	}
+	f.cfg.Rate = search.Rate
+	return f.findRate(ctx, c, search.Duration, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
+		report, err := search.Step(ctx, cfg)
+		for _, warning := range report.Warnings {
+			_, _ = fmt.Fprintln(c.ErrOrStderr(), "warning:", warning)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return report.Results[0], nil
+	})
+}
+
+// measureFunc runs one step of a search.
+type measureFunc func(context.Context, load.Config) (*load.Result, error)
+
+// findRate runs a search and writes its report. Unless it is 0, length replaces the default duration of a step.
+func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Duration, measure measureFunc) error {
+	o, err := f.searchOptions(c, length)
 	if err != nil {
 		return err
 	}

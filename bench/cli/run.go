@@ -31,7 +31,8 @@ func runCommand() *cobra.Command {
 		Use: "run FILE|NAME", Short: "Run a workload from a YAML file, or a bundled workload",
 		Long: `Run a workload from a YAML file (- for standard input), or a bundled workload. The run creates its
 own nodes below --root and removes them afterwards. The exit code is 1 if a reply is wrong, refused or
-missing or if a threshold is not met, and 2 if the workload is invalid. See "troupe help workloads".
+missing or if a rate or threshold is not met, and 2 if the workload is invalid.
+See "troupe help workloads".
 
 Bundled workloads:
   ` + strings.Join(workload.Names(), "\n  "),
@@ -48,6 +49,9 @@ Bundled workloads:
 	set.BoolVar(&f.print, "print", false, "print the workload's YAML instead of running it")
 	set.BoolVar(&f.check, "check", false, "validate the workload without connecting to a server")
 	set.Float64Var(&f.scale, "scale", 1, "multiply the numbers of clients, nodes and repetitions, the rates and the durations by this factor")
+	f.bindStart(c)
+	f.bindFindRate(c)
+	set.DurationVarP(&f.cfg.Duration, "duration", "d", 0, "length of each step of --find-rate; by default, the duration of the phase")
 	for _, unused := range []string{"keys", "size"} {
 		_ = set.MarkHidden(unused) // fails only for a flag that does not exist
 	}
@@ -63,6 +67,8 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 		return listWorkloads(c.OutOrStdout())
 	case len(args) == 0:
 		return wrongUse(errors.New("specify a workload file or the name of a bundled workload; --list shows the names"))
+	case c.Flags().Changed("duration") && !c.Flags().Changed("find-rate"):
+		return wrongUse(errors.New("--duration applies only to --find-rate: edit the workload's phases, or use --scale"))
 	case c.Flags().Changed("keys") || c.Flags().Changed("size"):
 		return wrongUse(errors.New("--keys and --size do not apply to a workload: edit its tree, or use --scale"))
 	}
@@ -87,6 +93,12 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	if err := f.flags.check(nil); err != nil {
+		return err
+	}
+	if c.Flags().Changed("find-rate") {
+		return f.findWorkloadRate(ctx, c, w)
+	}
+	if err := f.schedule(c, false); err != nil { // each run of a workload has its own root
 		return err
 	}
 	return f.measure(ctx, c, w)
@@ -116,6 +128,9 @@ func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Wo
 		if check.Passed {
 			fmt.Fprintf(&summary, "threshold met: %s\n", check.Text)
 		}
+	}
+	for _, r := range report.Results {
+		err = errors.Join(err, r.RateErr())
 	}
 	out := c.OutOrStdout()
 	if userfile.IsStdout(f.json) || userfile.IsStdout(f.html) || userfile.IsStdout(f.png) {

@@ -127,6 +127,7 @@ func (c *Control) Poll(wait time.Duration) error {
 	l := c.loop
 	l.maxWait = max(0, min(wait, waitMS*time.Millisecond))
 	l.openMore()
+	l.clock()
 	l.step()
 	if l.rec.failed() == 0 {
 		return nil
@@ -147,6 +148,7 @@ func (c *Control) Begin(expected time.Duration) {
 	c.run.marks.from = usage.Take(c.run.cfg.ServerPIDs)
 	l.rec, l.rollStep = newRecorder(), max(progressInterval, expected/intervalsMax)
 	l.clock()
+	l.waited = 0
 	l.rec.begin(l.now)
 	l.cpuSpent[0] = l.cpu()
 }

@@ -79,7 +79,6 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 		return nil, err
 	}
 	res := r.result(interrupted)
-	res.Origins = []Origin{r.origin()}
 	r.addOpenLoop(res)
 	return res, nil
 }

@@ -92,6 +92,7 @@ type loop struct {
 	idleSent bool
 	cpu      func() time.Duration // of this loop's thread, set while it runs
 	unsent   int64                // requests due and not sent when measured time ended
+	waited   time.Duration        // measured time without work; exact only in an open loop and under a Control
 	cpuSpent [2]time.Duration     // at the beginning and end of measured time
 }
 
@@ -150,8 +151,8 @@ func (l *loop) step() bool {
 	before := l.now
 	events, err := l.poll.Wait(timeout)
 	l.clock()
-	if l.pace != nil && l.rec.active {
-		l.pace.countWait(min(l.now-before, timeout))
+	if l.rec.active {
+		l.countWait(min(l.now-before, timeout))
 	}
 	if err != nil {
 		l.rec.lose(1, err)

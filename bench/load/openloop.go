@@ -35,6 +35,8 @@ type OpenLoop struct {
 	LimitedBy string `json:"limited_by,omitempty"`
 	// AutoWindow reports whether the window was derived from the rate.
 	AutoWindow bool `json:"auto_window,omitempty"`
+	// Workload reports whether the run is a phase of a workload, whose file sets the window.
+	Workload bool `json:"workload,omitempty"`
 	// Unanswered counts the operations that were due but had no reply when the measured time ended, whether or not they were sent.
 	Unanswered int64 `json:"unanswered"`
 	// GeneratorBusy is the share of the measured time, 0 to 1, in which the busiest thread was working or waiting for a CPU.
@@ -85,9 +87,7 @@ func (r *run) addOpenLoop(res *Result) {
 		o.Unanswered += p.unanswered[1]
 		t.growth += p.unanswered[1] - p.unanswered[0]
 		t.blocked = max(t.blocked, p.blocked.Seconds())
-		if measured := l.rec.to - l.rec.from; measured > 0 {
-			t.busy = max(t.busy, 1-p.waited.Seconds()/measured.Seconds())
-		}
+		t.busy = max(t.busy, l.busy())
 		delays.Merge(p.delays)
 	}
 	if !r.warmed { // the backlog starts empty and grows by one round trip even if the server keeps up
@@ -95,6 +95,57 @@ func (r *run) addOpenLoop(res *Result) {
 	}
 	o.LimitedBy, o.GeneratorBusy, o.SendDelay = t.limit(), t.busy, figure.Summarise("send", delays)
 	res.OpenLoop = o
+}
+
+// busy returns the share of the measured time in which the loop did not wait for sockets.
+func (l *loop) busy() float64 {
+	if l.rec.to <= l.rec.from {
+		return 0
+	}
+	return max(0, 1-l.waited.Seconds()/(l.rec.to-l.rec.from).Seconds())
+}
+
+// Schedule describes an open loop that the caller of [Drive] has paced, starting without a backlog and awaiting all replies.
+type Schedule struct {
+	// Backlog counts the operations that were due but not complete when the schedule ended.
+	Backlog int64
+	// Slots is the total size of the windows if the user chose them and they became full, and otherwise 0.
+	Slots int
+	// SendDelay becomes [OpenLoop.SendDelay].
+	SendDelay figure.Latency
+}
+
+// AddOpenLoop sets res.OpenLoop for the measurement that has just ended. The result's Rate and Unsent must be set.
+func (c *Control) AddOpenLoop(res *Result, s Schedule) {
+	t := paceTotals{
+		rate: res.Rate, seconds: res.Seconds, growth: s.Backlog - int64(res.Rate*res.Main().MinUS/1e6), unsent: res.Unsent,
+		busy: c.loop.busy(), windowLimit: LimitServer,
+	}
+	t.blocked = res.Seconds * (1 - t.busy) // operations remain unsent only if the windows are full
+	smallWindow := s.Slots > 0 && float64(s.Slots) < min(amplePipeline, res.Rate*autoWindowTime.Seconds())
+	if smallWindow {
+		t.windowLimit = LimitWindow
+	}
+	res.OpenLoop = &OpenLoop{
+		LimitedBy: t.limit(), AutoWindow: !smallWindow, Workload: true, Unanswered: res.Unsent, GeneratorBusy: t.busy, SendDelay: s.SendDelay,
+	}
+}
+
+// Remedy returns advice for a run that limit has limited.
+func (o *OpenLoop) Remedy(limit string) string {
+	switch {
+	case limit == LimitWindow && o.Workload:
+		return "raise `window` in the workload or omit it"
+	case limit == LimitWindow:
+		return "raise -w or omit it"
+	case limit == LimitKeys:
+		return "raise --keys"
+	case limit == LimitGenerator && o.Workload:
+		return "run several generators with --start-at"
+	case limit == LimitGenerator:
+		return "raise --threads if CPU cores are idle, or use more machines with --start-at"
+	}
+	return "--find-rate finds the highest rate that it sustains"
 }
 
 // RateErr returns an error if an open loop did not reach its rate. [Result.Err] does not cover this case.
@@ -120,21 +171,20 @@ func (r *Result) rateNotes() string {
 	if r.Unsent > 0 {
 		fmt.Fprintf(&b, "; %s requests were due but unsent at the end", figure.Count(float64(r.Unsent)))
 	}
-	fmt.Fprintf(&b, "\n%s: ", r.Scenario)
-	switch r.OpenLoop.LimitedBy {
-	case LimitWindow:
-		fmt.Fprintf(&b, "the window limited the rate: -w %d allows only %d outstanding requests; raise -w or omit it to see what the "+
-			"server sustains\n", r.Window, r.Window*r.Sessions)
-	case LimitKeys:
-		b.WriteString("the number of keys limited the rate, because each outstanding request needs unused keys; raise --keys\n")
-	case LimitGenerator:
-		b.WriteString("the load generator was the limit; raise --threads if CPU cores are idle, or use more machines with --start-at")
-		if !r.OpenLoop.AutoWindow {
-			fmt.Fprintf(&b, "; a larger window than -w %d also reduces its work", r.Window)
-		}
-		b.WriteByte('\n')
-	default:
-		b.WriteString("the server could not keep up with the rate; --find-rate finds the highest rate that it sustains\n")
+	o, cause := r.OpenLoop, "the server could not keep up with the rate"
+	window := fmt.Sprintf("-w %d", r.Window)
+	switch {
+	case o.LimitedBy == LimitWindow && o.Workload:
+		cause = "the window limited the rate"
+	case o.LimitedBy == LimitWindow:
+		cause = fmt.Sprintf("the window limited the rate: %s allows only %d outstanding requests", window, r.Window*r.Sessions)
+	case o.LimitedBy == LimitKeys:
+		cause = "the number of keys limited the rate, because each outstanding request needs unused keys"
+	case o.LimitedBy == LimitGenerator && !o.AutoWindow && !o.Workload:
+		cause = "the load generator was the limit; a larger window than " + window + " reduces its work"
+	case o.LimitedBy == LimitGenerator:
+		cause = "the load generator was the limit"
 	}
+	fmt.Fprintf(&b, "\n%s: %s; %s\n", r.Scenario, cause, o.Remedy(o.LimitedBy))
 	return b.String()
 }

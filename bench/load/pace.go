@@ -70,8 +70,7 @@ type pace struct {
 	freed    time.Duration // when the windows last had room again after being full
 
 	// These fields cover the measured time.
-	waited     time.Duration           // time without work
-	blocked    time.Duration           // the part of waited in which the schedule was stuck
+	blocked    time.Duration           // time without work in which the schedule was stuck
 	unanswered [2]int64                // operations that were due and had no reply, at the beginning and at the end
 	delays     *hdrhistogram.Histogram // see OpenLoop.SendDelay
 }
@@ -108,10 +107,10 @@ func (p *pace) backlog(now time.Duration) int64 {
 }
 
 // countWait accounts for time in which the loop waited for sockets.
-func (p *pace) countWait(d time.Duration) {
-	p.waited += d
-	if p.stuck {
-		p.blocked += d
+func (l *loop) countWait(d time.Duration) {
+	l.waited += d
+	if l.pace != nil && l.pace.stuck {
+		l.pace.blocked += d
 	}
 }
 

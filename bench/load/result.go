@@ -221,6 +221,7 @@ func (r *run) result(interrupted bool) *Result {
 		res.Messages = append(res.Messages, Message{Text: text, Count: messages[text]})
 	}
 	slices.SortStableFunc(res.Messages, func(a, b Message) int { return cmp.Compare(b.Count, a.Count) })
+	res.Origins = []Origin{r.origin()}
 	r.addUsage(res, loopCPU)
 	r.addConditions(res)
 	return res

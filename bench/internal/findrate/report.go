@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -54,14 +55,10 @@ func (r *Report) Summary() []string {
 		add("no rate meets %s, down to %s operations per second; relax the goal, or raise --duration so that lower rates yield "+
 			"enough samples", r.Goal, figure.Value(r.RejectedRate))
 	}
-	switch rejected := figure.Value(r.RejectedRate); r.LimitedBy {
-	case load.LimitGenerator:
-		add("at %s/s the load generator was the limit, so the server may sustain more; give the generator idle CPU cores and "+
-			"more --threads", rejected)
-	case load.LimitWindow:
-		add("at %s/s the window was the limit, so the server may sustain more; raise -w or omit it", rejected)
-	case load.LimitKeys:
-		add("at %s/s the number of keys was the limit, so the server may sustain more; raise --keys", rejected)
+	subjects := map[string]string{load.LimitGenerator: "load generator", load.LimitWindow: "window", load.LimitKeys: "number of keys"}
+	if subject, ok := subjects[r.LimitedBy]; ok {
+		add("at %s/s the %s was the limit, so the server may sustain more; %s", figure.Value(r.RejectedRate), subject,
+			r.Steps[0].Result.OpenLoop.Remedy(r.LimitedBy))
 	}
 	return lines
 }
@@ -75,8 +72,8 @@ func (r *Report) Page() *page.Page {
 	}
 	if len(r.Steps) > 0 {
 		first := r.Steps[0].Result
-		p.Lead = append(p.Lead, fmt.Sprintf("%s: %d connections to %v, steps of %.1f s from %s",
-			first.Scenario, first.Sessions, first.Servers, first.Seconds, first.Began))
+		p.Lead = append(p.Lead, fmt.Sprintf("%s: %d connections to %s, steps of %.1f s from %s",
+			first.Scenario, first.Sessions, strings.Join(first.Servers, ", "), first.Seconds, first.Began))
 	}
 	p.Sections = []page.Section{{Title: "Chart", Drawings: []chart.Drawing{r.chart()}}, {Title: "Steps", Tables: []page.Table{table}}}
 	return p

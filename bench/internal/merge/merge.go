@@ -141,7 +141,7 @@ func add(m, r *load.Result) {
 		}
 	}
 	if o := r.OpenLoop; o != nil {
-		sum := cmp.Or(m.OpenLoop, &load.OpenLoop{AutoWindow: true})
+		sum := cmp.Or(m.OpenLoop, &load.OpenLoop{AutoWindow: true, Workload: o.Workload})
 		sum.LimitedBy = cmp.Or(sum.LimitedBy, o.LimitedBy)
 		sum.AutoWindow = sum.AutoWindow && o.AutoWindow
 		sum.Unanswered += o.Unanswered

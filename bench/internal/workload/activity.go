@@ -6,6 +6,8 @@ import (
 	"context"
 	"math"
 	"time"
+
+	"github.com/troupekeeper/troupe/bench/figure"
 )
 
 // activity is the progress of one group in one phase.
@@ -21,6 +23,12 @@ type activity struct {
 	issued   int64
 	unsent   int64 // operations that were due but unsent when the duration was over
 	expired  bool  // the duration is over
+
+	// These fields describe an open loop.
+	full, wasFull bool          // no client has room for the operation that is due: now, and at any time
+	freed         time.Duration // when a client last had room again
+	backlog       int64         // see markBacklog
+	marked        bool
 }
 
 func (a *activity) paced() bool { return a.rateFrom+a.rateTo > 0 }
@@ -109,6 +117,7 @@ func (r *runner) advance(a *activity) (wait time.Duration) {
 		a.expired = true
 	}
 	if a.finished() {
+		a.markBacklog(now)
 		return wait
 	}
 	for ; a.joined < len(a.clients); a.joined++ {
@@ -143,7 +152,14 @@ func (r *runner) sendDue(a *activity, now time.Duration) time.Duration {
 		}
 		c := r.nextReady(a)
 		if c == nil {
+			a.full, a.wasFull = true, true
 			return time.Second // a reply will end the wait
+		}
+		if a.full {
+			a.full, a.freed = false, now
+		}
+		if due > a.freed {
+			_ = r.delays.RecordValue(int64(min(r.control.Now()-due, figure.LatencyMax))) // the value is in range
 		}
 		r.control.SendAt(due)
 		r.start(c, due)

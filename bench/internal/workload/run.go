@@ -72,13 +72,14 @@ type runner struct {
 	lastProgress  time.Duration
 	stopped       bool // the phases are over, and callbacks are ignored
 	latency       [kindCount]*hdrhistogram.Histogram
+	delays        *hdrhistogram.Histogram // see load.OpenLoop.SendDelay
 	replies       int64
 	stage         load.Progress
 	began, showed time.Time // of the stage, and of its last progress report
 }
 
 // Run creates the workload's tree below cfg.Keys.Root, runs its phases and removes the tree, even if ctx is canceled. Of cfg it uses
-// the servers, access, timeouts, server processes and Progress.
+// the servers, access, timeouts, server processes, StartAt and Progress.
 //
 // The error reports that the run was interrupted or failed, which includes any wrong, refused or missing reply; the report then holds
 // the results so far. Thresholds do not affect the error: see [Report.Err].
@@ -157,6 +158,11 @@ func (r *runner) runPhases(ctx context.Context, control *load.Control) error {
 		if err := r.prepare(ctx, ph); err != nil {
 			return fmt.Errorf("before phase %s: %w", ph.name, err)
 		}
+		if ph.measured {
+			if err := r.awaitStart(ctx); err != nil {
+				return fmt.Errorf("wait for the start time: %w", err)
+			}
+		}
 		if err := r.runPhase(ctx, ph); err != nil {
 			return fmt.Errorf("phase %s: %w", ph.name, err)
 		}
@@ -223,6 +229,7 @@ func resultName(w *Workload, phase string) string { return w.Name + "/" + phase 
 func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	r.startStage(ph.name, ph.duration)
 	r.latency = [kindCount]*hdrhistogram.Histogram{}
+	r.delays = figure.NewHistogram()
 	r.control.Begin(ph.duration)
 	activities := r.startActivities(ph)
 	err := r.runActivities(ctx, ph, activities)
@@ -238,6 +245,10 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 		result.Messages = append(result.Messages, load.Message{Text: "lost: " + err.Error(), Count: 1})
 	}
 	r.describe(result, activities)
+	r.describeSchedule(result, activities)
+	if len(r.report.Results) > 0 { // the start time applies to the first measured phase
+		result.Origins[0].StartAt, result.Origins[0].LateSeconds = time.Time{}, 0
+	}
 	r.report.Results = append(r.report.Results, result)
 	r.report.Elapsed += time.Duration(result.Seconds * float64(time.Second))
 	return err
