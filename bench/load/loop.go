@@ -212,7 +212,7 @@ func (l *loop) follow(p phase) bool {
 // endMeasure closes the measured time, once.
 func (l *loop) endMeasure() {
 	if l.rec.active {
-		l.unsent = l.pace.backlog(l.now)
+		l.unsent = min(l.pace.backlog(l.now), max(0, l.quota-l.sent))
 		l.markBacklog(1)
 		l.cpuSpent[1] = l.cpu()
 	}

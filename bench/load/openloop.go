@@ -58,11 +58,13 @@ type paceTotals struct {
 func (t paceTotals) limit() string {
 	scheduled := t.rate * t.seconds
 	const few = 2 // at a very low rate, a single operation in flight exceeds every share
-	missed := float64(t.growth) > max(missedShare*scheduled, t.rate*missedTime.Seconds(), few) ||
-		float64(t.unsent) > max(scheduled/2, t.rate*missedTime.Seconds()/2, few) && t.growth > t.unsent/2
+	tolerated := max(missedShare*scheduled, t.rate*missedTime.Seconds(), few)
+	if float64(t.unsent) > max(scheduled/2, few) { // even a run that is shorter than missedTime must send most operations
+		tolerated = min(tolerated, scheduled/2)
+	}
 	lostSeconds := float64(t.growth) / t.rate
 	switch {
-	case !missed:
+	case float64(t.growth) <= tolerated:
 		return ""
 	case t.busy >= saturatedShare:
 		return LimitGenerator

@@ -32,6 +32,13 @@ func TestOpenWindow(t *testing.T) {
 	}
 }
 
+func TestShortRunMustSendMostOperations(t *testing.T) {
+	totals := paceTotals{rate: 1e6, seconds: 0.05, growth: 49_000, unsent: 49_000, blocked: 0.04, windowLimit: LimitWindow}
+	if got := totals.limit(); got != LimitWindow {
+		t.Errorf("got limit %q, want %q", got, LimitWindow)
+	}
+}
+
 func TestMissedRateNamesItsLimit(t *testing.T) {
 	for _, c := range []struct {
 		name   string
