@@ -41,7 +41,7 @@ func latencies(count int64, each time.Duration) figure.Latency {
 
 // measured returns the result of a step whose replies all took the same time.
 func measured(count int64, each time.Duration) *load.Result {
-	return &load.Result{Threads: 1, Answers: count, Latency: []figure.Latency{latencies(count, each)}, OpenLoop: &load.OpenLoop{AutoWindow: true}}
+	return &load.Result{Threads: 1, Latency: []figure.Latency{latencies(count, each)}, OpenLoop: &load.OpenLoop{AutoWindow: true}}
 }
 
 func TestJudge(t *testing.T) {

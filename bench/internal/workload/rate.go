@@ -79,7 +79,7 @@ func (w *Workload) Search() (*Search, error) {
 			return &Search{Rate: ph.rate(), Duration: ph.duration, w: w, phase: i}, nil
 		}
 	}
-	return nil, fmt.Errorf("workload %s has no measured phase with a rate to vary; add `rate:` to the activities that should be varied", w.Name)
+	return nil, fmt.Errorf("workload %s has no measured phase with a rate to vary; add `rate:` to an activity", w.Name)
 }
 
 // Step runs the earlier phases unmeasured, and then the phase at a constant cfg.Rate for cfg.Warmup and cfg.Duration. Its activities
