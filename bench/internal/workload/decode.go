@@ -20,6 +20,7 @@ import (
 var (
 	namePattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	yamlErrPattern = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
+	articlePattern = regexp.MustCompile(`^(an?|the) `)
 	tabPattern     = regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`)
 )
 
@@ -101,7 +102,7 @@ func resolve(n *yaml.Node) *yaml.Node {
 // entries calls visit for each key of a mapping, in the order of the file.
 func (d *decoder) entries(n *yaml.Node, what string, visit func(key, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
-		d.invalid(n, what, "a mapping of keys to values")
+		d.invalid(n, articlePattern.ReplaceAllString(what, ""), "a mapping of keys to values")
 		return
 	}
 	seen := map[string]int{}
