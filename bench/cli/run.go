@@ -101,6 +101,7 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 	if err := f.schedule(c, false); err != nil { // each run of a workload has its own root
 		return err
 	}
+	f.identifyServers(ctx) // after an interruption, the servers can no longer be queried
 	return f.measure(ctx, c, w)
 }
 

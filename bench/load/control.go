@@ -56,7 +56,7 @@ func Drive(cfg Config, load Load, direct func(*Control) error) error {
 	for i := range cfg.Sessions {
 		l.addSession(i, cfg.Servers[i%len(c.addrs)], c.addrs[i%len(c.addrs)])
 	}
-	l.toOpen, l.started = nil, true
+	l.toOpen, l.started, l.controlled = nil, true, true
 	l.consumer, _ = load.(Consumer)
 	r.loops, c.loop = []*loop{l}, l
 
@@ -132,6 +132,15 @@ func (c *Control) Poll(wait time.Duration) error {
 	if l.rec.failed() == 0 {
 		return nil
 	}
+	if refused, ok := errors.AsType[*refusedError](l.reopenErr); ok {
+		// A refusal can arrive before the replies to connections that the server accepted earlier.
+		l.maxWait = waitMS * time.Millisecond
+		for working := true; working && l.opening > 0; {
+			working = l.step()
+		}
+		l.accepted = l.countOpen()
+		return c.run.explainRefusal(refused)
+	}
 	texts := slices.Sorted(maps.Keys(l.rec.messages))
 	slices.Reverse(texts) // "wrong" sorts after "lost", but is its cause
 	text := strings.Join(texts[:min(len(texts), 2)], "; ")
@@ -144,6 +153,7 @@ func (c *Control) Poll(wait time.Duration) error {
 // Begin starts a measurement. Its expected duration, which may be 0, determines the resolution of the time series.
 func (c *Control) Begin(expected time.Duration) {
 	l := c.loop
+	c.run.watchBystanders()
 	c.run.began = time.Now()
 	c.run.marks.from = usage.Take(c.run.cfg.ServerPIDs)
 	l.rec, l.rollStep = newRecorder(), max(progressInterval, expected/intervalsMax)
@@ -158,6 +168,7 @@ func (c *Control) End(name, title string, interrupted bool) *Result {
 	c.loop.clock()
 	c.loop.endMeasure()
 	c.run.marks.to = usage.Take(c.run.cfg.ServerPIDs)
+	c.run.bystanderCPU = c.run.bystanders.Stop()
 	c.run.scenario = Scenario{Name: name, Title: title}
 	return c.run.result(interrupted)
 }

@@ -26,6 +26,7 @@ type conditions struct {
 	steal       float64
 	idle        float64
 	busiestLoop float64
+	oneThread   bool // the number of generator threads is fixed
 	remote      bool // no server is on this machine
 }
 
@@ -39,7 +40,7 @@ func (r *run) watchBystanders() {
 // addConditions records whether the machine distorted the result. The loops must have exited.
 func (r *run) addConditions(res *Result) {
 	from, to := r.marks.from, r.marks.to
-	c := conditions{elapsed: to.At.Sub(from.At), remote: !r.hasLocalServer()}
+	c := conditions{elapsed: to.At.Sub(from.At), remote: !r.hasLocalServer(), oneThread: r.loops[0].controlled}
 	if c.elapsed <= 0 {
 		return
 	}
@@ -75,8 +76,11 @@ func (c conditions) judge() (disturbed bool, warnings []string) {
 		warnings = append(warnings, "this run was disturbed: "+cause+"; repeat it on a quiet machine")
 	}
 	if c.busiestLoop > maxLoopLoad {
-		warnings = append(warnings, "a generator thread was saturated, so the server may be faster than measured; "+
-			"raise --threads or generate load from several machines")
+		remedy := "raise --threads or generate load from several machines"
+		if c.oneThread {
+			remedy = "run several generators with --start-at"
+		}
+		warnings = append(warnings, "a generator thread was saturated, so the server may be faster than measured; "+remedy)
 	}
 	return disturbed, warnings
 }

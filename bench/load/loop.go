@@ -78,8 +78,9 @@ type loop struct {
 	started  bool
 	openErr  error
 
-	accepted  map[string]int // open sessions per server; set before opened is closed
-	reopenErr error          // the first refusal of a connection after the opening phase
+	accepted   map[string]int // open sessions per server; set before opened is closed
+	controlled bool           // a Control opens the sessions, so there is no opening phase
+	reopenErr  error          // the first refusal of a connection after the opening phase
 
 	input   []byte
 	scratch []byte

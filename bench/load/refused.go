@@ -25,7 +25,9 @@ func (l *loop) markRefusal(s *Session, err error) error {
 	if !l.started {
 		return &refusedError{err, s.server}
 	}
-	if l.reopenErr == nil {
+	if l.controlled {
+		l.reopenErr = &refusedError{err, s.server}
+	} else if l.reopenErr == nil {
 		l.reopenErr = fmt.Errorf("connection %d of %d was refused by %s when it was reopened; the server may have failed, or reached its "+
 			"limit per client address, which includes connections that are still closing; to lift the limit, %s",
 			s.index+1, l.options.Sessions, s.server, connlimit.Remedy)
