@@ -59,7 +59,12 @@ func TestOnlyWorkloadsRunAndAFailureDoesNotStopTheOthers(t *testing.T) {
 	}
 	defer e.Stop()
 	cfg := DefaultConfig()
-	cfg.Dir, cfg.LogDir = t.TempDir(), t.TempDir()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	cfg.Dir, cfg.LogDir = ".", t.TempDir() // A relative directory must work too.
 	for _, w := range [][2]string{{"oversized", "2000000"}, {"small", "10"}} {
 		file := filepath.Join(cfg.LogDir, w[0]+".yaml")
 		text := "tree: {data: {size: " + w[1] + "}}\nclients: {readers: {count: 2}}\n" +
@@ -71,7 +76,7 @@ func TestOnlyWorkloadsRunAndAFailureDoesNotStopTheOthers(t *testing.T) {
 	}
 	forwarder := func(home string, members []subject.Member, at int) ([]string, error) {
 		config, err := subject.WriteConfig(home, members, at)
-		return []string{os.Args[0], "-test.run=^TestFakeMember$", config, e.Address(1)}, err
+		return []string{self, "-test.run=^TestFakeMember$", config, e.Address(1)}, err
 	}
 	cfg.Subjects, cfg.Ensemble = []subject.Subject{{Name: "Embedded", Command: forwarder}}, 3
 	cfg.Rounds, cfg.Warmup, cfg.FillKeys, cfg.Keys.Count, cfg.WorkloadsOnly = 1, 0, 0, 10, true

@@ -57,6 +57,10 @@ func With(ctx context.Context, of Subject, l Layout, use func(*Servers) error) e
 
 // Start starts a subject and waits until all its servers serve.
 func Start(ctx context.Context, of Subject, l Layout, home string) (*Servers, error) {
+	home, err := filepath.Abs(home) // Each server runs in its own directory, where a relative path would be wrong.
+	if err != nil {
+		return nil, fmt.Errorf("resolve the servers' directory: %w", err)
+	}
 	ports, release, err := freeport.Reserve(3 * (l.Servers + l.Observers))
 	if err != nil {
 		return nil, err
