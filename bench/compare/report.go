@@ -32,7 +32,8 @@ func sampleServerCPU(s Sample) (float64, bool) {
 	if s.Result == nil || s.Measure == measureIdleCPU && s.Result.Answers == 0 { // A short hold can end before the first ping.
 		return 0, false
 	}
-	return s.Result.ServerCPUUS()
+	us, ok := s.Result.ServerCPUUS()
+	return us, ok && us > 0 // Zero means less than one tick of the kernel's clock.
 }
 
 func samplePercentile99(s Sample) (float64, bool) {

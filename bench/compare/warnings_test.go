@@ -64,7 +64,8 @@ func TestMeasurementWithoutAnAnswerIsNotZero(t *testing.T) {
 func TestDisturbedRowsAreNamed(t *testing.T) {
 	c := &Comparison{Subjects: []string{"A", "B"}, Rounds: 2}
 	add := func(measure, subject string, round int, cores float64) {
-		c.Samples = append(c.Samples, Sample{Measure: measure, Subject: subject, Round: round, Value: 1, Result: &load.Result{ForeignCores: cores}})
+		r := &load.Result{ForeignCores: cores}
+		c.Samples = append(c.Samples, Sample{Measure: measure, Subject: subject, Round: round, Value: 1, Result: r})
 	}
 	add(measureMix, "A", 1, 0.3)
 	add(measureMix, "B", 1, -1)

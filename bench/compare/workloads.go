@@ -88,7 +88,7 @@ func phasesCPU(s Sample) (seconds float64, ok bool) {
 		}
 		seconds += r.Server.Cores * r.Seconds
 	}
-	return seconds, len(s.Phases) > 0
+	return seconds, seconds > 0
 }
 
 // phasesForeign returns the average number of cores that other programs used during the measured phases of a workload.

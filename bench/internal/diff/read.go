@@ -95,8 +95,8 @@ func (r *Run) addDocument(document json.RawMessage) ([]*load.Result, error) {
 		return nil, parseAndAdd(document, r.addFailover)
 	case has("seconds_to_first_read"):
 		return nil, parseAndAdd(document, r.addStartup)
-	case has("results"):
-		return parse[[]*load.Result](fields["results"])
+	case has("goal") && has("steps"):
+		return nil, parseAndAdd(document, r.addSearch)
 	case has("result"):
 		document = fields["result"]
 	case !has("scenario"):

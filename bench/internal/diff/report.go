@@ -127,7 +127,8 @@ func (d *Diff) legend() []string {
 		}
 	}
 	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict == verdictNoSpread }) {
-		lines = append(lines, "Where the spread is unknown, a change may be noise. Repeat the runs and join the files: cat a1.json a2.json > a.json")
+		lines = append(lines, "Where the spread is unknown, a change may be noise. Repeat the runs and join the files: "+
+			"cat a1.json a2.json > a.json")
 	}
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/grow"
+	"github.com/troupekeeper/troupe/bench/internal/findrate"
 )
 
 // addComparison adds the rows of all tables of troupe bench compare, except for the CPU usage of other programs.
@@ -138,6 +139,32 @@ func (r *Run) addFailover(f *failover.Report) {
 		all = append(all, single("outage of all clients", "ms", lower, b.NobodyMS, nil), single("time to recover", "ms", lower, b.AllMS, nil))
 	}
 	r.addAll(group, all)
+}
+
+// addSearch adds the outcome of --find-rate. The rates of its steps differ between searches, so the steps are not compared.
+func (r *Run) addSearch(s *findrate.Report) {
+	const group = "rate search"
+	r.set(group, "goal", s.Goal)
+	for _, step := range s.Steps {
+		if step.Result == nil {
+			continue
+		}
+		r.addOrigin(step.Result)
+		unpaced := *step.Result
+		unpaced.Rate, unpaced.Window = 0, 0 // Both change from step to step.
+		r.addLoad(group, &unpaced)
+		if step.Result.ForeignCores > maxForeignCores {
+			r.warn("the %s was disturbed by other programs; repeat the run", group)
+		}
+	}
+	if s.Interrupted {
+		r.warn("the %s was interrupted, so a higher rate may meet the goal", group)
+	}
+	if s.Rate <= 0 {
+		r.warn("no rate met the goal %s", s.Goal)
+		return
+	}
+	r.addAll(group, []metric{single("highest rate", "ops/s", higher, s.Rate, nil)})
 }
 
 // startup holds the fields that troupe bench start writes.

@@ -212,7 +212,7 @@ func costsOf(r *load.Result) []metric {
 		growth := float64(r.Server.RSSAfter-r.Server.RSSBefore) / 1024 / float64(max(1, r.Sessions))
 		all = append(all, single("memory per session", "KiB", lower, growth, nil),
 			single("server CPU", "% of a core", lower, 100*r.Server.Cores, nil))
-	} else if cpu, ok := r.ServerCPUUS(); ok {
+	} else if cpu, ok := r.ServerCPUUS(); ok && cpu > 0 {
 		all = append(all, single("server CPU", "us/op", lower, cpu, nil))
 	}
 	if r.Server.RSSAfter > 0 {
