@@ -38,7 +38,7 @@ func scanPaths(d *jute.Decoder) (l pathList, ok bool) {
 	return l, d.Err() == nil
 }
 
-// next returns the next path. It references the request's body, so whoever retains it must copy it.
+// next returns the next path. It references the request's body, so the caller must copy it to retain it.
 func (l *pathList) next() string {
 	l.count--
 	path, _ := l.paths.View()

@@ -136,6 +136,8 @@ func DefaultPolicy() *Policy {
 			{"new-package", "server/serveargs", "server.Main and cmd share the arguments of serve"},
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
 			{"future", "actors/internal/family/router.go", "only tests wait there, for an actor that the library runs on its own goroutine"},
+			{"mutex", "actors/final/lists.go", "direct reads use the cache on connection loops, and cannot wait for a message"},
+			{"mutex", "actors/connection/ledger.go", "connections on several loops share one budget and the buffers that it counts"},
 			{"new-package", "cmd", "custom builds call its Main"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
