@@ -21,6 +21,8 @@ const (
 	slowestSamples = 5
 	medianSamples  = 15
 	maxMedians     = 1000 // maximum number of near-median samples; the most recent are kept
+	searchStep     = 100  // a server accepts this many zxids per request
+	maxSearched    = 2000
 )
 
 // sampler collects the replies to writes and fetches the stage timings of some of them.
@@ -80,6 +82,11 @@ func (s *sampler) sample(ctx context.Context) {
 		} else {
 			s.medians = append(s.medians, w)
 		}
+	}
+	// In a pipelined load, only one write per batch has complete timings. Keep searching if a short run would otherwise have none.
+	for ; len(s.medians)+len(s.slowest) == 0 && s.failed == nil && top < min(len(replies), maxSearched); top += searchStep {
+		more := s.fetchTimings(ctx, replies[top:min(top+searchStep, len(replies))])
+		s.medians = slices.DeleteFunc(more, func(w Write) bool { return w.own() == nil })
 	}
 	slices.SortFunc(s.slowest, func(a, b Write) int { return cmp.Compare(b.LatencyUS, a.LatencyUS) })
 	s.slowest = s.slowest[:min(len(s.slowest), slowestSamples)]
