@@ -44,7 +44,7 @@ func replayCommand() *cobra.Command {
 		Long: `Play a recording from "troupe bench record" against a server, measure it, and compare
 each result with the recorded one. The replay works below a new znode, which it deletes
 afterwards, so it does not touch existing data. The exit code is 1 if a result differs
-or the replay does not finish. See "troupe help replay".`,
+or the replay does not finish. See "troupe help replay".` + limitHelp,
 		Example: `  troupe bench replay traffic.jsonl --servers troupe1,troupe2,troupe3
   troupe bench replay traffic.jsonl --speed max --copies 10 --json replay.json`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },

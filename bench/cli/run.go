@@ -32,7 +32,7 @@ func runCommand() *cobra.Command {
 		Long: `Run a workload from a YAML file (- for standard input), or a bundled workload. The run creates its
 own nodes below --root and removes them afterwards. The exit code is 1 if a reply is wrong, refused or
 missing or if a rate or threshold is not met, and 2 if the workload is invalid.
-See "troupe help workloads".
+See "troupe help workloads".` + limitHelp + `
 
 Bundled workloads:
   ` + strings.Join(workload.Names(), "\n  "),
@@ -107,6 +107,7 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 
 // measure runs the workload and prints its results, also after a failure.
 func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Workload) error {
+	f.identifyServers(ctx)
 	clearProgress := f.progress(c.ErrOrStderr())
 	report, err := workload.Run(ctx, f.cfg, w)
 	clearProgress()

@@ -53,6 +53,7 @@ func TestWriteText(t *testing.T) {
 		Latency:        []figure.Latency{{Op: "get", Count: 2_469_134, P50US: 120, P99US: 300.4, P999US: 900, MaxUS: 2000}},
 		GeneratorCPUUS: 0.4, Server: &ServerUsage{CPUUS: 1.25, RSSAfter: 64 << 20}, ForeignCores: 0.05,
 		Lost: 2, Messages: []Message{{Text: "lost: EOF", Count: 2}}, Interrupted: true,
+		Warnings: []string{"this run was disturbed"},
 	}}
 	var b bytes.Buffer
 	if err := WriteText(&b, results); err != nil {
@@ -60,7 +61,7 @@ func TestWriteText(t *testing.T) {
 	}
 	for _, want := range []string{
 		"2,469,134", "1,234,567", "120 us", "300 us", "2.00 ms", "server 1.25 us, generator 0.40 us", "64 MiB", "0.05 cores",
-		"interrupted after 2.0 s", "2 errors: 0 refused, 2 lost, 0 wrong", "2 times: lost: EOF",
+		"interrupted after 2.0 s", "2 errors: 0 refused, 2 lost, 0 wrong", "2 times: lost: EOF", "read: warning: this run was disturbed",
 	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())

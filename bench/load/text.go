@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
@@ -111,8 +112,12 @@ func (r *Result) resources() string {
 	if r.Server != nil && r.Server.RSSAfter > 0 {
 		all = append(all, "server memory "+messages.FormatSize(r.Server.RSSAfter))
 	}
-	if r.ForeignCores >= 0 && r.Seconds >= minJudgedTime.Seconds() {
-		all = append(all, fmt.Sprintf("other processes %.2f cores", r.ForeignCores))
+	if r.ForeignCores >= 0 && r.Seconds >= bystander.MinTime.Seconds() {
+		bound := ""
+		if r.Server == nil {
+			bound = "at least "
+		}
+		all = append(all, fmt.Sprintf("other processes %s%.2f cores", bound, r.ForeignCores))
 	}
 	return strings.Join(all, "; ")
 }

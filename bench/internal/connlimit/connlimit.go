@@ -20,16 +20,21 @@ func Closed(err error) bool {
 }
 
 // Explain adds the number of the refused connection and the remedy to an error from opening a session. The server had accepted open
-// connections, of the wanted connections that the run needs to that server. Errors that are not Closed are returned unchanged.
+// connections, of the wanted connections that the run needs to that server. A wanted of 0 means unknown. Errors that are not Closed are
+// returned unchanged.
 func Explain(err error, server string, open, wanted int) error {
+	which := fmt.Sprintf("connection %d", open+1)
+	if wanted > 0 {
+		which += fmt.Sprintf(" of %d", wanted)
+	}
 	switch {
 	case !Closed(err):
 		return err
 	case open == 0: // the cause is unknown, and err lists the possible ones
-		return fmt.Errorf("connection 1 of %d was refused: %w", wanted, err)
+		return fmt.Errorf("%s was refused: %w", which, err)
 	}
-	return &refusal{cause: err, text: fmt.Sprintf("connection %d of %d to %s was refused: the server accepted only %d, "+
-		"probably because of its limit per client address (maxClientCnxns, 60 by default); %s", open+1, wanted, server, open, Remedy)}
+	return &refusal{cause: err, text: fmt.Sprintf("%s to %s was refused: the server accepted only %d, "+
+		"probably because of its limit per client address (maxClientCnxns, 60 by default); %s", which, server, open, Remedy)}
 }
 
 // refusal replaces the text of its cause, which lists explanations that the accepted connections rule out.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -109,6 +110,7 @@ func (c *player) complete(m *mark, zxid messages.Zxid) {
 // A connection is one session in one copy. One goroutine sends its requests and another checks the replies.
 type connection struct {
 	*player
+	server string
 	client *client.Client
 	steps  *fifo[*step]
 	calls  *fifo[call]
@@ -207,9 +209,14 @@ func (c *connection) open(s *step) (err error) {
 	began := time.Now()
 	server := c.cfg.Servers[(s.session+c.index)%len(c.cfg.Servers)]
 	c.client, err = c.connect(c.ctx, []string{server}, time.Duration(s.timeout)*time.Millisecond, c.notify)
-	if err != nil {
-		return fmt.Errorf("open a session for the replay: %w; all sessions come from one address, so the server may need maxClientCnxns=0", err)
+	if open := c.connections.add(server, 0); connlimit.Closed(err) && open > 0 {
+		return connlimit.Explain(err, server, open, 0)
+	} else if err != nil {
+		return fmt.Errorf("open a session for the replay: %w; all sessions come from one address, so if the server limits them, %s",
+			err, connlimit.Remedy)
 	}
+	c.server = server
+	c.connections.add(server, 1)
 	if s.label != "" {
 		c.tally.opened(time.Since(began))
 	}
@@ -222,6 +229,7 @@ func (c *connection) close() error {
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), c.cfg.ReplyTimeout)
 	defer cancel()
+	defer c.connections.add(c.server, -1)
 	return c.client.CloseSession(ctx)
 }
 

@@ -16,6 +16,7 @@ import (
 
 	benchclient "github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
@@ -50,6 +51,8 @@ func (c *Config) CleanupCommand() string {
 }
 
 type run struct {
+	connections connectionCounts
+
 	cfg     Config
 	ctx     context.Context
 	abort   context.CancelCauseFunc
@@ -169,6 +172,7 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.workers.Go(r.showProgress)
 	r.planner.seed()
 	r.retire(0, 0)
+	meter := bystander.Start()
 	before := usage.Take(r.cfg.ServerPIDs)
 	r.tally.began = time.Now()
 	readErr := readSorted(in, func(e *recording.Entry) error {
@@ -179,6 +183,7 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.retire(0, 0)
 	elapsed, after, err := time.Since(r.tally.began), usage.Take(r.cfg.ServerPIDs), context.Cause(r.ctx)
 	r.abort(nil)
+	others := meter.Stop()
 	r.workers.Wait()
 
 	s := r.planner.summary
@@ -186,6 +191,7 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	report := r.tally.report(s, elapsed)
 	report.Servers = r.cfg.Servers
 	addUsage(report.Result, before, after, len(r.cfg.ServerPIDs) > 0)
+	addConditions(report.Result, before, after, others)
 	switch {
 	case outer.Err() != nil:
 		report.Interrupted = true
