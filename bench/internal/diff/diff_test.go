@@ -77,6 +77,7 @@ func TestSpreadAndVerdict(t *testing.T) {
 	}{
 		{[]any{result(90, 110)}, []any{result(190, 210)}, "throughput ops/s 100 (90.0..110) 200 (190..210) +100.0% better 2 intervals"},
 		{[]any{result(90, 110)}, []any{result(40, 60)}, "+100.0% worse 2 intervals"}, // the latency
+		{[]any{result(90), result(91)}, []any{result(92), result(93)}, "With fewer than 4 values"},
 		{[]any{result(90, 110)}, []any{result(100, 120)}, "110 (100..120) +10.0% within the spread 2 intervals"},
 		{[]any{result(90, 110)}, []any{stalled}, "180 (180..200) +80.0% better 2 intervals / 10 intervals"},
 		{[]any{result(100)}, []any{result(200)}, "throughput ops/s 100 200 +100.0% spread unknown -"},

@@ -20,6 +20,9 @@ const (
 	maxChartRows = 60
 )
 
+// minReliableCount is the number of values per run at which the ranges of two equal systems are disjoint in less than 5% of the cases.
+const minReliableCount = 4
+
 var heading = []string{"metric", "unit", "A", "B", "change", "verdict", "spread between"}
 
 // WriteText writes a table per group, then the legend, the metrics that one run lacks, and the warnings. It omits the source of the spread
@@ -125,6 +128,10 @@ func (d *Diff) legend() []string {
 		if slices.ContainsFunc(d.Changes, func(c Change) bool { return has(c.A) || has(c.B) }) {
 			lines = append(lines, kind.text)
 		}
+	}
+	few := func(v Value) bool { return v.Spread != nil && v.Spread.Count < minReliableCount }
+	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict != verdictWithin && (few(c.A) || few(c.B)) }) {
+		lines = append(lines, fmt.Sprintf("With fewer than %d values, spreads often fail to overlap by chance.", minReliableCount))
 	}
 	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict == verdictNoSpread }) {
 		lines = append(lines, "Where the spread is unknown, a change may be noise. Repeat the runs and join the files: "+
