@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,11 @@ func TestOverTLS(t *testing.T) {
 		"mixed -n 2000 -w 16", "big -n 50 -w 4 --size 100000", "churn -n 50", "read -n 50 --jaas " + logins, "clean",
 	} {
 		if out, err := execute(append(strings.Fields(line), secure...)...); err != nil {
+			t.Errorf("%s: %v\n%s", line, err, out)
+		}
+	}
+	for _, line := range []string{"run reconnect --scale 0.01 --jaas " + logins, "run wide-list --scale 0.1"} {
+		if out, err := execute(append(strings.Fields(line), slices.Delete(slices.Clone(secure), 2, 3)...)...); err != nil { // without --keys
 			t.Errorf("%s: %v\n%s", line, err, out)
 		}
 	}

@@ -114,6 +114,9 @@ func (c *Control) Refuse(what string, code int32) {
 	c.loop.rec.note(what + " refused: " + wire.CodeName(code))
 }
 
+// Congested reports whether the socket of s has not accepted all earlier requests yet.
+func (c *Control) Congested(s *Session) bool { return s.wantWrite }
+
 // Flush writes the requests that were sent on s outside of its callbacks.
 func (c *Control) Flush(s *Session) {
 	if err := s.flush(); err != nil {

@@ -155,6 +155,10 @@ func (r *Result) RateErr() error {
 	if r.OpenLoop == nil || r.OpenLoop.LimitedBy == "" {
 		return nil
 	}
+	if r.OpenLoop.Workload { // PerSecond also counts reactions and activities without a rate
+		return fmt.Errorf("%s: the rate was not reached: operations fell behind the schedule of %s per second, limited by the %s",
+			r.Scenario, figure.Value(r.Rate), r.OpenLoop.LimitedBy)
+	}
 	return fmt.Errorf("%s: the rate was not reached: %s of %s operations per second, limited by the %s",
 		r.Scenario, figure.Value(r.PerSecond), figure.Value(r.Rate), r.OpenLoop.LimitedBy)
 }
@@ -168,8 +172,11 @@ func (r *Result) rateNotes() string {
 		return ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: the rate was NOT reached (%s of %s/s), so the latencies include the backlog", r.Scenario,
-		figure.Value(r.PerSecond), figure.Value(r.Rate))
+	rate := figure.Value(r.Rate)
+	if !r.OpenLoop.Workload {
+		rate = figure.Value(r.PerSecond) + " of " + rate
+	}
+	fmt.Fprintf(&b, "%s: the rate was NOT reached (%s/s), so the latencies include the backlog", r.Scenario, rate)
 	if r.Unsent > 0 {
 		fmt.Fprintf(&b, "; %s requests were due but unsent at the end", figure.Count(float64(r.Unsent)))
 	}

@@ -173,7 +173,8 @@ func (r *runner) nextReady(a *activity) *client {
 		a.turn %= a.joined
 		c := a.clients[a.turn]
 		a.turn++
-		if r.ready(c) {
+		// An open loop with large values would otherwise buffer a whole window of them for each client.
+		if r.ready(c) && !r.control.Congested(c.session) {
 			return c
 		}
 	}

@@ -240,6 +240,6 @@ func (r *runner) checkStall() error {
 		return fmt.Errorf("%w after %v: ephemeral nodes of ended sessions still exist below %s", errMissing, waited, r.ending.parents[0].path)
 	}
 	count, example := r.missingEvents()
-	return fmt.Errorf("%w after %v waiting for watch events: %d missing, for example for %s; if the server is only slow, raise --reply-timeout",
+	return fmt.Errorf("%w after %v waiting for watch events: %d missing, for example for %s; if the server is slow, raise --reply-timeout",
 		errMissing, waited, count, example)
 }

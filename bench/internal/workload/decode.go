@@ -21,8 +21,20 @@ var (
 	namePattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	yamlErrPattern = regexp.MustCompile(`^yaml: (?:line (\d+): )?`)
 	articlePattern = regexp.MustCompile(`^(an?|the) `)
-	tabPattern     = regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`)
+	// firstLinePattern matches the parser's errors that have a position. The parser omits the line number if it is 1.
+	firstLinePattern = regexp.MustCompile(`^(found|did not find|could not find|mapping|block)`)
 )
+
+// syntaxCauses explains errors whose causes are invisible in an editor. A cause applies if text matches the parser's error and pattern
+// matches the file.
+var syntaxCauses = []struct {
+	text, pattern *regexp.Regexp
+	explanation   string
+}{
+	{regexp.MustCompile(`UTF-8`), regexp.MustCompile(`\x{FFFD}`), "the line is not valid UTF-8; save the file as UTF-8"},
+	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`), "the line is indented with a tab; use spaces"},
+	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)(^ *|:)\x{A0}`), "the line contains a no-break space; use ordinary spaces"},
+}
 
 // decoder reads typed values from YAML nodes. It keeps the first error, and returns harmless values after it, so that callers need
 // not check each value.
@@ -56,15 +68,18 @@ func (d *decoder) document(data []byte) (*yaml.Node, error) {
 
 // syntaxError converts an error of the YAML parser to the form FILE:LINE: CAUSE.
 func (d *decoder) syntaxError(data []byte, err error) error {
-	if at := tabPattern.FindIndex(data); at != nil {
-		line := 1 + bytes.Count(data[:at[0]], []byte("\n"))
-		return fmt.Errorf("%s:%d: invalid YAML: the line is indented with a tab; use spaces", d.source, line)
+	for _, cause := range syntaxCauses {
+		if at := cause.pattern.FindIndex(data); at != nil && cause.text.MatchString(err.Error()) {
+			return fmt.Errorf("%s:%d: invalid YAML: %s", d.source, 1+bytes.Count(data[:at[0]], []byte("\n")), cause.explanation)
+		}
 	}
 	place, text := d.source, err.Error()
 	if m := yamlErrPattern.FindStringSubmatch(text); m != nil {
 		text = text[len(m[0]):]
 		if m[1] != "" {
 			place += ":" + m[1]
+		} else if firstLinePattern.MatchString(text) {
+			place += ":1"
 		}
 	}
 	return fmt.Errorf("%s: invalid YAML: %s", place, text)

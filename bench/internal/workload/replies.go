@@ -129,7 +129,7 @@ func checkValue(n *node, value, stat []byte) error {
 		seq = keyspace.ValueSeq(value)
 	}
 	if int(seq>>32) != len(value) || known && seq != n.seq {
-		return fmt.Errorf("the value of %s (%d bytes) is not the one that was written in version %d", n.path, len(value), statInt(stat, statVersion))
+		return fmt.Errorf("the value of %s (%d bytes) was not written in version %d", n.path, len(value), statInt(stat, statVersion))
 	}
 	return nil
 }

@@ -99,6 +99,9 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 		}
 	}
 	err := r.setUp(ctx)
+	if err != nil && errors.Is(err, ctx.Err()) {
+		err = fmt.Errorf("interrupted while creating nodes: %w", err)
+	}
 	if err == nil {
 		err = load.Drive(cfg, r, func(c *load.Control) error { return r.runPhases(ctx, c) })
 	}

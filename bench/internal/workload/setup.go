@@ -109,7 +109,8 @@ func (r *runner) setUp(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	if err := r.createRoot(&batcher{r: r, conn: conn, op: wire.OpCreate, tolerated: []int32{wire.CodeNoNode, wire.CodeNodeExists}}); err != nil {
+	single := &batcher{r: r, conn: conn, op: wire.OpCreate, tolerated: []int32{wire.CodeNoNode, wire.CodeNodeExists}}
+	if err := r.createRoot(single); err != nil {
 		return err
 	}
 	b := &batcher{r: r, conn: conn, op: wire.OpCreate}
