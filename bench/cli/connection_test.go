@@ -43,14 +43,6 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 	}
 }
 
-func TestWorkloadExplainsARefusedConnection(t *testing.T) {
-	address := startServer(t, map[string]string{"maxClientCnxns": "20"})
-	out, err := execute("run", "registry-start", "--scale", "0.02", "--server", address)
-	if err == nil || !strings.Contains(err.Error(), address+" was refused") || !strings.Contains(err.Error(), "--set maxClientCnxns=0") {
-		t.Errorf("got %v, want the refused connection and the remedy\n%s", err, out)
-	}
-}
-
 func TestHelpNamesTheConnectionLimit(t *testing.T) {
 	for _, c := range New().Commands() {
 		if c.Flags().Lookup("pid") == nil { // the command starts its own servers

@@ -107,7 +107,6 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 
 // measure runs the workload and prints its results, also after a failure.
 func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Workload) error {
-	f.identifyServers(ctx)
 	clearProgress := f.progress(c.ErrOrStderr())
 	report, err := workload.Run(ctx, f.cfg, w)
 	clearProgress()

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -207,16 +206,14 @@ func (c *connection) ready(s *step) (needed messages.Zxid, ok bool) {
 
 func (c *connection) open(s *step) (err error) {
 	began := time.Now()
-	server := c.cfg.Servers[(s.session+c.index)%len(c.cfg.Servers)]
-	c.client, err = c.connect(c.ctx, []string{server}, time.Duration(s.timeout)*time.Millisecond, c.notify)
-	if open := c.connections.add(server, 0); connlimit.Closed(err) && open > 0 {
-		return connlimit.Explain(err, server, open, 0)
-	} else if err != nil {
-		return fmt.Errorf("open a session for the replay: %w; all sessions come from one address, so if the server limits them, %s",
-			err, connlimit.Remedy)
+	c.server = c.cfg.Servers[(s.session+c.index)%len(c.cfg.Servers)]
+	err = c.connections.connect(c.server, func() (err error) {
+		c.client, err = c.connect(c.ctx, []string{c.server}, time.Duration(s.timeout)*time.Millisecond, c.notify)
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	c.server = server
-	c.connections.add(server, 1)
 	if s.label != "" {
 		c.tally.opened(time.Since(began))
 	}
