@@ -4,9 +4,11 @@ package replay
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -189,7 +191,9 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	s := r.planner.summary
 	s.Root, s.Speed, s.Copies, s.Requests, s.Seconds = r.cfg.Root, r.cfg.Speed, r.cfg.Copies, r.survey.requests, recorded.Seconds()
 	report := r.tally.report(s, elapsed)
+	host, _ := os.Hostname() // without a name, a merge assumes that the runs share a machine
 	report.Servers = r.cfg.Servers
+	report.Origins = []load.Origin{{ID: rand.Text(), Host: host, From: r.tally.began.UTC(), ServerPIDs: r.cfg.ServerPIDs}}
 	addUsage(report.Result, before, after, len(r.cfg.ServerPIDs) > 0)
 	addConditions(report.Result, before, after, others)
 	switch {
