@@ -30,7 +30,7 @@ func (r *run) addConditions(res *Result) {
 		c.Steal = cores(to.Machine.Steal - from.Machine.Steal)
 		c.Idle = float64(runtime.NumCPU()) - cores(to.Machine.Busy-from.Machine.Busy)
 	}
-	if r.bystanders != nil {
+	if r.bystanders != nil && c.Elapsed >= bystander.MinTime {
 		res.ForeignCores = cores(r.bystanderCPU) + c.Steal
 	}
 	c.Foreign = res.ForeignCores

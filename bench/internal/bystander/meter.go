@@ -1,7 +1,7 @@
 package bystander
 
 import (
-	"sync"
+	"runtime"
 	"time"
 )
 
@@ -9,52 +9,66 @@ import (
 const MaxCores = 0.3
 
 const (
-	// minInterval is the shortest time between two samples.
-	minInterval = 500 * time.Millisecond
+	// firstDelay postpones the first sample, so that it delays neither the start of a run nor a short preparatory step.
+	firstDelay = 20 * time.Millisecond
+	// minInterval and maxInterval bound the time between two samples.
+	minInterval, maxInterval = 500 * time.Millisecond, 5 * time.Second
 	// restFactor limits the meter's own CPU usage on a machine with many processes: it rests this many times as long as a sample took.
 	restFactor = 100
 )
 
 // Meter samples the processes of this machine in the background.
 type Meter struct {
-	stop    chan struct{}
-	running sync.WaitGroup
-	tally   tally
+	stop chan struct{}
+	used chan time.Duration
 }
 
-// Start starts a measurement. It returns nil if the operating system provides no list of processes.
+// Start starts a measurement. It returns nil on systems other than Linux.
 func Start() *Meter {
-	began := time.Now()
-	first := readProcesses()
-	if first == nil {
+	if runtime.GOOS != "linux" {
 		return nil
 	}
-	took := time.Since(began)
-	m := &Meter{stop: make(chan struct{}), tally: newTally(first, mayServe)}
-	m.running.Go(func() {
-		ticker := time.NewTicker(max(minInterval, restFactor*took))
-		defer ticker.Stop()
-		for {
-			select {
-			case <-ticker.C:
-				m.tally.add(readProcesses())
-			case <-m.stop:
-				return
-			}
-		}
-	})
+	m := &Meter{stop: make(chan struct{}), used: make(chan time.Duration)}
+	go func() { m.used <- m.measure(time.Now()) }()
 	return m
 }
 
-// Stop ends the measurement and returns the CPU time used since Start. It must be called once. A nil Meter returns 0.
+func (m *Meter) measure(began time.Time) time.Duration {
+	if !m.rest(firstDelay) {
+		return 0
+	}
+	sampled := time.Now()
+	first := readProcesses()
+	if first == nil {
+		return 0
+	}
+	t, interval := newTally(first, mayServe), max(minInterval, min(restFactor*time.Since(sampled), maxInterval))
+	for running := true; running; {
+		if running = m.rest(interval); time.Since(began) >= MinTime {
+			t.add(readProcesses())
+		}
+	}
+	return t.total()
+}
+
+// rest waits for d, and reports whether the measurement is still running.
+func (m *Meter) rest(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-m.stop:
+		return false
+	}
+}
+
+// Stop ends the measurement and returns the CPU time used since Start. It must be called once. It returns 0 for a nil Meter, and for a
+// measurement shorter than MinTime.
 func (m *Meter) Stop() time.Duration {
 	if m == nil {
 		return 0
 	}
 	close(m.stop)
-	m.running.Wait()
-	m.tally.add(readProcesses())
-	return m.tally.total()
+	return <-m.used
 }
 
 // process identifies a process. The start time distinguishes processes that reuse an ID.

@@ -222,11 +222,13 @@ func (c *connection) open(s *step) (err error) {
 
 func (c *connection) close() error {
 	c.mu.Lock()
+	if !c.closing {
+		defer c.connections.add(c.server, -1)
+	}
 	c.closing = true
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), c.cfg.ReplyTimeout)
 	defer cancel()
-	defer c.connections.add(c.server, -1)
 	return c.client.CloseSession(ctx)
 }
 
