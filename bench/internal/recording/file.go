@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 const (
@@ -31,7 +33,7 @@ func WriteHeader(w io.Writer, started time.Time) error {
 
 // Read calls visit for each entry, and stops at the first error. It ignores an incomplete last line, which a killed recorder may leave.
 func Read(r io.Reader, visit func(*Entry) error) error {
-	lines := bufio.NewScanner(r)
+	lines := bufio.NewScanner(messages.NewTextReader(r))
 	lines.Buffer(make([]byte, 64<<10), maxLineBytes)
 	lines.Split(func(data []byte, _ bool) (int, []byte, error) {
 		if end := bytes.IndexByte(data, '\n'); end >= 0 {
@@ -48,6 +50,9 @@ func Read(r io.Reader, visit func(*Entry) error) error {
 			h.Version, formatVersion)
 	}
 	for line := 2; lines.Scan(); line++ {
+		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
+			continue
+		}
 		e := new(Entry)
 		err := json.Unmarshal(lines.Bytes(), e)
 		if err == nil {
@@ -55,6 +60,9 @@ func Read(r io.Reader, visit func(*Entry) error) error {
 		}
 		if err != nil {
 			return fmt.Errorf("line %d is damaged: %w; remove that line to replay the others", line, err)
+		}
+		if e.Type == "" && bytes.Contains(lines.Bytes(), []byte(formatName)) {
+			return fmt.Errorf("line %d starts another recording, whose times overlap with the first; replay each recording separately", line)
 		}
 		if err := visit(e); err != nil {
 			return err

@@ -156,6 +156,7 @@ func (c *connection) send() {
 				return false
 			}
 			c.tally.answered(s, time.Since(began))
+			c.ledger.closed(c)
 			c.complete(s.mark, c.client.LastZxid())
 			return false
 		}
@@ -164,6 +165,7 @@ func (c *connection) send() {
 			c.client.Send(messages.OpSync, encoded(c.encode(nil, &action{code: messages.OpSync, place: place{node: &node{}}})))
 		}
 		record := encoded(c.encode(nil, &s.action))
+		c.ledger.expect(c, &s.action, 1)
 		c.calls.push(call{step: s, sent: time.Now(), call: c.client.Send(s.wireCode(), record)})
 		return true
 	})
@@ -261,7 +263,12 @@ func (c *connection) receive(r call) bool {
 		return false
 	}
 	got := s.blank()
-	if err := got.DecodeReply(r.call.Header.Err, r.call.Body); err != nil {
+	err := got.DecodeReply(r.call.Header.Err, r.call.Body)
+	if err == nil {
+		c.ledger.answered(c, &s.action, &got)
+		c.ledger.expect(c, &s.action, -1)
+	}
+	if err != nil {
 		c.differs(s, s.op.Name, s.op.Path, "a valid reply", err.Error())
 	} else if expected, actual := c.compare(&s.action, &got); expected != "" {
 		c.differs(s, s.op.Name, s.op.Path, expected, actual)

@@ -61,6 +61,7 @@ type run struct {
 	workers sync.WaitGroup
 	survey  survey
 	planner *planner
+	ledger  *ledger
 	players []*player
 	window  []*step
 	weight  int
@@ -70,7 +71,7 @@ type run struct {
 // Run replays the recording that open returns; it calls open twice. The report is nil if the replay did not start. A report and an
 // error together mean that the replay was cut short or that its nodes could not be deleted. Differences are not an error.
 func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error) {
-	r := &run{cfg: cfg, survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
+	r := &run{cfg: cfg, ledger: newLedger(), survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
 	defer cfg.Progress.Done()
 	if err := r.scan(open()); err != nil {
 		return nil, fmt.Errorf("read the recording: %w", err)
@@ -129,6 +130,7 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 	if _, err := c.CreateWith(ctx, r.cfg.Root, []byte{}, client.CreateOptions{}); err != nil {
 		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing, writable one", err)
 	}
+	r.ledger.add(r.cfg.Root, nil)
 	for i := range r.cfg.Copies {
 		p := &player{run: r, index: i, root: r.cfg.Root, sessions: map[int]*connection{}, writes: newFifo[*step]()}
 		if r.cfg.Copies > 1 {
@@ -136,6 +138,7 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 			if _, err := c.CreateWith(ctx, p.root, []byte{}, client.CreateOptions{}); err != nil {
 				return true, fmt.Errorf("create the root of a copy: %w", err)
 			}
+			r.ledger.add(p.root, nil)
 		}
 		r.players = append(r.players, p)
 	}
@@ -146,9 +149,10 @@ func (r *run) deleteRoot(ctx context.Context) error {
 	c, err := r.connect(ctx, r.cfg.Servers, 0, nil)
 	if err == nil {
 		defer func() { _ = c.Close() }()
-		_, err = c.DeleteTree(ctx, r.cfg.Root, client.DeleteTreeOptions{
-			Progress: func(deleted int) { r.cfg.Progress.Show("cleaning up: %d nodes deleted", deleted) },
-		})
+		err = r.ledger.deleteAll(ctx, c, func(deleted int) { r.cfg.Progress.Show("cleaning up: %d nodes deleted", deleted) })
+	}
+	if errors.Is(err, errForeignNodes) {
+		return fmt.Errorf("%s remains on the server: %w; inspect them before you delete it", r.cfg.Root, err)
 	}
 	if err != nil {
 		return fmt.Errorf("delete the nodes of the replay: %w; remove them with `%s`", err, r.cfg.CleanupCommand())
