@@ -252,18 +252,8 @@ func (f *flags) write(c *cobra.Command, results []*load.Result) error {
 	for _, r := range results {
 		r.ServerVersion = cmp.Or(r.ServerVersion, version)
 	}
-	w := c.OutOrStdout()
-	if f.json != "-" {
-		if err := load.WriteTextWithin(w, results, screen.Width(w)); err != nil {
-			return err
-		}
-	}
-	if f.json != "" {
-		if err := writeJSON(c, f.json, results); err != nil {
-			return err
-		}
-	}
-	return writePage(c, page.OfResults(results), f.html, f.png)
+	table := func(w io.Writer, width int) error { return load.WriteTextWithin(w, results, width) }
+	return f.output(c, table, results, page.OfResults(results))
 }
 
 // second is the unit of the figures that start-up prints.

@@ -6,14 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/internal/diff"
-	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 func diffCommand() *cobra.Command {
@@ -49,24 +46,17 @@ func (f *flags) diff(c *cobra.Command, files []string) error {
 	if err := errors.Join(f.checkResultFiles(c), f.checkNotInput(files)); err != nil {
 		return wrongUse(err)
 	}
-	a, errA := diff.Read(files[0])
-	b, errB := diff.Read(files[1])
+	a, errA := readResults(c, files[0], diff.Read)
+	b, errB := readResults(c, files[1], diff.Read)
 	if err := errors.Join(errA, errB); err != nil {
 		return errors.New(messages.PrintableLines(err.Error()))
 	}
 	d := diff.Of(a, b)
-	if w := c.OutOrStdout(); !slices.ContainsFunc([]string{f.json, f.html, f.png}, userfile.IsStdout) {
-		if err := d.WriteText(w, screen.Width(w)); err != nil {
-			return err
-		}
-	}
-	if err := writeJSON(c, f.json, d); err != nil {
-		return err
-	}
 	if len(d.Changes) == 0 {
-		return fmt.Errorf("%s and %s have no metric in common: compare two runs of the same scenario that received answers", d.A.File, d.B.File)
+		return errors.Join(f.output(c, d.WriteText, d, nil),
+			fmt.Errorf("%s and %s have no metric in common: compare two runs of the same scenario that received answers", d.A.File, d.B.File))
 	}
-	return writePage(c, d.Page(), f.html, f.png)
+	return f.output(c, d.WriteText, d, d.Page())
 }
 
 // checkNotInput rejects an output file that is one of the files to compare.

@@ -38,7 +38,7 @@ func TestDiffOfTwoRuns(t *testing.T) {
 		"diff a.json":                      "expected two result files",
 		"diff a.json missing.json":         "missing.json",
 		"diff a.json .":                    "it is a directory",
-		"diff a.json diff.png":             "read diff.png: invalid JSON",
+		"diff a.json diff.png":             "diff.png is a PNG image",
 		"diff a.json other.json":           "no metric in common",
 		"diff a.json b.json --json b.json": "one of the files to compare",
 		"compare a.json b.json":            "troupe bench diff",

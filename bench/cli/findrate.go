@@ -97,7 +97,7 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 		return err
 	}
 	out := c.OutOrStdout()
-	if f.json == "-" { // standard output carries the JSON, so the steps count as progress
+	if f.stdoutTaken() { // the steps then count as progress
 		if out = c.ErrOrStderr(); f.quiet {
 			out = io.Discard
 		}

@@ -45,7 +45,7 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	}
 	var files []merge.File
 	for _, name := range names {
-		file, err := merge.Read(name)
+		file, err := readResults(c, name, merge.Read)
 		if err != nil {
 			return errors.New(messages.Printable(err.Error()))
 		}
@@ -53,7 +53,7 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	}
 	results, err := merge.Files(files)
 	if err != nil {
-		return err
+		return errors.New(messages.Printable(err.Error()))
 	}
 	failed := f.write(c, results)
 	for _, r := range results {

@@ -23,7 +23,6 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/replay"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
-	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -133,13 +132,12 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 
 func (f *replayFlags) writeReport(c *cobra.Command, report *replay.Report) error {
 	results := []*load.Result{report.Result}
-	if w := c.OutOrStdout(); !userfile.IsStdout(f.json) {
-		if err := load.WriteTextWithin(w, results, screen.Width(w)); err != nil {
+	text := func(w io.Writer, width int) error {
+		if err := load.WriteTextWithin(w, results, width); err != nil {
 			return err
 		}
-		if _, err := io.WriteString(w, report.Text()); err != nil {
-			return err
-		}
+		_, err := io.WriteString(w, report.Text())
+		return err
 	}
-	return errors.Join(writeJSON(c, f.json, []*replay.Report{report}), writePage(c, page.OfResults(results), f.html, f.png))
+	return f.output(c, text, []*replay.Report{report}, page.OfResults(results))
 }

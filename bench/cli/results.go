@@ -7,10 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
@@ -31,6 +35,37 @@ func (f *flags) checkResultFiles(c *cobra.Command) error {
 		return resultFile(c, name, kind).Check()
 	}
 	return errors.Join(check(f.json, userfile.JSON), check(f.html, userfile.HTML), check(f.png, userfile.PNG))
+}
+
+// readResults opens a file of results, which may be compressed or have been saved on Windows, and passes its text to read.
+func readResults[T any](c *cobra.Command, name string, read func(name string, in io.Reader) (T, error)) (none T, err error) {
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		return none, fmt.Errorf("read %s: it is a directory; specify a JSON file, such as %s", name, filepath.Join(name, "results.json"))
+	}
+	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin()}.Open(c.Context(), userfile.JSON)
+	if err != nil {
+		return none, fmt.Errorf("read the results: %w", err)
+	}
+	defer in.Close()
+	return read(in.Name, messages.NewTextReader(in.Reader(c.Context())))
+}
+
+// stdoutTaken reports whether --json, --html or --png replaces the text on standard output.
+func (f *flags) stdoutTaken() bool {
+	return userfile.IsStdout(f.json) || userfile.IsStdout(f.html) || userfile.IsStdout(f.png)
+}
+
+// output writes the results in every requested format, even if one of them fails. The text comes last, because a closed pipe may end
+// the process. The page may be nil.
+func (f *flags) output(c *cobra.Command, text func(w io.Writer, width int) error, results any, p *page.Page) error {
+	err := writeJSON(c, f.json, results)
+	if p != nil {
+		err = errors.Join(err, writePage(c, p, f.html, f.png))
+	}
+	if w := c.OutOrStdout(); !f.stdoutTaken() {
+		err = errors.Join(err, text(w, screen.Width(w)))
+	}
+	return err
 }
 
 // writeResult writes to a file, or to standard output for "-". It does nothing if name is "".

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/internal/workload"
-	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // runFlags are the flags of `bench run`.
@@ -134,12 +133,14 @@ func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Wo
 		err = errors.Join(err, r.RateErr())
 	}
 	out := c.OutOrStdout()
-	if userfile.IsStdout(f.json) || userfile.IsStdout(f.html) || userfile.IsStdout(f.png) {
+	if f.stdoutTaken() {
 		out = c.ErrOrStderr()
 	}
 	err = errors.Join(err, f.write(c, report.Results))
-	_, printErr := io.WriteString(out, summary.String())
-	return errors.Join(err, printErr, report.Err())
+	if _, printErr := io.WriteString(out, summary.String()); err == nil {
+		err = printErr
+	}
+	return errors.Join(err, report.Err())
 }
 
 func listWorkloads(out io.Writer) error {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
-	"github.com/troupekeeper/troupe/bench/internal/merge"
 )
 
 // pacedWorkload writes a workload with two measured phases, and returns its file name. The settings apply to the second phase.
@@ -40,7 +39,7 @@ func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "paced/second: the rate was not reached") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	saved, err := merge.Read(file)
+	saved, err := readSaved(t, file)
 	if err != nil {
 		t.Fatal(err)
 	}

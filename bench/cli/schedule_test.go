@@ -17,7 +17,6 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
-	"github.com/troupekeeper/troupe/bench/internal/merge"
 )
 
 func TestParseStart(t *testing.T) {
@@ -129,9 +128,9 @@ func TestTwoProcessesStartTogetherAndMerge(t *testing.T) {
 			if out, err := execute("merge", a, b, "--json", total, "--html", total+".html", "--png", total+".png"); err != nil {
 				t.Fatal(err, out)
 			}
-			fileA, errA := merge.Read(a)
-			fileB, errB := merge.Read(b)
-			merged, err := merge.Read(total)
+			fileA, errA := readSaved(t, a)
+			fileB, errB := readSaved(t, b)
+			merged, err := readSaved(t, total)
 			if err := errors.Join(errA, errB, err); err != nil {
 				t.Fatal(err)
 			}

@@ -33,7 +33,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 		}
 		for _, l := range summary.Rows(r.Latency, r.Answers) {
 			t.Rows = append(t.Rows, slices.Concat([]string{
-				r.Scenario, l.Op, figure.Count(float64(r.Sessions)), figure.Count(float64(r.Window)),
+				messages.Printable(r.Scenario), messages.Printable(l.Op), figure.Count(float64(r.Sessions)), figure.Count(float64(r.Window)),
 				figure.Count(float64(l.Count)), figure.Count(float64(l.Count) / max(r.Seconds, 1e-9)),
 			}, summary.Percentiles(l, figure.US, 50, 99, 99.9, 100)))
 		}
@@ -42,7 +42,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	if err := t.Write(w, width); err != nil {
 		return err
 	}
-	_, err := io.WriteString(w, wrap(notes.String(), width))
+	_, err := io.WriteString(w, wrap(messages.PrintableLines(notes.String()), width))
 	return err
 }
 

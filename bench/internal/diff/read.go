@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/load"
@@ -17,16 +15,8 @@ import (
 var errUnknownFormat = errors.New("the JSON holds no benchmark results")
 
 // Read reads a file that troupe bench wrote. The file may hold several JSON documents, which count as repetitions of the run.
-func Read(name string) (*Run, error) {
-	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		return nil, fmt.Errorf("read %s: it is a directory; specify a JSON file, such as %s", name, filepath.Join(name, "results.json"))
-	}
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, fmt.Errorf("read the results: %w", err)
-	}
-	defer func() { _ = file.Close() }()
-	r, err := decode(name, file)
+func Read(name string, in io.Reader) (*Run, error) {
+	r, err := decode(name, in)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w; specify a file written by `troupe bench SCENARIO --json FILE` or `troupe bench compare`", name, err)
 	}

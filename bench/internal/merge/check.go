@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"slices"
 	"time"
 
@@ -20,8 +20,8 @@ type File struct {
 }
 
 // Read reads a file that --json wrote.
-func Read(name string) (File, error) {
-	data, err := os.ReadFile(name)
+func Read(name string, in io.Reader) (File, error) {
+	data, err := io.ReadAll(in)
 	if err != nil {
 		return File{}, fmt.Errorf("read the results: %w", err)
 	}
