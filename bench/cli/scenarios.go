@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"strconv"
@@ -217,17 +218,7 @@ sessions on the next server in the list. The run fails if a session or an acknow
 
 // writeFailOver prints the report in each form that was asked for.
 func (f *flags) writeFailOver(c *cobra.Command, report *failover.Report) error {
-	if f.json != "-" {
-		if err := report.WriteText(c.OutOrStdout()); err != nil {
-			return err
-		}
-	}
-	if f.json != "" {
-		if err := writeJSON(c, f.json, report); err != nil {
-			return err
-		}
-	}
-	return writePage(c, page.OfFailOver(report), f.html, f.png)
+	return f.output(c, func(w io.Writer, _ int) error { return report.WriteText(w) }, report, page.OfFailOver(report))
 }
 
 func fillCommand() *cobra.Command {

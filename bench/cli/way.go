@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/scenario"
-	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/way"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -82,17 +81,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	}
 	report.Result.ServerVersion = version
 	defer f.printCleanupHint(c)
-	if f.json != "-" {
-		if err := report.WriteText(c.OutOrStdout(), screen.Width(c.OutOrStdout())); err != nil {
-			return err
-		}
-	}
-	if f.json != "" {
-		if err := writeJSON(c, f.json, report); err != nil {
-			return err
-		}
-	}
-	return errors.Join(report.Result.Err(), report.Result.RateErr())
+	return errors.Join(f.output(c, report.WriteText, report, nil), report.Result.Err(), report.Result.RateErr())
 }
 
 // adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the ports of the servers

@@ -51,7 +51,8 @@ func TestEditedAndJoinedRecordings(t *testing.T) {
 	if report, err := play(t, cfg, "\ufeff"+headerLine+"\r\n"+createLine+"\n"); err != nil || report.Answers != 1 {
 		t.Errorf("a byte order mark and empty lines give %v", err)
 	}
-	if _, err := play(t, cfg, strings.Repeat(headerLine+createLine, 2)); err == nil || !strings.Contains(err.Error(), "line 3 starts another") {
+	_, err := play(t, cfg, strings.Repeat(headerLine+createLine, 2))
+	if err == nil || !strings.Contains(err.Error(), "line 3 starts another") {
 		t.Errorf("joined recordings give %v", err)
 	}
 }
