@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 )
 
 // noAnswer replaces the value of a measurement that received no answer.
 const noAnswer = "no answer"
-
-// maxForeignCores is the CPU usage of other programs above which a measurement counts as disturbed.
-const maxForeignCores = 0.3
 
 // Attempt identifies one measurement of one subject.
 type Attempt struct {
@@ -59,7 +58,7 @@ func (c *Comparison) Warnings() []string {
 	var disturbed []Attempt
 	highest := 0.0
 	for _, s := range c.Samples {
-		if cores, ok := sampleForeign(s); ok && cores > maxForeignCores {
+		if cores, ok := sampleForeign(s); ok && cores > bystander.MaxCores {
 			disturbed, highest = append(disturbed, s.attempt()), max(highest, cores)
 		}
 	}
@@ -67,7 +66,7 @@ func (c *Comparison) Warnings() []string {
 		listAttempts("warning: these measurements received no answer in time and are not part of any median or ratio; "+
 			"repeat the run with a longer --measure:", c.unanswered()),
 		listAttempts(fmt.Sprintf("warning: these measurements were disturbed, because other programs used more than %.1f CPU cores "+
-			"(up to %.2f); repeat the run on a quiet machine:", maxForeignCores, highest), disturbed))
+			"(up to %.2f); repeat the run on a quiet machine:", bystander.MaxCores, highest), disturbed))
 }
 
 // listAttempts returns the heading and one line per measure, such as "  get w32 c8: Troupe in round 1, 3". It returns nil for no attempts.

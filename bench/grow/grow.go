@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -135,7 +136,7 @@ func (g *grower) note(text string) {
 const (
 	// quietCores is how many processors other programs may keep busy during a
 	// run that counts as quiet.
-	quietCores = 0.3
+	quietCores = bystander.MaxCores
 	// quietSeconds is the length of a run from which on that can be told.
 	quietSeconds = 0.5
 )

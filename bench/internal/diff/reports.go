@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/grow"
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 )
 
@@ -153,7 +154,7 @@ func (r *Run) addSearch(s *findrate.Report) {
 		unpaced := *step.Result
 		unpaced.Rate, unpaced.Window = 0, 0 // Both change from step to step.
 		r.addLoad(group, &unpaced)
-		if step.Result.ForeignCores > maxForeignCores {
+		if step.Result.ForeignCores > bystander.MaxCores {
 			r.warn("the %s was disturbed by other programs; repeat the run", group)
 		}
 	}

@@ -10,13 +10,11 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
 const mebibyte = 1 << 20
-
-// maxForeignCores is the CPU usage of other programs above which a result counts as disturbed.
-const maxForeignCores = 0.3
 
 // addResults adds the results of scenarios and workloads. Results with the same name and the same load are repetitions. If a name occurs
 // with different loads, each load forms a group of its own.
@@ -33,7 +31,7 @@ func (r *Run) addResults(results []*load.Result) {
 		r.addLoad(group, result)
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
-		if !result.Disturbed && result.ForeignCores > maxForeignCores { // Earlier releases do not record warnings.
+		if !result.Disturbed && result.ForeignCores > bystander.MaxCores { // Earlier releases do not record warnings.
 			r.warn("%s was disturbed: other programs used %.2f CPU cores; repeat the run", group, result.ForeignCores)
 		}
 		for _, text := range result.Warnings {
