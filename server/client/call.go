@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -26,62 +27,121 @@ type Call struct {
 	watch   watchKind            // what to remember when the call succeeds
 	removes messages.WatcherType // what to forget then
 	path    string               // of the node, as the server knows it; only with one of the two
+
+	outcome Outcome      // set with Err
+	decoder jute.Decoder // reads Body; it is a field so that it needs no allocation
+	lookup  pathWatch    // the request of lookUp, for the same reason
+
+	urgent     bool      // the request overtakes queued requests
+	credential *authCall // set if the call is that authCall
+	pooled     bool      // the call is from callPool: Done receives a value instead of being closed
+	abandoned  bool      // the caller of a pooled call has stopped waiting, so it cannot be reused
+
+	// The mutex of the Client guards the remaining fields.
+	ctx        context.Context // nil after the request was written
+	canceled   <-chan struct{} // ctx.Done(); methods of the caller's context must not be called under the mutex
+	budget     *budget
+	frame      []byte // the encoded request, until it is written
+	size       int    // of the request in bytes, without the length prefix
+	written    bool
+	list       *callList
+	prev, next *Call
 }
 
-// Wait waits for the reply or the end of ctx, which leaves the request on its way.
+// Wait waits for the reply or the end of ctx. The end of ctx does not withdraw the request, so its outcome is then unknown.
 func (c *Call) Wait(ctx context.Context) error {
-	select {
-	case <-c.Done:
+	if c.finishedBefore(ctx.Done()) {
 		return c.Err
-	default:
 	}
-	select {
-	case <-c.Done:
-		return c.Err
-	case <-ctx.Done():
-		return fmt.Errorf("no reply yet: %w", ctx.Err())
-	}
+	return fmt.Errorf("no reply yet: %w", ctx.Err())
 }
 
 // Decoder reads the reply's record.
 func (c *Call) Decoder() jute.Decoder { return jute.NewDecoder(c.Body) }
 
+// finish completes a call with the server's reply. The call must not be used afterwards, because its caller may reuse it.
 func (c *Call) finish(err error) {
-	c.Err = err
-	close(c.Done)
+	outcome := OutcomeDone
+	if c.Rejection == nil {
+		outcome = outcomeOfCode(c.Header.Err)
+	}
+	c.end(err, outcome)
 }
 
-// Send puts a request on its way and returns at once. rec may be nil. Paths in it are the server's: no chroot is
-// added, and no watch that it sets is renewed after a reconnect. Each Call is answered in the order of sending.
+// fail completes a call without a usable reply, so that OutcomeOf(c.Err) returns outcome. ErrClosed stays unwrapped because programs may
+// compare it with ==.
+func (c *Call) fail(err error, outcome Outcome) {
+	if err != ErrClosed { //nolint:errorlint // see above
+		err = &outcomeError{err, outcome}
+	}
+	c.end(err, outcome)
+}
+
+// failCanceled completes a call whose context ended before the request was written.
+func (c *Call) failCanceled(cause error) { c.fail(fmt.Errorf("not sent: %w", cause), OutcomeNotSent) }
+
+func (c *Call) end(err error, outcome Outcome) {
+	c.Err, c.outcome = err, outcome
+	if c.pooled {
+		c.Done <- struct{}{}
+	} else {
+		close(c.Done)
+	}
+}
+
+// dropFrame releases the encoded request. A pooled call keeps a small buffer for its next request.
+func (c *Call) dropFrame() {
+	if !c.pooled || cap(c.frame) > maxPooledFrame {
+		c.frame = nil
+	}
+}
+
+const maxPooledFrame = 1024
+
+// callPool holds the calls of the most frequent reads.
+var callPool = sync.Pool{New: func() any { return &Call{Done: make(chan struct{}, 1), pooled: true} }}
+
+// recycle returns a call to callPool, unless its reply may still arrive.
+func (c *Call) recycle() {
+	if !c.abandoned {
+		*c = Call{Done: c.Done, frame: c.frame, pooled: true}
+		callPool.Put(c)
+	}
+}
+
+// Send queues a request and returns without waiting for the reply. rec may be nil. Paths in it are the server's: no chroot is added, and a
+// watch that it sets is not restored after a reconnect. Replies arrive in the order of sending, and no request is retried.
+//
+// Send blocks only if the server falls far behind: while 64 MiB of its requests are unwritten, or 262,144 (or Options.MaxPending, if set)
+// have no reply. It never blocks while OnEvent is running.
 func (c *Client) Send(op messages.OpCode, rec Record) *Call {
-	call := &Call{Op: op, Done: make(chan struct{})}
-	c.submit(call, rec)
+	call, b := &Call{Op: op, Done: make(chan struct{})}, &c.sends
+	if op == messages.OpCloseSession { // closing must not wait for a stalled server
+		b = nil
+	}
+	c.submit(context.Background(), b, call, rec)
 	return call
 }
 
-// submit appends the request to what the writer sends next.
-func (c *Client) submit(call *Call, rec Record) {
-	if before := c.opts.BeforeWrite; before != nil && call.Op.IsWrite() && call.Op != messages.OpCloseSession {
-		if err := before(call.Op); err != nil {
-			call.finish(err)
-			return
-		}
-	}
-	c.mu.Lock()
-	if c.final != nil {
-		err := c.final
-		c.mu.Unlock()
-		call.finish(err)
-		return
-	}
-	if c.xid++; c.xid <= 0 { // after the largest number the count starts again: negative ones have a meaning
-		c.xid = 1
-	}
-	call.Header.Xid = c.xid
-	c.out = appendRequest(c.out, jute.RequestHeader{Xid: c.xid, Op: call.Op}, rec)
-	c.pending = append(c.pending, call)
-	c.mu.Unlock()
-	c.wakeWriter()
+// send is Send for methods that pipeline requests. The request is not written after ctx has ended.
+func (c *Client) send(ctx context.Context, op messages.OpCode, rec Record) *Call {
+	call := &Call{Op: op, Done: make(chan struct{})}
+	c.submit(ctx, &c.calls, call, rec)
+	return call
+}
+
+// sendUnbounded is Send for the client's own requests. It never blocks, and the request keeps its position in the queue.
+func (c *Client) sendUnbounded(op messages.OpCode, rec Record) *Call {
+	call := &Call{Op: op, Done: make(chan struct{})}
+	c.submit(context.Background(), nil, call, rec)
+	return call
+}
+
+// sendUrgent is sendUnbounded for requests that keep the session alive. The request overtakes those that have not been written.
+func (c *Client) sendUrgent(op messages.OpCode, rec Record) *Call {
+	call := &Call{Op: op, Done: make(chan struct{}), urgent: true}
+	c.submit(context.Background(), nil, call, rec)
+	return call
 }
 
 func appendRequest(dst []byte, h jute.RequestHeader, rec Record) []byte {
@@ -93,54 +153,78 @@ func appendRequest(dst []byte, h jute.RequestHeader, rec Record) []byte {
 	return jute.EndFrame(dst, start)
 }
 
-// do sends a request about the node at path (as the caller wrote it), waits, and decodes the reply. decode may be
-// nil.
+// do sends a request about the node at path (as the caller wrote it), waits, and decodes the reply. decode may be nil. It applies
+// Options.RetryReads.
 func (c *Client) do(ctx context.Context, call *Call, path string, rec Record, decode func(*jute.Decoder)) error {
-	if err := ctx.Err(); err != nil {
-		return &Error{Op: call.Op, Path: path, Err: err}
+	attempt := func() error {
+		if !call.pooled {
+			call.Done = make(chan struct{})
+		}
+		call.written, call.Header, call.Rejection = false, jute.ReplyHeader{}, nil
+		c.submit(ctx, &c.calls, call, rec)
+		return c.await(ctx, call, path, decode)
 	}
-	call.Done = make(chan struct{})
-	c.submit(call, rec)
-	return c.await(ctx, call, path, decode)
+	if c.opts.RetryReads && repeatable(call.Op) {
+		return c.Retry(ctx, attempt)
+	}
+	return attempt()
 }
 
-// await waits for the reply to a request about the node at path, and decodes it.
+// await waits for the reply to a request about the node at path, and decodes it. If ctx ends before the request is written, the request
+// is withdrawn.
 func (c *Client) await(ctx context.Context, call *Call, path string, decode func(*jute.Decoder)) error {
-	err := call.Wait(ctx)
-	if err == nil && decode != nil {
-		d := call.Decoder()
-		if decode(&d); d.Err() != nil {
-			err = fmt.Errorf("%w: reply of %d bytes: %w", ErrProtocol, len(call.Body), d.Err())
+	if !call.finishedBefore(ctx.Done()) {
+		if !c.withdraw(call, ctx.Err()) {
+			call.abandoned = true
+			return &Error{Op: call.Op, Path: path, Err: fmt.Errorf("no reply yet: %w", ctx.Err()), outcome: OutcomeUnknown}
 		}
+		<-call.Done
 	}
-	if err != nil {
-		return call.failure(path, err)
+	if call.Err != nil {
+		return &Error{Op: call.Op, Path: path, Err: call.Err, Rejection: call.Rejection, outcome: call.outcome}
+	}
+	if decode != nil {
+		call.decoder = call.Decoder()
+		decode(&call.decoder)
+		if err := call.decoder.Err(); err != nil {
+			err = fmt.Errorf("%w: reply of %d bytes: %w", ErrProtocol, len(call.Body), err)
+			return &Error{Op: call.Op, Path: path, Err: err, outcome: OutcomeUnknown}
+		}
 	}
 	return nil
 }
 
-// failure returns the error for a call about the node at path. If the caller stopped waiting, the reply may still arrive concurrently.
-func (c *Call) failure(path string, err error) *Error {
-	failed := &Error{Op: c.Op, Path: path, Err: err}
+// finishedBefore waits until the call is finished or canceled is closed, and reports whether the call is finished.
+func (c *Call) finishedBefore(canceled <-chan struct{}) bool {
+	if canceled == nil {
+		<-c.Done
+		return true
+	}
 	select {
 	case <-c.Done:
-		if errors.Is(err, c.Err) {
-			failed.Rejection = c.Rejection
-		}
-	default:
+		return true
+	case <-canceled:
+		return isClosed(c.Done)
 	}
-	return failed
 }
 
-// serverPath puts the chroot in front of path.
+// serverPath puts the chroot in front of path. A relative path stays invalid, because it would otherwise name a sibling of the chroot.
 func (c *Client) serverPath(path string) string {
-	if c.opts.Chroot == "" {
+	if c.opts.Chroot == "" || path != "" && path[0] != '/' {
 		return path
 	}
 	if path == messages.RootPath {
 		return c.opts.Chroot
 	}
 	return c.opts.Chroot + path
+}
+
+// createPath is serverPath for a node to create. The sequential node "/" is a child of the chroot, not a sibling.
+func (c *Client) createPath(path string, mode Mode) string {
+	if mode.sequential() && (path == messages.RootPath || path == "") && c.opts.Chroot != "" {
+		return c.opts.Chroot + "/"
+	}
+	return c.serverPath(path)
 }
 
 // clientPath takes the chroot away again. A path outside of it stays as it is.
@@ -170,6 +254,16 @@ func MultiRecord(ops []jute.MultiOp) Record { return multiRecord(ops) }
 type multiRecord []jute.MultiOp
 
 func (r multiRecord) Append(dst []byte) []byte { return jute.AppendMulti(dst, r) }
+
+// pathWatch is jute.PathWatch without the copy of the path.
+type pathWatch struct {
+	path  string
+	watch bool
+}
+
+func (r *pathWatch) Append(dst []byte) []byte {
+	return jute.AppendBool(jute.AppendString(dst, r.path), r.watch)
+}
 
 type setWatchesRecord struct {
 	op  messages.OpCode

@@ -32,8 +32,7 @@ type Client struct {
 	timeout  time.Duration // as the server granted it
 	last     messages.Zxid // the newest zxid seen in a reply
 	xid      int32
-	out      []byte  // whole frames that the writer has not taken
-	pending  []*Call // without reply yet, oldest first
+	out      []byte // frames that the writer sends before any queued request
 	authing  []*authCall
 	auths    []Auth // accepted credentials, to be repeated
 	watches  watchTable
@@ -41,6 +40,8 @@ type Client struct {
 	plain    map[string]bool // servers without the operations for large trees
 	closing  bool            // closeSession is on its way: the end of the connection is expected
 	final    error           // why the client is of no more use
+
+	requests
 }
 
 // authCall is a credential on its way. Its replies have an xid of their own and may overtake others.
@@ -67,6 +68,7 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 	if c.writable = c.session != 0; !c.writable {
 		c.password = make([]byte, messages.PasswordLength)
 	}
+	c.initRequests()
 	go c.run(running)
 	select {
 	case <-c.ready:
@@ -214,19 +216,9 @@ func (c *Client) setState(s State) {
 // server refuses it, which costs the connection but not the session.
 func (c *Client) AddAuth(ctx context.Context, scheme string, auth []byte) error {
 	call := &authCall{Call: Call{Op: messages.OpAuth, Done: make(chan struct{})}, auth: Auth{scheme, auth}}
-	c.mu.Lock()
-	if err := c.final; err != nil {
-		c.mu.Unlock()
-		return &Error{Op: call.Op, Err: err}
-	}
-	c.out = appendAuth(c.out, call.auth)
-	c.authing = append(c.authing, call)
-	c.mu.Unlock()
-	c.wakeWriter()
-	if err := call.Wait(ctx); err != nil {
-		return &Error{Op: call.Op, Err: err}
-	}
-	return nil
+	call.credential = call
+	c.submit(ctx, nil, &call.Call, &jute.AuthPacket{Scheme: scheme, Auth: auth})
+	return c.await(ctx, &call.Call, "", nil)
 }
 
 // Credentials are those that the server has accepted, for another session of the same user.

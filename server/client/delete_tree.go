@@ -143,7 +143,7 @@ func (d *treeDeletion) send(ctx context.Context) {
 	for i, path := range d.batch.paths {
 		ops[i] = DeleteOp(d.c.serverPath(path), -1)
 	}
-	d.batch.call = d.c.Send(messages.OpMulti, ops)
+	d.batch.call = d.c.send(ctx, messages.OpMulti, ops)
 	d.sent, d.ahead = append(d.sent, d.batch), d.ahead+len(d.batch.paths)
 	d.batch = deleteBatch{}
 }
@@ -180,13 +180,13 @@ func (d *treeDeletion) finish(ctx context.Context) {
 func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool) {
 	calls := make([]*Call, len(paths))
 	for i, path := range paths {
-		calls[i] = d.c.Send(messages.OpDelete, &jute.PathVersion{Path: d.c.serverPath(path), Version: -1})
+		calls[i] = d.sendDelete(ctx, path)
 	}
 	for i, call := range calls {
 		err := d.c.await(ctx, call, paths[i], nil)
 		for l := (losses{}); l.shouldRetry(err); {
 			unsure = true
-			err = d.c.await(ctx, d.c.Send(messages.OpDelete, &jute.PathVersion{Path: d.c.serverPath(paths[i]), Version: -1}), paths[i], nil)
+			err = d.c.await(ctx, d.sendDelete(ctx, paths[i]), paths[i], nil)
 		}
 		switch {
 		case RejectionOf(err) != nil:
@@ -202,4 +202,8 @@ func (d *treeDeletion) oneByOne(ctx context.Context, paths []string, unsure bool
 			d.failed = cmp.Or(d.failed, err)
 		}
 	}
+}
+
+func (d *treeDeletion) sendDelete(ctx context.Context, path string) *Call {
+	return d.c.send(ctx, messages.OpDelete, &jute.PathVersion{Path: d.c.serverPath(path), Version: AnyVersion})
 }

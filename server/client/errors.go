@@ -9,7 +9,7 @@ import (
 
 // Errors that arise in the client. What a server answers is a messages.ErrCode; errors.Is finds it.
 var (
-	ErrConnectionLoss = errors.New("connection lost")                  // a write may or may not have been carried out
+	ErrConnectionLoss = errors.New("connection lost")                  // a write may have been applied; see OutcomeOf
 	ErrClosed         = errors.New("the client is closed")             // by Close or Abandon
 	ErrNoServer       = errors.New("no server is available")           // all were tried
 	ErrProtocol       = errors.New("protocol error")                   // the peer sent what a server never sends
@@ -17,8 +17,12 @@ var (
 	ErrAuthFailed     = error(messages.ErrAuthFailed)                  // a credential was refused
 	ErrClosedByServer = errors.New("the server closed the connection") // in a handshake: it has no leader, or no room
 	ErrHTTP           = errors.New("this port serves HTTP")            // it is the server's for its commands, or somebody else's
-	errTooLarge       = errors.New("reply too large")                  // see Options.MaxReply
 )
+
+// ErrTooLarge means that a request exceeds Options.MaxRequest or the server's jute.maxbuffer, or that a reply exceeds Options.MaxReply.
+// Other calls are not affected, and the request is not retried. If the server's limit was exceeded, the server has closed the connection,
+// so the error also matches ErrConnectionLoss.
+var ErrTooLarge = errors.New("too large")
 
 // ErrUnfit tells of a server that answers, but not to this client as it is set up. The errors below, ErrHTTP and what keeps this side from
 // logging in are its reasons; it is one of ErrNoServer.
@@ -41,6 +45,8 @@ type Error struct {
 	Err  error
 
 	Rejection *messages.Rejection // nil unless a custom stage caused the failure; see RejectionOf
+
+	outcome Outcome // 0 leaves it to Err
 }
 
 // Error implements error. If a custom stage gave a reason, the text ends with the stage and the reason.

@@ -7,7 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// CreateOp is a create for Multi.
+// CreateOp is a create for Multi. It ignores CreateOptions.Parents.
 func CreateOp(path string, data []byte, o CreateOptions) jute.MultiOp {
 	return jute.MultiOp{Op: o.Mode.op(false), Record: createRequest(path, data, o)}
 }
@@ -46,7 +46,7 @@ func (c *Client) Multi(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiRe
 	}
 	for i, r := range results {
 		if r.Op == messages.OpError && r.Err != messages.ErrOK && i < len(ops) {
-			return results, &Error{Op: ops[i].Op, Path: opPath(ops[i]), Err: r.Err}
+			return results, &Error{Op: ops[i].Op, Path: opPath(ops[i]), Err: r.Err, outcome: OutcomeDone}
 		}
 	}
 	return results, nil
@@ -79,7 +79,7 @@ func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.Multi
 func (c *Client) moved(o jute.MultiOp) jute.MultiOp {
 	switch r := o.Record.(type) {
 	case jute.CreateRequest:
-		r.Path = c.serverPath(r.Path)
+		r.Path = c.createPath(r.Path, Mode(r.Flags))
 		o.Record = r
 	case jute.PathVersion:
 		r.Path = c.serverPath(r.Path)

@@ -32,6 +32,15 @@ type Options struct {
 	Auth      []Auth        // credentials to present on each connection
 	MaxReply  int           // the largest frame taken from a server, in bytes; 0 means 64 MiB
 
+	// RetryReads repeats a read after a connection loss, until its context or the session ends. It does not apply to Send.
+	RetryReads bool
+	// MaxPending limits the requests without a reply; further callers wait until their context ends. They also wait while 16 MiB of requests
+	// are unwritten. 0 means DefaultMaxPending. Send has a separate limit.
+	MaxPending int
+	// MaxRequest is the size in bytes above which a request fails with ErrTooLarge without being sent. Set it to the servers'
+	// jute.maxbuffer. A negative value means no limit. 0 means that setting's default (1,048,575) for Dial, and no limit for Connect.
+	MaxRequest int
+
 	// NoReasons makes the client send exactly ZooKeeper's handshake, and not ask for the reasons of rejections. Errors then
 	// do not name the custom stage that rejected a request; see RejectionOf.
 	NoReasons bool
@@ -142,6 +151,9 @@ func (o Options) complete() (Options, error) {
 	}
 	if o.MaxReply == 0 {
 		o.MaxReply = DefaultMaxReply
+	}
+	if o.MaxPending < 0 {
+		return o, fmt.Errorf("options: MaxPending is %d; it must be positive, or 0 for the default", o.MaxPending)
 	}
 	if o.OnEvent == nil {
 		o.OnEvent = func(Event) {}

@@ -137,7 +137,7 @@ func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Pa
 func (c *Client) stats(ctx context.Context, parent string, names []string) ([]Child, error) {
 	calls := make([]*Call, len(names))
 	for i, name := range names {
-		calls[i] = c.Send(messages.OpExists, &jute.PathWatch{Path: []byte(c.serverPath(messages.JoinPath(parent, name)))})
+		calls[i] = c.send(ctx, messages.OpExists, &pathWatch{path: c.serverPath(messages.JoinPath(parent, name))})
 	}
 	var list []Child
 	for i, call := range calls {

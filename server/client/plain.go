@@ -42,7 +42,7 @@ type losses struct{ connections, rounds int }
 // shouldRetry reports whether a request that failed with err should be retried.
 func (l *losses) shouldRetry(err error) bool {
 	switch {
-	case !errors.Is(err, ErrConnectionLoss):
+	case !errors.Is(err, ErrConnectionLoss), errors.Is(err, ErrTooLarge):
 		return false
 	case errors.Is(err, ErrNoServer):
 		l.rounds++

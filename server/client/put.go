@@ -31,7 +31,7 @@ func (c *Client) Put(ctx context.Context, r jute.PutRequest) (messages.Stat, err
 // SupportsGuards reports whether the current leader supports jute.Guard and jute.PutCreates, and whether it prevents a put from
 // decreasing counters. ZooKeeper closes the connection when it receives this request.
 func (c *Client) SupportsGuards(ctx context.Context) (bool, error) {
-	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath, Mode: jute.PutCreates}).Wait(ctx)
+	err := c.send(ctx, messages.OpPut, &jute.PutRequest{Path: messages.RootPath, Mode: jute.PutCreates}).Wait(ctx)
 	if errors.As(err, new(messages.ErrCode)) {
 		return errors.Is(err, messages.ErrNodeExists), nil
 	}

@@ -20,9 +20,13 @@ func (c *Client) GetW(ctx context.Context, path string) ([]byte, messages.Stat, 
 }
 
 func (c *Client) get(ctx context.Context, path string, watch watchKind) ([]byte, messages.Stat, error) {
-	var r jute.DataReply
-	err := c.lookUp(ctx, messages.OpGetData, path, watch, func(d *jute.Decoder) { r = jute.DecodeDataReply(d) })
-	return r.Data, r.Stat, err
+	var data []byte
+	var stat messages.Stat
+	err := c.lookUp(ctx, messages.OpGetData, path, watch, func(d *jute.Decoder) {
+		data, _ = d.View() // each reply has its own buffer, so the data needs no copy
+		stat = jute.DecodeStat(d)
+	})
+	return data, stat, err
 }
 
 // Exists reads a node's Stat. A missing node gives the error messages.ErrNoNode.
@@ -65,8 +69,12 @@ func (c *Client) children(ctx context.Context, op messages.OpCode, path string, 
 
 // lookUp sends a read that can set a watch.
 func (c *Client) lookUp(ctx context.Context, op messages.OpCode, path string, watch watchKind, decode func(*jute.Decoder)) error {
-	call := &Call{Op: op, watch: watch, path: c.serverPath(path)}
-	return c.do(ctx, call, path, &jute.PathWatch{Path: []byte(call.path), Watch: watch != noWatch}, decode)
+	call, _ := callPool.Get().(*Call)
+	call.Op, call.watch, call.path = op, watch, c.serverPath(path)
+	call.lookup = pathWatch{call.path, watch != noWatch}
+	err := c.do(ctx, call, path, &call.lookup, decode)
+	call.recycle()
+	return err
 }
 
 // ACL reads who may do what with a node, and its Stat.
@@ -115,7 +123,7 @@ func (c *Client) Config(ctx context.Context, watch bool) ([]byte, messages.Stat,
 		call.watch = dataWatch
 	}
 	var r jute.DataReply
-	err := c.do(ctx, call, call.path, &jute.PathWatch{Path: []byte(call.path), Watch: watch},
+	err := c.do(ctx, call, call.path, &pathWatch{call.path, watch},
 		func(d *jute.Decoder) { r = jute.DecodeDataReply(d) })
 	return r.Data, r.Stat, err
 }

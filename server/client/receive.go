@@ -30,14 +30,14 @@ func (c *Client) receive(frame []byte) error {
 		}
 		return nil
 	}
-	return c.reply(h, d.Rest())
+	return c.reply(h, d.Rest(), nil)
 }
 
 // rejectPending records why the calls without a reply are about to fail with ErrConnectionLoss.
 func (c *Client) rejectPending(r *messages.Rejection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, call := range c.pending {
+	for call := c.pending.head; call != nil; call = call.next {
 		call.Rejection = r
 	}
 }
@@ -87,16 +87,21 @@ func (c *Client) authReply(h jute.ReplyHeader) error {
 	return nil
 }
 
-// reply ends the oldest call; replies come in the order of the requests.
-func (c *Client) reply(h jute.ReplyHeader, body []byte) error {
+// reply finishes the oldest call; replies arrive in the order of the requests. discarded is the reason why body is missing, or nil.
+func (c *Client) reply(h jute.ReplyHeader, body []byte, discarded error) error {
 	c.mu.Lock()
-	if len(c.pending) == 0 || c.pending[0].Header.Xid != h.Xid {
+	call := c.pending.head
+	if call == nil || call.Header.Xid != h.Xid {
 		c.mu.Unlock()
 		return fmt.Errorf("%w: out-of-order reply to request %d", ErrProtocol, h.Xid)
 	}
-	call := c.pending[0]
-	c.pending[0] = nil
-	c.pending = c.pending[1:]
+	c.pending.remove(call)
+	call.budget.add(-1, 0)
+	wasAlone := call == c.sizes.alone
+	c.sizes.replied(call)
+	if c.queue.head != nil && (wasAlone || c.pending.head == nil) {
+		c.wakeWriter() // sizeCheck may have held back the queue
+	}
 	c.notePlain(call, h.Err)
 	if int64(h.Zxid) > 0 {
 		c.last = max(c.last, h.Zxid)
@@ -128,13 +133,18 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte) error {
 	if h.Err == messages.ErrSessionClosedNeedsAuth { // the session is gone, and who hears of it needn't close it
 		c.finish(fmt.Errorf("%w: %w", ErrAuthFailed, h.Err))
 	}
-	if h.Err != messages.ErrOK {
+	switch {
+	case h.Err != messages.ErrOK:
 		call.finish(h.Err)
-		return nil
-	}
-	call.finish(nil)
-	if call.Op == messages.OpCloseSession {
+	case discarded != nil && call.Op.IsWrite(): // only the body shows whether a multi succeeded
+		call.fail(discarded, OutcomeUnknown)
+	case discarded != nil:
+		call.fail(discarded, OutcomeDone)
+	case call.Op == messages.OpCloseSession:
+		call.finish(nil)
 		return ErrClosed
+	default:
+		call.finish(nil)
 	}
 	return nil
 }

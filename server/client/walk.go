@@ -147,7 +147,7 @@ func (c *Client) runSteps(ctx context.Context, root string, q *jute.WalkRequest,
 		restarted := begun && q.Cursor == 0
 		call := next
 		if next = nil; call == nil {
-			call = c.Send(messages.OpWalk, q)
+			call = c.send(ctx, messages.OpWalk, q)
 		}
 		var r jute.WalkReply
 		err := c.await(ctx, call, root, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) })
@@ -170,7 +170,7 @@ func (c *Client) runSteps(ctx context.Context, root string, q *jute.WalkRequest,
 		if err == nil {
 			l, begun = losses{}, true
 			if q.Cursor = r.Cursor; q.Cursor != 0 {
-				next = c.Send(messages.OpWalk, q)
+				next = c.send(ctx, messages.OpWalk, q)
 			}
 			err = f(restarted, &r)
 		}
@@ -192,7 +192,7 @@ func (c *Client) runSteps(ctx context.Context, root string, q *jute.WalkRequest,
 func (c *Client) endAfterReply(ctx context.Context, first *Call, path string) {
 	var r jute.WalkReply
 	if c.await(ctx, first, path, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }) == nil && r.Cursor != 0 {
-		c.Send(messages.OpWalk, &jute.WalkRequest{Path: path, Cursor: r.Cursor, End: true})
+		c.sendUnbounded(messages.OpWalk, &jute.WalkRequest{Path: path, Cursor: r.Cursor, End: true})
 	}
 }
 
@@ -202,7 +202,7 @@ const partialUsageTimeout = 2 * time.Second
 // endSteps ends a walk early and passes the partial usage report to f.
 func (c *Client) endSteps(ctx context.Context, root string, q *jute.WalkRequest, f func(bool, *jute.WalkReply) error) {
 	q.End = true
-	call := c.Send(messages.OpWalk, q)
+	call := c.sendUnbounded(messages.OpWalk, q)
 	if !q.Usage {
 		return
 	}

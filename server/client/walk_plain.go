@@ -38,7 +38,7 @@ func (w *plainWalk) run(ctx context.Context, root string) error {
 	for len(w.nodes) > 0 {
 		for i := len(w.nodes) - 1; i >= max(0, len(w.nodes)-prefetch); i-- {
 			if w.nodes[i].children == nil {
-				w.request(w.nodes[i])
+				w.request(ctx, w.nodes[i])
 			}
 		}
 		n := w.nodes[len(w.nodes)-1]
@@ -60,16 +60,16 @@ func (w *plainWalk) run(ctx context.Context, root string) error {
 }
 
 // request sends the requests for a node.
-func (w *plainWalk) request(n *unvisited) {
+func (w *plainWalk) request(ctx context.Context, n *unvisited) {
 	path := w.c.serverPath(n.path)
 	read := jute.PathWatch{Path: []byte(path)}
 	if w.o.Data || len(w.o.Find.Value) > 0 {
-		n.data = w.c.Send(messages.OpGetData, &read)
+		n.data = w.c.send(ctx, messages.OpGetData, &read)
 	}
 	if w.o.ACL {
-		n.acl = w.c.Send(messages.OpGetACL, jute.Path(path))
+		n.acl = w.c.send(ctx, messages.OpGetACL, jute.Path(path))
 	}
-	n.children = w.c.Send(messages.OpGetChildren2, &read)
+	n.children = w.c.send(ctx, messages.OpGetChildren2, &read)
 }
 
 // visit waits for a node's replies and reports the node if it matches. It returns the names of the node's children.
@@ -77,7 +77,7 @@ func (w *plainWalk) visit(ctx context.Context, n *unvisited, first bool) ([]stri
 	found, names, err := w.wait(ctx, n)
 	for l := (losses{}); l.shouldRetry(err); {
 		n.data, n.acl = nil, nil
-		w.request(n)
+		w.request(ctx, n)
 		found, names, err = w.wait(ctx, n)
 	}
 	switch {

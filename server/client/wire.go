@@ -14,61 +14,42 @@ import (
 )
 
 const (
-	readBuffer = 64 << 10
-	keepOutMax = 1 << 20 // a larger write buffer is not kept for the next time
+	lengthSize      = 4  // of a frame's length prefix
+	replyHeaderSize = 16 // of jute.ReplyHeader
+	readBuffer      = 64 << 10
+	// writeBatch is the size at which the writer stops adding requests to one write. The remaining requests can still be withdrawn if that
+	// write blocks.
+	writeBatch = 64 << 10
+	keepOutMax = 1 << 20 // a larger write buffer is not kept for the next write
 )
 
-// failAll ends all calls without reply, and forgets what has not been written.
-func (c *Client) failAll(err error) {
-	c.mu.Lock()
-	if c.final != nil {
-		err = c.final
-	}
-	pending, authing := c.pending, c.authing
-	c.pending, c.authing, c.out = nil, nil, nil
-	c.mu.Unlock()
-	for _, call := range pending {
-		call.finish(err)
-	}
-	for _, call := range authing {
-		if call.refused != messages.ErrOK {
-			call.finish(call.refused)
-			continue
-		}
-		call.finish(err)
-	}
-}
-
-// write sends what collects in out, and a ping when nothing was sent for the time idle.
+// write sends the queued requests, and a ping when nothing was sent for the time idle.
 func (c *Client) write(conn net.Conn, idle time.Duration, quit <-chan struct{}) {
 	ping := time.NewTimer(idle)
 	defer ping.Stop()
-	var spare []byte
-	for {
-		c.mu.Lock()
-		buf := c.out
-		c.out = spare[:0]
-		c.mu.Unlock()
-		if spare = buf; cap(spare) > keepOutMax {
-			spare = nil
-		}
-		if len(buf) > 0 {
-			conn.SetWriteDeadline(time.Now().Add(2 * idle))
-			if _, err := conn.Write(buf); err != nil {
-				conn.Close() // the reader notices
+	var buf []byte
+	for !isClosed(quit) {
+		if buf = c.nextBatch(buf); len(buf) == 0 {
+			select {
+			case <-c.wake:
+				continue
+			case <-ping.C:
+				buf = appendRequest(buf, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil)
+			case <-quit:
 				return
 			}
-			ping.Reset(idle)
-			continue
 		}
-		select {
-		case <-c.wake:
-		case <-ping.C:
-			c.mu.Lock()
-			c.out = appendRequest(c.out, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil)
-			c.mu.Unlock()
-		case <-quit:
+		err := conn.SetWriteDeadline(time.Now().Add(2 * idle))
+		if err == nil {
+			_, err = conn.Write(buf)
+		}
+		if err != nil {
+			_ = conn.Close() // the reader reports the loss
 			return
+		}
+		ping.Reset(idle)
+		if cap(buf) > keepOutMax {
+			buf = nil
 		}
 	}
 }
@@ -87,40 +68,89 @@ func (r *deadlineReader) Read(p []byte) (int, error) {
 	return r.conn.Read(p)
 }
 
-// readFrame reads one frame without its length prefix.
-func readFrame(r io.Reader, limit int) ([]byte, error) {
-	var prefix [4]byte
-	if _, err := io.ReadFull(r, prefix[:]); err != nil {
+// readLength reads the length prefix of a frame into prefix and decodes it.
+func readLength(r io.Reader, prefix []byte) (int, error) {
+	if _, err := io.ReadFull(r, prefix); err != nil {
 		if errors.Is(err, io.EOF) {
-			return nil, ErrClosedByServer
+			return 0, ErrClosedByServer
 		}
+		return 0, err
+	}
+	if string(prefix) == "HTTP" {
+		return 0, ErrHTTP
+	}
+	n := int32(binary.BigEndian.Uint32(prefix))
+	if n < 0 {
+		return 0, fmt.Errorf("%w: frame of %d bytes", ErrProtocol, n)
+	}
+	return int(n), nil
+}
+
+// readFrame reads one frame of a handshake, without its length prefix.
+func readFrame(r io.Reader, limit int) ([]byte, error) {
+	n, err := readLength(r, make([]byte, lengthSize))
+	if err != nil {
 		return nil, err
 	}
-	if string(prefix[:]) == "HTTP" {
-		return nil, ErrHTTP
-	}
-	n := int32(binary.BigEndian.Uint32(prefix[:]))
-	if n < 0 {
-		return nil, fmt.Errorf("%w: frame of %d bytes", ErrProtocol, n)
-	}
-	if int(n) > limit {
-		return nil, fmt.Errorf("%w: %d bytes, but MaxReply is %d", errTooLarge, n, limit)
+	if n > limit {
+		return nil, replyTooLarge(n, limit)
 	}
 	buf := make([]byte, n)
-	_, err := io.ReadFull(r, buf)
+	_, err = io.ReadFull(r, buf)
 	return buf, err
 }
 
-// read takes replies and events until the connection breaks.
+func replyTooLarge(n, limit int) error {
+	return fmt.Errorf("reply %w: %d bytes, but Options.MaxReply is %d", ErrTooLarge, n, limit)
+}
+
+// read handles replies and events until the connection breaks.
 func (c *Client) read(conn io.Reader) error {
 	r := bufio.NewReaderSize(conn, readBuffer)
+	prefix := make([]byte, lengthSize)
 	for {
-		frame, err := readFrame(r, c.opts.MaxReply)
+		n, err := readLength(r, prefix)
 		if err != nil {
 			return err
 		}
-		if err := c.receive(frame); err != nil {
+		if n > max(c.opts.MaxReply, replyHeaderSize) {
+			err = c.readOversized(r, n)
+		} else {
+			err = c.readBody(r, n)
+		}
+		if err != nil {
 			return err
 		}
 	}
+}
+
+// readBody reads and handles a frame of n bytes. The frame gets its own buffer, which passes to the caller of the request.
+func (c *Client) readBody(r *bufio.Reader, n int) error {
+	frame := make([]byte, n)
+	if _, err := io.ReadFull(r, frame); err != nil {
+		return err
+	}
+	return c.receive(frame)
+}
+
+// readOversized handles a frame of n bytes that exceeds Options.MaxReply. A reply fails only its own call and is skipped. An event is read
+// regardless, because discarding it would lose a change silently.
+func (c *Client) readOversized(r *bufio.Reader, n int) error {
+	header, err := r.Peek(replyHeaderSize)
+	if err != nil {
+		return err
+	}
+	d := jute.NewDecoder(header)
+	h := jute.DecodeReplyHeader(&d)
+	if h.Xid < 0 {
+		if n > DefaultMaxReply {
+			return fmt.Errorf("%w: notification of %d bytes", ErrProtocol, n)
+		}
+		return c.readBody(r, n)
+	}
+	if err := c.reply(h, nil, replyTooLarge(n, c.opts.MaxReply)); err != nil {
+		return err
+	}
+	_, err = r.Discard(n)
+	return err
 }

@@ -34,11 +34,20 @@ func (m Mode) op(withStat bool) messages.OpCode {
 	return messages.OpCreate
 }
 
+func (m Mode) sequential() bool {
+	return m == PersistentSequential || m == EphemeralSequential || m == PersistentSequentialTTL
+}
+
 // CreateOptions says more about a node to create. The zero value means a persistent node open to everybody.
 type CreateOptions struct {
 	Mode Mode
 	ACL  []messages.ACL // nil means world:anyone:cdrwa; an empty list is sent as it is
 	TTL  time.Duration  // with the TTL modes, in whole milliseconds
+
+	// Parents creates the node's missing ancestors, with the same ACL, and creates them again if they are deleted in the meantime.
+	Parents bool
+	// ParentMode is the mode of those ancestors: Persistent, or Container so that the server deletes them when they become empty.
+	ParentMode Mode
 }
 
 // NewCreate is a create request open to everybody, for CreateRecord.
@@ -71,8 +80,16 @@ func (c *Client) CreateStat(ctx context.Context, path string, data []byte, o Cre
 
 func (c *Client) create(ctx context.Context, op messages.OpCode, path string, data []byte, o CreateOptions) (string, messages.Stat, error) {
 	var r jute.CreateReply
-	err := c.do(ctx, &Call{Op: op}, path, CreateRecord(op, createRequest(c.serverPath(path), data, o)),
-		func(d *jute.Decoder) { r = jute.DecodeCreateReply(d, op) })
+	rec := CreateRecord(op, createRequest(c.createPath(path, o.Mode), data, o))
+	create := func() error {
+		return c.do(ctx, &Call{Op: op}, path, rec, func(d *jute.Decoder) { r = jute.DecodeCreateReply(d, op) })
+	}
+	var err error
+	if o.Parents {
+		err = withParent(create, func() error { return c.CreateParents(ctx, path, CreateOptions{Mode: o.ParentMode, ACL: o.ACL}) })
+	} else {
+		err = create()
+	}
 	return c.clientPath(r.Path), r.Stat, err
 }
 
