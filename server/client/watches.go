@@ -26,7 +26,7 @@ const (
 // setWatchesLimit keeps a setWatches request well below the frame limit of any server, in bytes of paths.
 const setWatchesLimit = 128 << 10
 
-// watchTable holds the paths that are watched, by kind. The mutex of the Client guards it.
+// watchTable holds the paths of the callback watches, which report to OnEvent, by kind. The mutex of the Client guards it.
 type watchTable [watchKinds]map[string]struct{}
 
 func (t *watchTable) add(kind watchKind, path string) {
@@ -71,6 +71,25 @@ func kindsOf(what messages.WatcherType) []watchKind {
 		return []watchKind{recursiveWatch}
 	}
 	return []watchKind{dataWatch, existWatch, childWatch, persistentWatch, recursiveWatch}
+}
+
+// has reports whether path has a watch of that type.
+func (t *watchTable) has(what messages.WatcherType, path string) bool {
+	return slices.ContainsFunc(kindsOf(what), func(kind watchKind) bool {
+		_, ok := t[kind][path]
+		return ok
+	})
+}
+
+// matches reports whether an event triggers a watch on the event's own path.
+func (t *watchTable) matches(what messages.EventType, path string) bool {
+	switch what {
+	case messages.EventNodeDeleted:
+		return t.has(messages.WatcherAny, path)
+	case messages.EventNodeChildrenChanged:
+		return t.has(messages.WatcherChildren, path) || t.has(messages.WatcherPersistent, path)
+	}
+	return t.has(messages.WatcherData, path) || t.has(messages.WatcherPersistent, path) || t.has(messages.WatcherPersistentRecursive, path)
 }
 
 // fired forgets the watches that an event has used up.
