@@ -128,15 +128,18 @@ func (c *Client) WaitDeleted(ctx context.Context, path string) error {
 			continue
 		}
 		// Exists would succeed on some ZooKeeper releases for a node that the client may not read, and whose deletion is never reported.
-		_, stat, err := c.Get(ctx, path)
+		var stat Stat
+		err = c.repeat(ctx, isTemporary, func() (err error) {
+			_, stat, err = c.Get(ctx, path)
+			return err
+		})
 		switch {
-		case errors.Is(err, messages.ErrNoNode), err == nil && seen && stat.Czxid != created:
+		case errors.Is(err, ErrNoNode), err == nil && seen && stat.Czxid != created:
 			return nil
-		case err == nil:
-			created, seen = stat.Czxid, true
-		case !errors.Is(err, ErrConnectionLoss): // otherwise another Resync follows
+		case err != nil:
 			return err
 		}
+		created, seen = stat.Czxid, true
 	}
 	panic("client: Watch ended without an error")
 }

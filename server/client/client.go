@@ -36,6 +36,7 @@ type Client struct {
 	authing  []*authCall
 	auths    []Auth // accepted credentials, to be repeated
 	watches  watchTable
+	shared   sharedWatches
 	writable bool            // a server that takes writes has served the session: others know it, too
 	plain    map[string]bool // servers without the operations for large trees
 	closing  bool            // closeSession is on its way: the end of the connection is expected

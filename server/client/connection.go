@@ -245,7 +245,7 @@ func (c *Client) restore() []byte {
 		again = append(again, &authCall{Call: Call{Op: messages.OpAuth, Done: make(chan struct{})}, auth: a, replay: true})
 	}
 	c.authing = append(again, c.authing...)
-	for _, r := range c.watches.requests(c.last, setWatchesLimit) {
+	for _, r := range c.renewWatches() {
 		frames = appendRequest(frames, jute.RequestHeader{Xid: messages.XidSetWatches, Op: r.op}, r)
 	}
 	return frames
@@ -255,6 +255,7 @@ func (c *Client) restore() []byte {
 func (c *Client) lose(cause error) {
 	c.mu.Lock()
 	c.conn = nil
+	c.suspendWatches()
 	closing := c.closing
 	c.mu.Unlock()
 	switch {

@@ -69,9 +69,11 @@ func (c *Client) children(ctx context.Context, op messages.OpCode, path string, 
 
 // lookUp sends a read that can set a watch.
 func (c *Client) lookUp(ctx context.Context, op messages.OpCode, path string, watch watchKind, decode func(*jute.Decoder)) error {
+	if watch != noWatch {
+		return c.readAndWatch(ctx, &Call{Op: op, watch: watch, path: c.serverPath(path)}, path, decode)
+	}
 	call, _ := callPool.Get().(*Call)
-	call.Op, call.watch, call.path = op, watch, c.serverPath(path)
-	call.lookup = pathWatch{call.path, watch != noWatch}
+	call.Op, call.lookup = op, pathWatch{path: c.serverPath(path)}
 	err := c.do(ctx, call, path, &call.lookup, decode)
 	call.recycle()
 	return err
@@ -119,11 +121,13 @@ func (c *Client) WhoAmI(ctx context.Context) ([]messages.Identity, error) {
 // Config reads the ensemble's configuration, whatever the chroot. watch asks for an event when it changes.
 func (c *Client) Config(ctx context.Context, watch bool) ([]byte, messages.Stat, error) {
 	call := &Call{Op: messages.OpGetData, path: messages.ConfigPath}
-	if watch {
-		call.watch = dataWatch
-	}
 	var r jute.DataReply
-	err := c.do(ctx, call, call.path, &pathWatch{call.path, watch},
-		func(d *jute.Decoder) { r = jute.DecodeDataReply(d) })
+	var err error
+	if decode := func(d *jute.Decoder) { r = jute.DecodeDataReply(d) }; watch {
+		call.watch = dataWatch
+		err = c.readAndWatch(ctx, call, call.path, decode)
+	} else {
+		err = c.do(ctx, call, call.path, &pathWatch{path: call.path}, decode)
+	}
 	return r.Data, r.Stat, err
 }

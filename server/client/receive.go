@@ -28,6 +28,7 @@ func (c *Client) receive(frame []byte) error {
 		if h.Err != messages.ErrOK {
 			return fmt.Errorf("restoring watches: %w", h.Err)
 		}
+		c.watchesRenewed()
 		return nil
 	}
 	return c.reply(h, d.Rest(), nil)
@@ -40,22 +41,6 @@ func (c *Client) rejectPending(r *messages.Rejection) {
 	for call := c.pending.head; call != nil; call = call.next {
 		call.Rejection = r
 	}
-}
-
-func (c *Client) event(h jute.ReplyHeader, d *jute.Decoder) error {
-	e := jute.DecodeWatcherEvent(d)
-	if d.Err() != nil {
-		return fmt.Errorf("%w: event: %w", ErrProtocol, d.Err())
-	}
-	c.mu.Lock()
-	c.watches.fired(e.Type, e.Path)
-	c.mu.Unlock()
-	zxid := h.Zxid
-	if int64(zxid) < 0 { // servers that don't tell the zxid of the change send -1
-		zxid = 0
-	}
-	c.opts.OnEvent(Event{Type: e.Type, State: State(e.State), Path: c.clientPath(e.Path), Zxid: zxid})
-	return nil
 }
 
 // authReply ends the oldest credential under way. A refusal ends the connection, as the server does on its side; the
@@ -115,6 +100,7 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte, discarded error) error {
 		kind = noWatch
 	}
 	c.watches.add(kind, call.path)
+	c.shared.derived = ""
 	var gone []messages.EventType
 	if call.removes != 0 && h.Err == messages.ErrOK {
 		gone = c.watches.remove(call.removes, call.path)

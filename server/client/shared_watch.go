@@ -161,14 +161,13 @@ func (w *sharedWatch) endUpdate() {
 // addShared sets the modes on the server. If a connection is lost in the meantime, the next one may lack them, so reconcile tries again.
 func (c *Client) addShared(w *sharedWatch, modes watchModes, losses int) {
 	op, rec := addWatchRequest(w.path, modes)
-	err := c.do(c.Context(), &Call{Op: op}, c.clientPath(w.path), rec, nil)
+	err := c.updateShared(w, op, rec)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case losses != c.shared.losses, errors.Is(err, ErrConnectionLoss):
-	case err == nil:
+	case err == nil && losses == c.shared.losses:
 		w.confirmed = modes
-	default:
+	case err != nil && !isLoss(err):
 		for s := range w.waiting {
 			if w.lacks(s.options)&modes != 0 {
 				delete(w.waiting, s)
@@ -179,6 +178,14 @@ func (c *Client) addShared(w *sharedWatch, modes watchModes, losses int) {
 	}
 	w.endUpdate()
 	c.reconcile(w)
+}
+
+// updateShared sends a request about a shared watch, and repeats it while the server is overloaded. It returns after a connection loss, so
+// that no call waits for the update while the client is disconnected.
+func (c *Client) updateShared(w *sharedWatch, op messages.OpCode, rec Record) error {
+	ctx := c.Context()
+	retryable := func(err error) bool { return isTemporary(err) && !errors.Is(err, ErrConnectionLoss) }
+	return c.repeat(ctx, retryable, func() error { return c.await(ctx, c.send(ctx, op, rec), c.clientPath(w.path), nil) })
 }
 
 // addWatchRequest returns the request that sets the modes in one step, so that no change can fall between them.
@@ -197,7 +204,7 @@ func addWatchRequest(path string, modes watchModes) (messages.OpCode, Record) {
 // removeShared removes the watch from the server. After a connection loss there is nothing to retry: the watch ended with the connection.
 func (c *Client) removeShared(w *sharedWatch) {
 	rec := &jute.PathMode{Path: w.path, Mode: int32(messages.WatcherAny)}
-	err := c.do(c.Context(), &Call{Op: messages.OpRemoveWatches}, c.clientPath(w.path), rec, nil)
+	err := c.updateShared(w, messages.OpRemoveWatches, rec)
 	if isCode(err) && !errors.Is(err, messages.ErrNoWatcher) && c.Err() == nil {
 		c.Logger().Warn("failed to remove a watch; it stays on the server until the connection closes", "error", err)
 	}
@@ -224,7 +231,7 @@ func (c *Client) beginWatchCall(ctx context.Context, call *Call, path string) (*
 		select {
 		case <-updated:
 		case <-ctx.Done():
-			return nil, &Error{Op: call.Op, Path: path, Err: ctx.Err()}
+			return nil, &Error{Op: call.Op, Path: path, Err: ctx.Err(), outcome: OutcomeNotSent}
 		}
 	}
 }

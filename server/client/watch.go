@@ -48,7 +48,7 @@ func (c *Client) readAndWatch(ctx context.Context, call *Call, path string, deco
 	c.mu.Lock()
 	covered := w.lacks(WatchOptions{Children: call.watch == childWatch}) == 0
 	c.mu.Unlock()
-	return c.do(ctx, call, path, &jute.PathWatch{Path: []byte(call.path), Watch: !covered}, decode)
+	return c.do(ctx, call, path, &pathWatch{call.path, !covered}, decode)
 }
 
 // CheckWatches returns messages.ErrNoWatcher unless the connection has a watch of that type on the node. The watches of Watch and
