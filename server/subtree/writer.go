@@ -120,6 +120,8 @@ func (w *writer) resend(ctx context.Context, r *write) error {
 		r.call = w.c.Send(r.op, r.record)
 		err = r.call.Wait(ctx)
 		switch {
+		case errors.Is(err, client.ErrTooLarge):
+			return err
 		case errors.Is(err, client.ErrConnectionLoss):
 			if r.bytes >= jute.DefaultFrameLimit*99/100 {
 				return fmt.Errorf("%w: the data is %d bytes; servers accept requests of at most jute.maxbuffer bytes, by default %d",

@@ -181,6 +181,9 @@ func (s *Shell) Run(ctx context.Context, words []commands.Word) (err error) {
 // session and did nothing, or the connection broke under a read.
 func harmless(err error) bool {
 	var failed *client.Error
+	if errors.As(err, &failed) && failed.Op.IsWrite() && client.OutcomeOf(err) == client.OutcomeUnknown {
+		return false
+	}
 	return errors.Is(err, client.ErrSessionExpired) ||
 		errors.Is(err, client.ErrConnectionLoss) && !errors.Is(err, client.ErrNoServer) && errors.As(err, &failed) && !failed.Op.IsWrite()
 }

@@ -210,6 +210,9 @@ func Hint(err error) string {
 	var code messages.ErrCode
 	var failed *client.Error
 	if errors.Is(err, client.ErrConnectionLoss) && errors.As(err, &failed) && failed.Op.IsWrite() {
+		if client.OutcomeOf(err) == client.OutcomeNotSent {
+			return "the write was not sent, so it is safe to retry"
+		}
 		return "the write in flight may or may not have been applied; check before you retry it"
 	}
 	if errors.As(err, &code) && !byStage(err) {
@@ -224,7 +227,7 @@ func Hint(err error) string {
 // blameSize adds to the loss of a connection what most likely brought it about: servers close it when a request is too
 // large, without a word.
 func blameSize(err error, data []byte) error {
-	if !errors.Is(err, client.ErrConnectionLoss) || len(data) < jute.DefaultFrameLimit*99/100 {
+	if !errors.Is(err, client.ErrConnectionLoss) || errors.Is(err, client.ErrTooLarge) || len(data) < jute.DefaultFrameLimit*99/100 {
 		return err
 	}
 	return fmt.Errorf("%w\nthe data has %d bytes; servers accept requests of at most jute.maxbuffer bytes (default %d)",
