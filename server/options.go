@@ -58,7 +58,9 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 		o.LocalSessions = c.Session.LocalEnabled
 		o.LocalUpgrading = c.Session.LocalUpgrading
 		o.Conn.LinearizableReads = c.Session.FreshReads
+		o.Conn.PromptTouches = true
 	}
+	o.Conn.ProvesSessions = len(c.Follow.Servers) == 0 // ZooKeeper's leader answers a sync without a quorum
 	o.Passwords = stage.Passwords(c.Session.Passwords)
 	if c.Ensemble.HasID {
 		o.SessionServer = messages.ServerID(c.Ensemble.MyID)

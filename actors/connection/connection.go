@@ -222,6 +222,9 @@ func (c *Conn) connectResponse(r jute.ConnectResponse) {
 	var start int
 	c.out, start = jute.BeginFrame(c.out)
 	if c.out = r.Append(c.out); c.reasons {
+		if c.opts.ProvesSessions {
+			c.out = jute.AppendProvesSessions(c.out)
+		}
 		c.out = jute.AppendGivesReasons(c.out)
 	}
 	c.out = jute.EndFrame(c.out, start)
@@ -280,10 +283,11 @@ func (c *Conn) reply(xid int32, code messages.ErrCode) {
 }
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker
-// hears of a busy session once a tick, not once a request.
+// hears of a busy session once a tick, not once a request. With PromptTouches it reports more often.
 func (c *Conn) touch(nowUs int64) messages.Outbox {
 	now := nowUs / 1000
-	if d := (now + int64(c.timeout)) / c.opts.TickMs; d != c.deadline {
+	stale := c.opts.PromptTouches && now-c.touched >= max(int64(c.timeout)/jute.TouchesPerTimeout, 1)
+	if d := (now + int64(c.timeout)) / c.opts.TickMs; d != c.deadline || stale {
 		c.deadline, c.touched = d, now
 		return messages.Outbox{}.To(messages.SlotSessions, &messages.Touch{Session: c.session, Now: now})
 	}

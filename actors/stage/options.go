@@ -103,6 +103,11 @@ type ConnOptions struct {
 	RejectReason      string
 	ReadOnly          bool // only clients that accept a read-only server get a session
 	LinearizableReads bool // all reads are linearizable (reads.linearizable)
+	// PromptTouches reports a client's activity at the resolution jute.TouchesPerTimeout, and not only once per tick. The members of an
+	// ensemble need this because their ticks are not aligned: the leader could otherwise expire a session up to one tick early.
+	PromptTouches bool
+	// ProvesSessions announces to clients that syncs prove their sessions to be alive; see jute.AppendProvesSessions.
+	ProvesSessions bool
 	// CertificateScheme is the scheme that authenticates client certificates (ssl.authProvider). If it is empty, certificates give no
 	// identity.
 	CertificateScheme string

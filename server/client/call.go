@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -32,7 +33,8 @@ type Call struct {
 	decoder jute.Decoder // reads Body; it is a field so that it needs no allocation
 	lookup  pathWatch    // the request of lookUp, for the same reason
 
-	urgent     bool      // the request overtakes queued requests
+	client     *Client   // set by submit
+	started    time.Time // when submit was called; only set for Hooks.Request
 	credential *authCall // set if the call is that authCall
 	pooled     bool      // the call is from callPool: Done receives a value instead of being closed
 	abandoned  bool      // the caller of a pooled call has stopped waiting, so it cannot be reused
@@ -44,6 +46,7 @@ type Call struct {
 	frame      []byte // the encoded request, until it is written
 	size       int    // of the request in bytes, without the length prefix
 	written    bool
+	sent       time.Duration // when the request was written, by the client's clock
 	list       *callList
 	prev, next *Call
 }
@@ -82,6 +85,19 @@ func (c *Call) failCanceled(cause error) { c.fail(fmt.Errorf("not sent: %w", cau
 
 func (c *Call) end(err error, outcome Outcome) {
 	c.Err, c.outcome = err, outcome
+	if client := c.client; client != nil {
+		if hook := client.opts.Hooks.Request; hook != nil {
+			hook(c.Op, time.Since(c.started), outcome, err)
+		}
+		if c.written && client.delivery.busy.Load() { // OnEvent must first return for the events that preceded the reply
+			client.delivery.push(c.signal)
+			return
+		}
+	}
+	c.signal()
+}
+
+func (c *Call) signal() {
 	if c.pooled {
 		c.Done <- struct{}{}
 	} else {
@@ -133,13 +149,6 @@ func (c *Client) send(ctx context.Context, op messages.OpCode, rec Record) *Call
 // sendUnbounded is Send for the client's own requests. It never blocks, and the request keeps its position in the queue.
 func (c *Client) sendUnbounded(op messages.OpCode, rec Record) *Call {
 	call := &Call{Op: op, Done: make(chan struct{})}
-	c.submit(context.Background(), nil, call, rec)
-	return call
-}
-
-// sendUrgent is sendUnbounded for requests that keep the session alive. The request overtakes those that have not been written.
-func (c *Client) sendUrgent(op messages.OpCode, rec Record) *Call {
-	call := &Call{Op: op, Done: make(chan struct{}), urgent: true}
 	c.submit(context.Background(), nil, call, rec)
 	return call
 }

@@ -192,7 +192,7 @@ func (c *Client) nextChange(ctx context.Context, s *subscription) (Change, error
 			c.mu.Unlock()
 			return change, nil
 		}
-		refused, final := s.err, c.final
+		refused, final := s.err, c.Err()
 		c.mu.Unlock()
 		if final != nil {
 			return Change{}, watchError(s.path, final)

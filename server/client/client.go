@@ -13,16 +13,35 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Client is one session. All methods may be called from any goroutine.
+// Client is one session. It reconnects by itself until the session ends, and is of no further use afterwards. Conn is the client that
+// opens a new session then. All methods are safe for concurrent use.
 type Client struct {
-	opts   Options
-	cancel context.CancelFunc // ends run
-	ready  chan struct{}      // closed when the first connection stands, or none is to be had
-	done   chan struct{}      // closed when run has ended
-	wake   chan struct{}      // tells the writer that there is something in out; one token is enough
-	walks  chan struct{}      // holds a token for each running walk
+	opts     Options
+	clock    *clock
+	delivery delivery
+
+	life        context.Context // ends when the session does, or when Close is called
+	endLife     context.CancelCauseFunc
+	running     context.Context // ends with life, except that it lasts until Close has its reply
+	stop        context.CancelCauseFunc
+	stopCleanup context.CancelFunc // ends the attempts to close a session that the client has given up
+
+	ready       chan struct{} // closed when the first connection is established, or Connect fails
+	markReady   func()
+	done        chan struct{} // see Done
+	closeDone   func()
+	stopped     chan struct{} // closed when all calls have finished and all events have been delivered
+	exited      chan struct{} // closed when the client's goroutines have exited
+	closeCalled chan struct{} // receives a token when Close is called after the end of the session
+	wakeBeat    chan struct{} // tells keepAlive to check its schedule
+	wake        chan struct{} // tells the writer that there is something in out; one token is enough
+	walks       chan struct{} // holds a token for each running walk
 
 	mu       sync.Mutex
+	expiry   expiry
+	beat     heartbeat
+	probes   int32         // counts probes, for their xids
+	changed  chan struct{} // closed by broadcast; nil if no goroutine waits
 	state    State
 	server   string // of the current or the last connection
 	conn     net.Conn
@@ -32,7 +51,7 @@ type Client struct {
 	timeout  time.Duration // as the server granted it
 	last     messages.Zxid // the newest zxid seen in a reply
 	xid      int32
-	out      []byte // frames that the writer sends before any queued request
+	out      []byte // frames that overtake the queued requests: credentials, watches, pings and probes
 	authing  []*authCall
 	auths    []Auth // accepted credentials, to be repeated
 	watches  watchTable
@@ -61,16 +80,10 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	running, cancel := context.WithCancel(context.Background())
-	c := &Client{
-		opts: opts, cancel: cancel, session: opts.Session, password: opts.Password, timeout: opts.Timeout,
-		ready: make(chan struct{}), done: make(chan struct{}), wake: make(chan struct{}, 1), walks: make(chan struct{}, maxWalks),
-	}
-	if c.writable = c.session != 0; !c.writable {
-		c.password = make([]byte, messages.PasswordLength)
-	}
-	c.initRequests()
-	go c.run(running)
+	c := newClient(opts)
+	cleanup, stopCleanup := context.WithCancel(context.Background())
+	c.stopCleanup = stopCleanup
+	go c.run(cleanup)
 	select {
 	case <-c.ready:
 	case <-ctx.Done():
@@ -78,7 +91,7 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 		return nil, fmt.Errorf("connect to %s: %w", opts.given, ctx.Err())
 	}
 	if err := c.Err(); err != nil {
-		<-c.done
+		c.Abandon()
 		return nil, err
 	}
 	for _, a := range opts.Auth {
@@ -87,6 +100,34 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 		}
 	}
 	return c, nil
+}
+
+func newClient(opts Options) *Client {
+	c := &Client{
+		opts: opts, clock: newClock(), session: opts.Session, password: opts.Password, timeout: opts.Timeout,
+		ready: make(chan struct{}), done: make(chan struct{}), stopped: make(chan struct{}), exited: make(chan struct{}),
+		closeCalled: make(chan struct{}, 1), wakeBeat: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), walks: make(chan struct{}, maxWalks),
+	}
+	c.life, c.endLife = context.WithCancelCause(context.Background())
+	c.running, c.stop = context.WithCancelCause(context.Background())
+	c.markReady = sync.OnceFunc(func() { close(c.ready) })
+	c.closeDone = sync.OnceFunc(func() { close(c.done) })
+	c.expiry.earlier = make(chan struct{}, 1)
+	c.expiry.deadline.store(never)
+	hasCallback := opts.OnEvent != nil
+	if !hasCallback {
+		c.opts.OnEvent = func(Event) {}
+	}
+	c.initRequests()
+	c.delivery.progress.L = &c.delivery.mu
+	if onEvent := c.opts.OnEvent; hasCallback && !opts.KeepSession { // with KeepSession, a late reply to a ping does no harm
+		c.opts.OnEvent = func(e Event) { c.delivery.push(func() { onEvent(e) }) }
+	}
+	if c.writable = c.session != 0; !c.writable {
+		c.password = make([]byte, messages.PasswordLength)
+	}
+	return c
 }
 
 // ignoreLoss drops the errors that only tell that there was no connection to close.
@@ -115,7 +156,49 @@ func (c *Client) Timeout() time.Duration {
 func (c *Client) State() State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.checkLocked(); gaveUp(c.final) {
+		return StateExpired
+	}
 	return c.state
+}
+
+// WaitConnected waits until the client has a connection. It fails if ctx or the session ends first.
+func (c *Client) WaitConnected(ctx context.Context) error {
+	return c.waitUntil(ctx, func(time.Duration) bool { return c.conn != nil })
+}
+
+// waitUntil waits until reached, which runs with c.mu held, reports true. It checks again after each broadcast.
+func (c *Client) waitUntil(ctx context.Context, reached func(now time.Duration) bool) error {
+	for {
+		c.mu.Lock()
+		now := c.checkLocked()
+		err := context.Cause(c.life)
+		if err == nil {
+			err = ctx.Err()
+		}
+		if err != nil || reached(now) {
+			c.mu.Unlock()
+			return err
+		}
+		if c.changed == nil {
+			c.changed = make(chan struct{})
+		}
+		changed := c.changed
+		c.mu.Unlock()
+		select {
+		case <-changed:
+		case <-c.life.Done():
+		case <-ctx.Done():
+		}
+	}
+}
+
+// broadcast wakes the callers of waitUntil. The caller must hold c.mu.
+func (c *Client) broadcast() {
+	if c.changed != nil {
+		close(c.changed)
+		c.changed = nil
+	}
 }
 
 // Server is the address of the server that the client is, or was last, connected to.
@@ -132,16 +215,19 @@ func (c *Client) LastZxid() messages.Zxid {
 	return c.last
 }
 
-// Err is nil as long as the session may live; afterwards it tells how it ended: ErrClosed, ErrSessionExpired,
-// ErrAuthFailed, ErrNoServer.
+// Err returns nil while the session may be alive. Afterwards it returns why the session ended: an error that wraps ErrClosed,
+// ErrSessionExpired or ErrAuthFailed. It checks the clock, so it is accurate immediately after the process was stopped.
 func (c *Client) Err() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.final
+	c.now()
+	return context.Cause(c.life)
 }
 
-// Done is closed when the client is of no more use; Err tells why.
-func (c *Client) Done() <-chan struct{} { return c.done }
+// Done returns a channel that is closed when the session has ended; Err returns why. OnEvent has received the last event by then, unless
+// waiting for it would have delayed Done beyond the session's deadline.
+func (c *Client) Done() <-chan struct{} {
+	c.now()
+	return c.done
+}
 
 // closeWait is how long Close waits for the server's answer.
 const closeWait = 3 * time.Second
@@ -157,11 +243,12 @@ func (c *Client) Close() error {
 // CloseSession is Close with a time limit of the caller's.
 func (c *Client) CloseSession(ctx context.Context) error {
 	c.mu.Lock()
-	if c.final != nil || c.closing {
+	if c.checkLocked(); c.final != nil || c.closing {
 		c.mu.Unlock()
-		<-c.done
+		c.awaitCleanup(ctx)
 		return nil
 	}
+	c.endLife(ErrClosed) // holders of locks must know before the server releases them
 	connected := c.state.Connected()
 	c.closing = true
 	c.mu.Unlock()
@@ -176,10 +263,24 @@ func (c *Client) CloseSession(ctx context.Context) error {
 	return nil
 }
 
+// awaitCleanup waits until a session that is ending has ended. If the client has given the session up, it gets a last chance to close it.
+func (c *Client) awaitCleanup(ctx context.Context) {
+	nudge(c.closeCalled)
+	<-c.stopped
+	ctx, cancel := context.WithTimeout(ctx, cleanupWait)
+	defer cancel()
+	select {
+	case <-c.exited:
+	case <-ctx.Done():
+	}
+	c.Abandon()
+}
+
 // Abandon drops the connection and leaves the session to its timeout, as a crash would do.
 func (c *Client) Abandon() {
 	c.finish(ErrClosed)
-	<-c.done
+	c.stopCleanup()
+	<-c.exited
 }
 
 // DropConnection breaks the connection, as a network fault would do. The client connects anew by itself.
@@ -192,16 +293,6 @@ func (c *Client) DropConnection() {
 	}
 }
 
-// finish makes err the end of the client. The first one counts.
-func (c *Client) finish(err error) {
-	c.mu.Lock()
-	if c.final == nil {
-		c.final = err
-	}
-	c.mu.Unlock()
-	c.cancel()
-}
-
 // setState publishes a change of state.
 func (c *Client) setState(s State) {
 	c.mu.Lock()
@@ -209,7 +300,7 @@ func (c *Client) setState(s State) {
 	c.state = s
 	c.mu.Unlock()
 	if changed {
-		c.opts.OnEvent(Event{Type: EventSession, State: s})
+		c.publish(s)
 	}
 }
 
@@ -234,9 +325,4 @@ func appendAuth(dst []byte, a Auth) []byte {
 	return appendRequest(dst, h, &jute.AuthPacket{Scheme: a.Scheme, Auth: a.Auth})
 }
 
-func (c *Client) wakeWriter() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
+func (c *Client) wakeWriter() { nudge(c.wake) }

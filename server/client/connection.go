@@ -4,177 +4,177 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-const (
-	backoffFirst = 50 * time.Millisecond
-	backoffMax   = time.Second
-	// roundsBeforeProbe is after how many rounds Options.Wait looks whether the servers speak another protocol: until then they may
-	// be starting.
-	roundsBeforeProbe = 3
-	briefly           = time.Second // a connection that holds no longer counts as a failed attempt
-)
+// briefly is how long a connection must last so that it does not count as a failed attempt.
+const briefly = time.Second
 
-// run holds the session: connection after connection, until the client is final.
-func (c *Client) run(ctx context.Context) {
-	defer close(c.done)
-	failed, brief := 0, 0
-	var round roundResult
-	for i := 0; ctx.Err() == nil; i++ {
-		addr := c.opts.Servers[i%len(c.opts.Servers)]
-		conn, err := c.attach(ctx, addr)
-		if err == nil {
-			failed, round = 0, roundResult{}
-			start := time.Now()
-			err = c.serve(ctx, conn, addr)
-			c.lose(err)
-			if brief++; time.Since(start) > briefly {
-				brief = 0
-			}
-			pause(ctx, brief-1) // the first time the next server is tried at once
-			continue
+// run holds the session, on one connection after another, until the session ends.
+func (c *Client) run(cleanup context.Context) {
+	var background sync.WaitGroup
+	background.Go(c.watchdog)
+	var lost *target
+	for brief := 0; ; {
+		conn, t := c.search(lost)
+		if conn == nil {
+			break
 		}
-		round.add(err)
-		if failed++; errors.Is(err, ErrSessionExpired) || errors.Is(err, ErrAuthFailed) {
-			c.finish(err)
-		} else if failed%len(c.opts.Servers) == 0 {
-			c.roundFailed(ctx, failed/len(c.opts.Servers), round)
-			round = roundResult{}
+		start := time.Now()
+		c.lose(c.serve(c.running, conn, t.server))
+		lost = &t
+		if brief++; time.Since(start) > briefly {
+			brief = 0
+		}
+		if brief > 1 {
+			pause(c.running, c.backoff(brief-1))
+		} else if !c.opts.KeepSession {
+			pause(c.running, spread(c.Timeout()))
 		}
 	}
 	err := c.Err()
+	c.finish(err)
+	if gaveUp(err) {
+		background.Go(func() { c.closeGivenUp(cleanup) })
+	}
 	c.failAll(err)
+	if state, ok := finalState(err); ok {
+		c.setState(state)
+	}
+	if lost != nil {
+		c.reportEnd(err)
+	}
+	c.delivery.drain()
+	c.markReady()
+	c.closeDone()
+	close(c.stopped)
+	background.Wait()
+	close(c.exited)
+}
+
+// finalState returns the state of a session that has ended with err. A session that never started has none.
+func finalState(err error) (State, bool) {
 	switch {
 	case errors.Is(err, ErrSessionExpired):
-		c.setState(StateExpired)
+		return StateExpired, true
 	case errors.Is(err, ErrAuthFailed):
-		c.setState(StateAuthFailed)
+		return StateAuthFailed, true
 	case errors.Is(err, ErrClosed):
-		c.setState(StateClosed)
+		return StateClosed, true
 	}
-	c.markReady()
+	return 0, false
 }
 
-// roundResult is how the servers have failed since all were tried before.
-type roundResult struct {
-	cause    error // the last one, or the last of those that an unusable server gave
-	unusable int   // servers
-}
-
-func (r *roundResult) add(err error) {
-	if errors.As(err, new(*unusable)) {
-		r.unusable++
-		r.cause = err
-	} else if r.unusable == 0 {
-		r.cause = err
-	}
-}
-
-// roundFailed is called when all servers have been tried without success: who waits for an answer hears it.
-func (c *Client) roundFailed(ctx context.Context, rounds int, round roundResult) {
-	opened := false
-	select {
-	case <-c.ready:
-		opened = true
-	default:
-	}
-	var early *earlyEnd
-	if !opened && (!c.opts.Wait || rounds == roundsBeforeProbe) && errors.As(round.cause, &early) {
-		if err := c.opts.otherProtocol(ctx, early.server); err != nil {
-			round = roundResult{cause: err, unusable: len(c.opts.Servers)}
-		}
-	}
-	err := round.cause
-	hopeless := round.unusable == len(c.opts.Servers)
-	if !hopeless {
-		var op *net.OpError
-		if round.unusable == 0 && errors.As(err, &op) {
-			err = op.Err // the address stands in front of it
-		}
-		err = fmt.Errorf("%w at %s: %w", ErrNoServer, c.opts.given, err)
-	}
-	if opened {
-		c.failAll(fmt.Errorf("%w: %w", ErrConnectionLoss, err))
-	} else if hopeless || !c.opts.Wait {
-		c.finish(err)
-		return
-	}
-	pause(ctx, rounds)
-}
-
-// pause waits before the next attempt, longer each time, and by chance so that the clients of a lost server don't
-// come back all at once.
-func pause(ctx context.Context, times int) {
-	if times < 1 {
-		return
-	}
-	longest := min(backoffFirst<<min(times-1, 10), backoffMax)
-	timer := time.NewTimer(longest/2 + rand.N(longest/2))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
-
-func (c *Client) markReady() {
-	select {
-	case <-c.ready:
-	default:
-		close(c.ready)
-	}
-}
-
-// attach opens a connection and opens or takes up the session on it.
-func (c *Client) attach(ctx context.Context, addr string) (net.Conn, error) {
-	limit := c.opts.attemptTimeout()
-	dialing, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	conn, err := c.opts.open(dialing, addr)
-	if err != nil {
-		return nil, err
-	}
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	defer stop()
-	conn.SetDeadline(time.Now().Add(limit))
-	state, err := c.handshake(conn)
-	if c.opts.TLS == nil && hungUp(err) && RejectionOf(err) == nil {
-		err = &earlyEnd{addr, err}
-	}
-	if err == nil && c.opts.SASL != nil {
-		err = Prove(ctx, conn, addr, c.opts.SASL, limit)
-	}
-	if err != nil {
-		conn.Close()
-		return nil, explainAlert(addr, err) // a server may reject a certificate behind the handshake of TLS
-	}
-	conn.SetDeadline(time.Time{})
+// attach opens a connection, and opens or resumes the session on it.
+func (c *Client) attach(ctx context.Context, t target, limit time.Duration) (net.Conn, error) {
 	c.mu.Lock()
-	c.state = state // its event follows in serve
-	c.mu.Unlock()
-	return conn, nil
-}
-
-// handshake exchanges the connect records, and tells the state that the session is in then.
-func (c *Client) handshake(conn net.Conn) (State, error) {
-	c.mu.Lock()
+	start := c.checkLocked()
 	req := jute.ConnectRequest{
 		LastZxidSeen: c.last, Timeout: int32(c.opts.Timeout.Milliseconds()), Session: c.session, Password: c.password,
 		ReadOnly: c.opts.ReadOnly, HasReadOnly: true,
 	}
 	if !c.writable {
-		// A session that was opened at a server that only serves reads ends with that server's state, so another one is asked
-		// for. Nothing is lost: there is nothing that such a session could own.
+		// A session that was opened at a read-only server ends with that server's state, so the client requests a new one. Nothing is
+		// lost, because such a session cannot own anything.
 		req.Session, req.Password = 0, make([]byte, messages.PasswordLength)
 	}
 	askForReasons := !c.opts.NoReasons && (req.Session == 0 || c.reasons)
 	c.mu.Unlock()
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	state := StateSyncConnected
+	conn, err := c.opts.login(ctx, t, limit, &req, askForReasons, func(g greeting) {
+		if g.ReadOnly {
+			state = StateConnectedReadOnly
+		}
+		c.greeted(g, start+g.dialTime)
+	})
+	if err != nil {
+		return nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state = state // serve publishes it
+	return conn, nil
+}
+
+// greeted records the session that a server has granted in reply to a connect request that was sent at the given time.
+func (c *Client) greeted(g greeting, sent time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.checkLocked() // a late reply must not revive the session
+	e := &c.expiry
+	c.timeout = time.Duration(g.Timeout) * time.Millisecond
+	if !c.writable || e.timeout == 0 || c.timeout < e.timeout {
+		e.timeout = c.timeout
+		e.grace.store(e.margin() / 4)
+	}
+	c.session, c.password, c.reasons = g.Session, g.Password, c.reasons || g.reasons
+	kind := kindZooKeeper
+	switch {
+	case g.proves:
+		kind = kindPrompt
+	case c.reasons || c.opts.NoReasons || c.opts.Session != 0: // in the last two cases the client has not asked what the server is
+		kind = kindCoarse
+	}
+	c.beat = heartbeat{active: sent, prober: prober{kind: kind, handshake: sent}}
+	if !g.ReadOnly {
+		c.writable, e.answered = true, sent
+	}
+	c.updateDeadline()
+}
+
+// greeting is a server's reply to a connect request.
+type greeting struct {
+	jute.ConnectResponse
+	reasons  bool          // the server gives the reasons of rejections
+	proves   bool          // see jute.AppendProvesSessions
+	dialTime time.Duration // how long it took until the connect request could be sent
+}
+
+// login dials a server, exchanges the connect records, and authenticates with SASL. It calls greeted as soon as the server has granted the
+// session. limit applies to each step.
+func (o *Options) login(
+	ctx context.Context, t target, limit time.Duration, req *jute.ConnectRequest, askForReasons bool, greeted func(greeting),
+) (net.Conn, error) {
+	start := time.Now()
+	dialing, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn, err := o.open(dialing, t.server, t.address)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
+	_ = conn.SetDeadline(time.Now().Add(limit)) // a broken connection also fails the handshake
+	dialTime := time.Since(start)
+	g, err := o.handshake(conn, req, askForReasons)
+	if o.TLS == nil && hungUp(err) && RejectionOf(err) == nil {
+		err = &earlyEnd{t.server, err}
+	}
+	if err == nil {
+		g.dialTime = dialTime
+		greeted(g)
+	}
+	if err == nil && o.SASL != nil {
+		err = Prove(ctx, conn, t.server, o.SASL, limit)
+	}
+	if err != nil {
+		_ = conn.Close()
+		return nil, explainAlert(t.server, err) // a server may reject a certificate after the TLS handshake
+	}
+	_ = conn.SetDeadline(time.Time{})
+	return conn, nil
+}
+
+// handshake exchanges the connect records.
+func (o *Options) handshake(conn net.Conn, req *jute.ConnectRequest, askForReasons bool) (greeting, error) {
 	frame, start := jute.BeginFrame(nil)
 	if askForReasons {
 		frame = req.AppendWantingReasons(frame)
@@ -182,61 +182,72 @@ func (c *Client) handshake(conn net.Conn) (State, error) {
 		frame = req.Append(frame)
 	}
 	if _, err := conn.Write(jute.EndFrame(frame, start)); err != nil {
-		return 0, err
+		return greeting{}, err
 	}
-	buf, err := readFrame(conn, c.opts.MaxReply)
+	buf, err := readFrame(conn, o.MaxReply)
 	if err != nil {
-		return 0, fmt.Errorf("handshake: %w", err)
+		return greeting{}, fmt.Errorf("handshake: %w", err)
 	}
 	if d := jute.NewDecoder(buf); jute.DecodeReplyHeader(&d).Xid == jute.XidRejection {
 		if r := jute.DecodeRejection(d.Rest()); r != nil {
-			return 0, fmt.Errorf("handshake: %w (%w)", ErrClosedByServer, r)
+			return greeting{}, fmt.Errorf("handshake: %w (%w)", ErrClosedByServer, r)
 		}
 	}
 	resp, err := jute.DecodeConnectResponse(buf)
 	if err != nil {
-		return 0, fmt.Errorf("handshake: %w: %w", ErrProtocol, err)
+		return greeting{}, fmt.Errorf("handshake: %w: %w", ErrProtocol, err)
 	}
 	if resp.Timeout <= 0 {
-		return 0, fmt.Errorf("session %v: %w", req.Session, ErrSessionExpired)
+		return greeting{}, fmt.Errorf("session %v: %w", req.Session, ErrSessionExpired)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.session, c.password = resp.Session, resp.Password
-	c.reasons = c.reasons || jute.GivesReasons(buf)
-	c.timeout = time.Duration(resp.Timeout) * time.Millisecond
-	if resp.ReadOnly {
-		return StateConnectedReadOnly, nil
-	}
-	c.writable = true
-	return StateSyncConnected, nil
+	return greeting{ConnectResponse: resp, reasons: jute.GivesReasons(buf), proves: jute.ProvesSessions(buf)}, nil
 }
 
 // serve uses a connection until it breaks.
 func (c *Client) serve(ctx context.Context, conn net.Conn, addr string) error {
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
+	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
 	c.mu.Lock()
+	if c.checkLocked(); c.final != nil {
+		defer c.mu.Unlock()
+		c.state = StateDisconnected
+		return c.final
+	}
 	c.conn, c.server = conn, addr
-	c.out = append(c.restore(), c.out...)
-	timeout, state := c.timeout, c.state
+	c.out = c.restore()
+	timeout, state, session := c.timeout, c.state, c.session
+	idle, silence := c.pingInterval()
+	c.broadcast()
 	c.mu.Unlock()
-	c.opts.OnEvent(Event{Type: EventSession, State: state})
-	c.markReady()
+	c.opts.Logger.Info("connected", "server", addr, "session", session.String(), "timeout", timeout, "state", state.String())
+	c.publish(state)
+	if c.delivery.busy.Load() {
+		c.delivery.push(c.markReady) // Connect returns after the first event
+	} else {
+		c.markReady()
+	}
 
-	quit, written := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(written)
-		c.write(conn, timeout/3, quit)
-	}()
-	err := c.read(&deadlineReader{conn, timeout * 2 / 3})
-	conn.Close()
+	quit := make(chan struct{})
+	var helpers sync.WaitGroup
+	var unproven error
+	helpers.Go(func() { c.write(conn, timeout*2/3, quit) })
+	helpers.Go(func() {
+		if unproven = c.keepAlive(idle, quit); unproven != nil {
+			_ = conn.Close()
+		}
+	})
+	err := c.read(&deadlineReader{conn, silence})
+	_ = conn.Close()
 	close(quit)
-	<-written
+	helpers.Wait()
+	if unproven != nil && errors.Is(err, net.ErrClosed) {
+		return unproven
+	}
 	return err
 }
 
-// restore makes the frames that a new connection starts with: credentials, then watches. The mutex is held.
+// restore returns the frames that a new connection starts with: credentials, then watches. The caller must hold c.mu.
 func (c *Client) restore() []byte {
 	var frames []byte
 	again := make([]*authCall, 0, len(c.auths)+len(c.authing))
@@ -251,10 +262,11 @@ func (c *Client) restore() []byte {
 	return frames
 }
 
-// lose tells everybody that the connection is gone.
+// lose fails the pending requests and reports that the connection is gone.
 func (c *Client) lose(cause error) {
 	c.mu.Lock()
 	c.conn = nil
+	c.checkLocked()
 	c.suspendWatches()
 	closing := c.closing
 	c.mu.Unlock()
@@ -266,6 +278,7 @@ func (c *Client) lose(cause error) {
 	}
 	c.failAll(fmt.Errorf("%w: %s: %w", ErrConnectionLoss, c.Server(), cause))
 	if c.Err() == nil {
+		c.opts.Logger.Warn("connection lost; reconnecting", "server", c.Server(), "error", cause)
 		c.setState(StateDisconnected)
 	}
 }

@@ -26,7 +26,7 @@ func DialOperator(ctx context.Context, addr string, o Options) (net.Conn, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout)
 	defer cancel()
-	conn, err := o.open(ctx, addr)
+	conn, err := o.open(ctx, addr, addr)
 	if err == nil {
 		stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 		err = o.operatorLogin(ctx, conn, addr)

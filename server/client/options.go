@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"net"
 	"strings"
@@ -41,6 +42,14 @@ type Options struct {
 	// jute.maxbuffer. A negative value means no limit. 0 means that setting's default (1,048,575) for Dial, and no limit for Connect.
 	MaxRequest int
 
+	// KeepSession makes the client wait for a server to report that the session has expired, however long no server is reachable. By
+	// default the client ends the session itself shortly before a server can expire it. Set KeepSession only if nothing depends on the
+	// session's ephemeral nodes, as in an interactive tool. An open lease overrides it; see Client.Lease.
+	KeepSession bool
+
+	Logger *slog.Logger // receives connections, failed attempts and the end of sessions; nil means no logging
+	Hooks  Hooks        // callbacks for metrics
+
 	// NoReasons makes the client send exactly ZooKeeper's handshake, and not ask for the reasons of rejections. Errors then
 	// do not name the custom stage that rejected a request; see RejectionOf.
 	NoReasons bool
@@ -49,9 +58,9 @@ type Options struct {
 	Session  messages.SessionID
 	Password []byte
 
-	// OnEvent gets watch events and changes of the connection's state, one at a time and in their order. It is
-	// called on the goroutine that reads replies: it must not wait for a call of this Client. EventQueue.Push
-	// fits here.
+	// OnEvent receives watch events and changes of the connection's state, one at a time and in order. Replies that arrive after an event
+	// wait until OnEvent has returned, so it must not wait for a call of this Client. EventQueue.Push fits here. Client.Watch is easier to
+	// use.
 	OnEvent func(Event)
 
 	// BeforeWrite is called before a request that changes something is sent; with an error it isn't, and the call fails with that. It must
@@ -62,6 +71,9 @@ type Options struct {
 
 	// Dial opens a connection; nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
+	// LookupHost returns the addresses of a host. It is called before every attempt to connect, and each address is tried. If it is nil,
+	// the system's resolver is used, unless Dial is set: Dial then receives the host names.
+	LookupHost func(ctx context.Context, host string) ([]string, error)
 	// TLS gives the settings for a connection to a host, over what Dial has opened; nil means plaintext. It is called for each
 	// connection. Without a ServerName the certificate has to be the host's.
 	TLS func(host string) *tls.Config
@@ -155,8 +167,11 @@ func (o Options) complete() (Options, error) {
 	if o.MaxPending < 0 {
 		return o, fmt.Errorf("options: MaxPending is %d; it must be positive, or 0 for the default", o.MaxPending)
 	}
-	if o.OnEvent == nil {
-		o.OnEvent = func(Event) {}
+	if o.Logger == nil {
+		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.Dial == nil && o.LookupHost == nil {
+		o.LookupHost = net.DefaultResolver.LookupHost
 	}
 	if o.Dial == nil {
 		dialer := &net.Dialer{}
@@ -166,9 +181,4 @@ func (o Options) complete() (Options, error) {
 		return o, fmt.Errorf("options: Password has %d bytes, but a session password has %d", len(o.Password), messages.PasswordLength)
 	}
 	return o, nil
-}
-
-// attemptTimeout is how long one server gets to answer before the next one is tried.
-func (o *Options) attemptTimeout() time.Duration {
-	return max(o.Timeout/time.Duration(len(o.Servers)), 500*time.Millisecond)
 }

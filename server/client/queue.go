@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -32,7 +33,6 @@ const (
 // requests is the state of the request path. The mutex of the Client guards it.
 type requests struct {
 	queue   callList // calls that the writer has not taken
-	urgent  callList // the same for calls that overtake the queue
 	pending callList // calls that were written and have no reply yet
 	calls   budget   // for methods that take a context
 	sends   budget   // for Send
@@ -45,7 +45,7 @@ func (c *Client) initRequests() {
 	limit := c.opts.MaxPending
 	c.calls = budget{maxCalls: cmp.Or(limit, DefaultMaxPending), maxBytes: maxQueuedBytes, turn: make(chan struct{}, 1)}
 	c.sends = budget{maxCalls: cmp.Or(limit, maxSendPending), maxBytes: maxSendQueuedBytes, turn: make(chan struct{}, 1)}
-	// No reply is read while OnEvent runs. Send must not wait then, because OnEvent may call it or need a lock that its caller holds.
+	// No reply is delivered while OnEvent runs. Send must not wait then, because OnEvent may call it or need a lock that its caller holds.
 	onEvent := c.opts.OnEvent
 	c.opts.OnEvent = func(e Event) {
 		c.suspendSendLimit(1)
@@ -119,6 +119,9 @@ func (c *Client) awaitBudget(b *budget, canceled <-chan struct{}) bool {
 // submit queues a request, or finishes the call as not sent. The request counts against b unless b is nil. It is not written after ctx
 // has ended.
 func (c *Client) submit(ctx context.Context, b *budget, call *Call, rec Record) {
+	if call.client = c; c.opts.Hooks.Request != nil {
+		call.started = time.Now()
+	}
 	err := ctx.Err()
 	if before := c.opts.BeforeWrite; err == nil && before != nil && call.Op.IsWrite() && call.Op != messages.OpCloseSession {
 		err = before(call.Op)
@@ -147,7 +150,7 @@ func (c *Client) submit(ctx context.Context, b *budget, call *Call, rec Record) 
 
 // enqueue encodes the request and appends the call to its queue. The caller holds c.mu.
 func (c *Client) enqueue(call *Call, rec Record) error {
-	if c.final != nil {
+	if c.checkLocked(); c.final != nil {
 		return c.final
 	}
 	frame := appendRequest(c.scratch[:0], jute.RequestHeader{Op: call.Op}, rec)
@@ -162,11 +165,7 @@ func (c *Client) enqueue(call *Call, rec Record) error {
 		call.frame, c.scratch = append(call.frame[:0], frame...), frame
 	}
 	call.budget.add(1, call.size)
-	if call.urgent {
-		c.urgent.push(call)
-	} else {
-		c.queue.push(call)
-	}
+	c.queue.push(call)
 	return nil
 }
 
@@ -197,10 +196,11 @@ func (c *Client) withdraw(call *Call, cause error) bool {
 func (c *Client) nextBatch(buf []byte) []byte {
 	var canceled []*Call
 	c.mu.Lock()
+	now := c.checkLocked()
 	buf = append(buf[:0], c.out...)
 	c.out = nil
 	for len(buf) < writeBatch && c.final == nil {
-		call := cmp.Or(c.urgent.head, c.queue.head)
+		call := c.queue.head
 		if call == nil || len(buf) > 0 && call.size > writeBatch {
 			break
 		}
@@ -209,9 +209,10 @@ func (c *Client) nextBatch(buf []byte) []byte {
 			canceled = append(canceled, call)
 			continue
 		}
-		if !call.urgent && !c.sizes.admit(call, c.pending.head == nil) {
+		if !c.sizes.admit(call, c.pending.head == nil) {
 			break
 		}
+		call.sent = now
 		buf = c.take(buf, call)
 	}
 	c.mu.Unlock()
@@ -252,7 +253,7 @@ func (c *Client) failAll(err error) {
 	c.mu.Lock()
 	alone := c.sizes.alone
 	tooLarge := c.sizes.connectionLost(&c.pending)
-	if c.final != nil {
+	if c.checkLocked(); c.final != nil {
 		err, alone = c.final, nil
 	}
 	for call := c.pending.head; call != nil; call = c.pending.head {
@@ -261,7 +262,7 @@ func (c *Client) failAll(err error) {
 		written = append(written, call)
 	}
 	// Calls that only waited for an oversized request stay queued for the next connection.
-	for call := cmp.Or(c.urgent.head, c.queue.head); call != nil && alone == nil; call = cmp.Or(c.urgent.head, c.queue.head) {
+	for call := c.queue.head; call != nil && alone == nil; call = c.queue.head {
 		c.dequeue(call)
 		unwritten = append(unwritten, call)
 	}

@@ -18,6 +18,7 @@ func (c *Client) receive(frame []byte) error {
 	case messages.XidWatchEvent:
 		return c.event(h, &d)
 	case messages.XidPing:
+		c.pingReply(h)
 		return nil
 	case jute.XidRejection:
 		c.rejectPending(jute.DecodeRejection(d.Rest()))
@@ -30,6 +31,9 @@ func (c *Client) receive(frame []byte) error {
 		}
 		c.watchesRenewed()
 		return nil
+	}
+	if isProbe(h.Xid) {
+		return c.probeReply(h, &d)
 	}
 	return c.reply(h, d.Rest(), nil)
 }
@@ -81,6 +85,7 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte, discarded error) error {
 		return fmt.Errorf("%w: out-of-order reply to request %d", ErrProtocol, h.Xid)
 	}
 	c.pending.remove(call)
+	c.noteAnswer(call.sent, h.Err)
 	call.budget.add(-1, 0)
 	wasAlone := call == c.sizes.alone
 	c.sizes.replied(call)

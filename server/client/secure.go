@@ -25,9 +25,9 @@ func (e *unusable) Unwrap() error { return e.err }
 // Is matches ErrNoServer and ErrUnfit without adding their text to the message.
 func (e *unusable) Is(target error) bool { return target == ErrNoServer || target == ErrUnfit }
 
-// open dials a server and performs the TLS handshake if TLS is configured.
-func (o *Options) open(ctx context.Context, addr string) (net.Conn, error) {
-	conn, err := o.Dial(ctx, addr)
+// open dials one address of the server addr, and performs the TLS handshake if TLS is configured.
+func (o *Options) open(ctx context.Context, addr, resolved string) (net.Conn, error) {
+	conn, err := o.Dial(ctx, resolved)
 	if err != nil || o.TLS == nil {
 		return conn, err
 	}

@@ -9,7 +9,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
@@ -23,23 +22,19 @@ const (
 	keepOutMax = 1 << 20 // a larger write buffer is not kept for the next write
 )
 
-// write sends the queued requests, and a ping when nothing was sent for the time idle.
-func (c *Client) write(conn net.Conn, idle time.Duration, quit <-chan struct{}) {
-	ping := time.NewTimer(idle)
-	defer ping.Stop()
+// write sends the queued requests. A write that takes longer than limit breaks the connection.
+func (c *Client) write(conn net.Conn, limit time.Duration, quit <-chan struct{}) {
 	var buf []byte
 	for !isClosed(quit) {
 		if buf = c.nextBatch(buf); len(buf) == 0 {
 			select {
 			case <-c.wake:
 				continue
-			case <-ping.C:
-				buf = appendRequest(buf, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil)
 			case <-quit:
 				return
 			}
 		}
-		err := conn.SetWriteDeadline(time.Now().Add(2 * idle))
+		err := conn.SetWriteDeadline(time.Now().Add(limit))
 		if err == nil {
 			_, err = conn.Write(buf)
 		}
@@ -47,7 +42,6 @@ func (c *Client) write(conn net.Conn, idle time.Duration, quit <-chan struct{}) 
 			_ = conn.Close() // the reader reports the loss
 			return
 		}
-		ping.Reset(idle)
 		if cap(buf) > keepOutMax {
 			buf = nil
 		}

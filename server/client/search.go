@@ -1,0 +1,173 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"time"
+)
+
+const (
+	backoffFirst = 50 * time.Millisecond
+	backoffMax   = time.Second
+	// maxSpread is the longest random delay before the first attempt to reconnect. It keeps the clients of a failed server from arriving
+	// at the other servers all at the same moment.
+	maxSpread = 200 * time.Millisecond
+	// roundsBeforeProbe is the number of failed rounds after which the client investigates why servers close its connections. Until then
+	// they may be starting or electing a leader.
+	roundsBeforeProbe = 3
+)
+
+// search tries the servers in rounds until one accepts the session. lost is the target of the previous connection, or nil for the first
+// connection. search returns a nil connection if the session has ended.
+func (c *Client) search(lost *target) (net.Conn, target) {
+	ctx, cancel := context.WithCancel(c.running)
+	defer cancel()
+	r := newResolver(&c.opts, lost)
+	for rounds := 1; ctx.Err() == nil; rounds++ {
+		var round roundResult
+		for l := range r.round(ctx, lost == nil && !c.opts.Wait) {
+			if conn, t := c.tryServer(ctx, l, &round); conn != nil {
+				return conn, t
+			}
+		}
+		switch {
+		case ctx.Err() != nil:
+		case lost == nil:
+			c.firstRoundFailed(ctx, rounds, round)
+		default:
+			c.roundFailed(ctx, rounds, round)
+		}
+		pause(ctx, c.backoff(rounds))
+	}
+	return nil, target{}
+}
+
+// tryServer tries each address of one server, and records the failures in round.
+func (c *Client) tryServer(ctx context.Context, l lookup, round *roundResult) (net.Conn, target) {
+	err := l.err
+	for _, t := range l.targets {
+		conn, failure := c.attach(ctx, t, c.attemptTimeout(max(len(c.opts.Servers), len(l.targets))))
+		if failure == nil {
+			return conn, t
+		}
+		if errors.Is(failure, ErrSessionExpired) || errors.Is(failure, ErrAuthFailed) {
+			c.finish(failure)
+		}
+		if ctx.Err() != nil {
+			return nil, target{}
+		}
+		if hungUp(failure) && RejectionOf(failure) == nil {
+			round.hungUp = append(round.hungUp, t)
+		}
+		// A server's response explains more than the failure to reach another address of the same name.
+		var op *net.OpError
+		if unreachable := errors.As(failure, &op) && op.Op == "dial"; err == nil || !unreachable {
+			err = failure
+		}
+	}
+	c.opts.Logger.Debug("failed to connect to a server", "server", c.opts.Servers[l.index], "error", err)
+	round.add(l.index, err)
+	return nil, target{}
+}
+
+// roundResult describes how the servers failed in one round.
+type roundResult struct {
+	cause    error        // the last error, or the last error of an unusable server
+	unusable map[int]bool // by index into Options.Servers
+	hungUp   []target     // these closed the connection instead of replying to the handshake
+}
+
+func (r *roundResult) add(server int, err error) {
+	switch {
+	case errors.As(err, new(*unusable)):
+		if r.unusable == nil {
+			r.unusable = map[int]bool{}
+		}
+		r.unusable[server], r.cause = true, err
+	case len(r.unusable) == 0:
+		r.cause = err
+	}
+}
+
+// failure returns the error for the whole round, and reports whether all servers are unusable.
+func (r *roundResult) failure(o *Options) (hopeless bool, err error) {
+	if len(r.unusable) == len(o.Servers) {
+		return true, r.cause
+	}
+	err = r.cause
+	if op := (*net.OpError)(nil); len(r.unusable) == 0 && errors.As(err, &op) {
+		err = op.Err // the message already names the address
+	}
+	return false, fmt.Errorf("%w at %s: %w", ErrNoServer, o.given, err)
+}
+
+// firstRoundFailed decides whether Connect fails.
+func (c *Client) firstRoundFailed(ctx context.Context, rounds int, round roundResult) {
+	hopeless, err := round.failure(&c.opts)
+	var early *earlyEnd
+	if (!c.opts.Wait || rounds == roundsBeforeProbe) && errors.As(round.cause, &early) {
+		if mismatch := c.opts.otherProtocol(ctx, early.server); mismatch != nil {
+			hopeless, err = true, mismatch
+		}
+	}
+	if hopeless || !c.opts.Wait {
+		c.finish(err)
+		return
+	}
+	c.logRound(rounds, err)
+}
+
+// roundFailed fails the requests that wait for a connection.
+func (c *Client) roundFailed(ctx context.Context, rounds int, round roundResult) {
+	if rounds%roundsBeforeProbe == 0 && !c.opts.KeepSession {
+		c.detectRestore(ctx, round.hungUp)
+	}
+	_, err := round.failure(&c.opts)
+	c.logRound(rounds, err)
+	c.failAll(fmt.Errorf("%w: %w", ErrConnectionLoss, err))
+}
+
+// logRound logs failed rounds at doubling intervals.
+func (c *Client) logRound(rounds int, err error) {
+	if rounds&(rounds-1) == 0 {
+		c.opts.Logger.Warn("no server accepted the connection; retrying", "rounds", rounds, "error", err)
+	}
+}
+
+// attemptTimeout returns how long one of several candidates may take to respond before the next one is tried.
+func attemptTimeout(session time.Duration, candidates int) time.Duration {
+	return max(session/time.Duration(candidates), 500*time.Millisecond)
+}
+
+// attemptTimeout also leaves time for another candidate before the session's deadline.
+func (c *Client) attemptTimeout(candidates int) time.Duration {
+	timeout := c.Timeout()
+	return min(attemptTimeout(timeout, candidates), max(c.remaining()/2, timeout/10))
+}
+
+// backoff returns the delay after the given number of consecutive failures. Several attempts still fit in before the session's deadline.
+func (c *Client) backoff(failures int) time.Duration {
+	return backoff(failures, max(c.remaining()/4, backoffFirst/5))
+}
+
+// backoff returns a random delay that grows with the number of consecutive failures, up to limit.
+func backoff(failures int, limit time.Duration) time.Duration {
+	longest := min(backoffFirst<<min(failures-1, 10), backoffMax, limit)
+	return longest/2 + rand.N(longest/2)
+}
+
+// spread returns a random delay for the first attempt after a failure that many clients may share.
+func spread(session time.Duration) time.Duration { return rand.N(min(session/40, maxSpread) + 1) }
+
+// pause waits for d or until ctx ends.
+func pause(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+}
