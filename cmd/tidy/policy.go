@@ -72,7 +72,7 @@ var (
 	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/readahead", "actors/security/tlsconfig",
 		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
-		"persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest")
+		"persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest", "server/client/clienttest")
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.
@@ -106,6 +106,8 @@ func DefaultPolicy() *Policy {
 			"server/client":    {"server/client", "actors/security", "messages"},
 			"bench":            {"bench", "messages", "actors/security", "server/client", "server/connect", "server/freeport", "server/userfile"},
 			"cmd":              {"cmd", "bench", "server", "cluster", "actors", "persistence", "messages"},
+			// The client's test kit starts servers.
+			"server/client/clienttest": {"server", "cluster", "actors", "messages"},
 		},
 		TestsMayImport: map[string][]string{
 			"server/client": {"server"},
@@ -132,6 +134,7 @@ func DefaultPolicy() *Policy {
 
 		Exceptions: []Exception{
 			{"new-package", "server/restore/preview", "its types are part of the restore reports, which cmd prints"},
+			{"new-package", "server/client/clienttest", "users test their programs with it"},
 			{"new-package", "server/userfile", "bench and cmd need it too"},
 			{"new-package", "server/serveargs", "server.Main and cmd share the arguments of serve"},
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},

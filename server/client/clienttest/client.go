@@ -1,0 +1,146 @@
+package clienttest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// Client is a connection to an ensemble, with methods that inject faults into it.
+type Client struct {
+	// Conn is the connection for the code under test. It is closed when the test ends.
+	Conn *client.Conn
+
+	t        testing.TB
+	ensemble *Ensemble
+	options  client.Options
+	network  *clientNetwork
+}
+
+// Dial connects a new client, and returns when it has a session. The client uses all members unless options.Servers names some of
+// them. If the servers are external, options.Chroot is relative to the test's chroot.
+func (e *Ensemble) Dial(t testing.TB, options client.Options) *Client {
+	t.Helper()
+	network := &clientNetwork{network: newNetwork(), dialServer: options.Dial}
+	t.Cleanup(network.close)
+	if options.Dial == nil {
+		network.dialServer = func(ctx context.Context, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	}
+	if len(options.Servers) == 0 {
+		options.Servers = e.Servers()
+	}
+	if options.Chroot == "/" {
+		options.Chroot = ""
+	}
+	options.Chroot, options.Dial = e.chroot+options.Chroot, network.dial
+	c := &Client{t: t, ensemble: e, options: options, network: network}
+
+	servers := strings.Join(options.Servers, ",") + options.Chroot
+	options.Servers, options.Chroot, options.Wait = nil, "", true
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	var err error
+	if c.Conn, err = client.Dial(ctx, servers, options); err != nil {
+		t.Fatalf("clienttest: dial: %v", err)
+	}
+	t.Cleanup(func() {
+		network.reset()
+		if e.peers != nil && len(e.peers.connected()) < len(e.servers) {
+			network.close() // the client's server may be unable to reply, and Close would wait for it
+		}
+		_ = c.Conn.Close() // a session that cannot be closed expires
+	})
+	return c
+}
+
+// Options returns the options of Conn, including its servers and chroot. Use them for code that connects by itself: partitions and
+// DropNextReply also affect every connection that is opened with these options.
+func (c *Client) Options() client.Options { return c.options }
+
+// Partition silently blocks the traffic between the client and all servers until Heal is called. Neither side gets an error, and new
+// connection attempts hang.
+func (c *Client) Partition() { c.network.block(true, true) }
+
+// PartitionInbound is like Partition, but blocks only the traffic from the servers to the client. The servers still execute the
+// requests of an open connection.
+func (c *Client) PartitionInbound() { c.network.block(true, false) }
+
+// PartitionOutbound is like Partition, but blocks only the traffic from the client to the servers. The client still receives the watch
+// events of an open connection.
+func (c *Client) PartitionOutbound() { c.network.block(false, true) }
+
+// Heal ends all partitions of the client. Connections that are still open deliver the data that was held back. If the client has closed
+// a connection in the meantime, its held requests are lost.
+func (c *Client) Heal() { c.network.heal() }
+
+// DropNextReply lets the server execute the client's next request, and then breaks the connection instead of delivering the reply. The
+// returned channel is closed when that has happened. Several calls affect as many requests.
+//
+// If ops are given, only a request of one of these types counts. OpCreate matches every type of create request, and OpGetChildren also
+// matches OpGetChildren2. Without ops, every request counts except those that the client sends to maintain its session: pings, syncs,
+// authentication and the renewal of watches.
+//
+// DropNextReply fails the test if the client uses TLS.
+func (c *Client) DropNextReply(ops ...messages.OpCode) <-chan struct{} {
+	if c.options.TLS != nil {
+		c.t.Helper()
+		c.t.Errorf("clienttest: drop the next reply: replies cannot be identified in a TLS connection; dial without Options.TLS")
+		return nil
+	}
+	return c.network.dropNextReply(ops)
+}
+
+// Expire makes the servers end the current session of Conn, and returns when they have deleted its ephemeral nodes. Unless the client is
+// partitioned, Expire also waits until the client has noticed, so the next call on Conn uses a new session.
+//
+// The session ends before its timeout, so another client can acquire a lock before its holder notices the loss. That is also what a
+// holder experiences after a long pause. Use Partition to test a holder that stops in time.
+func (c *Client) Expire() {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
+	defer cancel()
+	session, err := c.Conn.Session(ctx)
+	if err != nil {
+		c.t.Fatalf("clienttest: expire the session: the client has none: %v", err)
+	}
+	// The client must not reconnect in the meantime, because it would take its session back.
+	resume := c.network.suspend()
+	err = poll(func(ctx context.Context) error { return c.closeOnServer(ctx, session) })
+	resume()
+	if err != nil {
+		c.t.Fatalf("clienttest: expire the session: %v", err)
+	}
+	if c.network.partitioned() {
+		return
+	}
+	session.DropConnection()
+	select {
+	case <-session.Done():
+	case <-ctx.Done():
+		c.t.Fatalf("clienttest: expire the session: the client did not notice the expiry within %v", waitTimeout)
+	}
+}
+
+// closeOnServer takes over a session on a separate connection and closes it. It returns nil only if the session had already ended,
+// so the caller's next attempt confirms the result.
+func (c *Client) closeOnServer(ctx context.Context, session *client.Client) error {
+	id, password := session.Session()
+	twin, err := client.Connect(ctx, client.Options{
+		Servers: c.ensemble.usableServers(), Session: id, Password: password, TLS: c.options.TLS, SASL: c.options.SASL,
+		Auth: session.Credentials(),
+	})
+	if errors.Is(err, client.ErrSessionExpired) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(errors.New("the session is still open"), twin.CloseSession(ctx))
+}
