@@ -19,12 +19,18 @@ func eachImport(f *File, visit func(target string, line int)) {
 	}
 }
 
-// checkImportDirection enforces that imports go down only, by the table Policy.MayImport.
+// checkImportDirection enforces that imports go down only, by the table Policy.MayImport. It also keeps test kits out of production
+// code, because a kit may import higher layers than the packages around it.
 func checkImportDirection(t *Tree, p *Policy) (found []Finding) {
 	t.Go(func(f *File) {
 		allowed, known := p.mayImport(path.Dir(f.Path), f.IsTest())
 		eachImport(f, func(target string, line int) {
 			ours, isOurs := strings.CutPrefix(target, t.Module+"/")
+			if isOurs && !f.IsTest() && !within(f.Path, p.Kits) && within(ours+"/doc.go", p.Kits) {
+				found = append(found, Finding{f.Path, line, "import-direction", fmt.Sprintf(
+					"must not import the test kit %s: only tests and other kits may.", ours)})
+				return
+			}
 			if !isOurs || !known || t.Module == "" || within(ours, allowed) {
 				return
 			}

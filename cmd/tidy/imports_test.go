@@ -21,6 +21,11 @@ var importCases = []ruleCase{
 		"persistence/persistent.go": imports("persistence", "example.com/m/messagesx"),
 	}, []string{"actors/a_test.go:4", "bench/a.go:6", "cluster/a.go:4", "messages/a.go:5", "persistence/persistent.go:4",
 		"persistence/tree/a.go:5", "server/a.go:4", "server/a.go:5", "server/client/a.go:4"}},
+	{"import-direction", "only the client's test kit may reach the server", map[string]string{
+		"server/client/clienttest/a.go":   imports("clienttest", "example.com/m/server"),
+		"server/client/recipes/a.go":      imports("recipes", "example.com/m/server", "example.com/m/server/client/clienttest"),
+		"server/client/recipes/a_test.go": imports("recipes_test", "example.com/m/server/client/clienttest"),
+	}, []string{"server/client/recipes/a.go:4", "server/client/recipes/a.go:5"}},
 	{"import-direction", "downwards, within, and a test that starts its server", map[string]string{
 		"actors/a.go":             imports("actors", "example.com/m/persistence/tree", "example.com/m/actors/auth", "example.com/other/cmd"),
 		"cmd/troupe/main.go":      imports("main", "example.com/m/server", "example.com/m/bench"),
