@@ -44,7 +44,7 @@ func TestAnyMemberGivesBackups(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Stop)
-	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses()})
+	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Stop)
-	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses()})
+	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}

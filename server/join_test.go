@@ -213,7 +213,7 @@ func (j *joiner) retry(what string, try func(context.Context, *client.Client) er
 	ctx, cancel := context.WithTimeout(j.t.Context(), waitTimeout)
 	defer cancel()
 	for {
-		c, err := client.Connect(ctx, client.Options{Servers: []string{j.address()}, Timeout: 4 * time.Second})
+		c, err := client.Connect(ctx, client.Options{Servers: []string{j.address()}, Timeout: 4 * time.Second, KeepSession: true})
 		if err == nil {
 			err = try(ctx, c)
 			_ = c.Close()
@@ -240,7 +240,7 @@ type writer struct {
 
 func startWriter(t *testing.T, addresses ...string) *writer {
 	t.Helper()
-	c, err := client.Connect(t.Context(), client.Options{Servers: addresses, Timeout: 10 * time.Second})
+	c, err := client.Connect(t.Context(), client.Options{Servers: addresses, Timeout: 10 * time.Second, KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}

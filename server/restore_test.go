@@ -46,9 +46,9 @@ func connectTo(t *testing.T, servers ...string) *client.Client {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	c, err := client.Connect(ctx, client.Options{Servers: servers})
+	c, err := client.Connect(ctx, client.Options{Servers: servers, KeepSession: true})
 	for err != nil && ctx.Err() == nil { // the servers restart their roles after a restore
-		c, err = client.Connect(ctx, client.Options{Servers: servers})
+		c, err = client.Connect(ctx, client.Options{Servers: servers, KeepSession: true})
 	}
 	if err != nil {
 		t.Fatal(err)

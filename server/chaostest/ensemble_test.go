@@ -265,6 +265,6 @@ func (e *ensemble) connect(ctx context.Context, o client.Options) (*client.Clien
 	if o.Servers == nil {
 		o.Servers = e.addresses()
 	}
-	o.Dial = e.net.dial
+	o.Dial, o.KeepSession = e.net.dial, true // the tests check when the servers expire sessions
 	return client.Connect(ctx, o)
 }

@@ -56,6 +56,7 @@ func (u *user) attach(ctx context.Context) error {
 				u.connects.Add(1)
 			}
 		},
+		KeepSession: true,
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", u.name, err)

@@ -98,6 +98,7 @@ func (w *writer) attach(ctx context.Context) bool {
 	defer cancel()
 	conn, err := client.Connect(trying, client.Options{
 		Servers: []string{addr}, Timeout: writerTimeout, Session: w.session, Password: w.password, Dial: w.e.onlyOnce(),
+		KeepSession: true,
 	})
 	if errors.Is(err, client.ErrSessionExpired) {
 		w.session, w.password = 0, nil

@@ -35,7 +35,7 @@ func start(t *testing.T, o server.EmbedOptions) ensemble {
 // connect opens a session with a member.
 func (e ensemble) connect(n int, timeout time.Duration) *client.Client {
 	e.t.Helper()
-	c, err := client.Connect(e.t.Context(), client.Options{Servers: []string{e.Address(n)}, Timeout: timeout})
+	c, err := client.Connect(e.t.Context(), client.Options{Servers: []string{e.Address(n)}, Timeout: timeout, KeepSession: true})
 	if err != nil {
 		e.t.Fatal(err)
 	}

@@ -41,6 +41,7 @@ func newSide(name string, o client.Options) *side {
 		s.chroot = ""
 	}
 	s.o.Chroot, s.o.Timeout, s.o.MaxReply = "", sessionTimeout, maxReplyBytes
+	s.o.KeepSession = true // the session owns nothing, and a long comparison should survive an outage
 	return s
 }
 

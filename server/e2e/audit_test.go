@@ -70,7 +70,7 @@ func TestAuditOfSessionsInAnEnsemble(t *testing.T) {
 	t.Cleanup(e.Stop)
 	ends := func(n int, path string, timeout time.Duration, how func(c *client.Client)) {
 		t.Helper()
-		c, err := client.Connect(ctx, client.Options{Servers: []string{e.Address(n)}, Timeout: timeout, Wait: true})
+		c, err := client.Connect(ctx, client.Options{Servers: []string{e.Address(n)}, Timeout: timeout, Wait: true, KeepSession: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -21,7 +21,7 @@ func embed(t *testing.T, o server.EmbedOptions) *server.Embedded {
 
 func connectTo(t *testing.T, addresses ...string) *client.Client {
 	t.Helper()
-	c, err := client.Connect(serveContext(t), client.Options{Servers: addresses, Wait: true})
+	c, err := client.Connect(serveContext(t), client.Options{Servers: addresses, Wait: true, KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}

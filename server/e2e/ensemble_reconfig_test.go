@@ -150,6 +150,7 @@ func TestEnsembleIsReplaced(t *testing.T) {
 	events := make(chan client.Event, 100)
 	c, err := client.Connect(ctx, client.Options{
 		Servers: []string{e.address(0)}, Wait: true, Timeout: 10 * time.Second, OnEvent: func(ev client.Event) { events <- ev },
+		KeepSession: true,
 	})
 	if err != nil {
 		t.Fatal(err)

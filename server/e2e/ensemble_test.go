@@ -153,7 +153,7 @@ func (e *troupe) connect(ctx context.Context, i int) *client.Client {
 
 func (e *troupe) connectTo(ctx context.Context, addresses ...string) *client.Client {
 	e.t.Helper()
-	c, err := client.Connect(ctx, client.Options{Servers: addresses, Timeout: 10 * time.Second, Wait: true})
+	c, err := client.Connect(ctx, client.Options{Servers: addresses, Timeout: 10 * time.Second, Wait: true, KeepSession: true})
 	if err != nil {
 		e.t.Fatal(err)
 	}

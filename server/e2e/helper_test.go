@@ -148,7 +148,7 @@ func receive[T any](t *testing.T, what string, c <-chan T) T {
 // dialClient opens a session with our own client; it is abandoned when the test ends.
 func dialClient(t *testing.T, address string, change ...func(*client.Options)) *client.Client {
 	t.Helper()
-	o := client.Options{Servers: []string{address}, Timeout: 30 * time.Second}
+	o := client.Options{Servers: []string{address}, Timeout: 30 * time.Second, KeepSession: true}
 	for _, f := range change {
 		f(&o)
 	}
@@ -309,7 +309,7 @@ func (w *wire) mustServe(why string) {
 // serves demands that a server takes a new client, writes for it and reads.
 func serves(t *testing.T, address, why string) {
 	t.Helper()
-	c, err := client.Connect(serveContext(t), client.Options{Servers: []string{address}, Timeout: 30 * time.Second})
+	c, err := client.Connect(serveContext(t), client.Options{Servers: []string{address}, Timeout: 30 * time.Second, KeepSession: true})
 	if err != nil {
 		t.Fatalf("%s: no new client can connect: %v", why, err)
 	}

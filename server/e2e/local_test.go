@@ -16,7 +16,7 @@ func (e *troupe) take(ctx context.Context, i int, c *client.Client) (*client.Cli
 	e.t.Helper()
 	session, password := c.Session()
 	got, err := client.Connect(ctx, client.Options{
-		Servers: []string{e.address(i)}, Timeout: c.Timeout(), Session: session, Password: password,
+		Servers: []string{e.address(i)}, Timeout: c.Timeout(), Session: session, Password: password, KeepSession: true,
 	})
 	if err == nil {
 		e.t.Cleanup(got.Abandon)
@@ -68,7 +68,7 @@ func TestLocalSessionsExpireAtTheirServer(t *testing.T) {
 	t.Parallel()
 	e := newTroupe(t, 3, 0, "localSessionsEnabled=true").startAll()
 	ctx := serveContext(t)
-	short := client.Options{Servers: []string{e.address(0)}, Timeout: shortTimeout, Wait: true}
+	short := client.Options{Servers: []string{e.address(0)}, Timeout: shortTimeout, Wait: true, KeepSession: true}
 	alive, err := client.Connect(ctx, short)
 	if err != nil {
 		t.Fatal(err)

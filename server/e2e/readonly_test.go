@@ -18,7 +18,7 @@ import (
 func (e *troupe) reader(ctx context.Context, i int) *client.Client {
 	e.t.Helper()
 	c, err := client.Connect(ctx, client.Options{
-		Servers: []string{e.address(i)}, Timeout: 10 * time.Second, Wait: true, ReadOnly: true,
+		Servers: []string{e.address(i)}, Timeout: 10 * time.Second, Wait: true, ReadOnly: true, KeepSession: true,
 	})
 	if err != nil {
 		e.t.Fatal(err)

@@ -57,7 +57,7 @@ func onlyOnce() func(context.Context, string) (net.Conn, error) {
 func (c *caller) attach(ctx context.Context, addr string) (lost bool, err error) {
 	c.detach()
 	conn, err := client.Connect(ctx, client.Options{
-		Servers: []string{addr}, Timeout: c.timeout, Session: c.session, Password: c.password, Dial: onlyOnce(),
+		Servers: []string{addr}, Timeout: c.timeout, Session: c.session, Password: c.password, Dial: onlyOnce(), KeepSession: true,
 	})
 	if c.session != 0 && errors.Is(err, client.ErrSessionExpired) {
 		return true, nil

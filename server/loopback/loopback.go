@@ -58,5 +58,6 @@ func (l *Listener) ConnectWatcher(
 			l.accepted(newTransport(theirs, net.JoinHostPort(address, "0"), ids))
 			return ours, nil
 		},
+		KeepSession: true,
 	})
 }

@@ -125,7 +125,7 @@ func (e *ensemble) members(c *client.Client) (voters []messages.ServerID) {
 
 func (e *ensemble) connect(servers ...int) *client.Client {
 	e.t.Helper()
-	var o client.Options
+	o := client.Options{KeepSession: true}
 	for _, n := range servers {
 		o.Servers = append(o.Servers, e.Address(n))
 	}

@@ -91,7 +91,7 @@ func TestFullDisk(t *testing.T) {
 	t.Cleanup(e.Stop)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses()})
+	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses(), KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}

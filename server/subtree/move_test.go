@@ -115,7 +115,7 @@ func TestMoveWithoutTarget(t *testing.T) {
 func TestLostConnections(t *testing.T) {
 	e := start(t)
 	line := newProxy(t, e.Address(1))
-	c, err := client.Connect(t.Context(), client.Options{Servers: []string{line.address}, Timeout: time.Minute})
+	c, err := client.Connect(t.Context(), client.Options{Servers: []string{line.address}, Timeout: time.Minute, KeepSession: true})
 	must(t, err)
 	t.Cleanup(func() { _ = c.Close() })
 	create(t, c, "/app", nil, client.CreateOptions{})

@@ -115,7 +115,7 @@ func (r *run) connect(ctx context.Context, servers []string, timeout time.Durati
 	defer cancel()
 	a := r.cfg.Access
 	return client.Connect(ctx, client.Options{
-		Servers: servers, Timeout: timeout, TLS: a.TLS, SASL: a.SASL, Auth: a.Auth, NoReasons: true, OnEvent: notify,
+		Servers: servers, Timeout: timeout, TLS: a.TLS, SASL: a.SASL, Auth: a.Auth, NoReasons: true, OnEvent: notify, KeepSession: true,
 	})
 }
 

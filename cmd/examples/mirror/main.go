@@ -39,7 +39,8 @@ type mirror struct {
 }
 
 func (m *mirror) run(ctx context.Context, source, target string) (err error) {
-	if m.target, err = client.Connect(ctx, client.Options{Servers: strings.Split(target, ","), Wait: true}); err != nil {
+	m.target, err = client.Connect(ctx, client.Options{Servers: strings.Split(target, ","), Wait: true, KeepSession: true})
+	if err != nil {
 		return err
 	}
 	defer m.target.Close()
@@ -59,7 +60,7 @@ func (m *mirror) run(ctx context.Context, source, target string) (err error) {
 // begin copies what is there. What changes meanwhile comes by the feed once more, and is then written over: the copy is behind
 // the zxid that it is said to be behind, so nothing is missed.
 func (m *mirror) begin(ctx context.Context, source string) ([]byte, error) {
-	from, err := client.Connect(ctx, client.Options{Servers: strings.Split(source, ","), Wait: true})
+	from, err := client.Connect(ctx, client.Options{Servers: strings.Split(source, ","), Wait: true, KeepSession: true})
 	if err != nil {
 		return nil, err
 	}

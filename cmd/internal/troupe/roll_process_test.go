@@ -115,7 +115,7 @@ func runsProgram(t *testing.T, pid int, path string) bool {
 // startWriting creates an ephemeral node, and then writes to it in the background. The channel receives the result of writeAlways.
 func startWriting(ctx context.Context, t *testing.T, servers []string) <-chan error {
 	t.Helper()
-	c, err := client.Connect(ctx, client.Options{Servers: servers, Wait: true})
+	c, err := client.Connect(ctx, client.Options{Servers: servers, Wait: true, KeepSession: true})
 	if err != nil {
 		t.Fatal(err)
 	}

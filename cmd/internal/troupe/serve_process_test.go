@@ -59,7 +59,7 @@ func (p *serveProcess) serves() {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
-	c, err := client.Connect(ctx, client.Options{Servers: []string{p.address}, Wait: true})
+	c, err := client.Connect(ctx, client.Options{Servers: []string{p.address}, Wait: true, KeepSession: true})
 	if err != nil {
 		p.t.Fatalf("the server doesn't serve: %v", err)
 	}

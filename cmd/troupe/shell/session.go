@@ -52,6 +52,7 @@ func (s *Shell) open(ctx context.Context, servers []string, chroot string, auth 
 	c, err := client.Connect(ctx, client.Options{
 		Servers: servers, Chroot: chroot, Timeout: s.opts.Timeout, Wait: s.opts.Wait, Auth: auth, OnEvent: s.onEvent,
 		TLS: s.opts.TLS, SASL: s.opts.SASL, ReadOnly: s.opts.ReadOnly || s.opts.Context.ReadOnly, BeforeWrite: s.beforeWrite,
+		KeepSession: true,
 	})
 	if err != nil && errors.Is(context.Cause(ctx), client.ErrHTTP) {
 		return fmt.Errorf("%w at %s: %w", client.ErrNoServer, strings.Join(servers, ","), client.ErrHTTP)
@@ -75,7 +76,7 @@ func (s *Shell) openOther(ctx context.Context, name string, ask bool) (*client.C
 	}
 	c, err := client.Connect(ctx, client.Options{
 		Servers: servers, Chroot: chroot, Timeout: s.opts.Timeout, Auth: to.Auth, TLS: to.TLS, SASL: to.SASL,
-		ReadOnly: to.Context.ReadOnly, BeforeWrite: to.Context.BeforeWrite,
+		ReadOnly: to.Context.ReadOnly, BeforeWrite: to.Context.BeforeWrite, KeepSession: true,
 	})
 	if err != nil {
 		return nil, to.Context, nil, err

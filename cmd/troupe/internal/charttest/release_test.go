@@ -70,7 +70,7 @@ func (r *release) kubectl(args ...string) string {
 // connect opens a new session, which has seen no zxid and would therefore also be accepted by a second ensemble.
 func (r *release) connect(ctx context.Context, p *runningPod) (*client.Client, error) {
 	o := r.options
-	o.Servers = []string{p.address(r.port)}
+	o.Servers, o.KeepSession = []string{p.address(r.port)}, true
 	return client.Connect(ctx, o)
 }
 
