@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -42,12 +41,11 @@ func (e *Ensemble) Dial(t testing.TB, options client.Options) *Client {
 	options.Chroot, options.Dial = e.chroot+options.Chroot, network.dial
 	c := &Client{t: t, ensemble: e, options: options, network: network}
 
-	servers := strings.Join(options.Servers, ",") + options.Chroot
-	options.Servers, options.Chroot, options.Wait = nil, "", true
+	options.Wait = true
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	var err error
-	if c.Conn, err = client.Dial(ctx, servers, options); err != nil {
+	if c.Conn, err = client.Dial(ctx, "", options); err != nil {
 		t.Fatalf("clienttest: dial: %v", err)
 	}
 	t.Cleanup(func() {
@@ -84,8 +82,8 @@ func (c *Client) Heal() { c.network.heal() }
 // returned channel is closed when that has happened. Several calls affect as many requests.
 //
 // If ops are given, only a request of one of these types counts. OpCreate matches every type of create request, and OpGetChildren also
-// matches OpGetChildren2. Without ops, every request counts except those that the client sends to maintain its session: pings, syncs,
-// authentication and the renewal of watches.
+// matches OpGetChildren2. Requests that maintain the session never count: pings, authentication, the proofs of a lease and the renewal
+// of watches.
 //
 // DropNextReply fails the test if the client uses TLS.
 func (c *Client) DropNextReply(ops ...messages.OpCode) <-chan struct{} {

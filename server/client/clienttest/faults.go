@@ -28,8 +28,8 @@ type drop struct {
 
 func (d drop) matches(op messages.OpCode) bool {
 	switch op {
-	case messages.OpPing, messages.OpSync, messages.OpAuth, messages.OpSASL, messages.OpSetWatches, messages.OpSetWatches2:
-		return slices.Contains(d.ops, op)
+	case messages.OpSASL:
+		return false
 	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
 		return slices.Contains(d.ops, op) || d.matches(messages.OpCreate)
 	case messages.OpGetChildren2:
@@ -125,7 +125,7 @@ func (c *clientConn) filterRequests(chunk []byte, held bool) (deliver []byte, la
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	c.requests.scan(chunk, func(_ int, xid int32, op messages.OpCode) {
-		if c.dropped != nil || c.finished {
+		if xid < 0 || c.dropped != nil || c.finished { // the requests that maintain the session have negative xids
 			return
 		}
 		if i := slices.IndexFunc(n.drops, func(d drop) bool { return d.matches(op) }); i >= 0 {
