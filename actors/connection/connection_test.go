@@ -346,3 +346,15 @@ func TestConnOfAnotherEnsemble(t *testing.T) {
 		}
 	}
 }
+
+// A leader's ticks are not aligned with those of its followers, so one report per tick could expire a session up to a tick early.
+func TestConnOfAnEnsembleMemberReportsActivityPromptly(t *testing.T) {
+	c := serving(t)
+	c.opts.PromptTouches = true
+	for ms := int64(0); ms < 6000; ms += 10 {
+		c.Bytes(requestFrame(-2, messages.OpPing), ms*1000)
+		if age := ms - c.touched; age > int64(c.timeout)/jute.TouchesPerTimeout {
+			t.Fatalf("at %d ms the last reported activity is %d ms old", ms, age)
+		}
+	}
+}

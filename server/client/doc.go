@@ -1,27 +1,43 @@
-// Package client is a small client of the protocol that ZooKeeper's clients speak, made for the command line, the
-// benchmarks and the tests of this project; it works against any server of that protocol.
+// Package client is a Go client for Troupe and for ZooKeeper 3.6 and later. Package recipes builds locks, elections, service discovery and
+// caches on it, and package clienttest runs an ensemble inside a test. `troupe help go-client` prints the manual.
 //
-// A Client holds one session. It keeps the session alive with pings at a third of the timeout, and when a
-// connection breaks it goes on to the next server, takes the session up again, repeats the credentials and sets
-// the watches anew. The session ends with Close, or when the server says that it has expired; then every call
-// fails with ErrSessionExpired and a new Client is needed, because what the session held (ephemeral nodes, and
-// with them locks) is gone.
+//	conn, err := client.Dial(ctx, "zk1,zk2,zk3/myapp", client.Options{})
+//	if err != nil {
+//		return err
+//	}
+//	defer conn.Close()
+//	data, stat, err := conn.Get(ctx, "/config")
 //
-// With Options.TLS the connections are encrypted, with Options.SASL the client proves who it is before it sends anything else. A server
-// that doesn't fit these settings is passed over; if none fits, the error of Connect names the one that is to be changed.
+// # Connections and sessions
 //
-// Requests go out in the order in which they are made and are answered in that order. A call that waits
-// (Create, Get …) may be used by many goroutines; Send puts requests on their way without waiting, as many as one
-// likes. What has been collected while the last write was under way goes out as one write.
+// A [Conn] lives as long as the program, and has one session at a time. A [Client] is one session. When its connection breaks, it resolves
+// the servers' names again, resumes the session on another server, and restores its credentials and watches. A session ends once, and its
+// ephemeral nodes end with it. The Conn then opens a new session, but no call is ever retried across that boundary.
 //
-// When a connection breaks, all requests that have no answer yet fail with ErrConnectionLoss: the client can't know
-// whether a write among them was carried out. Requests made while there is no connection wait for the next one,
-// until all servers have been tried in vain.
+// A client that cannot reach a server is not notified that its session has expired. It therefore ends the session by its own clock, shortly
+// before the timeout, with an error that wraps [ErrSessionExpired]. [Client.Context] and [Client.Done] report the end. A server that is cut
+// off from its leader still replies for a while, so code that needs mutual exclusion must also hold a [Client.Lease], as the recipes do.
+// [Options.KeepSession] turns the client's own clock off.
 //
-// ChildrenPage, Walk, Usage and DeleteTree are for trees of any size. A server of this release does them in short steps. Others end the
-// connection at the first of these requests, so that what is under way on it fails with ErrConnectionLoss; the client remembers that, and
-// uses requests that every server knows.
+// With Options.TLS the connections are encrypted, and with Options.SASL the client authenticates before it sends anything else. A server
+// that is incompatible with these settings is skipped. If all are, the error names the setting to change.
 //
-// Events are delivered in the order in which the server sent them, and before the reply to any request that the
-// server answered after them: OnEvent has returned when such a call returns.
+// # Requests
+//
+// Requests are sent and answered in the order in which they are made. Any number of goroutines may share a session, and their requests are
+// pipelined. [Client.Send] queues a request without waiting for its reply.
+//
+// When a connection breaks, the requests without a reply fail with [ErrConnectionLoss]. [OutcomeOf] reports whether a failed write was done,
+// was not sent, or may have been applied. Requests that are made without a connection wait for the next one, until every server has been
+// tried. A Conn retries reads by itself. [Client.Retry], [Client.CreateProtected] and [Client.DeleteGuaranteed] retry writes safely.
+//
+// ChildrenPage, Walk, Usage and DeleteTree handle trees of any size. Troupe executes them in short steps. Other servers close the connection
+// at the first such request, so requests in flight fail with ErrConnectionLoss. The client remembers that, and then uses standard requests.
+//
+// # Watches
+//
+// [Conn.Watch] and [Client.Watch] return an iterator for each caller, which reports every change or asks the caller to read again.
+//
+// The methods whose names end in W, and AddWatch, report to Options.OnEvent instead. Events arrive there in the order in which the server
+// sent them, and OnEvent has returned before any call returns that the server answered after the event.
 package client

@@ -1,0 +1,192 @@
+package client_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/clienttest"
+)
+
+// longestTick is the longest tick that a server allows with the granted timeout.
+const longestTick = granted / 2
+
+var products = map[string]product{"ZooKeeper": zooKeeper, "released Troupe": releasedTroupe, "Troupe": troupe}
+
+// reportedTouch returns the last activity that the leader knows of if the follower is cut off at the given time. The follower's ticks and
+// the leader's heartbeats start at origin.
+func reportedTouch(p product, log []arrival, origin, cut time.Time) time.Time {
+	if p == zooKeeper {
+		cut = origin.Add(cut.Sub(origin).Truncate(longestTick / 2))
+	}
+	touch := log[0].at
+	for _, a := range log {
+		sameTick := a.at.Sub(origin)/longestTick == touch.Sub(origin)/longestTick
+		if a.at.Before(cut) && (p != releasedTroupe || !sameTick) {
+			touch = a.at
+		}
+	}
+	return touch
+}
+
+func TestLeaseEndsBeforeTheLeaderCanExpireTheSessionOfACutOffFollower(t *testing.T) {
+	for name, p := range products {
+		t.Run(name, func(t *testing.T) {
+			for held := time.Millisecond; held < 2*granted; held += 370 * time.Millisecond {
+				withModel(t, func(t *testing.T, m *model) {
+					m.product, m.latency = p, time.Millisecond
+					start := time.Now()
+					c := m.connect(m.options("a"))
+					advance(held * 7 % granted)
+					_, err := c.Lease(t.Context())
+					mustSucceed(t, err)
+					advance(held)
+					m.set(noLeader, "a")
+					cut := time.Now()
+					<-c.Context().Done()
+					if time.Since(cut) < granted/5 {
+						t.Errorf("held for %v: the lease survived a cut for only %v", held, time.Since(cut))
+					}
+					for phase := time.Duration(0); phase < longestTick; phase += 50 * time.Millisecond {
+						expiry := reportedTouch(p, m.received(), start.Add(-phase), cut).Add(granted)
+						if left := time.Until(expiry); left < granted/10 {
+							t.Fatalf("held for %v, phase %v: the lease ended only %v before the expiry", held, phase, left)
+						}
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestLeaseEndsAtADeposedLeaderThatStillAnswersSyncs(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.product = zooKeeper
+		c := m.connect(m.options("a"))
+		_, err := c.Lease(t.Context())
+		mustSucceed(t, err)
+		advance(2 * granted)
+		m.set(deposed, "a")
+		advance(granted * 9 / 10) // a new leader may have started immediately
+		mustFailWith(t, c.Err(), client.ErrSessionExpired)
+	})
+}
+
+func TestLeaseMovesAwayFromAServerThatGivesNoProof(t *testing.T) {
+	for name, p := range products {
+		for _, f := range []fault{noLeader, unreachable} {
+			t.Run(name, func(t *testing.T) {
+				withModel(t, func(t *testing.T, m *model) {
+					m.product = p
+					c := m.connect(m.options("a", "b"))
+					_, err := c.Lease(t.Context())
+					mustSucceed(t, err)
+					advance(2 * granted)
+					m.set(f, "a")
+					advance(3 * granted)
+					if c.Err() != nil || c.Server() != "b:2181" {
+						t.Errorf("the client is at %s with the error %v", c.Server(), c.Err())
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestLeaseSurvivesAnElection(t *testing.T) {
+	for p, election := range map[product]time.Duration{zooKeeper: granted * 4 / 10, troupe: granted * 6 / 10} {
+		withModel(t, func(t *testing.T, m *model) {
+			m.product = p
+			c := m.connect(m.options("a", "b"))
+			_, err := c.Lease(t.Context())
+			mustSucceed(t, err)
+			for i := range 20 {
+				advance(granted + time.Duration(i)*granted/100)
+				m.set(down, "a", "b")
+				advance(election)
+				m.set(healthy, "a", "b")
+			}
+			advance(granted)
+			mustSucceed(t, c.Err())
+		})
+	}
+}
+
+func TestLeaseWritesOnlyWhereASyncProvesNothingAndStopsWhenReleased(t *testing.T) {
+	for p, maxWrites := range map[product]int{zooKeeper: 41, troupe: 0} {
+		withModel(t, func(t *testing.T, m *model) {
+			m.product = p
+			o := m.options("a")
+			o.KeepSession = true
+			c := m.connect(o)
+			first, err := c.Lease(t.Context())
+			mustSucceed(t, err)
+			second, err := c.Lease(t.Context())
+			mustSucceed(t, err)
+			first()
+			first()
+			advance(10 * granted)
+			if writes := len(m.received(messages.OpMulti)); writes > maxWrites || c.Deadline().IsZero() {
+				t.Errorf("%d writes, want at most %d; the deadline is %v", writes, maxWrites, c.Deadline())
+			}
+			second()
+			syncs := len(m.received(messages.OpSync))
+			advance(10 * granted)
+			if extra := len(m.received(messages.OpSync)) - syncs; extra > 0 || !c.Deadline().IsZero() {
+				t.Errorf("after the release: %d more syncs, and the deadline is %v", extra, c.Deadline())
+			}
+		})
+	}
+}
+
+func leasedSession(t *testing.T, c *clienttest.Client) *client.Client {
+	t.Helper()
+	s, err := c.Conn.Session(t.Context())
+	mustSucceed(t, err)
+	_, err = s.Create(t.Context(), "/held", nil, client.Ephemeral)
+	mustSucceed(t, err)
+	_, err = s.Lease(t.Context())
+	mustSucceed(t, err)
+	return s
+}
+
+func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
+	t.Parallel()
+	for name, cut := range map[string]func(e *clienttest.Ensemble, c *clienttest.Client, member int){
+		"partition":       func(_ *clienttest.Ensemble, c *clienttest.Client, _ int) { c.Partition() },
+		"inbound":         func(_ *clienttest.Ensemble, c *clienttest.Client, _ int) { c.PartitionInbound() },
+		"outbound":        func(_ *clienttest.Ensemble, c *clienttest.Client, _ int) { c.PartitionOutbound() },
+		"isolated server": func(e *clienttest.Ensemble, _ *clienttest.Client, member int) { e.Isolate(member) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// The isolated follower keeps serving for much longer than the session timeout.
+			e := clienttest.Start(t, 3, clienttest.WithConfig("maxSessionTimeout", "3000"), clienttest.WithConfig("syncLimit", "400"))
+			leader := e.Leader()
+			follower := (leader + 1) % 3
+			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1]})
+			s := leasedSession(t, holder)
+			rival, err := e.Dial(t, client.Options{Servers: e.Servers()[leader : leader+1], KeepSession: true}).Conn.Session(t.Context())
+			mustSucceed(t, err)
+			cut(e, holder, follower)
+			mustSucceed(t, rival.WaitDeleted(t.Context(), "/held"))
+			mustFailWith(t, s.Err(), client.ErrSessionExpired)
+		})
+	}
+}
+
+func TestLeasedSessionSurvivesTheLossOfTheLeader(t *testing.T) {
+	t.Parallel()
+	e := clienttest.Start(t, 3)
+	s := leasedSession(t, e.Dial(t, client.Options{Timeout: 30 * time.Second}))
+	e.Stop(e.Leader())
+	mustSucceed(t, s.Sync(t.Context(), "/"))
+	ticker := time.NewTicker(10 * time.Millisecond)
+	defer ticker.Stop()
+	for before := s.Deadline(); s.Err() == nil && s.Deadline().Sub(before) < time.Millisecond; {
+		<-ticker.C // until the new leader has confirmed the session
+	}
+	_, err := s.Exists(t.Context(), "/held")
+	mustSucceed(t, err)
+}
