@@ -72,7 +72,9 @@ func (c *Client) detectRestore(ctx context.Context, candidates []target) {
 
 // visit resumes a session, or opens one if session is 0, on a separate connection. It syncs, closes the session, and returns the server's
 // zxid after the sync.
-func (c *Client) visit(ctx context.Context, t target, limit time.Duration, session messages.SessionID, password []byte) (messages.Zxid, error) {
+func (c *Client) visit(
+	ctx context.Context, t target, limit time.Duration, session messages.SessionID, password []byte,
+) (messages.Zxid, error) {
 	req := jute.ConnectRequest{Timeout: int32(c.opts.Timeout.Milliseconds()), Session: session, Password: password, HasReadOnly: true}
 	conn, err := c.opts.login(ctx, t, limit, &req, false, func(greeting) {})
 	if err != nil {

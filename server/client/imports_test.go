@@ -10,7 +10,8 @@ import (
 func TestClientAndRecipesImportNoServerPackageAndNoActorLibrary(t *testing.T) {
 	t.Parallel()
 	const module = "github.com/troupekeeper/troupe/"
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".", "./recipes").Output()
+	const format = "{{if not .Standard}}{{.ImportPath}}{{end}}"
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", format, ".", "./recipes").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
