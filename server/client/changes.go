@@ -185,6 +185,7 @@ func (s *subscription) signal() {
 // nextChange waits for the subscription's next change. Changes that arrived before the end of the session are still returned.
 func (c *Client) nextChange(ctx context.Context, s *subscription) (Change, error) {
 	for ctx.Err() == nil {
+		final := c.Err()
 		c.mu.Lock()
 		if len(s.queue) > 0 {
 			change := s.queue[0]
