@@ -193,7 +193,7 @@ func (c *Client) nextChange(ctx context.Context, s *subscription) (Change, error
 			c.mu.Unlock()
 			return change, nil
 		}
-		refused, final := s.err, c.Err()
+		refused := s.err
 		c.mu.Unlock()
 		if final != nil {
 			return Change{}, watchError(s.path, final)
