@@ -50,6 +50,7 @@ var rules = []Rule{
 	{"stale-name", checkMentions},
 	{"wording", checkWording},
 	{"page-length", checkPageLength},
+	{"listing", checkListings},
 	{"bans", checkBans},
 }
 
