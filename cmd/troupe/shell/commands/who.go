@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/connect"
 )
@@ -50,7 +51,10 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 	}
 	env.warnMissing(l.Missing)
 	if !end {
-		return env.Show(l, func() { env.printLine(l) })
+		return env.Show(l, func() {
+			env.printLine(l)
+			env.printHolderIDs(ctx, path, l.Places)
+		})
 	}
 	var holders []clients.Place
 	for _, p := range l.Places {
@@ -126,6 +130,20 @@ func (env *Env) printLine(l lineJSON) {
 	}
 	env.printf("%s: %s, %d in line\n", l.Path, l.Recipe, l.Length)
 	_ = env.printTable(l)
+}
+
+// printHolderIDs prints the data of the first holders' nodes, in which the recipes store a participant's id. It omits nodes that are gone
+// or that the user may not read.
+func (env *Env) printHolderIDs(ctx context.Context, path string, places []clients.Place) {
+	const maxHolders = 10
+	for i, p := range places[:min(len(places), maxHolders)] {
+		if !p.Holds || env.Client == nil {
+			continue
+		}
+		if id, _, err := env.Client.Get(ctx, messages.JoinPath(path, p.Name)); err == nil && len(id) > 0 {
+			env.printf("holder %d has the id %.200q\n", i+1, id)
+		}
+	}
 }
 
 // whoSession prints a session's details, ephemeral nodes and watches.

@@ -62,6 +62,21 @@ func TestWho(t *testing.T) {
 	h.expect("who -end", "-end requires a lock path or a session ID")
 }
 
+// TestWhoShowsHolderID checks that who prints the data of the holder's node, but not that of a waiter's.
+func TestWhoShowsHolderID(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, lineOfTwo) }))
+	defer server.Close()
+	h := newCLIHarness(t)
+	h.env.Admin = server.Listener.Addr().String()
+	for _, create := range []string{"/lock", "/lock/a-lock-0000000001 billing@host7", "/lock/b-lock-0000000002 waiter"} {
+		h.expect("create "+create, "Created")
+	}
+	h.expect("who /lock", `holder 1 has the id "billing@host7"`)
+	if strings.Contains(h.out.String(), "waiter") {
+		t.Errorf("printed:\n%s", h.out.String())
+	}
+}
+
 // TestTop checks that session IDs and client addresses are not truncated on an 80-column terminal.
 func TestTop(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
