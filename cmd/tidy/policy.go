@@ -135,6 +135,7 @@ func DefaultPolicy() *Policy {
 		Exceptions: []Exception{
 			{"new-package", "server/restore/preview", "its types are part of the restore reports, which cmd prints"},
 			{"new-package", "server/client/clienttest", "users test their programs with it"},
+			{"new-package", "server/client/recipes", "Go programs import its locks, elections and other recipes"},
 			{"new-package", "server/userfile", "bench and cmd need it too"},
 			{"new-package", "server/serveargs", "server.Main and cmd share the arguments of serve"},
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
