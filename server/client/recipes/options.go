@@ -35,9 +35,10 @@ func WithKazooLayout() Option {
 
 // settings are the options of one recipe, with the defaults filled in.
 type settings struct {
-	id    string
-	acl   []client.ACL // nil gives every client all permissions
-	kazoo bool
+	id     string
+	acl    []client.ACL // nil gives every client all permissions
+	kazoo  bool
+	decode func(data []byte, v any) error // nil means json.Unmarshal
 }
 
 func newSettings(opts []Option) settings {

@@ -1,0 +1,87 @@
+package recipes_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/recipes"
+)
+
+// The functions in this file are listings of cmd/troupe/manual/go-recipes.md.
+
+func followLimits(ctx context.Context, conn *client.Conn, resizePool func(int)) error {
+	type Limits struct{ MaxConnections int }
+	limits, err := recipes.NewValue[Limits](ctx, conn, "/config/limits")
+	if err != nil {
+		return err
+	}
+	defer limits.Close()
+	for state, err := range limits.Updates(ctx) { // or call limits.Get() whenever you need the value
+		if err != nil {
+			return err
+		}
+		if state.Err != nil {
+			slog.Warn("keeping the previous limits", "error", state.Err)
+		}
+		resizePool(state.Value.MaxConnections)
+	}
+	return nil
+}
+
+func TestExampleOfValue(t *testing.T) {
+	f := newMirrorFixture(t, client.Options{})
+	f.write(opCreate("/config", ""), opCreate("/config/limits", `{"maxConnections": 10}`))
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	err := followLimits(ctx, f.reader.Conn, func(size int) {
+		if size == 10 {
+			f.write(opSet("/config/limits", `{"maxConnections": 20}`))
+		} else if cancel(); size != 20 {
+			t.Errorf("the pool has size %d", size)
+		}
+	})
+	if !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+}
+
+func followRoutes(ctx context.Context, conn *client.Conn, setRoute func(string, []byte), deleteRoute func(string)) error {
+	routes, err := recipes.NewCache(ctx, conn, "/routes")
+	if err != nil {
+		return err
+	}
+	defer routes.Close()
+	for event, err := range routes.Events(ctx) { // or read from memory with routes.Get and routes.Children
+		switch {
+		case err != nil:
+			return err
+		case event.Type == recipes.NodeAdded, event.Type == recipes.NodeUpdated:
+			setRoute(event.Node.Path, event.Node.Data)
+		case event.Type == recipes.NodeRemoved:
+			deleteRoute(event.Node.Path)
+		}
+	}
+	return nil
+}
+
+func TestExampleOfCache(t *testing.T) {
+	f := newMirrorFixture(t, client.Options{})
+	f.write(opCreate("/routes", ""), opCreate("/routes/api", "10.0.0.7"))
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	deleted := ""
+	err := followRoutes(ctx, f.reader.Conn, func(path string, data []byte) {
+		if string(data) == "10.0.0.7" {
+			f.write(opDelete(path))
+		}
+	}, func(path string) {
+		deleted = path
+		cancel()
+	})
+	if !errors.Is(err, context.Canceled) || deleted != "/routes/api" {
+		t.Fatalf("the deleted route is %q, and the error is %v", deleted, err)
+	}
+}

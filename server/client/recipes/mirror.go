@@ -1,0 +1,228 @@
+package recipes
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+const (
+	// maxDirtyPaths is the number of changed paths above which a mirror forgets them and reads everything again.
+	maxDirtyPaths = 1 << 16
+	// The backoff after a read that failed for a reason other than a lost connection or session.
+	minMirrorBackoff = 100 * time.Millisecond
+	maxMirrorBackoff = 30 * time.Second
+)
+
+// A mirrorReader reads the changed paths, or everything if changed is nil. The mirror calls the returned function with its mutex held, to
+// publish the result.
+type mirrorReader func(ctx context.Context, session *client.Client, changed []string) (publish func(), err error)
+
+// A mirror keeps a local copy of a node or a subtree up to date, for Value and Cache. One goroutine records which paths have changed, and
+// another reads them. A disconnect is therefore noticed even while a read is waiting for the connection.
+type mirror struct {
+	conn   *client.Conn
+	path   string
+	read   mirrorReader
+	ctx    context.Context // ends when the mirror stops
+	cancel context.CancelCauseFunc
+	wg     sync.WaitGroup
+	work   chan struct{} // holds a token after dirty or resync has changed
+	loaded chan struct{} // closed after the first complete read
+
+	mu        sync.RWMutex // also guards the copy in the Value or Cache
+	dirty     map[string]struct{}
+	resync    bool // everything must be read again
+	gap       bool // the connection was lost after the last read started
+	connected bool
+	stale     bool
+	err       error         // why the last read failed or the mirror has stopped
+	changed   chan struct{} // closed and replaced when the copy, stale or err changes
+}
+
+// start starts the goroutines and waits for the first complete read. It stops them again if it returns an error.
+func (m *mirror) start(ctx context.Context, conn *client.Conn, path string, o client.WatchOptions, read mirrorReader) error {
+	m.conn, m.path, m.read, m.stale = conn, path, read, true
+	m.work, m.loaded, m.changed = make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
+	m.ctx, m.cancel = context.WithCancelCause(conn.Context())
+	m.wg.Go(func() { m.watch(o) })
+	m.wg.Go(m.readChanges)
+	var err error
+	select {
+	case <-m.loaded:
+		return nil
+	case <-m.ctx.Done():
+		err = context.Cause(m.ctx)
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	m.stop()
+	return err
+}
+
+func (m *mirror) stop() {
+	m.cancel(client.ErrClosed)
+	m.wg.Wait()
+}
+
+// watch records the changes that the server reports.
+func (m *mirror) watch(o client.WatchOptions) {
+	for change, err := range m.conn.Watch(m.ctx, m.path, o) {
+		m.mu.Lock()
+		switch {
+		case err != nil:
+			m.cancel(err)
+			m.connected = false
+			m.setStatus(true, context.Cause(m.ctx))
+		case change.Type == client.Disconnected:
+			m.connected, m.gap = false, true
+			m.setStatus(true, m.err)
+		case change.Type == client.Resync, len(m.dirty) >= maxDirtyPaths:
+			m.connected, m.resync, m.dirty = true, true, nil
+		case m.dirty == nil:
+			m.dirty = map[string]struct{}{change.Path: {}}
+		default:
+			m.dirty[change.Path] = struct{}{}
+		}
+		m.mu.Unlock()
+		select {
+		case m.work <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// readChanges reads the recorded changes until the mirror stops.
+func (m *mirror) readChanges() {
+	var synced *client.Client // the session of the last successful read; nil after a failure
+	backoff := minMirrorBackoff
+	for m.ctx.Err() == nil {
+		changed, ok := m.takeChanges()
+		if !ok {
+			select {
+			case <-m.work:
+			case <-m.ctx.Done():
+			}
+			continue
+		}
+		session, err := m.conn.Session(m.ctx)
+		if err == nil {
+			if session != synced {
+				changed = nil
+			}
+			err = m.refresh(session, changed)
+		}
+		if err == nil {
+			synced, backoff = session, minMirrorBackoff
+			continue
+		}
+		synced = nil
+		if m.ctx.Err() != nil || errors.Is(err, client.ErrSessionExpired) || session != nil && session.Err() != nil {
+			continue // the watch reports Resync on the next session
+		}
+		m.fail(err)
+		select {
+		case <-time.After(backoff):
+		case <-m.ctx.Done():
+		}
+		backoff = min(2*backoff, maxMirrorBackoff)
+	}
+}
+
+// takeChanges returns the paths to read, or nil for all of them. It returns false if there is nothing to read now.
+func (m *mirror) takeChanges() (changed []string, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.connected || !m.resync && len(m.dirty) == 0 {
+		return nil, false
+	}
+	if !m.resync {
+		changed = slices.Collect(maps.Keys(m.dirty))
+	}
+	m.resync, m.gap, m.dirty = false, false, nil
+	return changed, true
+}
+
+// refresh reads the changed paths, or everything if changed is nil, and publishes the result.
+func (m *mirror) refresh(session *client.Client, changed []string) error {
+	if changed == nil {
+		// The server may lag behind the previous one, and the copy must not go back in time. A read-only server cannot catch up.
+		if err := session.Sync(m.ctx, m.path); err != nil && !errors.Is(err, messages.ErrNotReadOnly) {
+			return err
+		}
+	}
+	publish, err := m.read(m.ctx, session, changed)
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err := m.ctx.Err(); err != nil {
+		return err
+	}
+	publish()
+	m.setStatus(m.gap, nil)
+	if !m.gap && !m.isLoaded() {
+		close(m.loaded)
+	}
+	return nil
+}
+
+func (m *mirror) isLoaded() bool {
+	select {
+	case <-m.loaded:
+		return true
+	default:
+		return false
+	}
+}
+
+// fail handles an error that a new connection would not resolve. Before the first complete read, it stops the mirror.
+func (m *mirror) fail(err error) {
+	if !m.isLoaded() {
+		m.cancel(err)
+		return
+	}
+	m.conn.Logger().Warn("failed to read watched nodes; keeping the previous data and retrying", "path", m.path, "error", err)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ctx.Err() == nil {
+		m.resync = true
+		m.setStatus(true, err)
+	}
+}
+
+// setStatus sets stale and err, and wakes the consumers. The caller must hold m.mu.
+func (m *mirror) setStatus(stale bool, err error) {
+	m.stale, m.err = stale, err
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+// wait blocks until changed is closed. It returns an error if ctx ends or the mirror stops first.
+func (m *mirror) wait(ctx context.Context, changed <-chan struct{}) error {
+	select {
+	case <-changed:
+	case <-ctx.Done():
+	case <-m.ctx.Done():
+	}
+	return m.ended(ctx)
+}
+
+// ended returns the error that ends a consumer's iterator, or nil.
+func (m *mirror) ended(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return context.Cause(m.ctx)
+}
+
+// sameRevision reports whether two stats describe the same write to the same node. Versions cannot show this: they start at 0 again when a
+// node is recreated, and they overflow.
+func sameRevision(a, b client.Stat) bool { return a.Czxid == b.Czxid && a.Mzxid == b.Mzxid }
