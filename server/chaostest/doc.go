@@ -9,6 +9,9 @@
 // TestSessionsOverLeaderChanges holds idle sessions, TestReconfig replaces all members under load, TestPowerAndDisk
 // takes power and disks away. The flags are in flags_test.go.
 //
+// TestLockSafety checks the Go client's locks instead of the servers, with contenders in processes of their own. It runs only with the
+// flag -lock-rounds; see server/internal/locktest.
+//
 // What enters: the program and a source of chance. What leaves: violations with the seed, the faults so far and the
 // history of what was broken, or a table of times. What must always hold: a judgement is made from answers alone; a
 // request without an answer may have been carried out, or may be later; nothing outlives the test process.

@@ -50,6 +50,13 @@ var chosen = sync.OnceValues(func() (*target, error) {
 var binaries string
 
 func TestMain(m *testing.M) {
+	if config := os.Getenv(contenderVariable); config != "" {
+		if err := runContender(config); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		return
+	}
 	code := m.Run()
 	if binaries != "" {
 		_ = os.RemoveAll(binaries)

@@ -1,0 +1,122 @@
+package chaostest
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/locktest"
+)
+
+// contenderVariable is the environment variable that turns the test binary into a contender. It holds a contenderConfig as JSON.
+const contenderVariable = "CHAOSTEST_CONTENDER"
+
+type contenderConfig struct {
+	ID      int
+	Seed    uint64
+	Servers string
+	Timeout time.Duration
+}
+
+// runContender is the main function of a contender's process. It prints its reports as JSON until its standard input is closed.
+func runContender(configJSON string) error {
+	var config contenderConfig
+	if err := json.Unmarshal([]byte(configJSON), &config); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		_, _ = io.Copy(io.Discard, os.Stdin)
+	}()
+	var conns [2]*client.Conn
+	for i := range conns {
+		conn, err := client.Dial(ctx, config.Servers, client.Options{Timeout: config.Timeout, Wait: true})
+		if err != nil {
+			return err
+		}
+		defer func() { _ = conn.Close() }()
+		conns[i] = conn
+	}
+	var printing sync.Mutex
+	return locktest.Contend(ctx, locktest.Contender{
+		ID: config.ID, Seed: config.Seed, Conn: conns[0], Writer: conns[1], Now: machineClock,
+		Report: func(h locktest.Hold) {
+			printing.Lock()
+			defer printing.Unlock()
+			if err := json.NewEncoder(os.Stdout).Encode(h); err != nil {
+				cancel()
+			}
+		},
+	})
+}
+
+// machineClock reads the monotonic clock that all processes share. The readings of package time count from the start of each process.
+func machineClock() time.Duration {
+	var now unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &now); err != nil {
+		panic(err)
+	}
+	return time.Duration(now.Nano())
+}
+
+// contender is a process that competes for locks.
+type contender struct {
+	host   *host
+	cmd    *exec.Cmd
+	stdin  io.Closer
+	exited chan struct{}
+	err    error // valid after exited is closed
+}
+
+// startContender starts a contender on a host and passes its reports to the recorder. It calls onExit when the process has exited.
+func startContender(h *host, config contenderConfig, recorder *locktest.Recorder, onExit func(error)) (*contender, error) {
+	binary, binaryErr := os.Executable()
+	configJSON, configErr := json.Marshal(config)
+	cmd := exec.Command(binary)
+	cmd.Env, cmd.Stderr, cmd.SysProcAttr = []string{contenderVariable + "=" + string(configJSON)}, os.Stderr, spawned()
+	stdin, stdinErr := cmd.StdinPipe()
+	stdout, stdoutErr := cmd.StdoutPipe()
+	err := errors.Join(binaryErr, configErr, stdinErr, stdoutErr)
+	if err == nil {
+		h.do(func() { err = cmd.Start() })
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start contender %d: %w", config.ID, err)
+	}
+	c := &contender{host: h, cmd: cmd, stdin: stdin, exited: make(chan struct{})}
+	go func() {
+		defer close(c.exited)
+		for reports := json.NewDecoder(stdout); ; {
+			var hold locktest.Hold
+			if reports.Decode(&hold) != nil {
+				break
+			}
+			recorder.Report(hold)
+		}
+		if err := cmd.Wait(); err != nil {
+			c.err = fmt.Errorf("contender %d: %w", config.ID, err)
+		}
+		onExit(c.err)
+	}()
+	return c, nil
+}
+
+// stop lets the contender report its last holds and waits for its exit. It may be called more than once.
+func (c *contender) stop() error {
+	_, _ = c.stdin.Close(), c.cmd.Process.Signal(syscall.SIGCONT)
+	kill := time.AfterFunc(patience, func() { _ = c.cmd.Process.Kill() })
+	defer kill.Stop()
+	<-c.exited
+	return c.err
+}

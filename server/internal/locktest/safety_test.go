@@ -1,0 +1,117 @@
+package locktest_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/internal/locktest"
+)
+
+var (
+	seedFlag   = flag.Uint64("seed", 1, "the seed that selects the order of the faults, their victims and the locks")
+	roundsFlag = flag.Int("rounds", 1, "how often each fault is injected")
+)
+
+const (
+	members    = 3
+	contenders = members + 1 // contender i uses only member i, and the last one uses all members
+	// sessionTimeout is shorter than the two seconds for which an isolated member continues to answer pings.
+	sessionTimeout = 800 * time.Millisecond
+)
+
+func TestLocksStayExclusiveAndFencedUnderFaults(t *testing.T) {
+	t.Parallel()
+	ensemble := clienttest.Start(t, members)
+	ensemble.Leader() // skips the test on external servers
+	recorder, err := locktest.NewRecorder(t.Context(), newSession(t, ensemble))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, stop := context.WithCancelCause(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop(nil)
+	start := time.Now()
+	clients := make([]*clienttest.Client, contenders)
+	for i := range clients {
+		options := client.Options{Timeout: sessionTimeout}
+		if i < members {
+			options.Servers = ensemble.Servers()[i : i+1]
+		}
+		clients[i] = ensemble.Dial(t, options)
+		contender := locktest.Contender{
+			ID: i, Seed: *seedFlag, Conn: clients[i].Conn, Writer: secondConn(t, clients[i]), Report: recorder.Report,
+			Now: func() time.Duration { return time.Since(start) + 1 },
+		}
+		running.Go(func() { stop(locktest.Contend(ctx, contender)) })
+	}
+
+	rng := rand.New(rand.NewPCG(*seedFlag, 0))
+	for round := 0; round < *roundsFlag && err == nil; round++ {
+		err = recorder.Inject(ctx, rng, contenders, faults(ensemble, clients, rng))
+	}
+	stop(nil)
+	running.Wait()
+
+	history, readErr := recorder.History(t.Context(), newSession(t, ensemble))
+	t.Logf("seed %d: %s", *seedFlag, history.Summary())
+	if err := errors.Join(err, readErr, history.Check(), history.CheckCoverage()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func faults(ensemble *clienttest.Ensemble, clients []*clienttest.Client, rng *rand.Rand) []locktest.Fault {
+	anyContender := func() (int, error) { return rng.IntN(contenders), nil }
+	onLeader := func() (int, error) { return ensemble.Leader(), nil }
+	onFollower := func() (int, error) { return (ensemble.Leader() + 1 + rng.IntN(members-1)) % members, nil }
+	member := func(f func(int)) func(int) error {
+		return func(victim int) error { f(victim); return nil }
+	}
+	network := func(f func(*clienttest.Client)) func(int) error {
+		return func(victim int) error { f(clients[victim]); return nil }
+	}
+	heal := network((*clienttest.Client).Heal)
+	var stopped int
+	return []locktest.Fault{
+		{Name: "partition", Victim: anyContender, Start: network((*clienttest.Client).Partition), End: heal},
+		{Name: "inbound partition", Victim: anyContender, Start: network((*clienttest.Client).PartitionInbound), End: heal},
+		{Name: "outbound partition", Victim: anyContender, Start: network((*clienttest.Client).PartitionOutbound), End: heal},
+		{Name: "isolated follower", Victim: onFollower, Start: member(ensemble.Isolate), End: member(ensemble.Rejoin)},
+		{Name: "isolated leader", Victim: onLeader, Start: member(ensemble.Isolate), End: member(ensemble.Rejoin)},
+		{
+			Name: "stopped leader", Victim: anyContender, Survivable: true,
+			Start: member(func(int) { stopped = ensemble.Leader(); ensemble.Stop(stopped) }),
+			End:   member(func(int) { ensemble.Restart(stopped) }),
+		},
+	}
+}
+
+func newSession(t *testing.T, ensemble *clienttest.Ensemble) *client.Client {
+	t.Helper()
+	session, err := ensemble.Dial(t, client.Options{Timeout: time.Minute}).Conn.Session(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return session
+}
+
+// secondConn returns another connection that suffers the faults of c.
+func secondConn(t *testing.T, c *clienttest.Client) *client.Conn {
+	t.Helper()
+	options := c.Options()
+	options.Wait = true
+	conn, err := client.Dial(t.Context(), "", options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn
+}
