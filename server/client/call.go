@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -114,14 +113,13 @@ func (c *Call) dropFrame() {
 
 const maxPooledFrame = 1024
 
-// callPool holds the calls of the most frequent reads.
-var callPool = sync.Pool{New: func() any { return &Call{Done: make(chan struct{}, 1), pooled: true} }}
+func newPooledCall() any { return &Call{Done: make(chan struct{}, 1), pooled: true} }
 
-// recycle returns a call to callPool, unless its reply may still arrive.
-func (c *Call) recycle() {
-	if !c.abandoned {
-		*c = Call{Done: c.Done, frame: c.frame, pooled: true}
-		callPool.Put(c)
+// recycle returns a call to the pool, unless its reply may still arrive.
+func (c *Client) recycle(call *Call) {
+	if !call.abandoned {
+		*call = Call{Done: call.Done, frame: call.frame, pooled: true}
+		c.callPool.Put(call)
 	}
 }
 

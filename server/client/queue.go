@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -38,10 +39,14 @@ type requests struct {
 	sends   budget   // for Send
 	sizes   sizeCheck
 	scratch []byte // buffer for encoding
+
+	// callPool holds the calls of the most frequent reads. It is not global, because their channels must not leave a synctest bubble.
+	callPool *sync.Pool
 }
 
 // initRequests prepares the request path. It must be called before the Client starts.
 func (c *Client) initRequests() {
+	c.callPool = &sync.Pool{New: newPooledCall}
 	limit := c.opts.MaxPending
 	c.calls = budget{maxCalls: cmp.Or(limit, DefaultMaxPending), maxBytes: maxQueuedBytes, turn: make(chan struct{}, 1)}
 	c.sends = budget{maxCalls: cmp.Or(limit, maxSendPending), maxBytes: maxSendQueuedBytes, turn: make(chan struct{}, 1)}

@@ -72,10 +72,10 @@ func (c *Client) lookUp(ctx context.Context, op messages.OpCode, path string, wa
 	if watch != noWatch {
 		return c.readAndWatch(ctx, &Call{Op: op, watch: watch, path: c.serverPath(path)}, path, decode)
 	}
-	call, _ := callPool.Get().(*Call)
+	call, _ := c.callPool.Get().(*Call)
 	call.Op, call.lookup = op, pathWatch{path: c.serverPath(path)}
 	err := c.do(ctx, call, path, &call.lookup, decode)
-	call.recycle()
+	c.recycle(call)
 	return err
 }
 
