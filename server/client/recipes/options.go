@@ -39,6 +39,10 @@ type settings struct {
 	acl    []client.ACL // nil gives every client all permissions
 	kazoo  bool
 	decode func(data []byte, v any) error // nil means json.Unmarshal
+
+	sharedCount bool // of a Counter
+	simpleQueue bool
+	lockPath    string // of a Queue; "" means the default of its layout
 }
 
 func newSettings(opts []Option) settings {

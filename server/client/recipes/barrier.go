@@ -1,0 +1,73 @@
+package recipes
+
+import (
+	"context"
+	"errors"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// A Barrier blocks its waiters for as long as a persistent node exists. Curator and Kazoo use the same layout. A Barrier is safe for
+// concurrent use and can be used any number of times.
+type Barrier struct {
+	conn     *client.Conn
+	path     string
+	settings settings
+}
+
+// NewBarrier returns the barrier at path. It sends no request.
+func NewBarrier(conn *client.Conn, path string, opts ...Option) *Barrier {
+	return &Barrier{conn: conn, path: path, settings: newSettings(opts)}
+}
+
+// Set puts the barrier in place, unless it is already. It stays in place until Remove is called, even if the caller exits.
+func (b *Barrier) Set(ctx context.Context) error {
+	return b.do(ctx, "set barrier", func(s *client.Client) error {
+		return ensureNode(ctx, s, b.path, []byte{}, client.Persistent, b.settings)
+	})
+}
+
+// Remove removes the barrier, which releases all waiters. It returns nil if the barrier is not in place.
+func (b *Barrier) Remove(ctx context.Context) error {
+	return b.ifSet(ctx, "remove barrier", func(s *client.Client, czxid messages.Zxid) error {
+		return deleteIf(ctx, s, b.path, createdAt(czxid))
+	})
+}
+
+// Wait returns nil when the barrier is not in place, or has been removed since the call, even if it has been set again. It continues to
+// wait through disconnects and new sessions.
+func (b *Barrier) Wait(ctx context.Context) error {
+	return b.ifSet(ctx, "wait for barrier", func(s *client.Client, czxid messages.Zxid) error {
+		if err := catchUp(ctx, s, b.path); err != nil { // the server of a new session may not have the node yet
+			return err
+		}
+		return waitRemoved(ctx, s, b.path, czxid)
+	})
+}
+
+// ifSet runs step if the barrier is in place. Each repetition of step receives the same czxid.
+func (b *Barrier) ifSet(ctx context.Context, operation string, step func(*client.Client, messages.Zxid) error) error {
+	var czxid messages.Zxid
+	return b.do(ctx, operation, func(s *client.Client) error {
+		if czxid == 0 {
+			_, stat, err := getLatest(ctx, s, b.path)
+			if errors.Is(err, client.ErrNoNode) {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			czxid = stat.Czxid
+		}
+		return step(s, czxid)
+	})
+}
+
+func (b *Barrier) do(ctx context.Context, operation string, step func(*client.Client) error) error {
+	err := validatePath(b.path)
+	if err == nil {
+		err = onAnySession(ctx, b.conn, step)
+	}
+	return describe(operation, b.path, err)
+}
