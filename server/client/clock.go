@@ -21,7 +21,7 @@ type clock struct {
 }
 
 func newClock() *clock {
-	start := time.Now()
+	start := time.Now().Add(-time.Nanosecond) // no reading is 0, which can therefore mean "not yet"
 	boot, _ := bootTime()
 	return &clock{boot: bootTime, bootAtStart: boot, read: func() (monotonic, wall time.Duration) {
 		now := time.Now()

@@ -115,7 +115,7 @@ func TestHooksAndLoggerReportTheLifeOfASession(t *testing.T) {
 			got = append(got, strings.TrimSpace(fmt.Sprintln(a...)))
 		}
 		var log strings.Builder
-		m.latency = time.Second
+		m.latency = time.Millisecond
 		o := m.options("a")
 		o.Logger, o.Auth = slog.New(slog.NewTextHandler(&log, nil)), []client.Auth{{Scheme: "digest", Auth: []byte("amy:secret")}}
 		o.Hooks = client.Hooks{
@@ -134,7 +134,7 @@ func TestHooksAndLoggerReportTheLifeOfASession(t *testing.T) {
 		advance(granted)
 		_, err = c.Set(t.Context(), "/n", nil, -1)
 		mustFailWith(t, err, client.ErrSessionExpired)
-		if want := []string{"SyncConnected", "1s done", "Disconnected", "Expired", "end true", "0s not sent"}; !slices.Equal(got, want) {
+		if want := []string{"SyncConnected", "1ms done", "Disconnected", "Expired", "end true", "0s not sent"}; !slices.Equal(got, want) {
 			t.Errorf("the hooks reported %q, want %q", got, want)
 		}
 		for _, want := range []string{"connected", "connection lost", "no server accepted", "session ended"} {
