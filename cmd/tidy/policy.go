@@ -16,7 +16,7 @@ type Policy struct {
 
 	// Inward are the folders whose own files use their subfolders. A package below never imports one that it lies in.
 	Inward []string
-	// Contracts are packages that only say what those below them have to be, so these import them.
+	// Contracts are packages that their subpackages implement or build on, and therefore import.
 	Contracts []string
 
 	// Cores are folders whose packages decide: no actor library, no I/O, no clock. Their actors are in the files Mailboxes
@@ -115,7 +115,7 @@ func DefaultPolicy() *Policy {
 			"cluster/sim":   {"server"},
 		},
 		Inward:    []string{"persistence", "actors", "cluster", "server"},
-		Contracts: []string{"actors/security/sasl"},
+		Contracts: []string{"actors/security/sasl", "server/client"},
 
 		Cores:     deterministic,
 		Mailboxes: []string{"actors/*/actor*.go", "cluster/actor*.go", "cluster/*/actor*.go"},

@@ -2,6 +2,8 @@ package recipes_test
 
 import (
 	"context"
+	"crypto/sha1"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"math"
@@ -13,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -227,14 +228,12 @@ func TestLockAmongForeignChildren(t *testing.T) {
 func TestLockAtTheEndOfTheCounter(t *testing.T) {
 	t.Parallel()
 	const super = "super:secret"
-	digest, err := auth.NewDigest("", "SHA1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := fixtureOn(t, clienttest.Start(t, 1, clienttest.WithConfig("DigestAuthenticationProvider.superDigest", digest.ID(super))))
+	sum := sha1.Sum([]byte(super))
+	digest := "super:" + base64.StdEncoding.EncodeToString(sum[:])
+	f := fixtureOn(t, clienttest.Start(t, 1, clienttest.WithConfig("DigestAuthenticationProvider.superDigest", digest)))
 	f.ok(f.admin.AddAuth(f.ctx, "digest", []byte(super)))
 	f.create(lockPath, "", client.Persistent)
-	_, err = f.admin.Put(f.ctx, jute.PutRequest{Path: lockPath, Mode: jute.PutCreates, Creates: math.MaxInt32 - 1})
+	_, err := f.admin.Put(f.ctx, jute.PutRequest{Path: lockPath, Mode: jute.PutCreates, Creates: math.MaxInt32 - 1})
 	f.ok(err)
 	m := f.mutex()
 	last := f.hold(m.Lock)
