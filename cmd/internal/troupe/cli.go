@@ -64,12 +64,10 @@ func newCLICommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
-	flags.StringVarP(&o.Servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; or set $TROUPE_SERVER")
+	addSessionFlags(flags, &o.Servers, &o.Timeout, &o.Wait)
 	flags.StringVar(&o.Admin, "admin", "", "admin server address for commands such as leader and move-leader: [https://]host:port[/path]; "+
 		"or set $TROUPE_ADMIN (default: port 8080 on the hosts in --server)")
-	flags.VarP((*milliseconds)(&o.Timeout), "timeout", "t", "session timeout, in milliseconds or as a duration such as 10s")
 	flags.BoolVarP(&o.ReadOnly, "readonly", "r", false, "allow connecting to a read-only server")
-	flags.BoolVarP(&o.Wait, "waitforconnection", "w", false, "retry until a server responds")
 	addOutputFlags(flags, &o)
 	flags.BoolVarP(&o.Verbose, "verbose", "v", false, "print session state changes")
 	flags.BoolVar(&o.Stop, "fail-fast", false, "stop a script at the first failed command")
@@ -116,6 +114,13 @@ func newCLICommand() *cobra.Command {
 		return nil
 	}
 	return cmd
+}
+
+// addSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.
+func addSessionFlags(flags *pflag.FlagSet, servers *string, timeout *time.Duration, wait *bool) {
+	flags.StringVarP(servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; or set $TROUPE_SERVER")
+	flags.VarP((*milliseconds)(timeout), "timeout", "t", "session timeout, in milliseconds or as a duration such as 10s")
+	flags.BoolVarP(wait, "waitforconnection", "w", false, "retry until a server responds")
 }
 
 // addOutputFlags adds those that say in which form results are printed.

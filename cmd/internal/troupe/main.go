@@ -10,7 +10,9 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
+	"github.com/troupekeeper/troupe/cmd/internal/wrap"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
 	"github.com/troupekeeper/troupe/cmd/troupe/contexts"
 	"github.com/troupekeeper/troupe/cmd/troupe/history"
@@ -36,6 +38,9 @@ type Program struct {
 
 // Run executes one command line and returns the exit code.
 func (p Program) Run(args []string) int {
+	if job.Watchdog(args) {
+		return 0
+	}
 	useWritableTempDir()
 	args, err := serveargs.FromImage(args)
 	if err != nil {
@@ -74,6 +79,8 @@ func (p Program) newRoot() *cobra.Command {
 		roll.New(),
 		status.New(),
 		takeover.New(),
+		wrap.NewLock(addTarget),
+		wrap.NewRegister(addTarget),
 	)
 	addHelp(root, manual{p.Manual})
 	return root

@@ -54,8 +54,8 @@ var operations = []operation{
 
 // otherCommands need no role: they work on files, start servers, or are ordinary clients.
 var otherCommands = []string{
-	"backup inspect", "bench", "compare", "completion", "context", "ensemble", "help", "import", "log", "new-stage", "serve",
-	"snapshot", "version",
+	"backup inspect", "bench", "compare", "completion", "context", "ensemble", "help", "import", "lock", "log", "new-stage", "register",
+	"serve", "snapshot", "version",
 }
 
 // TestEveryCommandIsClassified makes sure that TestSecurityRecipe covers new commands.

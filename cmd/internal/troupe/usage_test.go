@@ -54,7 +54,8 @@ func TestHelpConfigFinds(t *testing.T) {
 
 // TestOwnVariables checks that a server does not warn about the environment variables of client commands.
 func TestOwnVariables(t *testing.T) {
-	own := []string{"TROUPE_SERVER=zk1", "TROUPE_ADMIN=zk1:8080", "TROUPE_AUTH=digest:ann:secret", "TROUPE_CONFIG=zoo.cfg"}
+	own := []string{"TROUPE_SERVER=zk1", "TROUPE_ADMIN=zk1:8080", "TROUPE_AUTH=digest:ann:secret", "TROUPE_CONFIG=zoo.cfg",
+		"TROUPE_FENCING_TOKEN=7"}
 	if _, warnings, err := config.Load("", own, nil); err != nil || len(warnings) > 0 {
 		t.Errorf("a server says %v, %v", warnings, err)
 	}

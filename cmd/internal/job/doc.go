@@ -1,0 +1,16 @@
+// Package job runs a user's command on behalf of `troupe lock` and `troupe register`, and stops it before a lease runs out.
+//
+// On Unix there are three parties, each in a process group of its own:
+//
+//	troupe → watchdog → command
+//
+// Troupe talks to the servers, receives signals and controls the terminal. The watchdog is a second process of the same binary. It starts
+// the command, so the command never runs unguarded, and it knows the lease's deadline, which troupe keeps extending over a socket.
+//
+//   - If the deadline comes close, the watchdog sends SIGTERM to the command's group, and SIGKILL by the deadline. It needs no help from
+//     troupe for that, so it makes no difference whether troupe is cut off from the servers or stopped.
+//   - If troupe dies, the socket closes, and the watchdog stops the group in the same way.
+//   - If the watchdog dies, troupe kills the group.
+//
+// On Windows the command runs in a job object, which the system terminates when troupe dies. There is no watchdog.
+package job

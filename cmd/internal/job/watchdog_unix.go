@@ -1,0 +1,170 @@
+//go:build unix
+
+package job
+
+import (
+	"encoding/gob"
+	"errors"
+	"os"
+	"os/signal"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+)
+
+// Watchdog runs this process as a watchdog if Run has started it as one, and reports whether it did. The process must then exit. The
+// arguments do not include the executable's name.
+func Watchdog(args []string) bool {
+	if len(args) != 2 || args[0] != watchdogArgument {
+		return false
+	}
+	fd, err := strconv.Atoi(args[1])
+	if err != nil || fd < 0 {
+		return false
+	}
+	syscall.CloseOnExec(fd)
+	socket := os.NewFile(uintptr(fd), "watchdog socket")
+	in, w := gob.NewDecoder(socket), &watchdog{out: gob.NewEncoder(socket)}
+	if in.Decode(&w.launch) != nil {
+		return true // troupe has died before there was a command to guard
+	}
+	// Only SIGKILL terminates the watchdog. The signals are caught and dropped, because the command would inherit ignored ones.
+	signal.Notify(Interrupts(), syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIGTTOU)
+	children := make(chan os.Signal, 1)
+	signal.Notify(children, syscall.SIGCHLD)
+	if w.start() {
+		w.guard(receive[order](in), children)
+	}
+	return true
+}
+
+// watchdog is the state of the watchdog process.
+type watchdog struct {
+	launch
+	out    *gob.Encoder
+	group  int
+	result Result
+
+	exited     bool // the command itself has exited
+	aborted    bool // the command was killed by a signal or requested to exit, so the rest of its group must exit too
+	terminated bool // the group has received SIGTERM
+}
+
+// report sends a message to troupe. If that fails, troupe has died, which guard notices when the orders end.
+func (w *watchdog) report(r report) { _ = w.out.Encode(r) }
+
+// start starts the command, and reports whether it runs.
+func (w *watchdog) start() bool {
+	if now() >= w.Deadline-w.Grace {
+		w.report(report{Done: true, Result: Result{Revoked: true}})
+		return false
+	}
+	runtime.LockOSThread() // Linux sends the parent-death signal when the thread exits that has started the command
+	attr := &syscall.SysProcAttr{Setpgid: true, Foreground: w.Foreground}
+	becomeGuardian(attr)
+	pid, err := syscall.ForkExec(w.Path, w.Args, &syscall.ProcAttr{Env: w.Env, Files: []uintptr{0, 1, 2}, Sys: attr})
+	if err != nil {
+		errno := syscall.EINVAL
+		errors.As(err, &errno)
+		w.report(report{Failed: errno})
+		return false
+	}
+	w.group = pid
+	w.report(report{Started: pid})
+	return true
+}
+
+// guard returns when the job has ended.
+func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
+	for announced := false; ; {
+		w.reap()
+		if w.exited && (w.Deadline == never || !groupExists(w.group)) {
+			w.report(report{Done: true, Result: w.result})
+			return
+		}
+		if w.exited && w.aborted && !w.terminated {
+			w.forward(syscall.SIGTERM)
+		} else if w.exited && !w.aborted && !w.result.Revoked && !announced {
+			announced = true
+			w.report(report{Leftovers: true})
+		}
+		select {
+		case o, ok := <-orders:
+			if !ok {
+				orders, o = nil, order{Revoke: true, Deadline: never}
+			}
+			w.obey(o)
+		case <-children:
+		case <-time.After(w.enforce()):
+		}
+	}
+}
+
+// enforce sends the signals that the deadline requires, and returns the time until the next check.
+func (w *watchdog) enforce() time.Duration {
+	next := w.Deadline - w.Grace
+	if now() >= next {
+		w.revoke()
+	}
+	if w.result.Revoked {
+		next = w.Deadline
+	}
+	left := next - now()
+	if left <= 0 && w.result.Revoked {
+		signalGroup(w.group, syscall.SIGKILL)
+		return pollInterval
+	}
+	if w.exited { // the remaining processes need not be children, so their exit may cause no signal
+		return min(left, pollInterval)
+	}
+	return left
+}
+
+func (w *watchdog) obey(o order) {
+	switch {
+	case o.Revoke:
+		w.Deadline = min(w.Deadline, o.Deadline)
+		w.revoke()
+	case o.Signal != 0:
+		w.forward(o.Signal)
+	case !w.result.Revoked:
+		w.Deadline = o.Deadline
+	}
+}
+
+// revoke starts to stop the group. That is final: a command that has received SIGTERM cannot continue its work.
+func (w *watchdog) revoke() {
+	if !w.result.Revoked {
+		w.result.Revoked, w.Deadline = true, min(w.Deadline, now()+w.Grace)
+		w.forward(syscall.SIGTERM)
+	}
+}
+
+func (w *watchdog) forward(s syscall.Signal) {
+	signalGroup(w.group, s)
+	if requestsExit(s) {
+		w.aborted, w.terminated = true, w.terminated || s == syscall.SIGTERM
+		signalGroup(w.group, syscall.SIGCONT) // a suspended process cannot handle the signal
+	}
+}
+
+// reap collects the status of all children that have exited or been suspended.
+func (w *watchdog) reap() {
+	for {
+		var status syscall.WaitStatus
+		pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG|syscall.WUNTRACED, nil)
+		switch {
+		case err == syscall.EINTR:
+		case pid <= 0:
+			return
+		case pid != w.group: // an adopted orphan
+		case status.Exited():
+			w.exited, w.result.Code = true, status.ExitStatus()
+		case status.Signaled():
+			w.exited, w.aborted, w.result.Code = true, true, SignalCode(status.Signal())
+		case status.Stopped():
+			w.report(report{Stopped: status.StopSignal()})
+		}
+	}
+}

@@ -1,0 +1,235 @@
+package wrap
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/recipes"
+)
+
+const lockLong = `Waits for the lock at PATH, runs the command, and releases the lock when the command and all other processes of its
+process group have exited. $TROUPE_FENCING_TOKEN is set to a number that is greater for each new holder of the lock.
+
+If the servers are unreachable for too long, the process group receives SIGTERM and then SIGKILL,
+before another client can get the lock. The same happens if troupe itself is killed or stays stopped. Signals are
+forwarded to the command.
+
+Exit codes:
+  the command's own, or 128+N if signal N killed it
+  2         invalid arguments
+  75        another client holds the lock (with --try or --wait; see --conflict-exit-code)
+  76        the lock was lost, and the command was stopped
+  125       troupe failed, for example because no server is available
+  126, 127  the command is not executable, or does not exist
+
+See also: troupe help lock-and-register`
+
+const lockExample = `  troupe lock /locks/migrate -- ./migrate --all
+  troupe lock @prod --wait 5m /locks/deploy -- ./deploy
+  troupe lock --try -E 0 --min-hold 2m /cron/report -- ./report    # on one of many machines`
+
+const (
+	// graceShare divides the session timeout to give the default time between SIGTERM and SIGKILL. A longer grace period leaves less
+	// time for leader elections.
+	graceShare = 10
+	// maxGraceShare limits --grace. With a longer grace period, the command would be stopped between two proofs of a healthy session.
+	maxGraceShare = 6
+	// minConnectTimeout is the time for connecting if --wait is shorter.
+	minConnectTimeout = time.Second
+)
+
+// lockFlags holds the flags that only lock has.
+type lockFlags struct {
+	wait, minHold, grace time.Duration
+	try, kazoo           bool
+	conflictCode         int
+	id                   string
+}
+
+// NewLock creates the lock command. The addTarget function adds the connection flags to it.
+func NewLock(addTarget func(*cobra.Command) *Target) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:                   "lock [@context] [flags] PATH -- COMMAND [ARGUMENT…]",
+		Short:                 "Run a command while holding a lock",
+		Long:                  lockLong,
+		Example:               lockExample,
+		DisableFlagsInUseLine: true,
+	}
+	f, set := &lockFlags{}, cmd.Flags()
+	set.DurationVar(&f.wait, "wait", 0, "give up if the lock is not free within this time, such as 30s (default: no limit)")
+	set.BoolVar(&f.try, "try", false, "give up immediately if another client holds the lock")
+	set.IntVarP(&f.conflictCode, "conflict-exit-code", "E", exitBusy, "exit with this `code` when --try or --wait gives up")
+	set.DurationVar(&f.minHold, "min-hold", 0, "keep the lock for at least this long, even if the command exits or fails earlier")
+	set.DurationVar(&f.grace, "grace", 0, "time between SIGTERM and SIGKILL when the lock is about to be lost; at most a sixth of "+
+		"the session timeout (default: a tenth)")
+	set.StringVar(&f.id, "id", "", "`name` of this holder, stored in its node (default: the command, host and process ID)")
+	set.BoolVar(&f.kazoo, "kazoo", false, "share the lock with Python's Kazoo instead of Java's Curator")
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		if err := f.check(cmd.Flags().Changed); err != nil {
+			return operate.UsageError{Err: fmt.Errorf("lock: %w", err)}
+		}
+		return nil
+	}
+	cmd.RunE = runE(addTarget(cmd), "PATH", func(v *invocation) error { return (&locker{invocation: v, lockFlags: f}).run() })
+	return cmd
+}
+
+// check validates the flags, and turns --wait 0 into --try.
+func (f *lockFlags) check(given func(flag string) bool) error {
+	switch {
+	case f.try && given("wait"):
+		return errors.New("--try and --wait are mutually exclusive: choose one")
+	case f.wait < 0 || f.minHold < 0:
+		return errors.New("--wait and --min-hold must not be negative")
+	case f.grace <= 0 && given("grace"):
+		return fmt.Errorf("invalid --grace %v: it must be positive", f.grace)
+	case f.conflictCode < 0 || f.conflictCode > 255:
+		return fmt.Errorf("invalid --conflict-exit-code %d: it must be 0 to 255", f.conflictCode)
+	}
+	f.try = f.try || given("wait") && f.wait == 0
+	return nil
+}
+
+// locker is one run of lock.
+type locker struct {
+	*invocation
+	*lockFlags
+	conn *client.Conn
+	hold *recipes.Hold
+}
+
+func (l *locker) run() error {
+	err := l.interruptibly(l.acquire)
+	defer l.disconnect(l.conn)
+	if l.hold != nil {
+		defer l.cleanUp(l.hold.Release)
+	}
+	if errors.Is(err, recipes.ErrLocked) {
+		l.notice("another client holds the lock")
+		return exitCode(l.conflictCode)
+	}
+	if err != nil {
+		return err
+	}
+	earliestRelease := time.Now().Add(l.minHold)
+	l.job.Lease, l.job.Env = l.hold, []string{fmt.Sprintf("TROUPE_FENCING_TOKEN=%d", l.hold.Token())}
+	l.job.OnLeftovers = func() {
+		l.notice("the command has exited; keeping the lock until its background processes have exited too")
+	}
+	result, err := l.job.Run()
+	if err != nil {
+		err = l.exit(err)
+	} else if err = exitCode(result.Code); result.Revoked {
+		l.print("lock lost, so the command was stopped: %v", cmp.Or(context.Cause(l.hold.Context()), errUnconfirmed))
+		err = exitCode(exitLost)
+	}
+	if !result.Interrupted {
+		l.keepUntil(earliestRelease, result.Revoked)
+	}
+	return err
+}
+
+// errUnconfirmed is the reason for stopping the command while the session still exists.
+var errUnconfirmed = errors.New("no server has confirmed the session in time; a longer --timeout tolerates longer outages")
+
+// acquire connects and takes the lock. It returns recipes.ErrLocked if it gives up because of another holder.
+func (l *locker) acquire(ctx context.Context) (err error) {
+	giveUp, limit := time.Now().Add(l.wait), l.options.Timeout
+	if l.wait > 0 {
+		limit = max(l.wait, minConnectTimeout)
+	}
+	if l.conn, err = l.dial(ctx, limit); err != nil {
+		return err
+	}
+	if err := l.chooseGrace(ctx); err != nil {
+		return err
+	}
+	mutex := recipes.NewMutex(l.conn, l.path(), l.recipeOptions()...)
+	if l.try || l.wait > 0 {
+		// Only a server's reply proves a conflict. A timeout alone could hide an outage behind --conflict-exit-code 0.
+		attempt, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		if l.hold, err = mutex.TryLock(attempt); l.try || !errors.Is(err, recipes.ErrLocked) {
+			return err
+		}
+		ctx, cancel = context.WithDeadline(ctx, giveUp)
+		defer cancel()
+	}
+	defer l.noticeLater("waiting for the lock")()
+	for {
+		l.hold, err = mutex.Lock(ctx)
+		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			return l.whyTimedOut()
+		}
+		requeue := errors.Is(err, client.ErrSessionExpired) || errors.Is(err, recipes.ErrNodeDeleted)
+		if !requeue || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// whyTimedOut returns the error for the end of --wait.
+func (l *locker) whyTimedOut() error {
+	ctx, cancel := context.WithTimeout(context.Background(), minConnectTimeout)
+	defer cancel()
+	session, err := l.conn.Session(ctx)
+	if err == nil {
+		err = session.WaitConnected(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("no server at %s was available when --wait %v ended", l.target.Servers, l.wait)
+	}
+	return recipes.ErrLocked
+}
+
+// chooseGrace sets the grace period from the session timeout that the server has granted.
+func (l *locker) chooseGrace(ctx context.Context) error {
+	session, err := l.conn.Session(ctx)
+	if err != nil {
+		return err
+	}
+	timeout := session.Timeout()
+	if l.grace > timeout/maxGraceShare {
+		return operate.UsageError{Err: fmt.Errorf("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
+			"raise --timeout, and if necessary the servers' maxSessionTimeout", l.grace, l.grace*maxGraceShare, timeout)}
+	}
+	l.job.Grace = cmp.Or(l.grace, timeout/graceShare)
+	return nil
+}
+
+func (l *locker) recipeOptions() []recipes.Option {
+	host, _ := os.Hostname() // the name is only for operators
+	// The command's arguments are left out, because they may contain secrets.
+	id := cmp.Or(l.id, fmt.Sprintf("%s@%s (pid %d)", filepath.Base(l.job.Path), host, os.Getpid()))
+	options := []recipes.Option{recipes.WithID(id)}
+	if l.kazoo {
+		options = append(options, recipes.WithKazooLayout())
+	}
+	return options
+}
+
+// keepUntil waits for the end of --min-hold, a signal, or the loss of the lock. The command's exit code stands in any case.
+func (l *locker) keepUntil(earliestRelease time.Time, lossReported bool) {
+	left := time.Until(earliestRelease)
+	if left <= 0 {
+		return
+	}
+	defer l.noticeLater("keeping the lock until %s, because of --min-hold", earliestRelease.Format(time.TimeOnly))()
+	select {
+	case <-time.After(left):
+	case <-l.job.Signals:
+	case <-l.hold.Context().Done():
+		if !lossReported {
+			l.print("the command has finished, but the lock was lost before the end of --min-hold: %v", context.Cause(l.hold.Context()))
+		}
+	}
+}
