@@ -168,6 +168,8 @@ func (c *Client) do(ctx context.Context, call *Call, path string, rec Record, de
 			call.Done = make(chan struct{})
 		}
 		call.written, call.Header, call.Rejection = false, jute.ReplyHeader{}, nil
+		c.callers.Add(1)
+		defer c.callers.Add(-1)
 		c.submit(ctx, &c.calls, call, rec)
 		return c.await(ctx, call, path, decode)
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -42,6 +43,7 @@ type requests struct {
 
 	// callPool holds the calls of the most frequent reads. It is not global, because their channels must not leave a synctest bubble.
 	callPool *sync.Pool
+	callers  atomic.Int64 // goroutines that are in one attempt of do
 }
 
 // initRequests prepares the request path. It must be called before the Client starts.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -26,6 +27,7 @@ const (
 func (c *Client) write(conn net.Conn, limit time.Duration, quit <-chan struct{}) {
 	var buf []byte
 	for !isClosed(quit) {
+		c.yieldToCallers()
 		if buf = c.nextBatch(buf); len(buf) == 0 {
 			select {
 			case <-c.wake:
@@ -45,6 +47,24 @@ func (c *Client) write(conn net.Conn, limit time.Duration, quit <-chan struct{})
 		if cap(buf) > keepOutMax {
 			buf = nil
 		}
+	}
+}
+
+// maxYields limits how often the writer lets other goroutines run before a write.
+const maxYields = 2
+
+// yieldToCallers lets the callers run that have received a reply but have not resumed yet, so that their next requests share one write.
+// Otherwise the scheduler runs the writer directly after the first of them, and system calls for single requests dominate the CPU time.
+func (c *Client) yieldToCallers() {
+	for range maxYields {
+		c.mu.Lock()
+		resuming := int(c.callers.Load()) - c.calls.calls - c.calls.waiters
+		worthwhile := resuming > 1 && c.queue.head != nil && c.calls.bytes < writeBatch && len(c.out) == 0 // pings and probes do not wait
+		c.mu.Unlock()
+		if !worthwhile {
+			return
+		}
+		runtime.Gosched()
 	}
 }
 
