@@ -60,6 +60,16 @@ need_kazoo() {
 	) 9>"$venv.lock" || say_skip "$1" "the Python package kazoo could not be installed"
 }
 
+# need_classpath SUITE POM sets classpath to the libraries that POM names, or skips the suite. Maven uses the network only if its cache lacks
+# one of them.
+need_classpath() {
+	local list=$INTEROP_TMP/classpath
+	local resolve=(mvn -q -B -f "$2" dependency:build-classpath -Dmdep.outputFile="$list")
+	command -v mvn >/dev/null || need_apt maven || say_skip "$1" "Maven is missing and could not be installed"
+	{ "${resolve[@]}" -o || "${resolve[@]}"; } >>"$INTEROP_TMP/maven.log" 2>&1 || say_skip "$1" "Maven failed to download the libraries in $2"
+	classpath=$(<"$list")
+}
+
 # accepts HOST:PORT tells whether somebody listens there.
 accepts() { (exec 3<>"/dev/tcp/${1%:*}/${1##*:}") 2>/dev/null; }
 
@@ -175,4 +185,28 @@ await_parts() {
 		read -r -a word <<<"$counts"
 		passed=$((passed + word[1])) failed=$((failed + word[3])) skipped=$((skipped + word[5]))
 	done
+}
+
+# go_tests NAME ARGUMENT... runs the Go tests of the current directory, and prints their results as the suite NAME. Subtests count as part
+# of their test.
+go_tests() {
+	local log=$INTEROP_TMP/test.log code
+	go test -count=1 -timeout 300s -v . "${@:2}" >"$log" 2>&1
+	code=$?
+	# go test prints a test's output before its result, under a header with its name. A suite prints the result first.
+	awk -v suite="$1" -v code=$code '
+		/^=== / { test = subtest = $3; sub(/\/.*/, "", test); header = (test == subtest) ? "" : "  " subtest ":\n"; next }
+		/^--- PASS:/ { passed++; print "ok " $3 " " $4 $5; next }
+		/^--- SKIP:/ { skipped++; printf "skip %s:\n%s", $3, output[$3]; next }
+		/^--- FAIL:/ { failed++; printf "FAIL %s:\n%s", $3, output[$3]; next }
+		/^ +--- / { next }
+		{ output[test] = output[test] header $0 "\n"; header = "" }
+		END {
+			# A package that does not build, a panic or the timeout leaves a test without a result.
+			if (code != 0 && !failed) { failed = 1; printf "FAIL %s: go test exited with code %d\n%s", suite, code, output[""] }
+			if (match(output[test], /(^|\n)panic:/)) printf "%s", substr(output[test], RSTART)
+			printf "%s: %d passed, %d failed, %d skipped\n", suite, passed, failed, skipped
+		}
+	' "$log"
+	return $code
 }

@@ -1,0 +1,6 @@
+package peer;
+
+/** The payload of a service instance. */
+public final class Details {
+    public String zone;
+}
