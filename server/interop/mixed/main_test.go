@@ -82,7 +82,7 @@ func inBothOrders(t *testing.T, name string, test func(s *scene, first, second *
 func newScene(t *testing.T, server string) *scene {
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
-	observer, err := client.Connect(ctx, client.Options{Servers: []string{server}, SessionTimeout: sessionTimeout})
+	observer, err := client.Connect(ctx, client.Options{Servers: []string{server}, Timeout: sessionTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}

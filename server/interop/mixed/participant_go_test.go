@@ -76,7 +76,7 @@ func (p *recipesParticipant) run(c []string) (_ string, err error) {
 	switch c[0] {
 	case "open":
 		p.kazoo, p.id = c[1] == goKazoo, c[3]
-		p.conn, err = client.Dial(ctx, c[2], client.Options{SessionTimeout: sessionTimeout})
+		p.conn, err = client.Dial(ctx, c[2], client.Options{Timeout: sessionTimeout})
 	case "close":
 		err = p.conn.Close()
 	case "acquire":
