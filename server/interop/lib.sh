@@ -188,7 +188,7 @@ await_parts() {
 }
 
 # go_tests NAME ARGUMENT... runs the Go tests of the current directory, and prints their results as the suite NAME. Subtests count as part
-# of their test. A skipped test is not reported if its output contains the text in the variable inapplicable.
+# of their test. A test whose output contains the text in the variable inapplicable is reported only if it fails.
 go_tests() {
 	local log=$INTEROP_TMP/test.log code
 	go test -count=1 -timeout 300s -v . "${@:2}" >"$log" 2>&1
@@ -196,8 +196,8 @@ go_tests() {
 	# go test prints a test's output before its result, under a header with its name. A suite prints the result first.
 	awk -v suite="$1" -v code=$code -v inapplicable="${inapplicable-}" '
 		/^=== / { test = subtest = $3; sub(/\/.*/, "", test); header = (test == subtest) ? "" : "  " subtest ":\n"; next }
+		/^--- (PASS|SKIP):/ && inapplicable != "" && index(output[$3], inapplicable) { next }
 		/^--- PASS:/ { passed++; print "ok " $3 " " $4 $5; next }
-		/^--- SKIP:/ && inapplicable != "" && index(output[$3], inapplicable) { next }
 		/^--- SKIP:/ { skipped++; printf "skip %s:\n%s", $3, output[$3]; next }
 		/^--- FAIL:/ { failed++; printf "FAIL %s:\n%s", $3, output[$3]; next }
 		/^ +--- / { next }
