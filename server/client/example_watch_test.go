@@ -19,10 +19,11 @@ func followWorkers(ctx context.Context, conn *client.Conn, rebalance func([]stri
 			continue // the last list may become outdated; Resync follows
 		}
 		names, _, err := conn.Children(ctx, "/workers")
-		if err != nil && !errors.Is(err, client.ErrNoNode) {
+		if err == nil || errors.Is(err, client.ErrNoNode) {
+			rebalance(names)
+		} else if !errors.Is(err, client.ErrSessionExpired) { // Resync follows on the next session
 			return err
 		}
-		rebalance(names)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func TestEarlierCallbackWatchSurvivesAnIterator(t *testing.T) {
 	for i := range 48 {
 		m.addCallback([]string{"data", "children", "persistent", "recursive"}[i%4])
 		m.addIterator(random)
-		if random.IntN(2) == 0 {
+		if i < 4 { // further reconnects would back off
 			m.session.DropConnection()
 			m.readers[0].expect("Disconnected /a", "Resync /a")
 		}
