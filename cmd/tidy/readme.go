@@ -83,7 +83,14 @@ func checkDeadLink(t *Tree, _ *Policy) (found []Finding) {
 		if !strings.HasSuffix(f.Path, ".md") || f.InTestdata() {
 			continue
 		}
+		fenced := false
 		for i, line := range f.Lines {
+			if strings.HasPrefix(strings.TrimSpace(line), "```") {
+				fenced = !fenced
+			}
+			if fenced { // the call of a generic function looks like a link
+				continue
+			}
 			for _, m := range markdownLink.FindAllStringSubmatch(line, -1) {
 				if strings.Contains(m[1], ":") || t.Has(path.Join(path.Dir(f.Path), m[1])) {
 					continue

@@ -25,6 +25,9 @@ var readmeCases = []ruleCase{
 	{"dead-link", "relative links", map[string]string{
 		"README.md": "[gone](GONE.md) and [there](server/DESIGN.md)\n", "server/DESIGN.md": "[up](../messages/DESIGN.md#a)\n",
 	}, []string{"README.md:1", "server/DESIGN.md:1"}},
+	{"dead-link", "a generic call in a code block", map[string]string{
+		"README.md": "```go\nNew[T](ctx)\n```\n[gone](GONE.md)\n",
+	}, []string{"README.md:4"}},
 	{"dead-link", "links that hold", map[string]string{
 		"README.md":        "[a](server/DESIGN.md#part) [b](https://example.com/x) [c](#here) [d](server)\n",
 		"server/DESIGN.md": "[e](../README.md)\n",
