@@ -160,6 +160,9 @@ func (c *Client) enqueue(call *Call, rec Record) error {
 	if c.checkLocked(); c.final != nil {
 		return c.final
 	}
+	if c.closing && call.Op != messages.OpCloseSession {
+		return ErrClosed // a request after closeSession makes the server reset the connection, which can discard the reply
+	}
 	frame := appendRequest(c.scratch[:0], jute.RequestHeader{Op: call.Op}, rec)
 	call.size = len(frame) - lengthSize
 	if limit := c.opts.MaxRequest; limit > 0 && call.size > limit {
