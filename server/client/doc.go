@@ -27,11 +27,11 @@
 // Requests are sent and answered in the order in which they are made. Any number of goroutines may share a session, and their requests are
 // pipelined. [Client.Send] queues a request without waiting for its reply.
 //
-// When a connection breaks, the requests without a reply fail with [ErrConnectionLoss]. [OutcomeOf] reports whether a failed write was done,
+// When a connection breaks, the requests without a reply fail with [ErrConnectionLoss]. [OutcomeOf] reports whether a write was done,
 // was not sent, or may have been applied. Requests that are made without a connection wait for the next one, until every server has been
 // tried. A Conn retries reads by itself. [Client.Retry], [Client.CreateProtected] and [Client.DeleteGuaranteed] retry writes safely.
 //
-// ChildrenPage, Walk, Usage and DeleteTree handle trees of any size. Troupe executes them in short steps. Other servers close the connection
+// ChildrenPage, Walk, Usage and DeleteTree handle trees of any size. Troupe runs them in short steps. Other servers close the connection
 // at the first such request, so requests in flight fail with ErrConnectionLoss. The client remembers that, and then uses standard requests.
 //
 // # Watches
