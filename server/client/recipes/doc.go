@@ -10,7 +10,7 @@
 //   - One participant at a time: [Mutex], or [Election] if other programs need to know which one.
 //   - Many readers or one writer: [RWMutex]. At most n participants: [Semaphore].
 //   - Configuration and other data that a program follows: [Value] for one node, [Cache] for a subtree.
-//   - A node that exists while a program runs: [Register]. Service discovery is built on it.
+//   - A node that exists while a program runs: [Register]. [Group] and [Service] list such programs.
 //   - Waiting for other programs: [Barrier] and [DoubleBarrier].
 //   - Shared numbers and small amounts of work: [Counter] and [Queue].
 //

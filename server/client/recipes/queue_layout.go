@@ -51,7 +51,9 @@ func (l queueLayout) lock(name string) string { return l.locks + "/" + name }
 
 // compareItems orders item names by priority and sequence number. The id in the names of Curator's DistributedIdQueue is ignored.
 func compareItems(a, b string) int {
-	key := func(name string) string { return name[max(strings.IndexByte(name, '-'), strings.LastIndexByte(name, '|'))+1:] }
+	key := func(name string) string {
+		return name[max(strings.IndexByte(name, '-'), strings.LastIndexByte(name, '|'))+1:]
+	}
 	return strings.Compare(key(a), key(b))
 }
 

@@ -80,7 +80,8 @@ func Register(ctx context.Context, conn *client.Conn, path string, data []byte, 
 func (r *Registration) Path() string { return r.node.path }
 
 // Set changes the node's data, and returns when the server has stored it. If the server refuses the data, the previous data remains
-// registered. If ctx ends or the error is ErrReplaced, the Registration writes the new data as soon as it can.
+// registered. If ctx ends or the error is ErrReplaced, the Registration writes the new data as soon as it can. Concurrent calls take
+// turns, and a call whose ctx ends before its turn has no effect.
 func (r *Registration) Set(ctx context.Context, data []byte) error {
 	err := r.setting.enter(ctx)
 	if err == nil {

@@ -129,6 +129,18 @@ func TestRegistrationResolvesLostReplies(t *testing.T) {
 	}
 }
 
+func TestRegistrationAppliesAnUpdateAfterADisconnect(t *testing.T) {
+	f := newFixture(t)
+	c := f.dial()
+	r := f.register(c, "old")
+	c.Partition()
+	ctx, cancel := context.WithCancel(f.ctx)
+	cancel()
+	f.fails(r.Set(ctx, []byte("new")), context.Canceled)
+	c.Heal()
+	f.untilRegistered(c, "new")
+}
+
 func TestRegistrationKeepsItsDataWhenAnUpdateIsRefused(t *testing.T) {
 	f := newFixture(t)
 	c := f.dial()

@@ -158,7 +158,13 @@ func sleepFor(ctx context.Context, d time.Duration) error {
 // A gate is a mutex whose waiters can be canceled. Create it with a buffer of one.
 type gate chan struct{}
 
+// enter succeeds if the gate is free, even if ctx has ended.
 func (g gate) enter(ctx context.Context) error {
+	select {
+	case g <- struct{}{}:
+		return nil
+	default:
+	}
 	select {
 	case g <- struct{}{}:
 		return nil
