@@ -3,7 +3,6 @@ package recipes
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 
 	"github.com/troupekeeper/troupe/server/client"
@@ -47,10 +46,7 @@ func (e *Election) Run(ctx context.Context, fn func(ctx context.Context) error) 
 // Leader returns the current leader, or ErrNoHolder if there is no candidate.
 func (e *Election) Leader(ctx context.Context) (Holder, error) {
 	leader, err := e.list.holder(ctx)
-	if err != nil {
-		return Holder{}, fmt.Errorf("find the leader of %s: %w", e.list.path, err)
-	}
-	return leader, nil
+	return leader, describe("find the leader of", e.list.path, err)
 }
 
 // Observe yields the current leader and then each new one. The zero Holder means that there is no leader. A slow or disconnected observer
@@ -58,14 +54,14 @@ func (e *Election) Leader(ctx context.Context) (Holder, error) {
 func (e *Election) Observe(ctx context.Context) iter.Seq2[Holder, error] {
 	return func(yield func(Holder, error) bool) {
 		if err := e.observe(ctx, func(leader Holder) bool { return yield(leader, nil) }); err != nil {
-			yield(Holder{}, fmt.Errorf("observe the leader of %s: %w", e.list.path, err))
+			yield(Holder{}, describe("observe the leader of", e.list.path, err))
 		}
 	}
 }
 
 // observe returns nil only if report returns false.
 func (e *Election) observe(ctx context.Context, report func(Holder) bool) error {
-	if err := checkLockPath(e.list.path); err != nil {
+	if err := validatePath(e.list.path); err != nil {
 		return err
 	}
 	var last *Holder

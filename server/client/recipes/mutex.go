@@ -2,7 +2,6 @@ package recipes
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -55,8 +54,5 @@ func (m *Mutex) Run(ctx context.Context, fn func(ctx context.Context) error) err
 // Holder returns the participant that holds the lock, or ErrNoHolder if the lock is free.
 func (m *Mutex) Holder(ctx context.Context) (Holder, error) {
 	holder, err := m.list.holder(ctx)
-	if err != nil {
-		return Holder{}, fmt.Errorf("find the holder of %s: %w", m.list.path, err)
-	}
-	return holder, nil
+	return holder, describe("find the holder of", m.list.path, err)
 }

@@ -293,7 +293,7 @@ func TestLockAppliesACLAndChroot(t *testing.T) {
 func TestLockRejectsInvalidPath(t *testing.T) {
 	f := newFixture(t)
 	conn := f.dial().Conn
-	for _, invalid := range []string{"", "locks", "/locks/", "/a//b"} {
+	for _, invalid := range []string{"", "/", "locks", "/locks/", "/a//b"} {
 		f.refused(recipes.NewMutex(conn, invalid).Lock, client.ErrBadArguments)
 		f.refused(recipes.NewSemaphore(conn, invalid, 1).Acquire, client.ErrBadArguments)
 	}

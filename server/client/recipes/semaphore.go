@@ -88,7 +88,7 @@ func (s *Semaphore) acquire(ctx context.Context, n int) ([]*Hold, error) {
 
 // prepare validates the request before the caller starts to wait.
 func (s *Semaphore) prepare(ctx context.Context, n int) error {
-	if err := checkLockPath(s.path); err != nil {
+	if err := validatePath(s.path); err != nil {
 		return err
 	}
 	switch {
@@ -98,8 +98,6 @@ func (s *Semaphore) prepare(ctx context.Context, n int) error {
 		return fmt.Errorf("invalid request for %d leases: the valid range is 1 to %d", n, s.limit)
 	case !s.kazoo:
 		return nil
-	case s.path == messages.RootPath:
-		return errors.New("a semaphore in Kazoo's layout needs a sibling node: use a path other than the root")
 	}
 	session, err := s.turn.list.session(ctx)
 	if err != nil {

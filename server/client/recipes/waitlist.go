@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,7 @@ func acquisitionError(ctx context.Context, operation, path string, err error) er
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = ctx.Err()
 	}
-	return fmt.Errorf("%s %s: %w", operation, path, err)
+	return describe(operation, path, err)
 }
 
 // awaitTurn creates a node and returns when no earlier node conflicts with it. It leaves no node if it fails.
@@ -91,7 +92,7 @@ func (w *waitlist) awaitPredecessors(ctx context.Context, h *Hold, wait bool) er
 			return ErrLocked
 		}
 		if err := h.session.WaitDeleted(ctx, messages.JoinPath(w.path, name)); err != nil {
-			return err
+			return fmt.Errorf("wait for another participant: %w", cmp.Or(ctx.Err(), err))
 		}
 	}
 }
@@ -102,17 +103,10 @@ func (w *waitlist) owns(h *Hold) bool {
 }
 
 func (w *waitlist) session(ctx context.Context) (*client.Client, error) {
-	if err := checkLockPath(w.path); err != nil {
+	if err := validatePath(w.path); err != nil {
 		return nil, err
 	}
 	return w.conn.Session(ctx)
-}
-
-func checkLockPath(path string) error {
-	if !messages.ValidPath(path) {
-		return fmt.Errorf("invalid path %q: expected an absolute path such as /locks/name: %w", path, client.ErrBadArguments)
-	}
-	return nil
 }
 
 // holder returns the first participant, including all changes that were committed before the call.
@@ -121,7 +115,7 @@ func (w *waitlist) holder(ctx context.Context) (Holder, error) {
 	if err != nil {
 		return Holder{}, err
 	}
-	if err := session.Retry(ctx, func() error { return session.Sync(ctx, w.path) }); err != nil {
+	if err := catchUp(ctx, session, w.path); err != nil {
 		return Holder{}, err
 	}
 	return w.readHolder(ctx, session)
