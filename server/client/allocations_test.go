@@ -3,9 +3,10 @@ package client_test
 import (
 	"encoding/binary"
 	"io"
+	"runtime/debug"
+	"slices"
 	"testing"
 
-	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -30,7 +31,7 @@ func replyToAll(conn io.ReadWriter, body []byte) {
 }
 
 func TestAllocationsOfGet(t *testing.T) {
-	if actortest.RaceDetector {
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		t.Skip("sync.Pool drops values under the race detector")
 	}
 	for chroot, want := range map[string]float64{"": 1, "/app": 2} { // the reply, and the path below the chroot
