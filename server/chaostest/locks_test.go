@@ -56,8 +56,9 @@ func TestLockSafety(t *testing.T) {
 	}
 
 	for round := 1; round <= *lockRoundsFlag && err == nil; round++ {
-		say("lock safety: round %d of %d", round, *lockRoundsFlag)
+		start := time.Now()
 		err = recorder.Inject(ctx, r.rng, count, r.faults(ctx))
+		say("lock safety: round %d of %d took %v", round, *lockRoundsFlag, time.Since(start).Round(time.Second))
 	}
 	for _, c := range r.contenders {
 		err = errors.Join(err, c.stop())
