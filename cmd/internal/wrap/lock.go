@@ -43,8 +43,8 @@ const (
 	graceShare = 10
 	// maxGraceShare limits --grace. With a longer grace period, the command would be stopped between two proofs of a healthy session.
 	maxGraceShare = 6
-	// minConnectTimeout is the time for connecting if --wait is shorter.
-	minConnectTimeout = time.Second
+	// minConnectTimeout is the time that the servers get to respond if less of --wait remains.
+	minConnectTimeout = 3 * time.Second
 )
 
 // lockFlags holds the flags that only lock has.
@@ -156,9 +156,15 @@ func (l *locker) acquire(ctx context.Context) (err error) {
 	mutex := recipes.NewMutex(l.conn, l.path(), l.recipeOptions()...)
 	if l.try || l.wait > 0 {
 		// Only a server's reply proves a conflict. A timeout alone could hide an outage behind --conflict-exit-code 0.
+		if l.wait > 0 {
+			limit = max(time.Until(giveUp), minConnectTimeout)
+		}
 		attempt, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		if l.hold, err = mutex.TryLock(attempt); l.try || !errors.Is(err, recipes.ErrLocked) {
+		if l.hold, err = mutex.TryLock(attempt); errors.Is(err, context.DeadlineExceeded) {
+			return fmt.Errorf("no server at %s responded in time", l.target.Servers)
+		}
+		if l.try || !errors.Is(err, recipes.ErrLocked) && !leftQueue(err) {
 			return err
 		}
 		ctx, cancel = context.WithDeadline(ctx, giveUp)
@@ -170,11 +176,15 @@ func (l *locker) acquire(ctx context.Context) (err error) {
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return l.whyTimedOut()
 		}
-		requeue := errors.Is(err, client.ErrSessionExpired) || errors.Is(err, recipes.ErrNodeDeleted)
-		if !requeue || ctx.Err() != nil {
+		if !leftQueue(err) || ctx.Err() != nil {
 			return err
 		}
 	}
+}
+
+// leftQueue reports whether a wait has ended only because its node is gone, so that it can be repeated.
+func leftQueue(err error) bool {
+	return errors.Is(err, client.ErrSessionExpired) || errors.Is(err, recipes.ErrNodeDeleted)
 }
 
 // whyTimedOut returns the error for the end of --wait.

@@ -227,7 +227,9 @@ func exitCode(code int) error {
 
 // print writes a line to standard error.
 func (v *invocation) print(format string, args ...any) {
-	fmt.Fprintf(v.cmd.ErrOrStderr(), "troupe: %s %s: %s\n", v.cmd.Name(), v.path(), messages.Printable(fmt.Sprintf(format, args...)))
+	operation := v.cmd.Name() + " " + v.path() + ": "
+	text := strings.TrimPrefix(fmt.Sprintf(format, args...), operation) // the errors of recipes start with the same words
+	fmt.Fprintln(v.cmd.ErrOrStderr(), "troupe:", messages.Printable(operation+text))
 }
 
 // notice is like print, for a message that is not an error. It prints only on a terminal or with --verbose.
