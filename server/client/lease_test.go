@@ -140,15 +140,24 @@ func TestLeaseWritesOnlyWhereASyncProvesNothingAndStopsWhenReleased(t *testing.T
 	}
 }
 
+// leasedSession returns a session with a lease that owns /held. A short session can expire on a loaded machine, so it tries several.
 func leasedSession(t *testing.T, c *clienttest.Client) *client.Client {
 	t.Helper()
-	s, err := c.Conn.Session(t.Context())
-	mustSucceed(t, err)
-	_, err = s.Create(t.Context(), "/held", nil, client.Ephemeral)
-	mustSucceed(t, err)
-	_, err = s.Lease(t.Context())
-	mustSucceed(t, err)
-	return s
+	for attempt := 1; ; attempt++ {
+		s := currentSession(t, c.Conn)
+		err := s.WaitDeleted(t.Context(), "/held")
+		if err == nil {
+			_, err = s.Create(t.Context(), "/held", nil, client.Ephemeral)
+		}
+		if err == nil {
+			_, err = s.Lease(t.Context())
+		}
+		if err == nil || attempt == 5 {
+			mustSucceed(t, err)
+			return s
+		}
+		_ = s.Close() // otherwise it expires
+	}
 }
 
 func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
@@ -162,13 +171,12 @@ func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// The isolated follower keeps serving for much longer than the session timeout.
-			e := clienttest.Start(t, 3, clienttest.WithConfig("maxSessionTimeout", "3000"), clienttest.WithConfig("syncLimit", "400"))
+			e := clienttest.Start(t, 3, clienttest.WithConfig("syncLimit", "400"))
 			leader := e.Leader()
 			follower := (leader + 1) % 3
-			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1]})
+			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1], Timeout: 3 * time.Second})
 			s := leasedSession(t, holder)
-			rival, err := e.Dial(t, client.Options{Servers: e.Servers()[leader : leader+1], KeepSession: true}).Conn.Session(t.Context())
-			mustSucceed(t, err)
+			rival := currentSession(t, e.Dial(t, client.Options{Servers: e.Servers()[leader : leader+1], Timeout: time.Minute}).Conn)
 			cut(e, holder, follower)
 			mustSucceed(t, rival.WaitDeleted(t.Context(), "/held"))
 			mustFailWith(t, s.Err(), client.ErrSessionExpired)
