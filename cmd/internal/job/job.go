@@ -45,7 +45,8 @@ type Lease interface {
 type Result struct {
 	Code        int  // the command's exit code, or 128+N if signal N killed it
 	Revoked     bool // the command was stopped, or not started, because the lease had ended or was about to end
-	Interrupted bool // this process received a signal that requests it to exit
+	Interrupted bool // this process received a signal that requests it to exit, or CtrlC is set
+	CtrlC       bool // the command ended as after SIGINT while it had the terminal, so this process's group missed that signal
 }
 
 // StartError reports a command that cannot be executed.

@@ -152,7 +152,8 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 			case r.Failed != 0:
 				return Result{}, &StartError{Name: s.Path, Err: r.Failed}
 			case r.Done:
-				r.Result.Interrupted = s.interrupted
+				r.Result.CtrlC = r.Result.Code == SignalCode(os.Interrupt) && !s.interrupted && s.terminal.lent()
+				r.Result.Interrupted = s.interrupted || r.Result.CtrlC
 				return r.Result, nil
 			}
 			s.note(r)

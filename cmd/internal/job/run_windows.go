@@ -113,3 +113,6 @@ func hasProcesses(object windows.Handle) bool {
 		uintptr(unsafe.Pointer(&accounting)), uint32(unsafe.Sizeof(accounting)), nil)
 	return err == nil && accounting.active > 0
 }
+
+// PassOnCtrlC does nothing, because the console delivers Ctrl-C to all of its processes.
+func PassOnCtrlC(bool) {}

@@ -5,6 +5,8 @@ package job
 import (
 	"io/fs"
 	"os"
+	"os/signal"
+	"time"
 
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
@@ -92,4 +94,23 @@ func ownGroup() int {
 func underJobControl() bool {
 	session, err := unix.Getsid(0)
 	return err == nil && session != ownGroup()
+}
+
+// PassOnCtrlC terminates this process with SIGINT if a shell runs it in the foreground of a terminal, and otherwise returns. After Ctrl-C,
+// a shell abandons its loop or script only if its child dies of the signal; the exit code 130 is not enough. With toGroup, the other
+// processes of this process's group receive the signal too, as they would have from the terminal.
+func PassOnCtrlC(toGroup bool) {
+	t := openTerminal()
+	defer t.close()
+	if session, err := unix.Getsid(0); err != nil || session == os.Getpid() || foregroundOf(t.fd) != ownGroup() {
+		return
+	}
+	signal.Reset(os.Interrupt)
+	target := os.Getpid()
+	if toGroup {
+		target = 0
+	}
+	if unix.Kill(target, unix.SIGINT) == nil && !signal.Ignored(os.Interrupt) {
+		time.Sleep(time.Second) // another thread may handle the signal
+	}
 }

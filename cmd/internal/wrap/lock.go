@@ -125,7 +125,7 @@ func (l *locker) run() error {
 	l.job.OnLeftovers = func() {
 		l.notice("the command has exited; keeping the lock until its background processes have exited too")
 	}
-	result, err := l.job.Run()
+	result, err := l.runJob()
 	if err != nil {
 		err = l.exit(err)
 	} else if err = exitCode(result.Code); result.Revoked {

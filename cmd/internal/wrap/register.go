@@ -66,7 +66,7 @@ func register(v *invocation) error {
 		}
 	}()
 	v.job.Grace = orphanGrace
-	result, err := v.job.Run()
+	result, err := v.runJob()
 	close(exited)
 	<-reported
 	v.cleanUp(registration.Close)

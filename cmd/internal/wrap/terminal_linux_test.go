@@ -60,12 +60,27 @@ func (c *console) exchange(keys, reply string) {
 const lockedReader = `"$TROUPE" lock /l -- sh -c 'echo "[$?]"; while read line </dev/tty; do echo "[$line]"; done'`
 
 func TestScriptGetsItsTerminalBackAfterCtrlC(t *testing.T) {
-	c := setUp(t, 1).onTerminal("sh", "-c", `before=$(stty -g)
+	c := setUp(t, 1).onTerminal("sh", "-c", `trap : INT; before=$(stty -g)
 		"$TROUPE" lock /l -- sh -c 'stty -echo; read line; echo "[$line]"; exec cat'
 		echo "code $?"; read line; test "$before" = "$(stty -g)" && echo "restored $line"`)
 	c.exchange("one\n", "[one]")
 	c.exchange("\x03", "code 130")
 	c.exchange("two\n", "restored two")
+}
+
+func TestCtrlCEndsTheCallingScript(t *testing.T) {
+	t.Parallel()
+	for name, line := range map[string]string{
+		"lock":     `"$TROUPE" lock --min-hold 1h /l -- sh -c 'echo ready; exec cat'`,
+		"register": `"$TROUPE" register /r data -- sh -c 'echo ready; exec cat'`,
+		"pipeline": `true | "$TROUPE" lock /l -- sh -c 'echo ready; exec sleep 1000'`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := setUp(t, 1).onTerminal("bash", "-c", `trap 'echo "last step: $step"' EXIT; step=first; `+line+"; step=second")
+			c.exchange("", "ready")
+			c.exchange("\x03", "last step: first")
+		})
+	}
 }
 
 func TestCommandInAPipelineGetsTheTerminalWhenItReads(t *testing.T) {

@@ -51,6 +51,7 @@ type invocation struct {
 	operands []string // the arguments before --, without the context
 	job      job.Job
 	options  client.Options
+	ctrlC    bool // see job.Result.CtrlC
 }
 
 // path returns the path of the lock or the node.
@@ -71,8 +72,19 @@ func runE(target *Target, operands string, run func(*invocation) error) func(*co
 			return v.exit(err)
 		}
 		v.job.Signals = job.Interrupts()
-		return v.exit(run(v))
+		err = v.exit(run(v))
+		if errors.Is(err, operate.Interrupted) {
+			job.PassOnCtrlC(v.ctrlC)
+		}
+		return err
 	}
+}
+
+// runJob runs the command.
+func (v *invocation) runJob() (job.Result, error) {
+	result, err := v.job.Run()
+	v.ctrlC = result.CtrlC
+	return result, err
 }
 
 // parse splits the arguments into the context, the operands and the command.
