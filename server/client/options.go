@@ -54,13 +54,14 @@ type Options struct {
 	// do not name the custom stage that rejected a request; see RejectionOf.
 	NoReasons bool
 
-	// Session and Password take up a session that another Client opened (see Client.Session); 0 opens a new one.
+	// Session and Password take up a session that another Client opened (see Client.Session); 0 opens a new one. Use the same Timeout as
+	// that Client did: a new leader applies the original timeout, so a longer one would let a lease outlast the session.
 	Session  messages.SessionID
 	Password []byte
 
 	// OnEvent receives watch events and changes of the connection's state, one at a time and in order. Replies that arrive after an event
-	// wait until OnEvent has returned, so it must not wait for a call of this Client. EventQueue.Push fits here. Client.Watch is easier to
-	// use.
+	// wait until OnEvent has returned, so it must not wait for a call of this Client or its Conn. EventQueue.Push fits here. Client.Watch
+	// is easier to use.
 	OnEvent func(Event)
 
 	// BeforeWrite is called before a request that changes something is sent; with an error it isn't, and the call fails with that. It must

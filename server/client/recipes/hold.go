@@ -54,8 +54,14 @@ func (h *Hold) Guard() client.Op { return client.CheckOp(h.node, client.AnyVersi
 func (h *Hold) Session() *client.Client { return h.session }
 
 // Deadline returns the time at which the hold ends unless the servers confirm the session again. It keeps moving forward while the
-// ensemble is reachable.
-func (h *Hold) Deadline() time.Time { return h.session.Deadline() }
+// ensemble is reachable. After the end of the hold, it is not in the future.
+func (h *Hold) Deadline() time.Time {
+	deadline, now := h.session.Deadline(), time.Now()
+	if h.public.Err() != nil && (deadline.IsZero() || deadline.After(now)) {
+		return now
+	}
+	return deadline
+}
 
 // Path returns the path of the hold's own node.
 func (h *Hold) Path() string { return h.node }
@@ -66,7 +72,7 @@ func (h *Hold) Release(ctx context.Context) error {
 	h.checkSession()
 	h.end(ErrReleased)
 	done := ctx.Done()
-	if errors.Is(context.Cause(ctx), ErrReleased) {
+	if cause := context.Cause(ctx); errors.Is(cause, ErrReleased) || errors.Is(cause, context.Cause(h.life)) {
 		done = nil // ctx comes from the hold itself, so its end is not a request to stop waiting
 	}
 	select {
@@ -131,7 +137,6 @@ func newHold(ctx context.Context, session *client.Client, node string, token int
 	removed, markRemoved := context.WithCancel(context.Background())
 	h.removed = removed
 	go func() {
-		// The watch outlives the hold, so that the deletion clears it without a further request.
 		err := session.WaitDeleted(removed, node)
 		if err == nil {
 			err = ErrNodeDeleted
@@ -141,6 +146,8 @@ func newHold(ctx context.Context, session *client.Client, node string, token int
 	}()
 	context.AfterFunc(h.life, func() {
 		defer markRemoved()
+		// This function can start while contexts that derive from life are still being ended. A second call of end waits for them.
+		h.end(nil)
 		h.remove()
 	})
 	return h

@@ -3,6 +3,7 @@ package recipes_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -105,22 +106,44 @@ func TestHoldEndsWhenItsNodeIsDeleted(t *testing.T) {
 
 func TestHoldEndsBeforeReleaseDeletesItsNode(t *testing.T) {
 	f := newFixture(t)
-	var derived context.Context
+	derived := make([]context.Context, 50_000) // ending so many takes longer than starting the deletion
 	var endedFirst atomic.Bool
 	c := f.ensemble.Dial(t, client.Options{Timeout: time.Minute, BeforeWrite: func(op messages.OpCode) error {
 		if op == messages.OpDelete {
-			endedFirst.Store(derived.Err() != nil)
+			endedFirst.Store(!slices.ContainsFunc(derived, func(ctx context.Context) bool { return ctx.Err() == nil }))
 		}
 		return nil
 	}})
 	h := f.hold(recipes.NewMutex(c.Conn, lockPath).Lock)
-	derived, cancel := context.WithCancel(h.Context())
-	defer cancel()
-	f.ok(h.Release(derived))
+	for i := range derived {
+		ctx, cancel := context.WithCancel(h.Context())
+		defer cancel()
+		derived[i] = ctx
+	}
+	f.ok(h.Release(derived[0]))
 	if !endedFirst.Load() || len(f.children(lockPath)) > 0 {
 		t.Fatalf("ended before the deletion: %v; remaining nodes: %v", endedFirst.Load(), f.children(lockPath))
 	}
-	f.fails(context.Cause(derived), recipes.ErrReleased)
+	f.fails(context.Cause(derived[0]), recipes.ErrReleased)
+}
+
+func TestLostHoldCanBeReleasedWithItsOwnContext(t *testing.T) {
+	f := newFixture(t)
+	releasing := make(chan struct{})
+	c := f.ensemble.Dial(t, client.Options{Timeout: time.Minute, BeforeWrite: func(op messages.OpCode) error {
+		if op == messages.OpDelete {
+			<-releasing
+		}
+		return nil
+	}})
+	h := f.hold(recipes.NewMutex(c.Conn, lockPath).Lock)
+	f.ok(f.admin.Delete(f.ctx, h.Path(), client.AnyVersion))
+	f.ends(h, recipes.ErrNodeDeleted)
+	if deadline := h.Deadline(); deadline.IsZero() || time.Until(deadline) > 0 {
+		t.Errorf("the hold has ended, but its deadline is %v", deadline)
+	}
+	close(releasing)
+	f.ok(h.Release(h.Context()))
 }
 
 func TestHoldEndsWithItsConnection(t *testing.T) {
