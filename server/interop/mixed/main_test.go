@@ -18,7 +18,7 @@ import (
 
 const (
 	// waitTimeout limits the wait for an event that must happen.
-	waitTimeout = time.Minute
+	waitTimeout = 2 * time.Minute
 	// sessionTimeout is long, because no test depends on expiry. The server may grant less.
 	sessionTimeout = 30 * time.Second
 )

@@ -7,12 +7,14 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.logging.LogManager;
 
 /** Runs Curator participants on behalf of the Go tests, until standard input ends. process_test.go describes the protocol. */
 public final class Main {
     private Main() {}
 
     public static void main(String[] unused) throws Exception {
+        LogManager.getLogManager().reset(); // Closing a recipe after its session would log a stack trace.
         Map<String, Participant> participants = new HashMap<>();
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line; (line = in.readLine()) != null; ) {
