@@ -72,7 +72,7 @@ func TestStalledServerBoundsMemory(t *testing.T) {
 			ctx, cancel := context.WithCancel(p.ctx)
 			done := p.start(func() error { _, err := p.Set(ctx, "/n", data, 0); return err })
 			cancel()
-			<-done
+			<-done //nolint:errcheck // the test measures only the memory
 		}},
 		"Send": {96 << 20, func(p *piped) {
 			p.start(func() error { p.Send(messages.OpSetData, &jute.SetDataRequest{Path: "/n", Data: data}); return nil })

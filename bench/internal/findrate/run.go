@@ -80,7 +80,7 @@ func (r *Report) step(ctx context.Context, o Options, rate float64) error {
 	case err == nil && result.Wrong > 0:
 		err = fmt.Errorf("%w: %v", result.Err(), result.Messages)
 	case ctx.Err() != nil:
-		return nil // an incomplete step is not judged
+		return nil //nolint:nilerr // an incomplete step is not judged
 	case err == nil && result.OpenLoop == nil:
 		err = errors.New("the load does not support a rate")
 	}

@@ -93,7 +93,7 @@ func (o *Op) DecodeReply(result messages.ErrCode, record []byte) error {
 		return o.decodeResults(&d)
 	}
 	if result != messages.ErrOK {
-		return nil
+		return nil //nolint:nilerr // the code is part of the recording, not a failure to decode
 	}
 	switch code {
 	case messages.OpCreate:

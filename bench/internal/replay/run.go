@@ -203,7 +203,7 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	switch {
 	case outer.Err() != nil:
 		report.Interrupted = true
-		return report, nil
+		return report, nil //nolint:nilerr // the report records the interruption
 	case err != nil:
 		report.Lost = 1
 		return report, fmt.Errorf("the replay stopped early: %w", err)

@@ -225,7 +225,7 @@ func (s *supervisor) killGroup() (Result, error) {
 		}
 	}
 	if s.Lease != nil && s.Lease.Context().Err() != nil {
-		return Result{Revoked: true}, nil
+		return Result{Revoked: true}, nil //nolint:nilerr // the result reports the lost lease
 	}
 	return Result{}, errors.New("the watchdog process exited unexpectedly, so the command was killed")
 }

@@ -177,7 +177,7 @@ func (v *invocation) interruptibly(prepare func(context.Context) error) error {
 	case received = <-v.job.Signals:
 	}
 	cancel()
-	<-done
+	<-done //nolint:errcheck // the signal determines the exit code
 	return operate.ExitCode(job.SignalCode(received))
 }
 

@@ -182,7 +182,7 @@ func (h *Hold) grant(ctx context.Context) error {
 func (h *Hold) verify(ctx context.Context) error {
 	stat, err := h.session.Exists(ctx, h.node)
 	id, _ := h.session.Session()
-	if errors.Is(err, client.ErrNoNode) || err == nil && int64(stat.EphemeralOwner) != int64(id) {
+	if errors.Is(err, client.ErrNoNode) || err == nil && stat.EphemeralOwner != int64(id) {
 		h.end(ErrNodeDeleted)
 	} else if err != nil {
 		return err

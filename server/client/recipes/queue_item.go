@@ -175,7 +175,7 @@ func (it *Item) giveBack() error {
 	err := deleteIf(it.session.Context(), it.session, it.lock(), it.isOwnLock)
 	it.queue.backlog.putBack(it.name)
 	if it.session.Context().Err() != nil {
-		return nil
+		return nil //nolint:nilerr // the node ends with the session
 	}
 	return err
 }

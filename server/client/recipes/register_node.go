@@ -112,7 +112,7 @@ func (n *registeredNode) remove(ctx context.Context) error {
 	}
 	err := deleteIf(ctx, n.session, n.path, n.owns)
 	if n.session.Err() != nil || ctx.Err() != nil {
-		return nil
+		return nil //nolint:nilerr // the node ends with the session, or the caller has stopped waiting
 	}
 	return err
 }
