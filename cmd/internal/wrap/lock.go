@@ -121,7 +121,7 @@ func (l *locker) run() error {
 		return err
 	}
 	earliestRelease := time.Now().Add(l.minHold)
-	l.job.Lease, l.job.Env = l.hold, []string{fmt.Sprintf("TROUPE_FENCING_TOKEN=%d", l.hold.Token())}
+	l.job.Lease, l.job.Env = sessionLease{l.hold}, []string{fmt.Sprintf("TROUPE_FENCING_TOKEN=%d", l.hold.Token())}
 	l.job.OnLeftovers = func() {
 		l.notice("the command has exited; keeping the lock until its background processes have exited too")
 	}
@@ -137,6 +137,12 @@ func (l *locker) run() error {
 	}
 	return err
 }
+
+// sessionLease is a hold with the deadline of its session. If an operator deletes the node, the hold's own deadline passes immediately,
+// which would leave the command no grace period.
+type sessionLease struct{ *recipes.Hold }
+
+func (l sessionLease) Deadline() time.Time { return l.Session().Deadline() }
 
 // errUnconfirmed is the reason for stopping the command while the session still exists.
 var errUnconfirmed = errors.New("no server has confirmed the session in time; a longer --timeout tolerates longer outages")
