@@ -18,13 +18,18 @@ type blockedConsumer struct {
 	*Embedded
 	t    *testing.T
 	open chan struct{}
-	seen chan string // changed paths, and "gap"
+	call chan context.Context // of the first call of Process
+	seen chan string          // changed paths, and "gap"
 }
 
 func newBlockedConsumer(t *testing.T, servers int, keys map[string]string) *blockedConsumer {
 	t.Helper()
-	b := &blockedConsumer{t: t, open: make(chan struct{}), seen: make(chan string, 10_000)}
+	b := &blockedConsumer{t: t, open: make(chan struct{}), call: make(chan context.Context, 1), seen: make(chan string, 10_000)}
 	spec := custom.Consumer{ID: "sink", Path: "/app", Process: func(ctx context.Context, commits []custom.Commit) error {
+		select {
+		case b.call <- ctx:
+		default:
+		}
 		select {
 		case <-b.open:
 		case <-ctx.Done():
@@ -94,9 +99,11 @@ func TestConsumerBacklogOutlivesPurging(t *testing.T) {
 			t.Fatal(err)
 		}
 		connectTo(t, b.Address(next))
+		blocked := <-b.call
 		if err := b.Server(b.Leader()).MoveLeader(t.Context(), messages.ServerID(next)); err != nil {
 			t.Fatal(err)
 		}
+		<-blocked.Done() // otherwise the former leader could still deliver its batch
 		seen := b.drain()
 		if retain == "0" && (slices.Index(seen, "gap") != 0 || slices.Contains(seen[1:], "gap")) {
 			t.Errorf("without retention the consumer received %v, want one gap first", seen)
