@@ -31,6 +31,7 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 			ExtendedTypes:     c.Nodes.ExtendedTypes,
 		},
 	}
+	o.SetKeeper(stage.NewKeeper(c.Client.KeeperCompatible))
 	o.Sweep = stage.SweepOptions{
 		Interval:  c.Nodes.ContainerInterval,
 		PerMinute: c.Nodes.ContainerMaxPerMinute,

@@ -26,6 +26,7 @@ type Options struct {
 	Passwords     Passwords         // password type for new sessions
 
 	Stages []Custom // custom stages, in order within each hook point
+	Keeper *Keeper  // ClickHouse Keeper's extensions (keeper.compatible); set it with SetKeeper
 
 	// Settings for ensemble members.
 	LocalSessions  bool // new sessions are known only to this server (localSessionsEnabled)
@@ -112,6 +113,7 @@ type ConnOptions struct {
 	// identity.
 	CertificateScheme string
 	RequireScheme     []string // if not empty, a client must authenticate with one of these schemes
+	Keeper            *Keeper  // the same value as Options.Keeper
 }
 
 // ConnThrottle limits the rate at which sessions are opened and reattached, using a token bucket (connection_throttle_*).
@@ -186,6 +188,8 @@ type PrepOptions struct {
 	MaxTxn int
 	// MaxEnded is the maximum size in bytes of the paths in one CloseSessionTxn. Zero means 8 MiB.
 	MaxEnded int
+	// Keeper is the same value as Options.Keeper.
+	Keeper *Keeper
 }
 
 // TxnLimit returns MaxTxn, or its default if it is 0.

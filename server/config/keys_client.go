@@ -29,6 +29,9 @@ var clientGroup = &keyGroup{
 		keyBool("clientTcpKeepAlive", "false", func(c *Config) any { return &c.Client.TCPKeepAlive },
 			"Enables TCP keep-alive on client connections. If it is explicitly set to false, dead clients are detected only by session "+
 				"expiry.").means("true"),
+		keyBool("keeper.compatible", "false", func(c *Config) any { return &c.Client.KeeperCompatible },
+			"Serves ClickHouse Keeper's extensions of the protocol: its operations, feature flags, handshakes and four-letter words. The "+
+				"feature flags are advertised once every member has this setting. See `troupe help clickhouse`.").ours(),
 	},
 }
 

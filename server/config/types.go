@@ -54,6 +54,7 @@ type Client struct {
 	SessionlessTimeout time.Duration // a connection that has no session by then is closed
 	FirstByte          time.Duration // one that has said nothing by then is closed, where TLS is possible
 	MaxHandshakes      int           // of TLS that may wait for their clients; 0: no limit
+	KeeperCompatible   bool          // serve ClickHouse Keeper's extensions of the protocol
 }
 
 // Session is the measure of time for sessions.
