@@ -72,6 +72,10 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 func connOptions(c *config.Config, words []string) stage.ConnOptions {
 	o := stage.DefaultConnOptions()
 	o.MaxFrame = int(c.Limits.FrameMax)
+	if c.IsSet("keeper.maxRequestSize") || !c.IsSet("jute.maxbuffer") {
+		o.KeeperMaxFrame = int(c.Limits.KeeperFrameMax)
+	}
+	o.RejectOversized = c.Limits.Oversized == "error"
 	o.MinTimeout = int32(c.Session.MinTimeout.Milliseconds())
 	o.MaxTimeout = int32(c.Session.MaxTimeout.Milliseconds())
 	o.TickMs = c.Session.Tick.Milliseconds()

@@ -77,6 +77,10 @@ type ConnOptions struct {
 	TickMs           int64         // session deadlines are multiples of this
 	OutstandingLimit int64         // maximum unanswered requests across all connections (globalOutstandingLimit)
 	HandshakeTimeout time.Duration // how long a connection may remain without a session
+	// KeeperMaxFrame replaces MaxFrame for ClickHouse's sessions (keeper.maxRequestSize). Zero means MaxFrame; see KeeperFrameLimit.
+	KeeperMaxFrame int
+	// RejectOversized answers a request above the size limit with an error and keeps the connection open (oversizedRequests=error).
+	RejectOversized bool
 	// PendingOutput is the number of unwritten bytes at which a connection stops reading, so that a client that does not read its replies
 	// cannot fill the server's memory.
 	PendingOutput int
@@ -115,6 +119,9 @@ type ConnOptions struct {
 	RequireScheme     []string // if not empty, a client must authenticate with one of these schemes
 	Keeper            *Keeper  // the same value as Options.Keeper
 }
+
+// KeeperFrameLimit returns the maximum size in bytes of a request from ClickHouse, which /keeper/max_request_size publishes.
+func (o *ConnOptions) KeeperFrameLimit() int { return cmp.Or(o.KeeperMaxFrame, o.MaxFrame) }
 
 // ConnThrottle limits the rate at which sessions are opened and reattached, using a token bucket (connection_throttle_*).
 type ConnThrottle struct {

@@ -60,8 +60,13 @@ var limitsGroup = &keyGroup{
 		"running out of memory.",
 	keys: []*keyRow{
 		keyMeasure("jute.maxbuffer", "1048575", unitBytes, 1, func(c *Config) any { return &c.Limits.FrameMax },
-			"Maximum size of a request in bytes. The server closes a connection that sends a larger request. Clients have a separate limit with "+
-				"the same name."),
+			"Maximum size of a request in bytes. For larger requests, see oversizedRequests. Clients have a separate limit with the same name."),
+		keyMeasure("keeper.maxRequestSize", "33554432", unitBytes, 1024, func(c *Config) any { return &c.Limits.KeeperFrameMax },
+			"Maximum size in bytes of a request from ClickHouse, with keeper.compatible. If only jute.maxbuffer is set, that limit applies to "+
+				"ClickHouse too.").upTo(128 << 20).ours(),
+		keyWord("oversizedRequests", "close", []string{"close", "error"}, func(c *Config) any { return &c.Limits.Oversized },
+			"Response to a request above the size limit. With `close`, the server closes the connection, as ZooKeeper does. With `error`, the "+
+				"request fails with BadArguments and the connection stays open.").ours(),
 		keyMeasure("jute.maxbuffer.extrasize", "0", unitBytes, 0, func(c *Config) any { return &c.Limits.FrameExtra },
 			"In ZooKeeper, the bytes allowed on top of jute.maxbuffer for records on disk and between "+
 				"servers.").means("jute.maxbuffer").below(0, "1024").

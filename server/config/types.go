@@ -77,6 +77,9 @@ type Limits struct {
 	LargeRequestMaxBytes int64 // bytes of large requests in progress at once
 	LargeRequestMin      int64 // a request above it counts as large; -1: off
 
+	KeeperFrameMax int64  // largest request frame of ClickHouse's sessions, in bytes
+	Oversized      string // response to a request above its limit: close or error
+
 	// What one client may make a server keep; 0: any number.
 	UnreadBytes                int64 // bytes of output that may wait because clients don't read it, of all connections
 	WatchesPerConnection       int
