@@ -139,6 +139,7 @@ func (r *Reconciler) seek(ctx context.Context, s cluster.Status, now int64) {
 	if m, member := s.Members.Member(s.ID); member {
 		r.Line = m
 	}
+	r.state.grace = electionGrace(r.RemoveAfter)
 	r.state.notePause(r.RemoveAfter, now)
 	was := r.state.out
 	role, ok := r.state.wants(s, r.Observer, now)
@@ -174,13 +175,25 @@ func (r *Reconciler) entered(a Answer, role messages.MemberRole, now int64) {
 // membershipState tracks a server's own membership, to distinguish an automatic removal during its absence from an operator's decision.
 type membershipState struct {
 	seen    int64         // time of the last check, in milliseconds
-	served  bool          // it was a serving member at the last check
-	voted   bool          // it was also a voter
+	served  bool          // it was a serving member at the last check, or has been a member without a leader for less than grace
+	voted   bool          // it was a voter when it last served
 	last    messages.Zxid // version of the last membership that included this server
 	removed bool          // it was removed while serving; only the leader knows whether an earlier absence was the cause
 	out     bool          // it was removed or demoted deliberately
 
+	servedAt   int64 // time of the last check at which it was a serving member
+	grace      int64 // see electionGrace
 	staleUntil int64 // until this time, the status may date from before a pause of this process
+}
+
+// electionGrace returns for how many milliseconds a member without a leader still counts as present. A reconfiguration can cause an
+// election, so a server may learn of its removal or demotion only after it has stopped serving. An automatic removal needs an absence
+// of removeAfter, so it does not fall within this time.
+func electionGrace(removeAfter time.Duration) int64 {
+	if removeAfter <= 0 {
+		return suspendedMs
+	}
+	return min(suspendedMs, removeAfter.Milliseconds()/2)
 }
 
 // suspendedMs is the gap between two checks after which a server assumes that it was suspended and may have missed changes.
@@ -207,7 +220,10 @@ func (p *membershipState) wants(s cluster.Status, observer bool, now int64) (rol
 	if member {
 		p.last = s.Members.Version
 	}
-	p.seen, p.served, p.voted = now, member && serves, votes && serves
+	p.seen, p.served = now, member && (serves || there && now-p.servedAt < p.grace)
+	if member && serves {
+		p.servedAt, p.voted = now, votes
+	}
 	switch {
 	case !serves || p.out || votes || member && observer:
 		return 0, false
