@@ -13,6 +13,7 @@ const (
 	ErrMarshalling             ErrCode = -5
 	ErrUnimplemented           ErrCode = -6
 	ErrBadArguments            ErrCode = -8
+	ErrOutOfMemory             ErrCode = -10 // defined by ClickHouse Keeper; ZooKeeper's clients do not know it
 	ErrUnknownSession          ErrCode = -12
 	ErrNewConfigNoQuorum       ErrCode = -13
 	ErrReconfigInProgress      ErrCode = -14
@@ -42,6 +43,7 @@ var errNames = map[ErrCode]string{
 	ErrMarshalling:             "marshalling error",
 	ErrUnimplemented:           "unimplemented",
 	ErrBadArguments:            "bad arguments",
+	ErrOutOfMemory:             "out of memory",
 	ErrUnknownSession:          "unknown session",
 	ErrNewConfigNoQuorum:       "no quorum of the new configuration is connected and up to date",
 	ErrReconfigInProgress:      "another reconfiguration is in progress",

@@ -54,6 +54,19 @@ const (
 	OpRejected OpCode = -13
 )
 
+// The operations that ClickHouse Keeper adds to the protocol. A server accepts them only with the setting keeper.compatible.
+const (
+	OpFilteredList          OpCode = 500
+	OpCheckNotExists        OpCode = 501
+	OpCreateIfNotExists     OpCode = 502
+	OpRemoveRecursive       OpCode = 503
+	OpCheckStat             OpCode = 504
+	OpTryRemove             OpCode = 505
+	OpFilteredListWithStats OpCode = 506
+	OpListRecursive         OpCode = 507
+	OpListWithOptions       OpCode = 508
+)
+
 // Special xids of requests and replies.
 const (
 	XidWatchEvent int32 = -1
@@ -104,6 +117,16 @@ var opInfos = map[OpCode]opInfo{
 	OpCreateSession:        {"createSession", "SESS", true},
 	OpCloseSession:         {"closeSession", "CLOS", true},
 	OpError:                {"error", "NA", false},
+
+	OpFilteredList:          {"filteredList", "FLST", false},
+	OpCheckNotExists:        {"checkNotExists", "CHNE", true},
+	OpCreateIfNotExists:     {"createIfNotExists", "CRNE", true},
+	OpRemoveRecursive:       {"removeRecursive", "RMRE", true},
+	OpCheckStat:             {"checkStat", "CHST", true},
+	OpTryRemove:             {"tryRemove", "TRYR", true},
+	OpFilteredListWithStats: {"filteredListWithStats", "FLSS", false},
+	OpListRecursive:         {"listRecursive", "LSTR", false},
+	OpListWithOptions:       {"listWithOptions", "LSTO", false},
 }
 
 // String is the operation's name in ZooKeeper's sources, or its number.
@@ -133,8 +156,11 @@ func (o OpCode) IsWrite() bool {
 	return opInfos[o].write
 }
 
-// Known tells whether a client may send the operation at all.
+// IsKeeper reports whether the operation is one of ClickHouse Keeper's extensions.
+func (o OpCode) IsKeeper() bool { return o >= OpFilteredList && o <= OpListWithOptions }
+
+// Known reports whether every server accepts the operation from a client. It is false for Keeper's operations, which depend on a setting.
 func (o OpCode) Known() bool {
 	_, ok := opInfos[o]
-	return ok && (o > 0 || o == OpCloseSession)
+	return ok && !o.IsKeeper() && (o > 0 || o == OpCloseSession)
 }

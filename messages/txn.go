@@ -37,12 +37,23 @@ func (k TxnKind) String() string {
 
 // TxnHeader is what all transactions have in common. Time is in milliseconds since 1970 and becomes the node's. It is the proposer's
 // clock, but for the transactions of OpPut: so it doesn't always rise with the zxid. See Made.
+//
+// Keeper's operations never appear in a transaction, neither in TxnHeader.Op nor in MultiOp.Op. They are recorded as the ZooKeeper
+// operations that have the same effect, so every reader of transactions understands them, including older releases:
+//
+//   - OpCreateIfNotExists that creates a node is OpCreate, or OpCreateContainer if it has the container flag.
+//   - OpTryRemove that deletes a node is OpDelete.
+//   - OpRemoveRecursive is one OpDelete for each node. Children precede their parent, so the requested node is the last.
+//   - OpCheckNotExists, OpCheckStat, and any of the others that changes nothing, is one OpCheck.
+//
+// Outside a multi, a check or a recursive removal is wrapped in a MultiTxn whose header has OpMulti. The operations of a MultiTxn
+// therefore do not always correspond one to one to those of the request. Only the request shows what the client has sent.
 type TxnHeader struct {
 	Zxid    Zxid
 	Time    int64
 	Session SessionID
 	Xid     int32
-	Op      OpCode // the client's operation, which decides the form of the reply
+	Op      OpCode // the client's operation, or the equivalent of a Keeper operation
 }
 
 // TxnBody is one of CreateTxn, DeleteTxn, SetDataTxn, SetACLTxn, CreateSessionTxn, CloseSessionTxn and MultiTxn.

@@ -246,7 +246,7 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.put(r, &req) })
 	case messages.OpMulti:
 		ops := jute.DecodeMulti(&d, false)
-		if d.Err() != nil {
+		if d.Err() != nil || jute.HasKeeperOp(ops) {
 			return nil, nil, messages.ErrMarshalling
 		}
 		return p.multi(r, ops)

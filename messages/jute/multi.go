@@ -25,7 +25,7 @@ func DecodeMultiHeader(d *Decoder) MultiHeader {
 }
 
 // MultiOp is one operation of a multi or multiRead request. Record is a CreateRequest, PathVersion,
-// SetDataRequest or PathWatch.
+// SetDataRequest or PathWatch, or the record of one of Keeper's operations.
 type MultiOp struct {
 	Op     messages.OpCode
 	Record any
@@ -64,6 +64,8 @@ func decodeMultiRecord(d *Decoder, op messages.OpCode, reads bool) any {
 		return DecodeCheckRequest(d)
 	case op == messages.OpSetData:
 		return DecodeSetDataRequest(d)
+	case op.IsKeeper() && op.IsWrite():
+		return DecodeKeeperWrite(d, op)
 	}
 	d.fail("operation %v is not allowed in this multi (multiRead: %v)", op, reads)
 	return nil
@@ -77,6 +79,10 @@ func AppendMulti(dst []byte, ops []MultiOp) []byte {
 		case CreateRequest:
 			dst = r.Append(dst, op.Op)
 		case PathVersion:
+			dst = r.Append(dst)
+		case RemoveRecursiveRequest:
+			dst = r.Append(dst)
+		case CheckStatRequest:
 			dst = r.Append(dst)
 		case SetDataRequest:
 			dst = r.Append(dst)
@@ -102,7 +108,7 @@ type MultiResult struct {
 func (r *MultiResult) Append(dst []byte) []byte {
 	dst = AppendMultiHeader(dst, MultiHeader{Op: r.Op, Err: r.Err})
 	switch r.Op {
-	case messages.OpCreate:
+	case messages.OpCreate, messages.OpCreateIfNotExists:
 		return AppendString(dst, r.Path)
 	case messages.OpCreate2:
 		return AppendStat(AppendString(dst, r.Path), &r.Stat)
@@ -128,7 +134,7 @@ func DecodeMultiResults(d *Decoder) []MultiResult {
 		}
 		r := MultiResult{Op: h.Op, Err: h.Err}
 		switch h.Op {
-		case messages.OpCreate:
+		case messages.OpCreate, messages.OpCreateIfNotExists:
 			r.Path = d.String()
 		case messages.OpCreate2:
 			r.Path = d.String()
@@ -142,7 +148,8 @@ func DecodeMultiResults(d *Decoder) []MultiResult {
 			r.Children = d.Strings()
 		case messages.OpError:
 			r.Err = messages.ErrCode(d.Int())
-		case messages.OpDelete, messages.OpCheck:
+		case messages.OpDelete, messages.OpCheck, messages.OpCheckNotExists, messages.OpRemoveRecursive, messages.OpCheckStat,
+			messages.OpTryRemove:
 		default:
 			d.fail("unknown multi result type %d", h.Op)
 		}
