@@ -54,23 +54,25 @@ type Conn struct {
 	exchange   sasl.Exchange // nil: the client hasn't begun one
 	saslTokens int           // taken so far
 
-	batch        *messages.Requests // nil: nothing has been read
-	lastBatch    int                // size of the last batch, for the capacity of the next one
-	outstanding  int64              // requests without an answer
-	input        input
-	out          []byte           // the newest output
-	pieces       []messages.Piece // of out, see messages.Output
-	full         []Unwritten      // what comes before it
-	fullBytes    int              // of full …
-	fullMemory   int              // … which take so many of memory
-	fullPieces   int              // number of pieces in full
-	newPieces    int              // number of pieces queued since the last backlog
-	report       bool             // final wants to know when all that is written
-	authFailed   bool
-	linearizable bool // the client's reads are linearizable
-	inputEnded   bool // the client sends nothing more, but may still read
-	closeReason  string
-	closeQuiet   bool // the reason is an everyday event
+	batch          *messages.Requests // nil: nothing has been read
+	lastBatch      int                // size of the last batch, for the capacity of the next one
+	outstanding    int64              // requests without an answer
+	input          input
+	out            []byte           // the newest output
+	pieces         []messages.Piece // of out, see messages.Output
+	full           []Unwritten      // what comes before it
+	fullBytes      int              // of full …
+	fullMemory     int              // … which take so many of memory
+	fullPieces     int              // number of pieces in full
+	newPieces      int              // number of pieces queued since the last backlog
+	report         bool             // final wants to know when all that is written
+	authFailed     bool
+	keeper         bool // the client knows ClickHouse Keeper's protocol; see noteKeeper
+	allowsReadOnly bool // the client accepts a read-only server
+	linearizable   bool // the client's reads are linearizable
+	inputEnded     bool // the client sends nothing more, but may still read
+	closeReason    string
+	closeQuiet     bool // the reason is an everyday event
 }
 
 // NewConn makes the connection of a client at remote (ip:port). lastZxid returns the last transaction in this server's tree.
@@ -189,7 +191,7 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 		return nil
 	}
 	c.legacy, c.reasons = !r.HasReadOnly, r.HasReadOnly && jute.WantsReasons(frame, &r)
-	c.phase = phaseWaiting
+	c.phase, c.allowsReadOnly = phaseWaiting, r.ReadOnly
 	return messages.Outbox{}.To(messages.SlotRequest, &messages.Connect{
 		Conn:     c.id,
 		Session:  r.Session,
@@ -258,12 +260,13 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return nil
 	}
 	c.input.request(len(frame), large)
+	c.noteKeeper(h.Op, d.Rest())
 	if c.batch == nil {
 		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
 	}
 	c.batch.Items = append(c.batch.Items, messages.Request{
 		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: d.Rest(),
-		Identities: c.identities, Fresh: c.linearizable, Received: nowUs,
+		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
 	})
 	if h.Op == messages.OpCloseSession || (h.Op == messages.OpCheck && !c.opts.ReadOnly) || !known {
 		c.phase = phaseClosed // final answers, then the connection ends; what follows is not read

@@ -88,6 +88,8 @@ func AppendMulti(dst []byte, ops []MultiOp) []byte {
 			dst = r.Append(dst)
 		case PathWatch:
 			dst = r.Append(dst)
+		case ListRequest:
+			dst = r.Append(dst, op.Op)
 		}
 	}
 	return AppendMultiEnd(dst)
