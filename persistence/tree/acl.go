@@ -16,6 +16,7 @@ type aclTable struct {
 	byHash  map[uint64]uint32 // first of the chain with that hash
 	vacant  []uint32
 	last    uint32 // the one that was asked for last, which the next node very likely has too
+	memory  int64  // bytes that the lists take
 }
 
 type aclEntry struct {
@@ -54,6 +55,7 @@ func (t *aclTable) intern(list []messages.ACL) uint32 {
 }
 
 func (t *aclTable) add(e aclEntry) uint32 {
+	t.memory += listMemory(e.list)
 	if n := len(t.vacant); n > 0 {
 		id := t.vacant[n-1]
 		t.vacant = t.vacant[:n-1]
@@ -82,6 +84,7 @@ func (t *aclTable) release(id uint32) {
 		}
 		t.entries[head].next = e.next
 	}
+	t.memory -= listMemory(e.list)
 	*e = aclEntry{}
 	t.vacant = append(t.vacant, id)
 	if t.last == id {

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync/atomic"
 )
 
@@ -17,7 +18,8 @@ type arena struct {
 	tail   uint32   // the block that is being filled; none before the first
 	spare  [][]byte // buffers of blocks that are gone, for the next ones: a new one would have to be zeroed
 	own    ownEntries
-	limit  int // of blocks
+	limit  int   // of blocks
+	live   int64 // sum of the live bytes of all blocks
 }
 
 type arenaBlock struct {
@@ -95,6 +97,7 @@ func (a *arena) take(size int) (ref, []byte) {
 			at := len(blk.buf)
 			blk.buf = blk.buf[:at+size]
 			blk.live += size
+			a.live += int64(size)
 			return refTo(b, at), blk.buf[at : at+size : at+size]
 		}
 	}
@@ -190,6 +193,7 @@ func (a *arena) overwrite(r ref, data []byte) bool {
 			buf[i] = 0xff // units that have none for a parent
 		}
 		a.blocks[r.block()].live -= gap
+		a.live -= int64(gap)
 		a.tidy(r.block())
 	}
 	return true
@@ -260,7 +264,9 @@ func (a *arena) drop(r ref) {
 		a.own.drop(r)
 		return
 	}
-	a.blocks[r.block()].live -= a.get(r).size
+	size := a.get(r).size
+	a.blocks[r.block()].live -= size
+	a.live -= int64(size)
 	a.tidy(r.block())
 }
 
@@ -270,6 +276,7 @@ func (a *arena) discard(b uint32) {
 	if len(a.spare) < arenaSpareBlocks {
 		a.spare = append(a.spare, a.blocks[b].buf[:0])
 	}
+	a.live -= int64(a.blocks[b].live) // the entries of an evacuated block are counted in their new block
 	a.blocks[b] = arenaBlock{}
 	a.vacant = append(a.vacant, b)
 }
@@ -300,10 +307,12 @@ type ownEntries struct {
 	entries [][]byte
 	lent    []*atomic.Bool // set by readers
 	vacant  []uint32
+	memory  int64 // bytes that the entries take
 }
 
 func (o *ownEntries) take(size int) (ref, []byte) {
-	buf := make([]byte, size)
+	buf := slices.Grow([]byte(nil), size)[:size] // unlike make, Grow shows in the capacity how far the allocator rounds up
+	o.memory += int64(cap(buf)) + ownEntryMemory
 	if n := len(o.vacant); n > 0 {
 		i := o.vacant[n-1]
 		o.vacant = o.vacant[:n-1]
@@ -315,6 +324,7 @@ func (o *ownEntries) take(size int) (ref, []byte) {
 }
 
 func (o *ownEntries) drop(r ref) {
+	o.memory -= int64(cap(o.entries[r&^onItsOwn])) + ownEntryMemory
 	o.entries[r&^onItsOwn] = nil
 	o.vacant = append(o.vacant, uint32(r&^onItsOwn))
 }
