@@ -65,12 +65,15 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 	first := 0 // the requests from here to i bypass the stage
 	for i := range m.Items {
 		r := &m.Items[i]
+		if eligible(r.Op) {
+			g.guardSubtrees(r)
+		}
 		e := entry{key: uint64(r.Session), from: m, index: i}
 		switch {
 		case r.Op == messages.OpPing:
 			continue
 		case eligible(r.Op) && g.filter.item(r, nil):
-			e.item = Item{request: r, conns: g.a.env.Conns}
+			e.item = g.present(Item{request: r, conns: g.a.env.Conns})
 		case g.inside.has(e.key):
 			e.msg = r
 		default:
@@ -128,7 +131,7 @@ func (a *wrapperActor) sendRequests(ctx actor.Context, next *actor.PID, out []en
 		case e.from == nil:
 			ctx.Send(next, e.msg)
 		case e.rejected():
-			r := stage.RejectedBy(e.item.request, e.item.verdict, a.rejection(&e.item))
+			r := stage.RejectedBy(e.item.sent(), e.item.verdict, a.rejection(&e.item))
 			ctx.Send(next, &messages.Requests{Items: []messages.Request{r}})
 		default:
 			for i+n < len(out) && out[i+n].from == e.from && out[i+n].index == e.index+n && !out[i+n].rejected() {

@@ -50,14 +50,14 @@ func (p *replyPlace) replies(ctx actor.Context, m *repliesSeen) {
 	var passed *repliesSeen
 	for i := range m.items {
 		item := &m.items[i]
-		r := item.request
+		r := item.sent()
 		if r.Session != last.Session || r.Conn != last.Conn { // most replies of a session arrive together
 			last.Session, last.Conn = r.Session, r.Conn
 			p.conns[r.Session] = r.Conn
 		}
 		switch key := uint64(r.Conn); {
 		case p.filter.item(r, item.txn):
-			p.enter(entry{item: *item, key: key})
+			p.enter(entry{item: p.present(*item), key: key})
 		case p.next() == nil:
 		case p.inside.has(key):
 			p.enter(entry{msg: otherReply{*item}, key: key})

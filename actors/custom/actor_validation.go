@@ -47,7 +47,7 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 			p.a.core.take(entry{msg: otherTxn{*item}})
 			continue
 		}
-		shown := Item{request: item.Request, txn: item.Txn, conns: p.a.env.Conns, endsBatch: item.EndsBatch}
+		shown := p.present(Item{request: item.Request, txn: item.Txn, conns: p.a.env.Conns, endsBatch: item.EndsBatch})
 		p.a.core.take(entry{item: shown, index: item.Index})
 	}
 	return true
@@ -65,7 +65,7 @@ func (p *proposalPlace) send(ctx actor.Context, out []entry) {
 			continue
 		}
 		item := &out[i].item
-		batch.Items[i] = stage.ValidationItem{Index: out[i].index, Request: item.request, Txn: item.txn, Code: item.verdict}
+		batch.Items[i] = stage.ValidationItem{Index: out[i].index, Request: item.sent(), Txn: item.txn, Code: item.verdict}
 		if item.verdict != messages.ErrOK {
 			batch.Items[i].Rejection = p.a.rejection(item)
 		}

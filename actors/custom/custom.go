@@ -81,6 +81,10 @@ type Spec struct {
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.
 	Filter func(s Settings) Filter
+	// Subtrees declares that a stage at BeforeRequest or BeforePrep checks Item.Subtrees, or has no rule that depends on the nodes there.
+	// Without it, ClickHouse Keeper's operations cannot reach descendants that the Filter selects: a recursive removal deletes only a node
+	// without children, and a listing that is recursive or includes values or Stats is rejected.
+	Subtrees bool
 	// Version is optional. Change it when the stage's rules change: troupe status reports members that run different versions.
 	Version string
 	// New creates the stage and may block. It is called again after each failure and for each new pipeline.

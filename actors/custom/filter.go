@@ -25,7 +25,8 @@ type Filter struct {
 	Paths []string
 }
 
-// WriteOps returns all operations that become transactions, including those that open and close sessions.
+// WriteOps returns all operations that become transactions, including those that open and close sessions. They also select
+// Keeper's writes, which a stage receives as their equivalents.
 func WriteOps() []messages.OpCode {
 	return []messages.OpCode{
 		messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL, messages.OpDelete,
@@ -63,7 +64,7 @@ const allOps = ^opSet(0)
 
 // bit returns the set that contains only op, or the empty set if op is not an operation that a stage can receive.
 func bit(op messages.OpCode) opSet {
-	switch op {
+	switch op = equivalentOp(op); op {
 	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
 		op = messages.OpCreate
 	case messages.OpDeleteContainer:
@@ -144,8 +145,8 @@ func (m *matcher) item(r *messages.Request, txn *messages.Proposal) bool {
 // request reports whether the filter selects a request.
 func (m *matcher) request(r *messages.Request) bool {
 	switch {
-	case r.Op == messages.OpMulti || r.Op == messages.OpMultiRead:
-		return m.multi(r)
+	case isMulti(r.Op) || r.Op.IsKeeper():
+		return m.parts(r)
 	case m.ops&effects(r.Op) == 0:
 		return false
 	}
@@ -182,26 +183,27 @@ func (m *matcher) requestPath(r *messages.Request) bool {
 	return true
 }
 
-// multi reports whether the filter selects any part of a multi or multiRead request.
-func (m *matcher) multi(r *messages.Request) bool {
-	anyPart := m.ops&bit(r.Op) != 0
+// parts reports whether the filter selects any part of a multi or multiRead request, or one of Keeper's operations.
+func (m *matcher) parts(r *messages.Request) bool {
+	anyPart := isMulti(r.Op) && m.ops&bit(r.Op) != 0
 	if anyPart && m.roots == nil {
 		return true
 	}
-	parts := bit(messages.OpCreate) | bit(messages.OpDelete) | bit(messages.OpSetData) | bit(messages.OpCheck)
-	if r.Op == messages.OpMultiRead {
-		parts = bit(messages.OpGetData) | bit(messages.OpGetChildren)
+	possible := bit(messages.OpMultiRead) | bit(messages.OpExists) | bit(messages.OpGetData) | bit(messages.OpGetChildren)
+	if r.Op.IsWrite() {
+		possible = bit(messages.OpMulti) | bit(messages.OpCreate) | bit(messages.OpDelete) | bit(messages.OpSetData) | bit(messages.OpCheck)
 	}
-	if !anyPart && m.ops&parts == 0 {
+	if m.ops&possible == 0 {
 		return false
 	}
-	d := jute.NewDecoder(r.Body)
-	for _, part := range jute.DecodeMulti(&d, r.Op == messages.OpMultiRead) {
-		if (anyPart || m.ops&bit(part.Op) != 0) && m.record(part.Record) {
+	parts, ok := requestParts(r)
+	for _, part := range parts {
+		shown := equivalent(part)
+		if (anyPart || m.ops&(bit(part.Op)|bit(shown.Op)) != 0) && m.record(shown.Record) || m.reaches(part) {
 			return true
 		}
 	}
-	return d.Err() != nil
+	return !ok && isMulti(r.Op)
 }
 
 // record reports whether a part of a multi or multiRead may name a node in one of the subtrees.

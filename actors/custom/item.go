@@ -16,6 +16,7 @@ type Item struct {
 	txn     *messages.Proposal
 	reply   *replySeen
 	conns   *engine.ConnTable
+	keeper  *translation // set if request stands for one of Keeper's operations
 
 	endsBatch bool // see EndBatch
 }
@@ -48,7 +49,7 @@ func (i *Item) Reason() string { return i.reason }
 // Refused returns the code that the item is rejected with, or ErrOK.
 func (i *Item) Refused() messages.ErrCode { return i.verdict }
 
-// Op is the client's operation.
+// Op is the client's operation. For one of ClickHouse Keeper's operations it is the ZooKeeper operation with the same effect.
 func (i *Item) Op() messages.OpCode {
 	if i.request != nil {
 		return i.request.Op
@@ -96,7 +97,7 @@ func (i *Item) Own() bool {
 	return i.txn.Header.Session == 0
 }
 
-// Request is the client's request; nil at AfterCommit. It must not be changed.
+// Request is the client's request; nil at AfterCommit. It must not be changed. Keeper's operations are translated as for Op.
 func (i *Item) Request() *messages.Request { return i.request }
 
 // Txn is the transaction; nil before there is one, and for a reply that belongs to none. It must not be changed.

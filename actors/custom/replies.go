@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // replyCode and replyZxid read fields of a reply frame, which starts with its length and its xid.
@@ -83,12 +84,34 @@ func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	if r.Received != 0 {
 		latency = max(nowUs-r.Received, 0)
 	}
+	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency}
+	w.add(r, seen)
+	if r.Op.IsWrite() || seen.code != messages.ErrOK || !r.Op.IsKeeper() && r.Op != messages.OpMultiRead {
+		return
+	}
+	if !w.addImplied(r, seen, frame[replyHeaderSize:]) {
+		w.seen.items[len(w.seen.items)-1].Reject(messages.ErrSystemError, "cannot determine which nodes the reply contains")
+	}
+}
+
+// addImplied adds a reply for each read of a descendant that one of Keeper's listings includes. See impliedReads.
+func (w *Replies) addImplied(r *messages.Request, seen replySeen, reply []byte) bool {
+	implied := *r
+	return impliedReads(r, reply, func(op messages.OpCode, path string) {
+		implied.Op, implied.Body = op, (&jute.PathWatch{Path: []byte(path)}).Append(nil)
+		if w.needed == nil || w.needed.item(&implied, nil) {
+			w.add(&implied, seen)
+		}
+	})
+}
+
+func (w *Replies) add(r *messages.Request, seen replySeen) {
 	if len(w.copies) == 0 {
 		w.copies = make([]replyCopy, replyPiece)
 	}
 	c := &w.copies[0]
 	w.copies = w.copies[1:]
-	c.request, c.reply = *r, replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency}
+	c.request, c.reply = *r, seen
 	w.seen = w.seen.with(Item{request: &c.request, txn: w.Txn, conns: w.Conns, reply: &c.reply})
 	if r.Conn != w.last {
 		if w.selected == nil {

@@ -18,7 +18,7 @@ import (
 // refused as throttled (-127). Limits change at run time by the data of a node.
 func RateLimit() custom.Spec {
 	return custom.Spec{
-		ID: "ratelimit", Place: custom.BeforeRequest, Policy: custom.PassOn,
+		ID: "ratelimit", Place: custom.BeforeRequest, Policy: custom.PassOn, Subtrees: true,
 		Help: "Limits the request rate per tenant. Excess requests are delayed, then rejected as throttled (-127).",
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},

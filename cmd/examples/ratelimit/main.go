@@ -18,6 +18,8 @@ var stage = custom.Spec{
 	Help:   "Limits the writes per second of each tenant.",
 	Place:  custom.BeforeRequest,
 	Policy: custom.PassOn, // a limit that has failed is no reason to refuse everybody
+	// A recursive removal counts as one write, whichever nodes it deletes.
+	Subtrees: true,
 	Keys: []custom.Key{
 		{Name: "writes", Kind: custom.KeyWhole, Default: "3", Min: 1, Max: 1e6, Help: "Maximum writes per second for each tenant."},
 	},

@@ -1,0 +1,296 @@
+package custom
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// A stage never receives one of ClickHouse Keeper's operations, because a rule that does not know the operation would let it pass. The
+// stage receives the ZooKeeper request with the same effect instead, and the pipeline forwards the client's request.
+
+// translation is the part of a Keeper request that the equivalent ZooKeeper request does not express.
+type translation struct {
+	sent     *messages.Request
+	subtrees []string
+}
+
+// Subtrees returns the paths whose descendants the request may delete or read, although neither Path nor Changes names them. Only
+// ClickHouse Keeper's operations have such paths. See Spec.Subtrees.
+func (i *Item) Subtrees() []string {
+	if i.keeper == nil {
+		return nil
+	}
+	return i.keeper.subtrees
+}
+
+// sent returns the request as the client has sent it.
+func (i *Item) sent() *messages.Request {
+	if i.keeper != nil {
+		return i.keeper.sent
+	}
+	return i.request
+}
+
+func isMulti(op messages.OpCode) bool { return op == messages.OpMulti || op == messages.OpMultiRead }
+
+// requestParts decodes a multi, a multiRead or one of Keeper's operations. ok is false if the request is malformed.
+func requestParts(r *messages.Request) (parts []jute.MultiOp, ok bool) {
+	d := jute.NewDecoder(r.Body)
+	switch {
+	case r.Op == messages.OpMulti:
+		parts = jute.DecodeMulti(&d, false)
+	case r.Op == messages.OpMultiRead:
+		parts = jute.DecodeKeeperMultiRead(&d)
+	case r.Op.IsWrite():
+		parts = []jute.MultiOp{{Op: r.Op, Record: jute.DecodeKeeperWrite(&d, r.Op)}}
+	default:
+		parts = []jute.MultiOp{{Op: r.Op, Record: jute.DecodeListRequest(&d, r.Op)}}
+	}
+	return parts, d.Err() == nil
+}
+
+// keeperParts returns the operations of a request that only Keeper accepts. It returns nil for all other requests, including malformed
+// ones, which the server does not execute.
+func keeperParts(r *messages.Request) []jute.MultiOp {
+	if !r.Op.IsKeeper() && !isMulti(r.Op) {
+		return nil
+	}
+	parts, ok := requestParts(r)
+	if !ok || !slices.ContainsFunc(parts, func(p jute.MultiOp) bool {
+		return p.Op.IsKeeper() || p.Op == messages.OpExists || p.Op == messages.OpGetChildren2
+	}) {
+		return nil
+	}
+	return parts
+}
+
+// translate replaces the item's request by its equivalent, if the request uses Keeper's extensions.
+func (i *Item) translate() {
+	parts := keeperParts(i.request)
+	if parts == nil {
+		return
+	}
+	i.keeper = &translation{sent: i.request}
+	if i.txn != nil && i.request.Op.IsWrite() {
+		parts = executedParts(parts, i.txn.Body)
+	}
+	for k, p := range parts {
+		if below := reachOf(p); below.ops != 0 {
+			i.keeper.subtrees = append(i.keeper.subtrees, below.path)
+		}
+		parts[k] = equivalent(p)
+	}
+	shown := *i.request
+	switch {
+	case shown.Op == messages.OpMultiRead:
+		shown.Body = jute.AppendMulti(nil, parts)
+	case shown.Op == messages.OpMulti, parts[0].Op == messages.OpCheck, i.txn != nil && i.txn.Header.Op == messages.OpMulti:
+		shown.Op, shown.Body = messages.OpMulti, jute.AppendMulti(nil, parts) // ZooKeeper executes a check only in a multi
+	default:
+		shown.Op = parts[0].Op
+		switch q := parts[0].Record.(type) {
+		case jute.CreateRequest:
+			shown.Body = q.Append(nil, shown.Op)
+		case jute.PathVersion:
+			shown.Body = q.Append(nil)
+		case jute.PathWatch:
+			shown.Body = q.Append(nil)
+		}
+	}
+	i.request = &shown
+}
+
+// equivalent returns the ZooKeeper operation with the same effect on the node that an operation names.
+func equivalent(p jute.MultiOp) jute.MultiOp {
+	if q, ok := p.Record.(jute.PathVersion); ok && p.Op == messages.OpCheckNotExists {
+		p.Record = jute.PathVersion{Path: q.Path, Version: -1} // success does not show that the node has this version
+	}
+	p.Op = equivalentOp(p.Op)
+	switch q := p.Record.(type) {
+	case jute.CreateRequest:
+		if p.Op == messages.OpCreate && q.Flags == stage.FlagContainer {
+			p.Op = messages.OpCreateContainer
+		}
+	case jute.RemoveRecursiveRequest:
+		p.Record = jute.PathVersion{Path: q.Path, Version: -1}
+	case jute.CheckStatRequest:
+		p.Record = jute.PathVersion{Path: q.Path, Version: q.Version}
+	case jute.ListRequest:
+		p.Record = jute.PathWatch{Path: q.Path, Watch: q.Watch}
+	case jute.PathWatch: // ZooKeeper's multiRead has only two kinds of operations
+		if p.Op == messages.OpExists {
+			p.Op = messages.OpGetData
+		} else if p.Op == messages.OpGetChildren2 {
+			p.Op = messages.OpGetChildren
+		}
+	}
+	return p
+}
+
+// equivalentOp returns the ZooKeeper operation that stands for one of Keeper's, and op itself for all others.
+func equivalentOp(op messages.OpCode) messages.OpCode {
+	switch op {
+	case messages.OpCreateIfNotExists:
+		return messages.OpCreate
+	case messages.OpTryRemove, messages.OpRemoveRecursive:
+		return messages.OpDelete
+	case messages.OpCheckNotExists, messages.OpCheckStat:
+		return messages.OpCheck
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		return messages.OpGetChildren
+	}
+	return op
+}
+
+// executedParts returns one operation for each operation of the transaction that a write has become; see messages.TxnHeader. A recursive
+// removal becomes its deletes, and an operation without an effect becomes a check.
+func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.MultiOp) {
+	m, ok := body.(*messages.MultiTxn)
+	if !ok {
+		return parts
+	}
+	named := func(op messages.OpCode, path string) jute.MultiOp {
+		return jute.MultiOp{Op: op, Record: jute.PathVersion{Path: path, Version: -1}}
+	}
+	for _, done := range m.Ops {
+		if len(parts) == 0 {
+			break
+		}
+		p := parts[0]
+		path := partPath(p)
+		switch {
+		case done.Body == nil && equivalentOp(p.Op) != messages.OpCheck:
+			p = named(messages.OpCheck, path)
+		case p.Op == messages.OpRemoveRecursive:
+			deleted := messages.TxnPath(done.Body)
+			if p = named(messages.OpDelete, deleted); deleted != path {
+				list = append(list, p)
+				continue
+			}
+		}
+		list, parts = append(list, p), parts[1:]
+	}
+	return append(list, parts...)
+}
+
+// partPath returns the path that an operation names.
+func partPath(p jute.MultiOp) string {
+	switch q := equivalent(p).Record.(type) {
+	case jute.CreateRequest:
+		return q.Path
+	case jute.PathVersion:
+		return q.Path
+	case jute.SetDataRequest:
+		return q.Path
+	case jute.PathWatch:
+		return string(q.Path)
+	}
+	return ""
+}
+
+// reach describes the effect of an operation on the descendants of the node that it names.
+type reach struct {
+	path string
+	ops  opSet // empty if the operation affects only the node itself
+	deep bool  // false if the operation affects only children
+}
+
+func reachOf(p jute.MultiOp) (r reach) {
+	switch q := p.Record.(type) {
+	case jute.RemoveRecursiveRequest:
+		if q.Limit > 1 {
+			r = reach{path: q.Path, ops: bit(messages.OpDelete), deep: true}
+		}
+	case jute.ListRequest:
+		r.path, r.deep = string(q.Path), q.Recursive || p.Op == messages.OpListRecursive
+		if r.deep {
+			r.ops |= bit(messages.OpGetChildren)
+		}
+		if q.WithStat {
+			r.ops |= bit(messages.OpExists)
+		}
+		if q.WithData {
+			r.ops |= bit(messages.OpGetData)
+		}
+	}
+	return r
+}
+
+// reaches reports whether an operation may have a selected effect on a descendant of the node that it names.
+func (m *matcher) reaches(p jute.MultiOp) bool {
+	below := reachOf(p)
+	multi := messages.OpMultiRead // a filter that selects multis selects all of their parts
+	if p.Op.IsWrite() {
+		multi = messages.OpMulti
+	}
+	if below.ops == 0 || m.ops&(below.ops|bit(multi)) == 0 {
+		return false
+	}
+	return m.contains(below.path) || slices.ContainsFunc(m.roots, func(root string) bool {
+		return messages.ParentPath(root) == below.path || below.deep && messages.HasPathPrefix(root, below.path)
+	})
+}
+
+// confine limits the recursive removals that reach the filter's nodes to the node that they name. It returns the new body of the request,
+// or nil if no removal is affected. A limited removal fails with ErrNotEmpty if the node has children.
+func (m *matcher) confine(op messages.OpCode, parts []jute.MultiOp) (body []byte) {
+	var last *jute.RemoveRecursiveRequest
+	for i, p := range parts {
+		if q, ok := p.Record.(jute.RemoveRecursiveRequest); ok && m.reaches(p) {
+			q.Limit = 1
+			parts[i].Record, last = q, &q
+		}
+	}
+	switch {
+	case last == nil:
+		return nil
+	case op == messages.OpMulti:
+		return jute.AppendMulti(nil, parts)
+	}
+	return last.Append(nil)
+}
+
+// impliedReads calls read for each plain read whose result is contained in the reply to Keeper's listings, apart from the listings
+// themselves. It returns false if the reply is malformed.
+func impliedReads(r *messages.Request, reply []byte, read func(op messages.OpCode, path string)) bool {
+	parts := keeperParts(r)
+	if !slices.ContainsFunc(parts, func(p jute.MultiOp) bool { return reachOf(p).ops != 0 }) {
+		return true
+	}
+	d := jute.NewDecoder(reply)
+	var results []jute.KeeperReadResult
+	if r.Op == messages.OpMultiRead {
+		results = jute.DecodeKeeperReadResults(&d)
+	} else {
+		results = []jute.KeeperReadResult{{ListReply: jute.DecodeListReply(&d, r.Op)}}
+	}
+	if d.Err() != nil || len(results) != len(parts) {
+		return false
+	}
+	for i, p := range parts {
+		q, ok := p.Record.(jute.ListRequest)
+		if !ok {
+			continue
+		}
+		listed := map[string]bool{string(q.Path): true}
+		for _, path := range results[i].Names {
+			if p.Op != messages.OpListRecursive {
+				path = messages.JoinPath(string(q.Path), path)
+			}
+			if parent := messages.ParentPath(path); !listed[parent] {
+				listed[parent] = true
+				read(messages.OpGetChildren, parent)
+			}
+			if q.WithStat {
+				read(messages.OpExists, path)
+			}
+			if q.WithData {
+				read(messages.OpGetData, path)
+			}
+		}
+	}
+	return true
+}
