@@ -250,7 +250,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
 		return nil
 	}
-	known := h.Op.Known()
+	known := c.opts.Keeper.Knows(h.Op)
 	if !known && h.Op < 0 {
 		h.Op = messages.OpError // the server's own operations, such as createSession, are not for clients
 	}

@@ -3,6 +3,7 @@ package final
 import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // apply changes the tree, fires watches and answers the client that waits, in this order.
@@ -114,6 +115,8 @@ func (f *Processor) answer(c *connState, r *messages.Request, p *messages.Propos
 	switch r.Op {
 	case messages.OpCreate:
 		o.Frames = jute.AppendString(o.Frames, f.result.Path)
+	case messages.OpCreateIfNotExists:
+		o.Frames = jute.AppendString(o.Frames, jute.PeekPath(r.Body))
 	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
 		o.Frames = jute.AppendStat(jute.AppendString(o.Frames, f.result.Path), &f.result.Stat)
 	case messages.OpSetData, messages.OpSetACL:
@@ -129,7 +132,7 @@ func (f *Processor) answer(c *connState, r *messages.Request, p *messages.Propos
 			o.Frames = jute.AppendStat(jute.AppendBuffer(o.Frames, t.Data), &f.result.Stat)
 		}
 	case messages.OpMulti:
-		o.Frames = f.appendMulti(o.Frames)
+		o.Frames = f.appendMulti(o.Frames, r)
 	}
 	f.end(c, r, start)
 	if r.Op == messages.OpCloseSession {
@@ -137,16 +140,23 @@ func (f *Processor) answer(c *connState, r *messages.Request, p *messages.Propos
 	}
 }
 
-func (f *Processor) appendMulti(dst []byte) []byte {
+func (f *Processor) appendMulti(dst []byte, r *messages.Request) []byte {
+	if asked := keeperMulti(r); asked != nil {
+		return appendKeeperMulti(dst, asked, f.result.Ops)
+	}
 	for i := range f.result.Ops {
-		op := &f.result.Ops[i]
-		res := jute.MultiResult{Op: op.Op, Path: op.Path, Stat: op.Stat}
-		if op.Op == messages.OpCreateContainer || op.Op == messages.OpCreateTTL {
-			res.Op = messages.OpCreate2
-		}
+		res := multiResult(&f.result.Ops[i])
 		dst = res.Append(dst)
 	}
 	return jute.AppendMultiEnd(dst)
+}
+
+func multiResult(op *tree.OpResult) jute.MultiResult {
+	res := jute.MultiResult{Op: op.Op, Path: op.Path, Stat: op.Stat}
+	if op.Op == messages.OpCreateContainer || op.Op == messages.OpCreateTTL {
+		res.Op = messages.OpCreate2
+	}
+	return res
 }
 
 // completeWithoutTxn answers a request that was completed without a transaction: a write that was rejected, or a sync, a
@@ -189,7 +199,7 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 		f.end(c, r, start)
 	default:
 		f.reject(c, r, outcome.Err, outcome.Rejection)
-		if r.Op == messages.OpCloseSession {
+		if r.Op == messages.OpCloseSession || lacksKeeper(r, outcome.Err) {
 			f.closeAfter(c)
 		}
 	}

@@ -22,6 +22,13 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if !ok {
 		return nil, messages.ErrBadArguments
 	}
+	reserved := q.Path
+	if stage.IsSequentialFlag(q.Flags) { // the name gets a suffix, so only the parent can be reserved
+		reserved = parentPath
+	}
+	if code := p.checkReserved(r, reserved); code != messages.ErrOK {
+		return nil, code
+	}
 	acl, code := p.fixACL(r, q.ACL)
 	if code != messages.ErrOK {
 		return nil, code
@@ -114,8 +121,9 @@ func (p *Processor) enterCreate(t *messages.CreateTxn, parentPath string, parent
 	up := *parent
 	up.creates++
 	up.children++
+	up.pzxid = p.zxid
 	p.pending.set(parentPath, up, p.zxid)
-	p.pending.set(t.Path, record{exists: true, czxid: p.zxid, acl: t.ACL, owner: t.Owner, data: len(t.Data)}, p.zxid)
+	p.pending.set(t.Path, newRecord(t, p.zxid, p.time), p.zxid)
 	p.pending.countEphemeral(t.Owner, t.Path, 1)
 	p.chargeQuota(t.Path, 1, int64(len(t.Data)))
 }

@@ -13,6 +13,9 @@ func (p *Processor) delete(r *messages.Request, q *jute.PathVersion) (messages.T
 	if !ok || messages.IsBuiltIn(q.Path) {
 		return nil, messages.ErrBadArguments
 	}
+	if code := p.checkReserved(r, q.Path); code != messages.ErrOK {
+		return nil, code
+	}
 	parent, ok := p.pending.get(parentPath)
 	if !ok {
 		return nil, messages.ErrNoNode
@@ -64,6 +67,7 @@ func (p *Processor) enterDelete(path string, node *record) {
 	parentPath := messages.ParentPath(path)
 	up := p.pending.must(parentPath)
 	up.children--
+	up.pzxid = p.zxid
 	p.pending.set(parentPath, up, p.zxid)
 	p.pending.bury(path, node)
 	p.pending.set(path, record{}, p.zxid)

@@ -11,7 +11,6 @@ func (p *Processor) guardedVersion(d *jute.Decoder, path string, version int32) 
 		return version
 	}
 	node, _ := p.pending.get(path)
-	matches := func(want, is int32) bool { return want == -1 || want == is }
 	if node.czxid == g.Czxid && matches(g.Version, node.version) && matches(g.Aversion, node.aversion) && matches(g.Creates, node.creates) {
 		return -1
 	}

@@ -12,20 +12,27 @@ func (p *Processor) multi(r *messages.Request, ops []jute.MultiOp) (messages.Txn
 	if !stage.NameCreates(ops) {
 		return nil, nil, messages.ErrMarshalling
 	}
+	if jute.HasKeeperOp(ops) {
+		if code := p.admitKeeperMulti(); code != messages.ErrOK {
+			return nil, nil, code
+		}
+	}
 	mark := p.pending.begin()
 	txn := &messages.MultiTxn{Ops: make([]messages.MultiOp, 0, len(ops))}
 	size := messages.TxnSize(txn)
 	for i := range ops {
-		body, code := p.multiOp(r, &ops[i])
+		grown, code := p.appendOp(r, &ops[i], txn.Ops)
 		if code == messages.ErrOK {
-			size += messages.TxnSize(body)
+			for _, op := range grown[len(txn.Ops):] {
+				size += messages.TxnSize(op.Body)
+			}
 			code = p.checkLength(r, "bytes in the transaction", size)
 		}
 		if code != messages.ErrOK {
 			p.pending.end(mark, false)
 			return nil, multiResults(len(ops), i, code), code
 		}
-		txn.Ops = append(txn.Ops, messages.MultiOp{Op: ops[i].Op, Body: body})
+		txn.Ops = grown
 	}
 	p.pending.end(mark, true)
 	return txn, nil, messages.ErrOK
@@ -38,6 +45,15 @@ func multiResults(n, failed int, code messages.ErrCode) []messages.ErrCode {
 		results[i] = messages.ErrRuntimeInconsistency
 	}
 	return results
+}
+
+// appendOp validates one operation of a multi and appends what it becomes in the transaction to dst.
+func (p *Processor) appendOp(r *messages.Request, op *jute.MultiOp, dst []messages.MultiOp) ([]messages.MultiOp, messages.ErrCode) {
+	if op.Op.IsKeeper() {
+		return p.keeperOp(r, op, dst)
+	}
+	body, code := p.multiOp(r, op)
+	return append(dst, messages.MultiOp{Op: op.Op, Body: body}), code
 }
 
 func (p *Processor) multiOp(r *messages.Request, op *jute.MultiOp) (messages.TxnBody, messages.ErrCode) {

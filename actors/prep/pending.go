@@ -13,7 +13,12 @@ import (
 type record struct {
 	zxid     messages.Zxid // of the latest proposal that changed it
 	czxid    messages.Zxid
+	mzxid    messages.Zxid
+	pzxid    messages.Zxid
+	ctime    int64
+	mtime    int64
 	exists   bool
+	isNew    bool // created by a proposal, and in the overlay ever since
 	acl      []messages.ACL
 	owner    messages.Owner
 	version  int32
@@ -21,6 +26,22 @@ type record struct {
 	creates  int32 // children ever created: the counter of sequence numbers
 	children int
 	data     int // bytes
+}
+
+// newRecord returns the record of a node that the transaction with the given zxid and time creates.
+func newRecord(t *messages.CreateTxn, zxid messages.Zxid, time int64) record {
+	return record{
+		exists: true, isNew: true, czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: time, mtime: time, acl: t.ACL, owner: t.Owner, data: len(t.Data),
+	}
+}
+
+// stat returns the Stat that the tree will report for the node.
+func (r *record) stat() messages.Stat {
+	return messages.Stat{
+		Czxid: r.czxid, Mzxid: r.mzxid, Pzxid: r.pzxid, Ctime: r.ctime, Mtime: r.mtime, Version: r.version, Aversion: r.aversion,
+		Cversion: int32(2*int64(r.creates) - int64(r.children)), EphemeralOwner: int64(r.owner.Session()), DataLength: int32(r.data),
+		NumChildren: int32(r.children),
+	}
 }
 
 func (r *record) counters() tree.Counters {
@@ -44,6 +65,7 @@ type pending struct {
 	nodes       map[string]record
 	deleted     map[string]tree.Counters // of nodes whose deletion is proposed; an entry that is undone stays, as a bound may be too high
 	owned       map[messages.Owner]int   // how many of nodes are ephemerals of that owner
+	newChildren newChildren
 	sessions    map[messages.SessionID]sessionState
 	quotas      map[string]usage
 	owning      map[messages.SessionID]usage // what proposals in flight add to a session's ephemerals and the bytes of their paths
@@ -89,9 +111,10 @@ func (p *pending) get(path string) (r record, ok bool) {
 	if !ok {
 		return record{}, false
 	}
+	s := n.Stat()
 	return record{
-		exists: true, czxid: n.Czxid(), acl: n.ACL(), owner: n.Owner(), version: n.Version(), aversion: n.Aversion(),
-		creates: n.Creates(), children: n.NumChildren(), data: n.DataLength(),
+		exists: true, czxid: s.Czxid, mzxid: s.Mzxid, pzxid: s.Pzxid, ctime: s.Ctime, mtime: s.Mtime, acl: n.ACL(), owner: n.Owner(),
+		version: s.Version, aversion: s.Aversion, creates: n.Creates(), children: int(s.NumChildren), data: int(s.DataLength),
 	}, true
 }
 
@@ -142,6 +165,7 @@ func (p *pending) disown(old *record) {
 
 func (p *pending) put(path string, r record) {
 	p.nodes[path] = r
+	p.newChildren.update(path, &r)
 	if r.exists && r.owner.IsEphemeral() {
 		p.owned[r.owner]++
 	}
@@ -150,6 +174,9 @@ func (p *pending) put(path string, r record) {
 func (p *pending) remove(path string, old *record) {
 	p.disown(old)
 	delete(p.nodes, path)
+	if old.isNew {
+		p.newChildren.update(path, &record{})
+	}
 	if len(p.deleted) > 0 {
 		delete(p.deleted, path)
 	}

@@ -27,6 +27,7 @@ type Processor struct {
 	now     int64
 	time    int64 // timestamp of the request's transaction; the current time, except for a put
 	granted int   // total bytes of the ACLs in the request's transaction so far
+	removed int64 // total bytes of the deletes that the request's recursive removals have produced so far
 	ends    bool  // the request closes a session in several transactions, and a later transaction answers it
 
 	proposals      []messages.Proposal
@@ -48,7 +49,11 @@ type Processor struct {
 // New returns the processor for a server whose tree has applied all transactions up to the given zxid. overQuota, if not nil, is called
 // when a soft quota is exceeded.
 func New(o stage.PrepOptions, reg *auth.Registry, last messages.Zxid, overQuota func(root, what string, used, limit int64)) *Processor {
-	return &Processor{opts: o, auth: reg, pending: newPending(), last: last, epoch: last.Epoch(), overQuota: overQuota}
+	p := &Processor{opts: o, auth: reg, pending: newPending(), last: last, epoch: last.Epoch(), overQuota: overQuota}
+	if o.Keeper.Enabled() {
+		p.pending.newChildren = newChildren{}
+	}
+	return p
 }
 
 // Lead switches the processor to leader mode, in which it assigns zxids in the given epoch and tracks session owners.
@@ -131,7 +136,7 @@ func (p *Processor) validate(r *messages.Request) {
 		p.sync(r)
 		return
 	}
-	p.zxid, p.time, p.granted = p.next(), p.now, 0
+	p.zxid, p.time, p.granted, p.removed = p.next(), p.now, 0, 0
 	var body messages.TxnBody
 	var results []messages.ErrCode
 	code := p.admit(r)
@@ -152,6 +157,9 @@ func (p *Processor) validate(r *messages.Request) {
 // propose turns a validated request into a transaction and queues it.
 func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	header := messages.TxnHeader{Zxid: p.zxid, Time: p.time, Session: r.Session, Xid: r.Xid, Op: r.Op}
+	if r.Op.IsKeeper() {
+		header.Op = equivalentOp(body)
+	}
 	encoded, err := messages.EncodeTxn(&header, body)
 	if err != nil {
 		panic("prep: " + err.Error()) // a bug: no input can cause it
@@ -246,10 +254,13 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.put(r, &req) })
 	case messages.OpMulti:
 		ops := jute.DecodeMulti(&d, false)
-		if d.Err() != nil || jute.HasKeeperOp(ops) {
+		if d.Err() != nil {
 			return nil, nil, messages.ErrMarshalling
 		}
 		return p.multi(r, ops)
+	case messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove:
+		body, code = p.keeperWrite(r, &d)
+		return body, nil, code
 	case messages.OpReconfig:
 		if fromServer(r) && len(r.Body) == 0 {
 			body, code = p.restateMembers()

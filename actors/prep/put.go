@@ -118,7 +118,8 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if old.exists || seen != (tree.Counters{}) {
 		raise(q, seen.Above(0))
 	}
-	ops = append(ops, &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner, ParentCreates: parent.creates})
+	create := &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner, ParentCreates: parent.creates}
+	ops = append(ops, create)
 	ops = p.appendCreates(ops, q, 0)
 	if q.Aversion != 0 {
 		ops = append(ops, &messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion})
@@ -130,10 +131,9 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(first)); code != messages.ErrOK {
 		return nil, code
 	}
-	node := record{
-		exists: true, czxid: p.zxid, acl: q.ACL, owner: q.Owner, version: q.Version, aversion: q.Aversion, creates: q.Creates,
-		data: len(q.Data),
-	}
+	node := newRecord(create, p.zxid, q.Ctime)
+	node.version, node.aversion, node.creates = q.Version, q.Aversion, q.Creates
+	parent.pzxid = p.zxid
 	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, growth.count, growth.bytes)
@@ -144,6 +144,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	}
 	p.propose(&messages.Request{Session: r.Session, Op: r.Op}, first) // this transaction answers no request
 	p.zxid, p.time = p.next(), mtime
+	node.mzxid, node.mtime = p.zxid, p.time
 	p.pending.set(q.Path, node, p.zxid)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}, messages.ErrOK
 }
@@ -156,7 +157,7 @@ func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Cou
 	}
 	q.ACL = node.acl
 	body := putBody(p.appendCreates(nil, q, node.creates))
-	node.creates = q.Creates
+	node.creates, node.pzxid = q.Creates, p.zxid
 	p.pending.set(q.Path, *node, p.zxid)
 	return body, messages.ErrOK
 }
@@ -180,7 +181,10 @@ func (p *Processor) putChange(
 	}
 	p.time = p.putTime(node.owner, q.Mtime)
 	node.acl, node.version, node.aversion, node.data = q.ACL, q.Version, q.Aversion, len(q.Data)
-	node.creates = max(node.creates, q.Creates)
+	node.mzxid, node.mtime = p.zxid, p.time
+	if q.Creates > node.creates {
+		node.creates, node.pzxid = q.Creates, p.zxid
+	}
 	p.pending.set(q.Path, *node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
 	return body, messages.ErrOK

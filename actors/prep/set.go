@@ -21,7 +21,7 @@ func (p *Processor) setData(r *messages.Request, q *jute.SetDataRequest) (messag
 	if code != messages.ErrOK {
 		return nil, code
 	}
-	node.version, node.data = version, len(q.Data)
+	node.version, node.data, node.mzxid, node.mtime = version, len(q.Data), p.zxid, p.time
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: version}, messages.ErrOK
@@ -71,6 +71,9 @@ func (p *Processor) writable(r *messages.Request, path string, perm messages.Per
 	}
 	if !messages.ValidPath(path) {
 		return node, messages.ErrBadArguments
+	}
+	if code := p.checkReserved(r, path); code != messages.ErrOK {
+		return node, code
 	}
 	node, ok := p.pending.get(path)
 	if !ok {

@@ -45,7 +45,7 @@ func NewStage(env *stage.Env) actor.Actor {
 		first = messages.SessionID(next)
 	}
 	a := &requestActor{env: env, core: New(env.Password, first, passwords(env)), kept: k}
-	a.core.longest = env.Options.Prep.TxnLimit()
+	a.core.longest, a.core.keeper = env.Options.Prep.TxnLimit(), env.Options.Keeper
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
 		a.throttle = newThrottle(a.core, o, env.Metrics)
 		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, env.LogLimit

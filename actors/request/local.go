@@ -76,7 +76,7 @@ func (p *Processor) reattachReadOnly(m *messages.Connect, known bool) {
 
 // passReadOnly rejects what would need a leader, in its place among the session's requests.
 func (p *Processor) passReadOnly(r *messages.Request) {
-	write := r.Op.IsWrite() && r.Op != messages.OpCloseSession
+	write := p.isWrite(r.Op) && r.Op != messages.OpCloseSession
 	if write || r.Op == messages.OpSync || (r.Fresh && stage.ShowsState(r.Op)) {
 		p.lastRequest++
 		r.Ticket = p.lastRequest
@@ -86,7 +86,7 @@ func (p *Processor) passReadOnly(r *messages.Request) {
 
 // local handles what is special about a local session's request, and returns whether the session is still local.
 func (p *Processor) local(s *localSession, r *messages.Request) bool {
-	if !p.upgrade || !wantsEphemeral(r) {
+	if !p.upgrade || !p.wantsEphemeral(r) {
 		r.Local = true
 		return true
 	}
@@ -105,15 +105,15 @@ func (p *Processor) local(s *localSession, r *messages.Request) bool {
 
 // wantsEphemeral tells whether a request would create an ephemeral node. It validates nothing: prep rejects what can't be
 // decoded or fails for another reason.
-func wantsEphemeral(r *messages.Request) bool {
+func (p *Processor) wantsEphemeral(r *messages.Request) bool {
 	d := jute.NewDecoder(r.Body)
 	switch r.Op {
-	case messages.OpCreate, messages.OpCreate2:
+	case messages.OpCreate, messages.OpCreate2, messages.OpCreateIfNotExists:
 		q := jute.DecodeCreateRequest(&d, r.Op)
-		return d.Err() == nil && stage.MakesEphemeral(r.Op, q.Flags)
+		return d.Err() == nil && p.isWrite(r.Op) && stage.MakesEphemeral(r.Op, q.Flags)
 	case messages.OpMulti:
 		ops := jute.DecodeMulti(&d, false)
-		if d.Err() != nil || !stage.NameCreates(ops) {
+		if d.Err() != nil || !stage.NameCreates(ops) || !p.keeper.Enabled() && jute.HasKeeperOp(ops) {
 			return false
 		}
 		for i := range ops {

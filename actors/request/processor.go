@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -32,6 +33,7 @@ type Processor struct {
 	locals       *localSessions // keeps new sessions as local ones; nil: sessions are the ensemble's
 	upgrade      bool           // local sessions become the ensemble's when they need it
 	longest      int            // bytes of a request that goes to prep
+	keeper       *stage.Keeper
 	bound        map[messages.SessionID]messages.ConnID
 	requests     *messages.Requests                          // for the commit processor; nil: none
 	writes       *messages.Requests                          // for prep; nil: none
@@ -124,8 +126,8 @@ func (p *Processor) pass(r *messages.Request) {
 	case p.asksLeader(r):
 		p.lastRequest++
 		r.Ticket = p.lastRequest
-		if r.Size() > p.longest { // the link to the leader would end
-			p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket, Err: messages.ErrBadArguments})
+		if code := p.checkForward(r); code != messages.ErrOK {
+			p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket, Err: code})
 			break
 		}
 		p.toPrep(r)
@@ -135,6 +137,23 @@ func (p *Processor) pass(r *messages.Request) {
 		}
 	}
 	p.toCommit(r)
+}
+
+// checkForward returns an error code if a request must not be sent to the leader.
+func (p *Processor) checkForward(r *messages.Request) messages.ErrCode {
+	switch {
+	case r.Size() > p.longest: // the link to the leader would end
+		return messages.ErrBadArguments
+	case p.keeper.Enabled() && !p.keeper.Ready() && (r.Op.IsKeeper() || stage.KeeperMulti(r) != nil):
+		return messages.ErrUnimplemented
+	}
+	return messages.ErrOK
+}
+
+// isWrite reports whether this server treats an operation as a write. Without keeper.compatible, Keeper's writes are unknown operations,
+// which final rejects.
+func (p *Processor) isWrite(op messages.OpCode) bool {
+	return op.IsWrite() && (!op.IsKeeper() || p.keeper.Enabled())
 }
 
 func (p *Processor) toCommit(r *messages.Request) {
@@ -158,7 +177,7 @@ func (p *Processor) asksLeader(r *messages.Request) bool {
 	if r.Op == messages.OpSync {
 		return p.ensemble
 	}
-	return r.Op.IsWrite() && r.Op != messages.OpCheck && !(r.Local && r.Op == messages.OpCloseSession)
+	return p.isWrite(r.Op) && r.Op != messages.OpCheck && !(r.Local && r.Op == messages.OpCloseSession)
 }
 
 // Connect opens a session, or begins to reattach one.

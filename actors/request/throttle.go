@@ -135,7 +135,8 @@ func (t *throttle) pass(items []messages.Request, since, now int64) {
 func (t *throttle) rejected(items []messages.Request) []messages.Request {
 	items = slices.Clone(items)
 	for i := range items {
-		if op := items[i].Op; op != messages.OpCloseSession && op != messages.OpPing && op != messages.OpCheck && op.Known() {
+		op := items[i].Op
+		if op != messages.OpCloseSession && op != messages.OpPing && op != messages.OpCheck && t.p.keeper.Knows(op) {
 			t.log(&items[i], errWaitedTooLong)
 			t.metrics.ThrottledOps.Inc()
 			items[i] = stage.Rejected(&items[i], messages.ErrThrottledOp)

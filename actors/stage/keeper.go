@@ -1,6 +1,10 @@
 package stage
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // Keeper reports whether ClickHouse Keeper's extensions of the protocol may be used. All stages of a server share one value, which is
 // safe for concurrent use. A nil Keeper reports false for everything.
@@ -17,6 +21,9 @@ func NewKeeper(enabled bool) *Keeper { return &Keeper{enabled: enabled} }
 
 // Enabled reports whether this server has the setting keeper.compatible.
 func (k *Keeper) Enabled() bool { return k != nil && k.enabled }
+
+// Knows reports whether this server accepts an operation from a client.
+func (k *Keeper) Knows(op messages.OpCode) bool { return op.Known() || op.IsKeeper() && k.Enabled() }
 
 // Ready reports whether every member of the ensemble, including observers, supports the extensions and has the setting.
 func (k *Keeper) Ready() bool { return k.Enabled() && !k.incapable.Load() }

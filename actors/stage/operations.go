@@ -26,6 +26,9 @@ func IsSequentialFlag(f int32) bool {
 
 // MakesEphemeral reports whether a create requests an ephemeral node.
 func MakesEphemeral(op messages.OpCode, flags int32) bool {
+	if op == messages.OpCreateIfNotExists {
+		return flags == FlagEphemeral
+	}
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
@@ -36,7 +39,7 @@ func NameCreates(ops []jute.MultiOp) bool {
 	for i := range ops {
 		q, ok := ops[i].Record.(jute.CreateRequest)
 		switch {
-		case !ok:
+		case !ok, ops[i].Op == messages.OpCreateIfNotExists:
 		case IsTTLFlag(q.Flags):
 			if ops[i].Op != messages.OpCreateTTL {
 				return false
@@ -48,6 +51,19 @@ func NameCreates(ops []jute.MultiOp) bool {
 		}
 	}
 	return true
+}
+
+// KeeperMulti returns the operations of a well-formed multi request that contains one of Keeper's operations, and nil for any other
+// request.
+func KeeperMulti(r *messages.Request) []jute.MultiOp {
+	if r.Op != messages.OpMulti {
+		return nil
+	}
+	d := jute.NewFrozenDecoder(r.Body)
+	if ops := jute.DecodeMulti(&d, false); d.Err() == nil && jute.HasKeeperOp(ops) {
+		return ops
+	}
+	return nil
 }
 
 // ShowsState reports whether an operation is a pure read of the tree.

@@ -146,6 +146,9 @@ func (r *request) check(zk34 bool, maxRequestSize int) messages.ErrCode {
 		jute.DecodeSetACLRequest(&d)
 	case messages.OpMulti:
 		for _, op := range jute.DecodeMulti(&d, false) {
+			if op.Op.IsKeeper() {
+				return messages.ErrMarshalling
+			}
 			if zk34 && !knownTo34(op.Op) {
 				return messages.ErrUnimplemented
 			}

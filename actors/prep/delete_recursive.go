@@ -1,0 +1,85 @@
+package prep
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// maxRemovalBytes limits the total size of the deletes that the recursive removals of one request produce. All other writes wait while
+// they are validated and applied, so the client's own limit is not enough.
+const maxRemovalBytes = 32 << 20
+
+// removeRecursive validates the removal of a subtree and appends its deletes to dst. A missing node is not an error.
+func (p *Processor) removeRecursive(
+	r *messages.Request, q *jute.RemoveRecursiveRequest, dst []messages.MultiOp,
+) ([]messages.MultiOp, messages.ErrCode) {
+	if code := p.checkSession(r); code != messages.ErrOK {
+		return nil, code
+	}
+	if !messages.ValidPath(q.Path) || messages.IsBuiltIn(q.Path) {
+		return nil, messages.ErrBadArguments
+	}
+	if code := p.checkReserved(r, q.Path); code != messages.ErrOK {
+		return nil, code
+	}
+	if parent, ok := p.pending.get(messages.ParentPath(q.Path)); ok && !p.allowed(r, parent.acl, messages.PermDelete) {
+		return nil, messages.ErrNoAuth
+	}
+	if _, ok := p.pending.get(q.Path); !ok {
+		return append(dst, messages.MultiOp{Op: messages.OpCheck}), messages.ErrOK
+	}
+	paths, code := p.removable(r, q)
+	if code != messages.ErrOK {
+		return nil, code
+	}
+	dst = slices.Grow(dst, len(paths))
+	for _, path := range slices.Backward(paths) {
+		node := p.pending.must(path)
+		p.enterDelete(path, &node)
+		dst = append(dst, messages.MultiOp{Op: messages.OpDelete, Body: &messages.DeleteTxn{Path: path}})
+	}
+	return dst, messages.ErrOK
+}
+
+// removable lists a subtree breadth first, and checks the permission on every node and the limits. It checks the number of a node's
+// children before it lists them, so the limits bound the work regardless of the size of the subtree.
+func (p *Processor) removable(r *messages.Request, q *jute.RemoveRecursiveRequest) ([]string, messages.ErrCode) {
+	paths := []string{q.Path}
+	p.removed += deleteSize(q.Path)
+	for i := 0; i < len(paths); i++ {
+		node := p.pending.must(paths[i])
+		if !p.allowed(r, node.acl, messages.PermDelete) {
+			return nil, messages.ErrNoAuth
+		}
+		if int64(len(paths)+node.children) > int64(q.Limit) {
+			return nil, messages.ErrNotEmpty
+		}
+		if code := p.checkRemoval(r, int64(node.children)*deleteSize(paths[i])); code != messages.ErrOK {
+			return nil, code
+		}
+		for child := range p.pending.children(paths[i], node.children) {
+			p.removed += deleteSize(child)
+			if code := p.checkRemoval(r, 0); code != messages.ErrOK {
+				return nil, code
+			}
+			paths = append(paths, child)
+		}
+	}
+	return paths, messages.ErrOK
+}
+
+func deleteSize(path string) int64 { return int64(messages.TxnSize(&messages.DeleteTxn{Path: path})) }
+
+// checkRemoval checks whether the request's deletes so far, plus `more` bytes, fit into one transaction. The error is the same as for the
+// client's own limit, because ClickHouse reacts to it by deleting the subtree in batches.
+func (p *Processor) checkRemoval(r *messages.Request, more int64) messages.ErrCode {
+	limit := min(maxRemovalBytes, p.opts.TxnLimit()-messages.TxnSize(&messages.MultiTxn{}))
+	if err := auth.Over(messages.ErrNotEmpty, "bytes in the transaction", "", p.removed+more, int64(limit)); err != nil {
+		return p.atLimit(r, fmt.Errorf("cannot remove a subtree at once: %w; remove it in smaller parts", err))
+	}
+	return messages.ErrOK
+}
