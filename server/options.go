@@ -32,6 +32,7 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 		},
 	}
 	o.SetKeeper(stage.NewKeeper(c.Client.KeeperCompatible))
+	o.KeeperZone = c.Client.KeeperZone
 	o.Sweep = stage.SweepOptions{
 		Interval:  c.Nodes.ContainerInterval,
 		PerMinute: c.Nodes.ContainerMaxPerMinute,

@@ -39,6 +39,7 @@ func NewStage(env *stage.Env) actor.Actor {
 		a.core.lists = a.reads.lists
 	}
 	a.core.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
+	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
 	a.core.wantsReasons = env.Conns.WantsReasons
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}
@@ -68,7 +69,7 @@ func (a *finalActor) Receive(ctx actor.Context) {
 	case *messages.ConnIdentities:
 		a.core.ConnIdentities(m)
 	case *messages.OutputWritten:
-		a.core.Written(m, a.env.Clock.MonoUs())
+		a.written(ctx, m)
 	case *messages.WatchQuery:
 		ctx.Respond(a.core.WatchReport(m.List, a.sessionOf))
 	case watchAdminQuery:

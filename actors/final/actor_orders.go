@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -49,10 +50,23 @@ func (a *finalActor) other(ctx actor.Context) {
 	}
 }
 
-// keepOrders does one step of sorting and schedules the next step and the next cleanup.
+// `written` serves a connection's held requests, which may start sorting the children of a node.
+func (a *finalActor) written(ctx actor.Context, m *messages.OutputWritten) {
+	if a.core.Written(m, a.env.Clock.MonoUs()); len(a.core.orders) > 0 {
+		a.keepOrders(ctx)
+	}
+}
+
+// keepOrders does one step of sorting, serves the requests that waited for it, and schedules the next step and the next cleanup.
 func (a *finalActor) keepOrders(ctx actor.Context) {
 	if a.sorting == nil && a.core.Sort() {
 		a.sorting = a.later(ctx, sortInterval, sortMore{})
+	}
+	if len(a.core.awaiting) > 0 && !a.over {
+		a.core.Resume(a.env.Clock.MonoUs())
+		if len(a.core.awaiting) > 0 && a.sorting == nil { // a resumed connection needs another order
+			a.sorting = a.later(ctx, sortInterval, sortMore{})
+		}
 	}
 	if a.unused == nil {
 		a.unused = a.later(ctx, dropInterval, dropOrders{})

@@ -41,6 +41,9 @@ func (b *budget) mayRead(n tree.Node) bool {
 	return b.allowed
 }
 
+// maySee is like mayRead for a node that may be virtual.
+func (b *budget) maySee(e entry) bool { return e.public() || b.mayRead(e.Node) }
+
 // chargeACL charges one permission check.
 func (b *budget) chargeACL(acl []messages.ACL) {
 	b.work -= len(acl) * (aclEntryWork + aclIdentityWork*len(b.ids))

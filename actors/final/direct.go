@@ -20,7 +20,8 @@ import (
 //   - Its earlier requests have already been answered. The connection ensures this.
 //   - A watch event arrives before any reply that shows the newer data. No read is answered here between the final stage changing the
 //     tree and sending the events, or while the connection has unprocessed messages, including those that are passing custom stages.
-//   - Requests that set a watch, modify the tree or wait for the leader go through the pipeline. So do reads that a custom stage needs.
+//   - Requests that set a watch, modify the tree or wait for the leader go through the pipeline. So do reads that a custom stage needs,
+//     and reads that can show the virtual nodes at /keeper.
 type DirectReads struct {
 	tree    *tree.Shared
 	clock   engine.Clock
@@ -150,10 +151,12 @@ func direct(r *messages.Request) bool {
 		return false
 	}
 	switch r.Op {
-	case messages.OpPing, messages.OpGetACL:
+	case messages.OpPing:
 		return true
+	case messages.OpGetACL:
+		return !involvesVirtual(r, jute.PeekPath(r.Body))
 	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpGetChildren2:
-		return !watches(r.Body)
+		return !watches(r.Body) && !involvesVirtual(r, jute.PeekPath(r.Body))
 	}
 	return false
 }

@@ -1,7 +1,10 @@
 package final
 
 import (
+	"slices"
+
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // A client may request data faster than it reads the replies, or request so much at once that other clients would have to wait. The
@@ -32,6 +35,7 @@ type flow struct {
 	cost    int                 // cost of the replies in flight, as far as the final stage knows
 	awaited int                 // cost that the next OutputWritten message will acknowledge; 0 if no such message is expected
 	held    []messages.Delivery // requests waiting for the window, in order
+	order   *tree.ChildOrder    // the unfinished order that the first held request waits for, or nil
 }
 
 // full reports whether requests must wait.
@@ -72,10 +76,10 @@ func (f *Processor) nextHeld(c *connState) *messages.Delivery {
 	return d
 }
 
-// holdBack holds a request that has no transaction if the connection's window is full, and reports whether the request was held. Pings
-// are never held.
+// holdBack holds a request that has no transaction if the connection's window is full or the request needs a sorted order. It reports
+// whether the request was held. Pings are never held.
 func (f *Processor) holdBack(c *connState, d *messages.Delivery) bool {
-	if !c.flow.full() || d.Request.Op == messages.OpPing {
+	if d.Request.Op == messages.OpPing || !c.flow.full() && !f.awaitsOrder(c, d) {
 		return false
 	}
 	f.hold(c, d)
@@ -90,13 +94,20 @@ func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	}
 	f.now = nowUs
 	c.flow.written()
-	for len(c.flow.held) > 0 && c.flow.cost < window && !c.closed {
+	f.serveHeld(c)
+}
+
+func (f *Processor) serveHeld(c *connState) {
+	for len(c.flow.held) > 0 && c.flow.cost < window && !c.closed && !f.awaitsOrder(c, &c.flow.held[0]) {
 		f.serve(c, f.nextHeld(c))
 	}
 }
 
 // catchUp answers all held requests of a connection before a transaction of the same client is applied.
 func (f *Processor) catchUp(c *connState) {
+	if c.flow.order != nil { // later requests must not wait for this order
+		c.flow.order, f.awaiting = nil, slices.DeleteFunc(f.awaiting, func(other *connState) bool { return other == c })
+	}
 	for len(c.flow.held) > 0 && !c.closed {
 		if f.overdrawn > overdraft {
 			c.closed = true

@@ -33,18 +33,29 @@ func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 	c.pending.Frames = jute.AppendBuffer(engine.ReserveBuffer(c.pending.Frames, len(data)+jute.StatSize+4), data)
 }
 
-// `children` appends a node's list of children to the current reply. A long list is encoded once per version, and all replies share it.
+// `children` appends a node's list of children to the current reply.
 func (f *Processor) children(c *connState, path []byte, n tree.Node) {
-	list := f.lists.find(n)
-	if list == nil {
-		if list = f.encodeChildren(n); len(list) >= cacheAbove {
-			list = bytes.Clone(list)
-			f.lists.keep(n, list)
-		}
-		if len(list) >= lendAbove { // a shorter list is charged as part of the frames
-			f.spend(c, len(list))
-		}
+	list, _ := f.childList(c, n)
+	f.appendChildList(c, path, n, list)
+}
+
+// childList returns a node's encoded list of children, and reports whether this call encoded it. A long list is encoded once per version,
+// and all replies share it. A short one is valid until the next call.
+func (f *Processor) childList(c *connState, n tree.Node) (list []byte, encoded bool) {
+	if list = f.lists.find(n); list != nil {
+		return list, false
 	}
+	if list = f.encodeChildren(n); len(list) >= cacheAbove {
+		list = bytes.Clone(list)
+		f.lists.keep(n, list)
+	}
+	if len(list) >= lendAbove { // a shorter list is charged as part of the frames
+		f.spend(c, len(list))
+	}
+	return list, true
+}
+
+func (f *Processor) appendChildList(c *connState, path []byte, n tree.Node, list []byte) {
 	if len(list) >= lendAbove {
 		f.lend(c, list, true)
 	} else {

@@ -30,6 +30,11 @@ type Processor struct {
 	maxWatches int                                  // of a connection; 0: any number
 	overLimit  func(r *messages.Request, err error) // hears of requests that were rejected for that
 
+	keeper   *stage.Keeper  // the same value as options.Keeper
+	options  *stage.Options // read only for Keeper's extensions; nil if the processor does not serve them
+	awaiting []*connState   // connections whose first held request waits for a sorted order
+	shuffles uint64         // shuffled listings so far, which seeds the next one
+
 	wantsReasons func(messages.ConnID) bool // reports whether a client has asked for the reasons of rejections; nil means that none has
 
 	conns      map[messages.ConnID]*connState

@@ -26,6 +26,9 @@ func (f *Processor) read(d *messages.Delivery) {
 
 func (f *Processor) answerRead(c *connState, r *messages.Request) {
 	d := jute.NewDecoder(r.Body)
+	if f.keeper.Enabled() && f.keeperRead(c, r, &d) {
+		return
+	}
 	switch r.Op {
 	case messages.OpPing:
 		f.header(c, r, f.tree.LastZxid(), messages.ErrOK)
@@ -259,12 +262,12 @@ func (f *Processor) getEphemerals(c *connState, r *messages.Request, d *jute.Dec
 	f.end(c, r, start)
 }
 
-// multiReadLimit is how many bytes the reply to one multiRead may have: a request may name the same large node ten thousand
-// times.
+// multiReadLimit is how many bytes the reply to a multiRead of ZooKeeper's clients may have: a request may name the same large
+// node ten thousand times.
 const multiReadLimit = 64 << 20
 
-// multiRead gives each operation its own result. Watch flags in it have no effect.
-func (f *Processor) multiRead(c *connState, r *messages.Request, d *jute.Decoder) {
+// plainMultiRead answers a multiRead as ZooKeeper does. Watch flags in it have no effect.
+func (f *Processor) plainMultiRead(c *connState, r *messages.Request, d *jute.Decoder) {
 	ops := jute.DecodeMulti(d, true)
 	if d.Err() != nil {
 		f.fail(c, r, messages.ErrMarshalling)
@@ -285,17 +288,26 @@ func (f *Processor) multiRead(c *connState, r *messages.Request, d *jute.Decoder
 
 // readPart appends the result of one operation of a multiRead.
 func (f *Processor) readPart(c *connState, r *messages.Request, op messages.OpCode, path []byte) {
-	n, code := f.readable(r.Identities, path)
+	e, found := f.lookup(r, path)
+	code := messages.ErrOK
+	if !found {
+		code = messages.ErrNoNode
+	} else if !e.public() && !f.auth.Allowed(e.ACL(), messages.PermRead, r.Identities) {
+		code = messages.ErrNoAuth
+	}
 	if code != messages.ErrOK {
 		res := jute.MultiResult{Op: messages.OpError, Err: code}
 		c.pending.Frames = res.Append(c.pending.Frames)
 		return
 	}
 	c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames, jute.MultiHeader{Op: op})
-	if op == messages.OpGetData {
-		f.data(c, path, n)
-	} else {
-		f.children(c, path, n)
+	switch {
+	case e.virtual != nil:
+		c.pending.Frames = appendVirtual(c.pending.Frames, op, e)
+	case op == messages.OpGetData:
+		f.data(c, path, e.Node)
+	default:
+		f.children(c, path, e.Node)
 	}
 }
 

@@ -14,17 +14,24 @@ const watchesAtOnce = 64
 
 // mayWatch tells whether a connection may set so many more watches. If not, it answers the request.
 func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
+	room := f.hasWatchRoom(c, r, more)
+	if !room {
+		f.fail(c, r, messages.ErrBadArguments)
+	}
+	return room
+}
+
+// hasWatchRoom reports whether a connection may set this many more watches, and logs the limit if it may not.
+func (f *Processor) hasWatchRoom(c *connState, r *messages.Request, more int) bool {
 	if f.maxWatches == 0 {
 		return true
 	}
 	has := int64(f.watches.Load(c.id) + more)
 	err := auth.Over(messages.ErrBadArguments, "watches on one connection", "maxWatchesPerConnection", has, int64(f.maxWatches))
-	if err == nil {
-		return true
+	if err != nil {
+		f.overLimit(r, err)
 	}
-	f.overLimit(r, err)
-	f.fail(c, r, messages.ErrBadArguments)
-	return false
+	return err == nil
 }
 
 func (f *Processor) addWatch(c *connState, r *messages.Request, d *jute.Decoder) {

@@ -22,7 +22,11 @@ func (p *Processor) confirmLeader(r *messages.Request) {
 	p.lastRequest++
 	r.Ticket = p.lastRequest
 	p.toCommit(r)
+	op := r.Op
+	if op.IsKeeper() {
+		op = messages.OpGetChildren2 // a leader of an earlier release confirms only the reads that it knows
+	}
 	p.toPrep(&messages.Request{
-		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: r.Op, Local: r.Local, Fresh: true,
+		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Xid: r.Xid, Op: op, Local: r.Local, Fresh: true,
 	})
 }

@@ -70,7 +70,8 @@ func KeeperMulti(r *messages.Request) []jute.MultiOp {
 func ShowsState(op messages.OpCode) bool {
 	switch op {
 	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpGetChildren2,
-		messages.OpGetEphemerals, messages.OpGetAllChildrenNumber, messages.OpMultiRead, messages.OpChildrenPage, messages.OpWalk:
+		messages.OpGetEphemerals, messages.OpGetAllChildrenNumber, messages.OpMultiRead, messages.OpChildrenPage, messages.OpWalk,
+		messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
 		return true
 	}
 	return false

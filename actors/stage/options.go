@@ -27,6 +27,8 @@ type Options struct {
 
 	Stages []Custom // custom stages, in order within each hook point
 	Keeper *Keeper  // ClickHouse Keeper's extensions (keeper.compatible); set it with SetKeeper
+	// KeeperZone is the value of /keeper/availability_zone (keeper.availabilityZone). If it is empty, that node does not exist.
+	KeeperZone string
 
 	// Settings for ensemble members.
 	LocalSessions  bool // new sessions are known only to this server (localSessionsEnabled)

@@ -32,6 +32,8 @@ var clientGroup = &keyGroup{
 		keyBool("keeper.compatible", "false", func(c *Config) any { return &c.Client.KeeperCompatible },
 			"Serves ClickHouse Keeper's extensions of the protocol: its operations, feature flags, handshakes and four-letter words. The "+
 				"feature flags are advertised once every member has this setting. See `troupe help clickhouse`.").ours(),
+		keyText("keeper.availabilityZone", "", func(c *Config) any { return &c.Client.KeeperZone },
+			"Availability zone of this server, which ClickHouse reads to prefer a server in its own zone. Needs keeper.compatible.").ours(),
 	},
 }
 

@@ -55,6 +55,7 @@ type Client struct {
 	FirstByte          time.Duration // one that has said nothing by then is closed, where TLS is possible
 	MaxHandshakes      int           // of TLS that may wait for their clients; 0: no limit
 	KeeperCompatible   bool          // serve ClickHouse Keeper's extensions of the protocol
+	KeeperZone         string        // availability zone that ClickHouse reads; empty if unknown
 }
 
 // Session is the measure of time for sessions.

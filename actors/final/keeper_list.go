@@ -1,0 +1,262 @@
+package final
+
+import (
+	"encoding/binary"
+	"iter"
+	"math"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// listing is one of Keeper's listings. It visits its nodes twice: first to check permissions and to measure the reply, and then to encode
+// it. A listing that fails therefore uses no memory.
+type listing struct {
+	*reading
+	op        messages.OpCode
+	q         *jute.ListRequest
+	parent    entry
+	maxNames  int
+	protected bool // the result shows more of a child than its name, so it needs READ on each child
+
+	found     int
+	nameBytes int // of the encoded names
+	dataBytes int // of the encoded values
+	copied    int // the part of dataBytes that is copied into the reply
+	truncated bool
+}
+
+// selection iterates over the nodes that a listing returns. A node's name in the reply is dir followed by its own name.
+type selection = iter.Seq2[string, entry]
+
+// list appends the result of any operation that lists children.
+func (s *reading) list(op messages.OpCode, q *jute.ListRequest, parent entry) messages.ErrCode {
+	l := listing{reading: s, op: op, q: q, parent: parent, maxNames: math.MaxInt}
+	if q.Limit > 0 || op == messages.OpListRecursive {
+		l.maxNames = int(min(q.Limit, math.MaxInt32))
+	}
+	l.protected = op == messages.OpFilteredListWithStats || q.Filter != jute.ListAll || q.WithStat || q.WithData
+	if s.work <= 0 {
+		return s.refuse(errTooManyVisits)
+	}
+	var code messages.ErrCode
+	if l.isPlain() {
+		code = l.appendShared()
+	} else {
+		code = l.appendSelected()
+	}
+	if code == messages.ErrOK && op == messages.OpListWithOptions {
+		s.c.pending.Frames = jute.AppendBool(s.c.pending.Frames, l.truncated)
+	}
+	return code
+}
+
+func (l *listing) recursive() bool { return l.q.Recursive || l.op == messages.OpListRecursive }
+
+// hasDetails reports whether the reply has the vectors of Stats and values, even if they are empty.
+func (l *listing) hasDetails() bool {
+	return l.op == messages.OpFilteredListWithStats || l.op == messages.OpListWithOptions
+}
+
+// isPlain reports whether the names are those that a getChildren returns.
+func (l *listing) isPlain() bool {
+	return l.parent.stored() && !l.protected && !l.recursive() && !l.q.Shuffle && l.q.Version != jute.ListOrdered &&
+		l.maxNames >= l.parent.numChildren()
+}
+
+// appendShared appends the encoded list that all clients share. Outside a multiRead only the size of a frame limits it, as for getChildren.
+func (l *listing) appendShared() messages.ErrCode {
+	list, encoded := l.f.childList(l.c, l.parent.Node)
+	if encoded {
+		l.work -= l.parent.numChildren() * visitWork
+	}
+	if l.r.Op != messages.OpMultiRead {
+		l.limit = maxSharedReply
+	}
+	if !l.fits(len(list)) {
+		return l.tooLarge()
+	}
+	l.f.appendChildList(l.c, l.q.Path, l.parent.Node, list)
+	if l.op != messages.OpGetChildren {
+		l.appendStat(l.parent)
+	}
+	if l.hasDetails() {
+		l.c.pending.Frames = jute.AppendInt(jute.AppendInt(l.c.pending.Frames, 0), 0)
+	}
+	return messages.ErrOK
+}
+
+func (l *listing) appendSelected() messages.ErrCode {
+	if known := l.q.Filter == jute.ListAll && l.q.StartAfter == "" && !l.recursive(); known &&
+		!l.fits(min(l.maxNames, l.parent.numChildren())*(4+1+l.statBytes())) {
+		return l.tooLarge() // without visiting a child
+	}
+	var nodes selection
+	switch {
+	case l.recursive():
+		nodes = l.descendants
+	case l.q.Version == jute.ListOrdered:
+		nodes = l.ordered()
+	default:
+		nodes = l.matching(l.parent.children)
+	}
+	if l.q.Shuffle {
+		nodes = l.shuffled(nodes)
+	}
+	if code := l.measure(nodes); code != messages.ErrOK {
+		return code
+	}
+	left := l.work
+	l.work = math.MaxInt // the second visit must reach the same nodes
+	l.encode(nodes)
+	l.work = left
+	count(&l.f.nsReads, l.q.Path, l.size())
+	return messages.ErrOK
+}
+
+// visit charges for one node and reports whether the budget allows it.
+func (l *listing) visit() bool {
+	l.work -= visitWork
+	return l.work > 0
+}
+
+// denied reports whether the listing must fail if it reaches this node.
+func (l *listing) denied(e entry) bool { return l.protected && !l.maySee(e) }
+
+func (l *listing) passesFilter(e entry) bool {
+	return l.q.Filter == jute.ListAll || e.ephemeral() == (l.q.Filter == jute.ListEphemeral)
+}
+
+// matching selects the children that pass the filter. It also selects those that are denied, so that the result does not show their kind.
+func (l *listing) matching(children iter.Seq[entry]) selection {
+	return func(yield func(string, entry) bool) {
+		for e := range children {
+			if !l.visit() || (l.passesFilter(e) || l.denied(e)) && !yield("", e) {
+				return
+			}
+		}
+	}
+}
+
+// descendants selects the nodes below the parent, breadth first. It skips a node that the client may not read, with its subtree.
+func (l *listing) descendants(yield func(string, entry) bool) {
+	type pending struct {
+		dir    string
+		parent entry
+	}
+	queue := []pending{{parent: l.parent}}
+	if l.op == messages.OpListRecursive {
+		queue[0].dir = strings.TrimSuffix(string(l.q.Path), "/") + "/"
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		dir := queue[0].dir
+		for e := range queue[0].parent.children {
+			if !l.visit() {
+				return
+			}
+			if !l.maySee(e) {
+				continue
+			}
+			if l.passesFilter(e) && !yield(dir, e) {
+				return
+			}
+			if e.numChildren() > 0 {
+				queue = append(queue, pending{dir + string(e.name()) + "/", e})
+				l.work -= 2 * (visitWork + len(queue[len(queue)-1].dir)) // this charge also bounds the queue's memory
+			}
+		}
+	}
+}
+
+func (l *listing) statBytes() int {
+	if l.q.WithStat {
+		return jute.StatSize
+	}
+	return 0
+}
+
+// size returns the bytes of the names, Stats and values that have been measured.
+func (l *listing) size() int { return l.nameBytes + l.found*l.statBytes() + l.dataBytes }
+
+// measure counts the nodes that the reply will have, and returns the error of a listing that cannot be answered.
+func (l *listing) measure(nodes selection) messages.ErrCode {
+	for dir, e := range nodes {
+		if l.found == l.maxNames {
+			l.truncated = true
+			break
+		}
+		if l.denied(e) {
+			return messages.ErrNoAuth
+		}
+		l.found++
+		l.nameBytes += 4 + len(dir) + len(e.name())
+		if l.q.WithData {
+			size := len(e.data())
+			l.dataBytes += 4 + size
+			if l.copied += 4; size < lendAbove {
+				l.copied += size
+			}
+		}
+		if !l.fits(l.size()) {
+			return l.tooLarge()
+		}
+	}
+	if l.work <= 0 {
+		return l.refuse(errTooManyVisits)
+	}
+	return messages.ErrOK
+}
+
+// encode appends the measured nodes. It fills in the names and Stats at their known offsets, and appends the values after them.
+func (l *listing) encode(nodes selection) {
+	const fixed = 3*4 + jute.StatSize + 1 // the lengths of the vectors, the parent's Stat and the truncation flag
+	o := &l.c.pending
+	o.Frames = jute.AppendInt(engine.ReserveBuffer(o.Frames, fixed+l.size()-l.dataBytes+l.copied), int32(l.found))
+	nameAt, statAt := l.reserve(l.nameBytes), 0
+	if l.op != messages.OpGetChildren && l.op != messages.OpListRecursive {
+		l.appendStat(l.parent)
+	}
+	if l.hasDetails() {
+		l.appendLength(l.q.WithStat)
+		statAt = l.reserve(l.found * l.statBytes())
+		l.appendLength(l.q.WithData)
+	}
+	left := l.found
+	if left == 0 {
+		return
+	}
+	for dir, e := range nodes {
+		name := e.name()
+		binary.BigEndian.PutUint32(o.Frames[nameAt:], uint32(len(dir)+len(name)))
+		nameAt += 4 + copy(o.Frames[nameAt+4:], dir)
+		nameAt += copy(o.Frames[nameAt:], name)
+		if l.q.WithStat {
+			stat := e.stat()
+			statAt = len(jute.AppendStat(o.Frames[:statAt], &stat))
+		}
+		if l.q.WithData {
+			l.f.appendValue(l.c, e)
+		}
+		if left--; left == 0 {
+			return
+		}
+	}
+}
+
+// reserve extends the reply by n bytes and returns their offset.
+func (l *listing) reserve(n int) (at int) {
+	o := &l.c.pending
+	o.Frames = append(o.Frames, make([]byte, n)...)
+	return len(o.Frames) - n
+}
+
+// appendLength appends the length of a vector that is parallel to the names if it is wanted, and empty otherwise.
+func (l *listing) appendLength(wanted bool) {
+	n := 0
+	if wanted {
+		n = l.found
+	}
+	l.c.pending.Frames = jute.AppendInt(l.c.pending.Frames, int32(n))
+}

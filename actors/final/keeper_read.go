@@ -1,0 +1,203 @@
+package final
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+const (
+	// readWork is the budget of one request of Keeper's client, including all its parts. It allows visiting 16 million nodes.
+	readWork = 16 << 20 * visitWork
+	// visitWork is the work of visiting one node in a listing.
+	visitWork = 32
+	// maxSharedReply limits a reply that is only a child list which all clients share. The length of a frame must fit in an int32.
+	maxSharedReply = 2<<30 - 1<<10
+)
+
+var errTooManyVisits = errors.New("the listing visits too many nodes; set a limit, or split the request")
+
+// reading is one request that Keeper's extensions affect: one of Keeper's listings, a read that can show a virtual node, or a multiRead.
+// Each of its reads checks everything that can fail before it appends to the reply or sets a watch.
+type reading struct {
+	budget
+	f     *Processor
+	c     *connState
+	r     *messages.Request
+	start int // offset of the reply in the frames
+	limit int // maximum size of the reply in bytes
+}
+
+func (f *Processor) beginReading(c *connState, r *messages.Request, limit int) reading {
+	return reading{budget: f.newBudget(r, readWork), f: f, c: c, r: r, start: f.ok(c, r), limit: limit}
+}
+
+// end completes the reply and charges the work to the connection.
+func (s *reading) end() {
+	s.f.spend(s.c, (readWork-s.work)/workPerCost)
+	s.f.end(s.c, s.r, s.start)
+}
+
+// keeperRead answers a request if Keeper's extensions affect it, and reports whether it did.
+func (f *Processor) keeperRead(c *connState, r *messages.Request, d *jute.Decoder) bool {
+	switch r.Op {
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		f.singleRead(c, r, jute.DecodeListRequest(d, r.Op), d.Err())
+	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
+		if !involvesVirtual(r, jute.PeekPath(r.Body)) {
+			return false
+		}
+		f.singleRead(c, r, asListRequest(jute.DecodePathWatch(d)), d.Err())
+	case messages.OpGetACL:
+		return f.virtualACL(c, r)
+	default:
+		return false
+	}
+	return true
+}
+
+// asListRequest converts the record of any read in a multiRead to the record that has the fields of all of them.
+func asListRequest(record any) jute.ListRequest {
+	if q, ok := record.(jute.PathWatch); ok {
+		return jute.ListRequest{Path: q.Path, Watch: q.Watch}
+	}
+	return record.(jute.ListRequest)
+}
+
+func malformedCode(err error) messages.ErrCode {
+	if errors.Is(err, jute.ErrListVersion) {
+		return messages.ErrUnimplemented
+	}
+	return messages.ErrMarshalling
+}
+
+func (f *Processor) singleRead(c *connState, r *messages.Request, q jute.ListRequest, malformed error) {
+	if malformed != nil {
+		f.fail(c, r, malformedCode(malformed))
+		return
+	}
+	s := f.beginReading(c, r, f.options.Conn.OutputLimit)
+	if code := s.read(r.Op, &q); code != messages.ErrOK {
+		c.pending.Frames = jute.AppendInt(c.pending.Frames[:len(c.pending.Frames)-4], int32(code)) // the header ends with the error code
+	}
+	s.end()
+}
+
+// virtualACL answers a getACL of a virtual node, and reports whether the request is one.
+func (f *Processor) virtualACL(c *connState, r *messages.Request) bool {
+	e, found := f.lookup(r, []byte(jute.PeekPath(r.Body)))
+	if !found || e.virtual == nil {
+		return false
+	}
+	if b := f.newBudget(r, 0); !b.maySee(e) {
+		f.fail(c, r, messages.ErrNoAuth)
+		return true
+	}
+	start, stat := f.ok(c, r), e.stat()
+	c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, messages.WorldACL(messages.PermRead)), &stat)
+	f.end(c, r, start)
+	return true
+}
+
+// multiRead gives each operation its own result.
+func (f *Processor) multiRead(c *connState, r *messages.Request, d *jute.Decoder) {
+	if !r.Keeper {
+		f.plainMultiRead(c, r, d)
+		return
+	}
+	ops := jute.DecodeKeeperMultiRead(d)
+	if d.Err() != nil {
+		f.fail(c, r, malformedCode(d.Err()))
+		return
+	}
+	s := f.beginReading(c, r, f.options.Conn.OutputLimit)
+	for _, op := range ops {
+		h, q, at := jute.MultiHeader{Op: op.Op}, asListRequest(op.Record), len(c.pending.Frames)
+		if h.Op == messages.OpFilteredList {
+			h.Op = messages.OpGetChildren2
+		}
+		c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames, h)
+		if h.Err = s.read(op.Op, &q); h.Err != messages.ErrOK {
+			c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames[:at], h)
+		}
+	}
+	c.pending.Frames = jute.AppendMultiEnd(c.pending.Frames)
+	s.end()
+}
+
+// read appends the result of one read and sets its watch. If it returns an error, it has appended nothing.
+func (s *reading) read(op messages.OpCode, q *jute.ListRequest) messages.ErrCode {
+	if q.Filter > jute.ListEphemeral || q.Recursive && q.Watch || q.Version == jute.ListOrdered && (q.Recursive || q.Shuffle) ||
+		op == messages.OpExists && bytes.IndexByte(q.Path, 0) >= 0 {
+		return messages.ErrBadArguments
+	}
+	e, found := s.f.lookup(s.r, q.Path)
+	switch {
+	case !found && op != messages.OpExists:
+		return messages.ErrNoNode
+	case found && !s.maySee(e):
+		return messages.ErrNoAuth
+	case q.Watch && !s.f.hasWatchRoom(s.c, s.r, 1):
+		return messages.ErrBadArguments
+	}
+	code, watch := messages.ErrNoNode, s.f.watches.AddData
+	switch {
+	case !found:
+	case op == messages.OpExists:
+		count(&s.f.nsReads, q.Path, jute.StatSize)
+		code = messages.ErrOK
+		s.appendStat(e)
+	case op == messages.OpGetData:
+		code = s.getData(q.Path, e)
+	default:
+		code, watch = s.list(op, q, e), s.f.watches.AddChild
+	}
+	if q.Watch && (code == messages.ErrOK || !found) { // exists also watches a missing node
+		watch(s.c.id, string(q.Path))
+	}
+	return code
+}
+
+func (s *reading) getData(path []byte, e entry) messages.ErrCode {
+	size := len(e.data()) + jute.StatSize
+	if !s.fits(4 + size) {
+		return s.tooLarge()
+	}
+	count(&s.f.nsReads, path, size)
+	s.f.appendValue(s.c, e)
+	s.appendStat(e)
+	return messages.ErrOK
+}
+
+// appendValue appends an entry's data to the current reply.
+func (f *Processor) appendValue(c *connState, e entry) {
+	if e.virtual != nil {
+		c.pending.Frames = jute.AppendBuffer(c.pending.Frames, e.data())
+	} else {
+		f.value(c, e.Node, e.data())
+	}
+}
+
+func (s *reading) appendStat(e entry) {
+	stat := e.stat()
+	s.c.pending.Frames = jute.AppendStat(s.c.pending.Frames, &stat)
+}
+
+// fits reports whether the reply stays within its limit if it grows by this many bytes.
+func (s *reading) fits(more int) bool {
+	return len(s.c.pending.Frames)-s.start+s.f.lent+more <= s.limit
+}
+
+func (s *reading) tooLarge() messages.ErrCode {
+	return s.refuse(fmt.Errorf("the reply would exceed %s; read fewer nodes in one request", messages.FormatSize(int64(s.limit))))
+}
+
+// refuse logs why a read is refused and returns its error code. A marshalling error would make ClickHouse drop its session and repeat
+// the request without end.
+func (s *reading) refuse(why error) messages.ErrCode {
+	s.f.overLimit(s.r, why)
+	return messages.ErrBadArguments
+}
