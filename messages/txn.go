@@ -68,6 +68,7 @@ type CreateTxn struct {
 	ACL           []ACL
 	Owner         Owner
 	ParentCreates int32
+	ExcessCreates int64 // the part of the parent's count above 2³¹-1; see SplitCreates
 }
 
 // DeleteTxn removes a node that has no children.

@@ -9,6 +9,9 @@ import (
 // txnVersion leads each encoded transaction. A reader refuses versions that it doesn't know.
 const txnVersion = 1
 
+// txnVersion64 marks a transaction with a count of creates above 2³¹-1, so that a release that cannot store the count refuses it.
+const txnVersion64 = 2
+
 // EncodeTxn gives the one encoding of a transaction that goes to the log and to every other server: a msgpack
 // array of version, zxid, time, session, xid, op, kind and body. Nil and empty data stay apart, nil and empty lists
 // do not. The error tells of a body that DecodeTxn would refuse: none at all, or a multi within a multi.
@@ -16,7 +19,7 @@ func EncodeTxn(h *TxnHeader, body TxnBody) ([]byte, error) {
 	if body == nil {
 		return nil, fmt.Errorf("cannot encode transaction %v: it has no body", h.Zxid)
 	}
-	b, err := appendTxnBody(appendTxnHeader(make([]byte, 0, TxnSize(body)), h, body.Kind()), body)
+	b, err := appendTxnBody(appendTxnHeader(make([]byte, 0, TxnSize(body)), h, body), body)
 	if err != nil {
 		return nil, fmt.Errorf("cannot encode transaction %v: %w", h.Zxid, err)
 	}
@@ -57,16 +60,20 @@ func TxnSize(body TxnBody) int {
 // PathSize is what a path in the list of a CloseSessionTxn takes beside its own length, in bytes.
 const PathSize = 5
 
-func appendTxnHeader(b msgpack.Buffer, h *TxnHeader, kind TxnKind) msgpack.Buffer {
-	b = b.Array(8).Uint(txnVersion).Uint(uint64(h.Zxid)).Int(h.Time).Int(int64(h.Session))
-	return b.Int(int64(h.Xid)).Int(int64(h.Op)).Uint(uint64(kind))
+func appendTxnHeader(b msgpack.Buffer, h *TxnHeader, body TxnBody) msgpack.Buffer {
+	version := uint64(txnVersion)
+	if hasExcessCreates(body) {
+		version = txnVersion64
+	}
+	b = b.Array(8).Uint(version).Uint(uint64(h.Zxid)).Int(h.Time).Int(int64(h.Session))
+	return b.Int(int64(h.Xid)).Int(int64(h.Op)).Uint(uint64(body.Kind()))
 }
 
 func appendTxnBody(b msgpack.Buffer, body TxnBody) (msgpack.Buffer, error) {
 	switch t := body.(type) {
 	case *CreateTxn:
 		b = appendACL(b.Array(5).Str(t.Path).Bin(t.Data), t.ACL)
-		return b.Uint(uint64(t.Owner)).Int(int64(t.ParentCreates)), nil
+		return b.Uint(uint64(t.Owner)).Int(t.ParentCreates64()), nil
 	case *DeleteTxn:
 		return b.Array(1).Str(t.Path), nil
 	case *SetDataTxn:

@@ -58,15 +58,21 @@ func decodeTxn(data []byte, shares sharing) (TxnHeader, TxnBody, error) {
 
 func (d *txnDecoder) txn() (h TxnHeader, body TxnBody) {
 	d.Array(8)
-	if version := d.Uint(); version != txnVersion {
-		d.Fail(fmt.Errorf("version %d, this server supports %d", version, txnVersion))
+	version := d.Uint()
+	if version != txnVersion && version != txnVersion64 {
+		d.Fail(fmt.Errorf("version %d, this server supports %d and %d", version, txnVersion, txnVersion64))
 	}
 	h = TxnHeader{Zxid: Zxid(d.Uint()), Time: d.Int(), Session: SessionID(d.Int()), Xid: d.Int32(), Op: OpCode(d.Int32())}
 	kind := d.kind()
 	if kind == TxnMulti {
-		return h, d.multi()
+		body = d.multi()
+	} else {
+		body = d.body(kind)
 	}
-	return h, d.body(kind)
+	if d.Err() == nil && hasExcessCreates(body) != (version == txnVersion64) {
+		d.Fail(fmt.Errorf("version %d does not match the size of the count of creates", version))
+	}
+	return h, body
 }
 
 // body reads what may stand alone as well as in a multi.
@@ -74,7 +80,9 @@ func (d *txnDecoder) body(kind TxnKind) TxnBody {
 	switch kind {
 	case TxnCreate:
 		d.Array(5)
-		return &CreateTxn{Path: d.string(), Data: d.data(), ACL: d.acl(), Owner: Owner(d.Uint()), ParentCreates: d.Int32()}
+		t := &CreateTxn{Path: d.string(), Data: d.data(), ACL: d.acl(), Owner: Owner(d.Uint())}
+		t.ParentCreates, t.ExcessCreates = SplitCreates(d.IntFrom(math.MinInt32))
+		return t
 	case TxnDelete:
 		d.Array(1)
 		return &DeleteTxn{Path: d.string()}

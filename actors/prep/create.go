@@ -1,7 +1,6 @@
 package prep
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -42,7 +41,9 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	}
 	path := q.Path
 	if stage.IsSequentialFlag(q.Flags) {
-		path += fmt.Sprintf("%010d", parent.creates)
+		if path, code = p.sequentialPath(r, path, parentPath, &parent); code != messages.ErrOK {
+			return nil, code
+		}
 	}
 	if code := p.checkPlace(path, parent.owner); code != messages.ErrOK {
 		return nil, code
@@ -50,9 +51,8 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkQuota(path, 1, int64(len(q.Data))); code != messages.ErrOK {
 		return nil, code
 	}
-	txn := &messages.CreateTxn{
-		Path: path, Data: q.Data, ACL: acl, Owner: ownerFor(r, op, q), ParentCreates: parent.creates + 1,
-	}
+	txn := &messages.CreateTxn{Path: path, Data: q.Data, ACL: acl, Owner: ownerFor(r, op, q)}
+	txn.ParentCreates, txn.ExcessCreates = messages.SplitCreates(p.countAfter(parent.creates))
 	if txn.Owner.IsEphemeral() {
 		if code := p.checkEphemerals(r, path); code != messages.ErrOK {
 			return nil, code
@@ -119,7 +119,7 @@ func ownerFor(r *messages.Request, op messages.OpCode, q *jute.CreateRequest) me
 
 func (p *Processor) enterCreate(t *messages.CreateTxn, parentPath string, parent *record) {
 	up := *parent
-	up.creates++
+	up.creates = t.ParentCreates64()
 	up.children++
 	up.pzxid = p.zxid
 	p.pending.set(parentPath, up, p.zxid)

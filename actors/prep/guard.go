@@ -1,6 +1,10 @@
 package prep
 
-import "github.com/troupekeeper/troupe/messages/jute"
+import (
+	"math"
+
+	"github.com/troupekeeper/troupe/messages/jute"
+)
 
 // guardedVersion converts the optional guard at the end of a request into an expected version. It returns -1 (any version) if the node
 // matches the guard. Otherwise it returns a version that the node does not have. A request with a mismatched guard therefore fails in
@@ -11,7 +15,11 @@ func (p *Processor) guardedVersion(d *jute.Decoder, path string, version int32) 
 		return version
 	}
 	node, _ := p.pending.get(path)
-	if node.czxid == g.Czxid && matches(g.Version, node.version) && matches(g.Aversion, node.aversion) && matches(g.Creates, node.creates) {
+	creates := int32(node.creates)
+	if node.creates > math.MaxInt32 {
+		creates &= math.MaxInt32 // clients derive the count from the cversion
+	}
+	if node.czxid == g.Czxid && matches(g.Version, node.version) && matches(g.Aversion, node.aversion) && matches(g.Creates, creates) {
 		return -1
 	}
 	wrong := int32(0)

@@ -23,7 +23,7 @@ type record struct {
 	owner    messages.Owner
 	version  int32
 	aversion int32
-	creates  int32 // children ever created: the counter of sequence numbers
+	creates  int64 // children ever created: the counter of sequence numbers
 	children int
 	data     int // bytes
 }
@@ -39,13 +39,13 @@ func newRecord(t *messages.CreateTxn, zxid messages.Zxid, time int64) record {
 func (r *record) stat() messages.Stat {
 	return messages.Stat{
 		Czxid: r.czxid, Mzxid: r.mzxid, Pzxid: r.pzxid, Ctime: r.ctime, Mtime: r.mtime, Version: r.version, Aversion: r.aversion,
-		Cversion: int32(2*int64(r.creates) - int64(r.children)), EphemeralOwner: int64(r.owner.Session()), DataLength: int32(r.data),
+		Cversion: int32(2*r.creates - int64(r.children)), EphemeralOwner: int64(r.owner.Session()), DataLength: int32(r.data),
 		NumChildren: int32(r.children),
 	}
 }
 
 func (r *record) counters() tree.Counters {
-	return tree.Counters{Version: r.version, Aversion: r.aversion, Creates: r.creates}
+	return tree.Counters{Version: r.version, Aversion: r.aversion}.WithCreates(r.creates)
 }
 
 // sessionState is a session that is being opened or closed by a proposal.
@@ -114,7 +114,7 @@ func (p *pending) get(path string) (r record, ok bool) {
 	s := n.Stat()
 	return record{
 		exists: true, czxid: s.Czxid, mzxid: s.Mzxid, pzxid: s.Pzxid, ctime: s.Ctime, mtime: s.Mtime, acl: n.ACL(), owner: n.Owner(),
-		version: s.Version, aversion: s.Aversion, creates: n.Creates(), children: int(s.NumChildren), data: int(s.DataLength),
+		version: s.Version, aversion: s.Aversion, creates: n.Creates64(), children: int(s.NumChildren), data: int(s.DataLength),
 	}, true
 }
 

@@ -3,7 +3,6 @@ package prep
 import (
 	"cmp"
 	"fmt"
-	"math"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
@@ -51,14 +50,14 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 
 // raise increases each counter in a put request to at least the corresponding value in floor.
 func raise(q *jute.PutRequest, floor tree.Counters) {
-	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion, Creates: q.Creates})
-	q.Version, q.Aversion, q.Creates = c.Version, c.Aversion, c.Creates
+	c := floor.Max(tree.Counters{Version: q.Version, Aversion: q.Aversion}.WithCreates(q.Creates64()))
+	q.Version, q.Aversion, q.Creates, q.ExcessCreates = c.Version, c.Aversion, c.Creates, c.ExcessCreates
 }
 
 // countsChild returns a parent's create count after a child has been added by a put. The `parent` record already includes the child.
 // The request can ask to leave the count unchanged (Counted), but that lowers the parent's cversion. This is safe only if the same
 // session created the parent with a put, and no node was previously deleted at the parent's path.
-func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path string, parent *record) int32 {
+func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path string, parent *record) int64 {
 	first, ok := p.firstPuts[r.Session]
 	if !ok {
 		if p.firstPuts == nil {
@@ -69,9 +68,9 @@ func (p *Processor) countsChild(r *messages.Request, q *jute.PutRequest, path st
 	}
 	seen := p.pending.buried(path)
 	if q.Counted && parent.czxid >= first && seen.Creates == 0 {
-		return max(parent.creates, int32(parent.children))
+		return max(parent.creates, int64(parent.children))
 	}
-	return max(min(parent.creates, math.MaxInt32-1)+1, seen.Above(parent.children).Creates)
+	return max(parent.creates, p.countAfter(parent.creates), seen.Above(parent.children).Creates64())
 }
 
 // checkPut runs the checks that do not depend on the tree.
@@ -86,10 +85,10 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	switch {
 	case !messages.ValidPath(q.Path), q.Path == messages.ConfigPath, creates && messages.IsBuiltIn(q.Path),
 		q.Mode < jute.PutNew, q.Mode > jute.PutCreates, q.Ctime < 0, q.Mtime < 0, q.Creates < 0, q.Owner.IsEphemeral(),
-		q.Owner.TTL() > 0 && !p.opts.ExtendedTypes:
+		q.Owner.TTL() > 0 && !p.opts.ExtendedTypes, q.Creates64() > maxPutCreates:
 		return messages.ErrBadArguments
 	}
-	return messages.ErrOK
+	return p.checkCreates(r, q.Path, q.Creates64())
 }
 
 // putNew creates the node, replacing an existing childless node if there is one. `seen` holds the highest counters of any node at that
@@ -118,9 +117,9 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if old.exists || seen != (tree.Counters{}) {
 		raise(q, seen.Above(0))
 	}
-	create := &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner, ParentCreates: parent.creates}
-	ops = append(ops, create)
-	ops = p.appendCreates(ops, q, 0)
+	create := &messages.CreateTxn{Path: q.Path, Data: q.Data, ACL: q.ACL, Owner: q.Owner}
+	create.ParentCreates, create.ExcessCreates = messages.SplitCreates(parent.creates)
+	ops = p.appendCreates(append(ops, create), q, 0)
 	if q.Aversion != 0 {
 		ops = append(ops, &messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion})
 	}
@@ -132,7 +131,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 		return nil, code
 	}
 	node := newRecord(create, p.zxid, q.Ctime)
-	node.version, node.aversion, node.creates = q.Version, q.Aversion, q.Creates
+	node.version, node.aversion, node.creates = q.Version, q.Aversion, q.Creates64()
 	parent.pzxid = p.zxid
 	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.set(q.Path, node, p.zxid)
@@ -152,12 +151,12 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 // putCreates raises a node's create count. `buried` holds the highest counters of the nodes previously deleted at its path.
 func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Counters) (messages.TxnBody, messages.ErrCode) {
 	raise(q, buried.Above(node.children))
-	if q.Creates <= node.creates {
+	if q.Creates64() <= node.creates {
 		return nil, messages.ErrNodeExists
 	}
 	q.ACL = node.acl
 	body := putBody(p.appendCreates(nil, q, node.creates))
-	node.creates, node.pzxid = q.Creates, p.zxid
+	node.creates, node.pzxid = q.Creates64(), p.zxid
 	p.pending.set(q.Path, *node, p.zxid)
 	return body, messages.ErrOK
 }
@@ -182,8 +181,8 @@ func (p *Processor) putChange(
 	p.time = p.putTime(node.owner, q.Mtime)
 	node.acl, node.version, node.aversion, node.data = q.ACL, q.Version, q.Aversion, len(q.Data)
 	node.mzxid, node.mtime = p.zxid, p.time
-	if q.Creates > node.creates {
-		node.creates, node.pzxid = q.Creates, p.zxid
+	if q.Creates64() > node.creates {
+		node.creates, node.pzxid = q.Creates64(), p.zxid
 	}
 	p.pending.set(q.Path, *node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
@@ -201,15 +200,16 @@ func (p *Processor) putTime(owner messages.Owner, mtime int64) int64 {
 
 // appendCreates appends operations that raise the node's create count from its current value (`now`) to q.Creates, by creating and
 // deleting a temporary child.
-func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, now int32) []messages.TxnBody {
-	if q.Creates <= now {
+func (p *Processor) appendCreates(ops []messages.TxnBody, q *jute.PutRequest, now int64) []messages.TxnBody {
+	if q.Creates64() <= now {
 		return ops
 	}
-	child := messages.JoinPath(q.Path, fmt.Sprintf("%010d", q.Creates-1))
+	child := messages.JoinPath(q.Path, fmt.Sprintf("%010d", q.Creates64()-1))
 	for _, taken := p.pending.get(child); taken; _, taken = p.pending.get(child) {
 		child += "-"
 	}
-	return append(ops, &messages.CreateTxn{Path: child, ACL: q.ACL, ParentCreates: q.Creates}, &messages.DeleteTxn{Path: child})
+	create := &messages.CreateTxn{Path: child, ACL: q.ACL, ParentCreates: q.Creates, ExcessCreates: q.ExcessCreates}
+	return append(ops, create, &messages.DeleteTxn{Path: child})
 }
 
 // putBody returns the single operation, or a multi if there are several.

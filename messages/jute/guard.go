@@ -8,7 +8,7 @@ import "github.com/troupekeeper/troupe/messages"
 // ErrBadVersion.
 type Guard struct {
 	Czxid                      messages.Zxid
-	Version, Aversion, Creates int32 // -1 matches any value
+	Version, Aversion, Creates int32 // -1 matches any value; a count of creates above 2³¹-1 is compared modulo 2³¹
 }
 
 // GuardedVersion is the value of a request's version field that indicates that a Guard follows the request.

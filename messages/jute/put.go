@@ -1,6 +1,10 @@
 package jute
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"math"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // PutMode specifies the expected state of the node before a put.
 type PutMode int32
@@ -37,21 +41,40 @@ type PutRequest struct {
 	// count. Otherwise the count rises by one, as with any create. Setting Counted lowers the parent's cversion. The leader therefore
 	// honors it only if the same session created the parent with a put, and no node was previously deleted at the parent's path.
 	Counted bool
+	// ExcessCreates is the part of the count above 2³¹-1; see messages.SplitCreates. Unless it is 0, the put fails with ErrBadArguments
+	// if a member lacks keeper.compatible.
+	ExcessCreates int64
 }
+
+// Creates64 returns the complete count of creates.
+func (r *PutRequest) Creates64() int64 { return int64(r.Creates) + r.ExcessCreates }
+
+// longCreates replaces a count of creates above 2³¹-1, which then follows as a long. Earlier releases reject a put with a negative
+// count.
+const longCreates = math.MinInt32
 
 // Append appends the record.
 func (r *PutRequest) Append(dst []byte) []byte {
 	dst = AppendInt(AppendString(dst, r.Path), int32(r.Mode))
 	dst = AppendACL(AppendBuffer(dst, r.Data), r.ACL)
 	dst = AppendLong(AppendLong(AppendLong(dst, int64(r.Owner)), r.Ctime), r.Mtime)
-	dst = AppendInt(AppendInt(AppendInt(dst, r.Version), r.Aversion), r.Creates)
-	return AppendBool(dst, r.Counted)
+	dst = AppendInt(AppendInt(dst, r.Version), r.Aversion)
+	if r.ExcessCreates != 0 {
+		return AppendLong(AppendBool(AppendInt(dst, longCreates), r.Counted), r.Creates64())
+	}
+	return AppendBool(AppendInt(dst, r.Creates), r.Counted)
 }
 
 // DecodePutRequest reads the record.
 func DecodePutRequest(d *Decoder) PutRequest {
-	return PutRequest{
+	r := PutRequest{
 		Path: d.String(), Mode: PutMode(d.Int()), Data: d.Buffer(), ACL: DecodeACL(d), Owner: messages.Owner(d.Long()),
 		Ctime: d.Long(), Mtime: d.Long(), Version: d.Int(), Aversion: d.Int(), Creates: d.Int(), Counted: d.Bool(),
 	}
+	if r.Creates == longCreates && len(d.Rest()) >= 8 {
+		if count := d.Long(); count > math.MaxInt32 {
+			r.Creates, r.ExcessCreates = messages.SplitCreates(count)
+		}
+	}
+	return r
 }

@@ -159,6 +159,16 @@ func (r *Reader) Int32() int32 {
 	return int32(v)
 }
 
+// IntFrom reads a signed integer that must be at least minimum.
+func (r *Reader) IntFrom(minimum int64) int64 {
+	v := r.Int()
+	if v < minimum {
+		r.Fail(fmt.Errorf("%d is below the minimum of %d, before byte %d", v, minimum, r.offset()))
+		return 0
+	}
+	return v
+}
+
 // Str reads a string. The result shares memory with the record.
 func (r *Reader) Str() []byte {
 	switch c := r.code(); {

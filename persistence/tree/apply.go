@@ -124,7 +124,7 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 	if b.Owner.TTL() > 0 {
 		out.TTLCreated++
 	}
-	t.touchParent(h.Zxid, parentPath, parent, b.ParentCreates)
+	t.touchParent(h.Zxid, parentPath, parent, b.ParentCreates64())
 	n := Node{t, slot}
 	op.Stat = n.Stat()
 	if t.quotas.matter(b.Path) {
@@ -137,14 +137,16 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 }
 
 // touchParent records in the parent that a child came or went. The number of creates is only raised.
-func (t *Tree) touchParent(zxid messages.Zxid, path string, parent uint32, creates int32) {
+func (t *Tree) touchParent(zxid messages.Zxid, path string, parent uint32, creates int64) {
 	t.beforeChange(parent)
 	hash := hashPath(path)
 	nd := t.nodes.at(parent)
 	d := t.dirs.at(nd.dir())
 	t.digest -= t.statDigest(hash, nd)
 	d.pzxid = zxid
-	d.creates = max(d.creates, creates)
+	if creates > t.createsOf(nd) {
+		t.setCreates(parent, creates)
+	}
 	t.digest += t.statDigest(hash, nd)
 }
 

@@ -1,25 +1,42 @@
 package tree
 
-import "math"
+import (
+	"math"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // Counters holds the values of a node that clients compare to detect a change. The Creates field determines the node's cversion and the
 // sequence number of its next child.
 //
 // Versions wrap around as they do in ordinary writes, so a negative version counts as higher than every positive version. The Creates
-// field stops at its maximum value instead of wrapping.
+// field stops at its maximum value instead of wrapping. Only a count that is already above that value grows further.
 type Counters struct {
 	Version, Aversion, Creates int32
+	ExcessCreates              int64 // the part of the count above 2³¹-1; see messages.SplitCreates
+}
+
+// Creates64 returns the complete count of creates.
+func (c Counters) Creates64() int64 { return int64(c.Creates) + c.ExcessCreates }
+
+// WithCreates returns the counters with another count of creates.
+func (c Counters) WithCreates(count int64) Counters {
+	c.Creates, c.ExcessCreates = messages.SplitCreates(count)
+	return c
 }
 
 // Counters returns the node's counters.
-func (n Node) Counters() Counters { return Counters{n.Version(), n.Aversion(), n.Creates()} }
+func (n Node) Counters() Counters {
+	return Counters{Version: n.Version(), Aversion: n.Aversion()}.WithCreates(n.Creates64())
+}
 
 // Max returns the higher value of each counter.
 func (c Counters) Max(o Counters) Counters {
 	return Counters{
-		Version:  int32(max(uint32(c.Version), uint32(o.Version))),
-		Aversion: int32(max(uint32(c.Aversion), uint32(o.Aversion))),
-		Creates:  max(c.Creates, o.Creates),
+		Version:       int32(max(uint32(c.Version), uint32(o.Version))),
+		Aversion:      int32(max(uint32(c.Aversion), uint32(o.Aversion))),
+		Creates:       max(c.Creates, o.Creates),
+		ExcessCreates: max(c.ExcessCreates, o.ExcessCreates),
 	}
 }
 
@@ -33,6 +50,9 @@ func (c Counters) Above(children int) Counters {
 	}
 	if c.Creates > 0 { // cversion is 2*Creates - children
 		next.Creates = int32(min(int64(c.Creates)+int64(children)/2+1, math.MaxInt32))
+	}
+	if c.ExcessCreates > 0 {
+		next.ExcessCreates = c.ExcessCreates + int64(children)/2 + 1
 	}
 	return next
 }
@@ -71,6 +91,9 @@ func (c Counters) Plus(reserve int32) Counters {
 	}
 	if c.Creates != 0 {
 		c.Creates = add(c.Creates)
+	}
+	if c.ExcessCreates > 0 {
+		c.ExcessCreates += int64(reserve)
 	}
 	return c
 }

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"math"
 	"math/bits"
 
 	"github.com/cespare/xxhash/v2"
@@ -31,13 +32,16 @@ func dataDigest(path uint64, data []byte) uint64 {
 }
 
 func (t *Tree) statDigest(path uint64, nd *node) uint64 {
-	d := t.dirOf(nd)
+	creates := t.createsOf(nd)
 	h := mix(path^digestStat, uint64(nd.czxid))
 	h = mix(h, uint64(nd.mzxid))
 	h = mix(h, uint64(t.pzxidOf(nd)))
 	h = mix(h, uint64(t.ctime(nd)))
 	h = mix(h, uint64(t.mtime(nd)))
-	h = mix(h, uint64(uint32(nd.version))<<32|uint64(uint32(d.creates)))
+	h = mix(h, uint64(uint32(nd.version))<<32|uint64(uint32(creates)))
+	if creates > math.MaxInt32 { // the digest of other nodes must equal that of earlier releases
+		h = mix(h, uint64(creates))
+	}
 	h = mix(h, uint64(uint32(t.aversionOf(nd))))
 	h = mix(h, uint64(t.ownerOf(nd)))
 	return mix(h, t.acls.entries[t.aclOf(nd)].hash)

@@ -32,8 +32,13 @@ type extensionRecord struct {
 
 // tombstoneRecord is a serialized tombstone. Its key is the hash of a path or the index of a bucket.
 type tombstoneRecord struct {
-	Key                        uint64
-	Version, Aversion, Creates int32
+	Key               uint64
+	Version, Aversion int32
+	Creates           int64
+}
+
+func (r *tombstoneRecord) counters() Counters {
+	return Counters{Version: r.Version, Aversion: r.Aversion}.WithCreates(r.Creates)
 }
 
 // IsExtension reports whether the record carries additional tree state instead of an ACL.
@@ -53,12 +58,12 @@ func (e *extension) aclRecord() *ACLRecord {
 	for _, entries := range []map[uint64]Counters{s.exact, s.large} {
 		for _, hash := range slices.Sorted(maps.Keys(entries)) {
 			c := entries[hash]
-			r.Paths = append(r.Paths, tombstoneRecord{hash, c.Version, c.Aversion, c.Creates})
+			r.Paths = append(r.Paths, tombstoneRecord{hash, c.Version, c.Aversion, c.Creates64()})
 		}
 	}
 	for i, c := range s.buckets {
 		if c != (Counters{}) {
-			r.Buckets = append(r.Buckets, tombstoneRecord{uint64(i), c.Version, c.Aversion, c.Creates})
+			r.Buckets = append(r.Buckets, tombstoneRecord{uint64(i), c.Version, c.Aversion, c.Creates64()})
 		}
 	}
 	id := messages.Identity{Scheme: extensionScheme, ID: base64.StdEncoding.EncodeToString(msgpack.Append(nil, &r))}
@@ -81,10 +86,10 @@ func (e *extension) readRecord(acl *ACLRecord) error {
 		}
 		*e = extension{tombstones: tombstones{since: r.Since, forked: r.Forked}, sessionDelay: r.SessionDelay}
 		for _, p := range r.Paths {
-			e.tombstones.add(p.Key, Counters{p.Version, p.Aversion, p.Creates})
+			e.tombstones.add(p.Key, p.counters())
 		}
 		for _, b := range r.Buckets {
-			e.tombstones.addToBucket(b.Key, Counters{b.Version, b.Aversion, b.Creates})
+			e.tombstones.addToBucket(b.Key, b.counters())
 		}
 	}
 	return nil

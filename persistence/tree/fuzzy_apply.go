@@ -60,7 +60,8 @@ func (l *FuzzyLoader) create(h *messages.TxnHeader, b *messages.CreateTxn) error
 		creates = d.creates + 1
 	}
 	if creates > d.creates {
-		d.creates, d.pzxid = creates, h.Zxid
+		d.pzxid = h.Zxid
+		t.setCreates(parent, int64(creates))
 	}
 	return nil
 }

@@ -175,9 +175,10 @@ func (t *Tree) setRecord(slot, parent uint32, r *NodeRecord, acl uint32) {
 		t.addDir(nd)
 	}
 	if i := nd.dir(); i != none {
-		d := t.dirs.at(i)
-		d.pzxid, d.creates = r.Pzxid, r.Creates
+		t.dirs.at(i).pzxid = r.Pzxid
+		t.setCreates(slot, r.Creates64())
 	}
+	t.outliers.trackValue(slot, len(r.Data))
 	if r.Owner != 0 || r.Aversion != 0 {
 		x := t.extraFor(slot)
 		x.owner, x.aversion = r.Owner, r.Aversion

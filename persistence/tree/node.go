@@ -55,8 +55,9 @@ func (t *Tree) extraOf(nd *node) uint32 {
 // dir is what a node has because of its children. The dirs are a tree of their own, which is much smaller where most nodes are leaves.
 type dir struct {
 	pzxid       messages.Zxid
-	creates     int32  // creates below this node ever; sequence names count with it
+	creates     int32  // creates below this node ever, up to 2³¹-1; see createsOf and setCreates
 	count       int32  // children
+	listBytes   uint32 // encoded size of the children's names; see trackList
 	first, last uint32 // children
 	up          uint32 // the parent's dir; none for the root's
 	firstDir    uint32 // one of the children's dirs; their order means nothing
@@ -138,7 +139,7 @@ func (n Node) Stat() messages.Stat {
 	}
 	if i := nd.dir(); i != none {
 		d := n.t.dirs.at(i)
-		st.Pzxid, st.NumChildren, st.Cversion = d.pzxid, d.count, 2*d.creates-d.count
+		st.Pzxid, st.NumChildren, st.Cversion = d.pzxid, d.count, 2*int32(n.t.createsOf(nd))-d.count
 	}
 	if i := n.t.extraOf(nd); i != none {
 		x := n.t.extras.at(i)
@@ -160,8 +161,12 @@ func (n Node) ACL() []messages.ACL { return n.t.acls.list(n.t.aclOf(n.node())) }
 // Owner is the stored owner: 0, a session, or the marker of a container or TTL node.
 func (n Node) Owner() messages.Owner { return n.t.ownerOf(n.node()) }
 
-// Creates is how many children were ever created below the node: the number that the next sequential child gets.
+// Creates is how many children were ever created below the node: the number that the next sequential child gets. It stops at 2³¹-1;
+// see Creates64.
 func (n Node) Creates() int32 { return n.dir().creates }
+
+// Creates64 returns the complete count of creates, which can exceed 2³¹-1 with keeper.compatible.
+func (n Node) Creates64() int64 { return n.t.createsOf(n.node()) }
 
 // NumChildren is how many children the node has now.
 func (n Node) NumChildren() int { return int(n.dir().count) }

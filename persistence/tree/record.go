@@ -24,10 +24,15 @@ var ErrRecord = errors.New("damaged snapshot record")
 // recordVersion leads the header. A reader refuses versions that it doesn't know.
 const recordVersion = 1
 
+// recordVersion64 marks a snapshot with a count of creates above 2³¹-1, so that a release that cannot store the count refuses it.
+const recordVersion64 = 2
+
 // HeaderRecord comes first. The counts allow to make room at once; they are checked at the end.
 type HeaderRecord struct {
 	Zxid                  messages.Zxid
 	Nodes, Sessions, ACLs uint64
+
+	excessCreates bool // the snapshot needs recordVersion64
 }
 
 // ACLRecord is one list that nodes refer to by its id.
@@ -54,7 +59,11 @@ type NodeRecord struct {
 	Owner               messages.Owner
 	ACL                 uint32
 	Aversion            int32
+	ExcessCreates       int64 // the part of the count above 2³¹-1; see messages.SplitCreates
 }
+
+// Creates64 returns the complete count of creates.
+func (r *NodeRecord) Creates64() int64 { return int64(r.Creates) + r.ExcessCreates }
 
 // EndRecord comes last.
 type EndRecord struct {
@@ -100,20 +109,26 @@ type headerRecord struct {
 }
 
 func (r *HeaderRecord) encode(b []byte) []byte {
-	return msgpack.Append(b, &headerRecord{recordVersion, r.Zxid, uint32(r.Nodes), uint32(r.Sessions), uint32(r.ACLs)})
+	version := uint64(recordVersion)
+	if r.excessCreates {
+		version = recordVersion64
+	}
+	return msgpack.Append(b, &headerRecord{version, r.Zxid, uint32(r.Nodes), uint32(r.Sessions), uint32(r.ACLs)})
 }
 
 func (r *HeaderRecord) decode(record []byte) error {
 	d := msgpack.NewReader(record)
 	d.List(1)
-	if version := d.Uint(); version != recordVersion && d.Err() == nil {
-		return recordError("header", fmt.Errorf("unsupported version %d (this release supports version %d)", version, recordVersion))
+	if version := d.Uint(); version != recordVersion && version != recordVersion64 && d.Err() == nil {
+		return recordError("header",
+			fmt.Errorf("unsupported version %d (this release supports versions %d and %d)", version, recordVersion, recordVersion64))
 	}
 	var h headerRecord
 	if err := msgpack.Decode(record, &h); err != nil {
 		return recordError("header", err)
 	}
 	*r = HeaderRecord{Zxid: h.Zxid, Nodes: uint64(h.Nodes), Sessions: uint64(h.Sessions), ACLs: uint64(h.ACLs)}
+	r.excessCreates = h.Version == recordVersion64
 	return nil
 }
 
@@ -169,7 +184,7 @@ func (r *NodeRecord) encode(b []byte) []byte {
 	} else {
 		out = out.Int(r.Mtime)
 	}
-	out = out.Int(int64(r.Version)).Int(int64(r.Creates)).Uint(uint64(r.Owner))
+	out = out.Int(int64(r.Version)).Int(r.Creates64()).Uint(uint64(r.Owner))
 	return out.Uint(uint64(r.ACL)).Int(int64(r.Aversion))
 }
 
@@ -192,7 +207,8 @@ func (r *NodeRecord) decode(record []byte) error {
 	if !d.Nil() {
 		r.Mtime = d.Int()
 	}
-	r.Version, r.Creates = d.Int32(), d.Int32()
+	r.Version = d.Int32()
+	r.Creates, r.ExcessCreates = messages.SplitCreates(d.IntFrom(math.MinInt32))
 	r.Owner, r.ACL, r.Aversion = messages.Owner(d.Uint()), uint32(d.UintUpTo(math.MaxUint32)), d.Int32()
 	return recordError("node", d.End())
 }

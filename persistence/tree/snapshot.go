@@ -60,7 +60,7 @@ func (t *Tree) BeginSnapshot() *Snapshot {
 	}
 	s.header = HeaderRecord{
 		Zxid: t.zxid, Nodes: uint64(t.nodes.live), Sessions: uint64(t.SessionCount()),
-		ACLs: uint64(len(t.acls.entries) - len(t.acls.vacant)),
+		ACLs: uint64(len(t.acls.entries) - len(t.acls.vacant)), excessCreates: t.hasExcessCreates(),
 	}
 	if s.extended != nil {
 		s.header.ACLs++
@@ -209,10 +209,11 @@ func (s *Snapshot) beforeCreate(slot uint32) { s.pass(slot) }
 func (t *Tree) record(slot uint32) NodeRecord {
 	nd := t.nodes.at(slot)
 	e := t.arena.get(nd.ref)
+	creates, excess := messages.SplitCreates(t.createsOf(nd))
 	return NodeRecord{
 		Slot: slot, Parent: e.parent, Name: e.name, Data: e.data,
 		Czxid: nd.czxid, Mzxid: nd.mzxid, Pzxid: t.pzxidOf(nd), Ctime: t.ctime(nd), Mtime: t.mtime(nd),
-		Version: nd.version, Creates: t.dirOf(nd).creates,
+		Version: nd.version, Creates: creates, ExcessCreates: excess,
 		Owner: t.ownerOf(nd), ACL: t.aclOf(nd), Aversion: t.aversionOf(nd),
 	}
 }

@@ -116,10 +116,10 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 		seen = seen.Max(n.Counters().Plus(was.Reserve(s.source, survived)))
 	}
 	next := seen.Plus(room).Above(n.NumChildren()).Max(n.Counters())
-	if n.Creates() < 0 {
+	if n.Creates() < 0 && next.ExcessCreates == 0 {
 		next.Creates = n.Creates()
 	}
-	if old != none {
+	if old != none && next.ExcessCreates == 0 {
 		next.Creates = aboveWrapped(next.Creates, Node{was, old}.Creates(), int64(room)+int64(n.NumChildren())/2+1)
 	}
 	if old != none && next.Aversion == 0 && !slices.Equal(n.ACL(), Node{was, old}.ACL()) {
@@ -143,8 +143,8 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 		t.extraFor(slot).aversion = next.Aversion
 	}
 	if next.Creates != 0 || nd.dir() != none {
-		d := t.dirFor(slot)
-		d.creates, d.pzxid = next.Creates, t.zxid
+		t.dirFor(slot).pzxid = t.zxid
+		t.setCreates(slot, next.Creates64())
 	}
 	t.digest += t.statDigest(hash, nd)
 }

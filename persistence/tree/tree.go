@@ -37,6 +37,7 @@ type Tree struct {
 	expected Hint     // see Expect
 	deep     deepParents
 	far      farTimes
+	outliers outliers
 
 	extension
 }
@@ -70,6 +71,7 @@ func newEmpty() *Tree {
 		sessions:   newSessionTable(),
 		ephemerals: map[messages.SessionID]*ownerList{},
 		sweepable:  newOwnerList(),
+		outliers:   newOutliers(),
 	}
 	t.arena.t, t.arena.limit = t, mostBlocks
 	t.arena.tail = none
@@ -204,6 +206,7 @@ func (t *Tree) makeNode(parent uint32, name string, n newNode) uint32 {
 		parent = slot
 	}
 	nd.ref = t.arena.add(parent, name, n.data)
+	t.outliers.trackValue(slot, len(n.data))
 	if n.owner != 0 || n.aversion != 0 {
 		x := t.extraFor(slot)
 		x.owner, x.aversion = n.owner, n.aversion
@@ -223,6 +226,7 @@ func (t *Tree) linkChild(parent, slot uint32) {
 	}
 	d.last = slot
 	d.count++
+	t.outliers.trackList(parent, d, nameOverhead+Node{t, slot}.NameLength())
 	if i := t.nodes.at(slot).dir(); i != none { // only one that is loaded has it already
 		t.linkDir(parent, i)
 	}
@@ -239,7 +243,8 @@ func (t *Tree) removeNode(slot uint32) {
 	if t.cursors != nil {
 		t.cursors.nodeRemoved(t, parent, slot)
 	}
-	t.index.remove(t.hash(parent, text(t.arena.name(nd.ref))), nd.ref)
+	name := t.arena.name(nd.ref)
+	t.index.remove(t.hash(parent, text(name)), nd.ref)
 	d := t.dirs.at(t.nodes.at(parent).dir())
 	if nd.prev == none {
 		d.first = nd.next
@@ -252,12 +257,15 @@ func (t *Tree) removeNode(slot uint32) {
 		t.nodes.at(nd.next).prev = nd.prev
 	}
 	d.count--
+	t.outliers.trackList(parent, d, -nameOverhead-len(name))
+	t.outliers.trackValue(slot, 0)
 	t.acls.release(t.aclOf(nd))
 	if x := t.extraOf(nd); x != none {
 		t.disown(x)
 		t.extras.free(x)
 	}
 	if i := nd.dir(); i != none {
+		t.setCreates(slot, 0)
 		t.dropDir(i)
 	}
 	old := nd.ref
@@ -279,6 +287,7 @@ func (t *Tree) extraFor(slot uint32) *extra {
 // setEntry replaces the node's data, where it lies if it fits there.
 func (t *Tree) setEntry(slot uint32, data []byte) {
 	nd := t.nodes.at(slot)
+	t.outliers.trackValue(slot, len(data))
 	if t.arena.overwrite(nd.ref, data) {
 		return
 	}

@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -32,6 +33,10 @@ func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
 		o.Report = &Report{}
 	}
 	*o.Report = Report{Zxid: t.LastZxid()}
+	if high := t.HighCounts(); len(high) > 0 && high[0].Size > math.MaxInt32 {
+		return fmt.Errorf("cannot write ZooKeeper's format: the next sequence number of %s is %d, but ZooKeeper stores at most %d: "+
+			"delete and recreate that node, which restarts its numbers at 0", high[0].Node.Path(), high[0].Size, math.MaxInt32)
+	}
 	s := snapshotWriter{t: t, o: o, out: newSealedWriter(w), limit: o.Release.bufferLimit()}
 	s.header()
 	s.sessions()

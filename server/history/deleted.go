@@ -212,7 +212,7 @@ func (b *builder) apply(t *txn, body messages.TxnBody) {
 		}
 	case *messages.CreateTxn:
 		if parent := b.nodes[messages.ParentPath(m.Path)]; parent != nil {
-			parent.Creates = max(parent.Creates, m.ParentCreates)
+			parent.Creates, parent.ExcessCreates = max(parent.Creates, m.ParentCreates), max(parent.ExcessCreates, m.ExcessCreates)
 		}
 		if messages.HasPathPrefix(m.Path, b.path) && !m.Owner.IsEphemeral() {
 			b.put(&Node{

@@ -23,6 +23,7 @@ type Node struct {
 	Ctime, Mtime      int64 // Unix milliseconds
 	Version, Aversion int32
 	Creates           int32 // number of children ever created
+	ExcessCreates     int64 // the part of that number above 2³¹-1; see messages.SplitCreates
 }
 
 // snapshotNodes reads the node at path from a snapshot and, if the argument below is true, its descendants. It reads the file twice.
@@ -56,7 +57,7 @@ func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node,
 			slots = append(slots, n.Slot)
 			found = append(found, Node{
 				Data: bytes.Clone(n.Data), ACL: acls[n.ACL], Owner: n.Owner, Czxid: n.Czxid, Mzxid: n.Mzxid, Ctime: n.Ctime, Mtime: n.Mtime,
-				Version: n.Version, Aversion: n.Aversion, Creates: n.Creates,
+				Version: n.Version, Aversion: n.Aversion, Creates: n.Creates, ExcessCreates: n.ExcessCreates,
 			})
 		}
 	})

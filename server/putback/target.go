@@ -47,7 +47,7 @@ func nodeOf(n tree.Node, path string) history.Node {
 	s := n.Stat()
 	return history.Node{
 		Path: path, Data: n.Data(), ACL: n.ACL(), Owner: n.Owner(), Czxid: s.Czxid, Mzxid: s.Mzxid, Ctime: s.Ctime, Mtime: s.Mtime,
-		Version: s.Version, Aversion: s.Aversion, Creates: n.Creates(),
+		Version: s.Version, Aversion: s.Aversion, Creates: n.Creates(), ExcessCreates: n.Counters().ExcessCreates,
 	}
 }
 
@@ -160,7 +160,7 @@ func (t *Target) await(ctx context.Context) (guards bool, err error) {
 const maxPasses = 5
 
 func countersOf(n *history.Node) tree.Counters {
-	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
+	return tree.Counters{Version: n.Version, Aversion: n.Aversion, Creates: n.Creates, ExcessCreates: n.ExcessCreates}
 }
 
 // reserve returns the safety margin to add to the counters that a node had at the given zxid; see tree.Tree.Reserve.
@@ -175,11 +175,11 @@ func (t *Target) reserve(source messages.Zxid, now *live, then *history.Node) (r
 func request(then *history.Node, now *live, path string, mode jute.PutMode, reserve int32) *jute.PutRequest {
 	seen := countersOf(then).Plus(reserve).Max(now.deletedCounters).Max(countersOf(&now.Node))
 	next := seen.Above(now.children)
-	if mode == jute.PutChange && seen.Creates == now.Creates && now.Czxid == then.Czxid {
-		next.Creates = now.Creates // the counter has never been reset
+	if mode == jute.PutChange && seen.Creates64() == countersOf(&now.Node).Creates64() && now.Czxid == then.Czxid {
+		next = next.WithCreates(seen.Creates64()) // the counter has never been reset
 	}
 	return &jute.PutRequest{
 		Path: path, Mode: mode, Data: then.Data, ACL: then.ACL, Owner: then.Owner, Ctime: then.Ctime, Mtime: then.Mtime,
-		Version: next.Version, Aversion: next.Aversion, Creates: next.Creates,
+		Version: next.Version, Aversion: next.Aversion, Creates: next.Creates, ExcessCreates: next.ExcessCreates,
 	}
 }

@@ -115,7 +115,7 @@ func halfWritten(now *live, n *history.Node) bool {
 // cversion.
 func behind(now *live, n *history.Node) bool {
 	return now.exists && !now.Owner.IsEphemeral() && now.Czxid != n.Czxid && n.Creates > 0 && now.Creates <= n.Creates &&
-		now.Creates < math.MaxInt32
+		(now.Creates < math.MaxInt32 || n.ExcessCreates > 0 && now.ExcessCreates <= n.ExcessCreates)
 }
 
 // request returns the put that a node still needs, or nil.
@@ -136,8 +136,8 @@ func (u *undeletion) request(n *history.Node) (*jute.PutRequest, error) {
 	case halfWritten(&now, n):
 		return request(n, &now, u.destination(n), jute.PutChange, reserve), nil
 	case behind(&now, n):
-		creates := request(n, &now, u.destination(n), jute.PutCreates, reserve).Creates
-		return &jute.PutRequest{Path: u.destination(n), Mode: jute.PutCreates, Creates: creates}, nil
+		q := request(n, &now, u.destination(n), jute.PutCreates, reserve)
+		return &jute.PutRequest{Path: q.Path, Mode: q.Mode, Creates: q.Creates, ExcessCreates: q.ExcessCreates}, nil
 	}
 	return nil, nil // a reply was lost, or a client created the node
 }

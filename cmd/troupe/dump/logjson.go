@@ -91,7 +91,7 @@ type bodyJSON struct {
 	DataBytes     *int       `json:"data_bytes,omitempty"`
 	Version       *int32     `json:"version,omitempty"`
 	ACL           []aclJSON  `json:"acl,omitempty"`
-	ParentCreates *int32     `json:"parent_creates,omitempty"`
+	ParentCreates *int64     `json:"parent_creates,omitempty"`
 	Timeout       *int32     `json:"timeout_ms,omitempty"`
 	Password      []byte     `json:"password,omitempty"`
 	Paths         *[]string  `json:"paths,omitempty"`
@@ -106,7 +106,8 @@ func newBodyJSON(op messages.OpCode, body messages.TxnBody, secrets bool) bodyJS
 	}
 	switch b := body.(type) {
 	case *messages.CreateTxn:
-		j.Path, j.ACL, j.ParentCreates = b.Path, newACLJSON(b.ACL), &b.ParentCreates
+		creates := b.ParentCreates64()
+		j.Path, j.ACL, j.ParentCreates = b.Path, newACLJSON(b.ACL), &creates
 		j.ownerJSON = newOwnerJSON(b.Owner)
 		j.setData(b.Data)
 	case *messages.DeleteTxn:

@@ -67,7 +67,7 @@ type nodeJSON struct {
 	Mtime     string    `json:"mtime"`
 	MtimeMs   int64     `json:"mtime_ms"`
 	Children  uint32    `json:"children"`
-	Creates   int32     `json:"creates"`
+	Creates   int64     `json:"creates"`
 	ACLID     uint32    `json:"acl_id"`
 	ACL       []aclJSON `json:"acl"`
 	ownerJSON
@@ -78,7 +78,7 @@ func (w *snapshotJSON) node(n *shownNode) error {
 		Kind: "node", Path: n.path, Data: n.Data, DataBytes: len(n.Data), Version: n.Version, Cversion: n.cversion(),
 		Aversion: n.Aversion, Czxid: n.Czxid.String(), Mzxid: n.Mzxid.String(), Pzxid: n.Pzxid.String(),
 		Ctime: jsonTime(n.Ctime), CtimeMs: n.Ctime, Mtime: jsonTime(n.Mtime), MtimeMs: n.Mtime,
-		Children: n.children, Creates: n.Creates, ACLID: n.ACL, ACL: newACLJSON(n.list), ownerJSON: newOwnerJSON(n.Owner),
+		Children: n.children, Creates: n.Creates64(), ACLID: n.ACL, ACL: newACLJSON(n.list), ownerJSON: newOwnerJSON(n.Owner),
 	})
 }
 
