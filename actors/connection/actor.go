@@ -51,8 +51,10 @@ type connActor struct {
 	budgets   *budgets
 	large     int64 // this connection's share of the budget for requests …
 	limited   int64 // … of the limit for large ones …
+	receiving int64 // … of the budget for incomplete requests …
 	holds     bool  // … and whether it has a share of the budget for output
 	paused    bool
+	resuming  bool // a resumeInput is in the mailbox
 	leaving   bool // the connection ends as soon as its output is written
 	stopping  bool
 
@@ -89,6 +91,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.start(ctx)
 	case chunkRead:
 		a.read(ctx, m.bytes)
+	case resumeInput:
+		a.resumeInput(ctx)
 	case *messages.Output:
 		a.output(m)
 	case *messages.SessionReady:
@@ -320,6 +324,7 @@ func (a *connActor) finish(ctx actor.Context) {
 	a.leaveBudgets()
 	a.out = Unwritten{} // the socket lingers, and this actor with it
 	a.core.dropOutput()
+	a.core.dropInput()
 	a.rt.CountOutstanding(-a.counted)
 	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
 	a.tell(ctx, a.links.Entry(), closed)
@@ -365,6 +370,8 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 			a.rt.Metrics.PacketsReceived.Inc()
 			a.stats.Received.Add(1)
 			ctx.Send(a.links.Commands, s.Msg)
+		case slotNotice:
+			a.notice(s.Msg)
 		case slotSASL:
 			a.startStep(ctx, s.Msg.(*saslStep))
 		}

@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"fmt"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -18,6 +19,13 @@ func (a *connActor) flow(ctx actor.Context) {
 	}
 	pause := a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
 		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full()
+	if a.core.backlogged() {
+		if !pause && !a.resuming {
+			a.resuming = true
+			ctx.Send(ctx.Self(), resumeInput{})
+		}
+		pause = true
+	}
 	held := a.held.Swap(false)
 	if pause == a.paused && !held {
 		return
@@ -30,6 +38,15 @@ func (a *connActor) flow(ctx actor.Context) {
 	a.transport.Pause(pause)
 }
 
+// resumeInput makes a connection translate more of the input that it has already received.
+type resumeInput struct{}
+
+func (a *connActor) resumeInput(ctx actor.Context) {
+	a.resuming = false
+	a.send(ctx, a.core.frames(a.rt.Clock.MonoUs()))
+	a.core.closeIfAnswered()
+}
+
 // budgets tracks the memory used by all connections together.
 type budgets struct {
 	// requests is the total size of unanswered requests of at least largeRequest bytes. Above RequestBudget, reading is paused.
@@ -37,6 +54,8 @@ type budgets struct {
 	// `limited` is the total size of unanswered requests larger than the LargeRequest option. When the total would exceed the
 	// LargeRequests option, further such requests are rejected.
 	limited atomic.Int64
+	// receiving is the memory held by incomplete requests that only ClickHouse's higher size limit permits.
+	receiving atomic.Int64
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
 	// closed. At least one connection with pending output is always left open.
 	output ledger
@@ -59,6 +78,15 @@ func (a *connActor) account(ctx actor.Context) {
 	if n := int64(a.core.input.limited); n != a.limited {
 		a.budgets.limited.Add(n - a.limited)
 		a.limited = n
+	}
+	if n := int64(a.core.receiving()); n != a.receiving {
+		total := a.budgets.receiving.Add(n - a.receiving)
+		if budget := a.core.receivingBudget(); n > a.receiving && total > budget {
+			a.rt.Metrics.LargeRejected.Inc()
+			a.core.close(fmt.Sprintf("large request rejected: incomplete requests are limited to %d bytes in total "+
+				"(a multiple of keeper.maxRequestSize)", budget), false)
+		}
+		a.receiving = n
 	}
 	if !a.stuck() || a.relay != nil { // the output of operator connections has its own limit
 		a.releaseOutput()
@@ -87,5 +115,6 @@ func (a *connActor) releaseOutput() {
 func (a *connActor) leaveBudgets() {
 	a.budgets.requests.Add(-a.large)
 	a.budgets.limited.Add(-a.limited)
+	a.budgets.receiving.Add(-a.receiving)
 	a.releaseOutput()
 }

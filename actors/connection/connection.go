@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -44,8 +45,10 @@ type Conn struct {
 	phase      connPhase
 	first      []byte
 	split      jute.Splitter
-	legacy     bool // the client doesn't know the readOnly field
-	reasons    bool // the client has asked for the reasons of rejections
+	intake     intake
+	stream     *keeperwire.Stream // nil unless the handshake has requested one of ClickHouse's formats
+	legacy     bool               // the client doesn't know the readOnly field
+	reasons    bool               // the client has asked for the reasons of rejections
 	session    messages.SessionID
 	timeout    int32
 	deadline   int64 // session deadline that the last reported touch led to, in ticks
@@ -101,15 +104,12 @@ func (c *Conn) Bytes(chunk []byte, nowUs int64) messages.Outbox {
 			return word
 		}
 	}
-	err := c.split.Feed(chunk)
-	out := c.frames(nowUs)
-	if n := c.split.Announced(); c.phase == phaseServing && c.isLarge(n) && !c.admitLarge(n, false) {
-		c.closeLarge(n)
+	if c.stream != nil {
+		c.stream.Feed(chunk)
+	} else {
+		c.feed(chunk)
 	}
-	if err != nil {
-		c.close(fmt.Sprintf("%v (limit %d bytes, jute.maxbuffer)", err, c.opts.MaxFrame), false)
-	}
-	return out
+	return c.frames(nowUs)
 }
 
 // firstBytes waits for four bytes and checks whether they are a four-letter word. It returns the bytes that belong to
@@ -129,13 +129,7 @@ func (c *Conn) firstBytes(chunk []byte) ([]byte, messages.Outbox) {
 	}
 	allowed, known := c.opts.Words[word]
 	if !known {
-		c.phase = phaseConnect
-		rest := c.first
-		c.first = nil
-		if c.checkFirstFrame(rest); c.phase == phaseClosed {
-			return nil, nil
-		}
-		return rest, nil
+		return c.startFrames(), nil
 	}
 	if word == "stmk" && allowed && len(c.first) < 12 {
 		return nil, nil // its mask follows
@@ -149,16 +143,24 @@ func (c *Conn) firstBytes(chunk []byte) ([]byte, messages.Outbox) {
 const slotCommands messages.Slot = 100
 
 func (c *Conn) frames(nowUs int64) (out messages.Outbox) {
+	c.intake.translated = 0
 	for c.phase == phaseConnect || c.phase == phaseServing {
 		frame, ok := c.split.Next()
 		if !ok {
+			if c.phase == phaseServing && c.refill(&out, nowUs) {
+				continue
+			}
 			break
 		}
 		if c.phase == phaseConnect {
+			out = append(out, c.noticeVersion(frame)...)
 			out = append(out, c.connect(frame, nowUs)...)
 			continue
 		}
 		out = append(out, c.request(frame, nowUs)...)
+	}
+	if n := c.split.Announced(); c.phase == phaseServing && c.isLarge(n) && !c.admitLarge(n, false) {
+		c.closeLarge(n)
 	}
 	if c.phase == phaseServing {
 		out = append(out, c.touch(nowUs)...)
@@ -173,16 +175,17 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 		c.close("malformed ConnectRequest: "+err.Error(), false)
 		return nil
 	}
+	c.legacy = !r.HasReadOnly
 	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
-		c.close("too many clients are requesting a session (connection_throttle_tokens)", true)
+		c.notNow("too many clients are requesting a session (connection_throttle_tokens)")
 		return nil
 	}
 	if c.opts.RejectReason != "" {
-		c.close(c.opts.RejectReason, true)
+		c.notNow(c.opts.RejectReason)
 		return nil
 	}
-	if c.opts.ReadOnly && !r.ReadOnly {
-		c.close("this server is in read-only mode, and the client does not allow that", true)
+	if c.opts.ReadOnly && (!r.ReadOnly || c.stream != nil) { // ClickHouse always sets the flag, but cannot use a read-only session
+		c.notNow("this server is in read-only mode, and the client does not allow that")
 		return nil
 	}
 	if last := c.lastZxid(); int64(r.LastZxidSeen) > int64(last) {
@@ -190,7 +193,10 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 			r.LastZxidSeen, last), false)
 		return nil
 	}
-	c.legacy, c.reasons = !r.HasReadOnly, r.HasReadOnly && jute.WantsReasons(frame, &r)
+	if c.stream != nil && r.Timeout == 0 {
+		r.Timeout = keeperDefaultTimeout
+	}
+	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
 	c.phase, c.allowsReadOnly = phaseWaiting, r.ReadOnly
 	return messages.Outbox{}.To(messages.SlotRequest, &messages.Connect{
 		Conn:     c.id,
@@ -221,6 +227,9 @@ func (c *Conn) SessionRefused() {
 
 func (c *Conn) connectResponse(r jute.ConnectResponse) {
 	r.HasReadOnly, r.ReadOnly = !c.legacy, c.opts.ReadOnly
+	if c.stream != nil && r.ProtocolVersion == 0 {
+		r.ProtocolVersion = c.stream.Version
+	}
 	var start int
 	c.out, start = jute.BeginFrame(c.out)
 	if c.out = r.Append(c.out); c.reasons {
@@ -261,17 +270,22 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	}
 	c.input.request(len(frame), large)
 	c.noteKeeper(h.Op, d.Rest())
-	if c.batch == nil {
-		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
-	}
-	c.batch.Items = append(c.batch.Items, messages.Request{
-		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: d.Rest(),
-		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
-	})
+	c.enqueue(h, d.Rest(), nowUs)
 	if h.Op == messages.OpCloseSession || (h.Op == messages.OpCheck && !c.opts.ReadOnly) || !known {
 		c.phase = phaseClosed // final answers, then the connection ends; what follows is not read
 	}
 	return nil
+}
+
+// enqueue adds a request to the next batch.
+func (c *Conn) enqueue(h jute.RequestHeader, body []byte, nowUs int64) {
+	if c.batch == nil {
+		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
+	}
+	c.batch.Items = append(c.batch.Items, messages.Request{
+		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: body,
+		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
+	})
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
@@ -325,46 +339,4 @@ func (c *Conn) waits() bool { return c.phase == phaseWaiting || c.phase == phase
 // connection's.
 func (c *Conn) Pause(outstanding int64, pending int) bool {
 	return c.waits() || pending > c.opts.PendingOutput || (c.outstanding > 0 && outstanding > c.opts.OutstandingLimit)
-}
-
-// HandshakeTimeout ends a connection that has no session yet, and tells whether it did.
-func (c *Conn) HandshakeTimeout() bool {
-	if c.session != 0 || c.closeReason != "" {
-		return false
-	}
-	c.close(fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
-	return true
-}
-
-// InputEnded notes that the client has closed its direction of the connection. It may still read, as nc does after a
-// four-letter word, so the connection ends when everything that was read from it is answered.
-func (c *Conn) InputEnded() {
-	c.inputEnded = true
-	c.closeIfAnswered()
-}
-
-// closeIfAnswered closes a connection whose client sends nothing more, unless an answer is still to come: to requests, to
-// the handshake, or to the last thing that the server reads from a connection, after which the answer closes it.
-func (c *Conn) closeIfAnswered() {
-	awaited := c.waits() || c.phase == phaseClosed || c.batch != nil || c.outstanding > 0
-	if c.inputEnded && !awaited {
-		c.close("the client closed the connection", true)
-	}
-}
-
-// close notes that the connection ends when its output is written. The first reason counts. The end is logged for debugging
-// only if the reason is quiet: an everyday event.
-func (c *Conn) close(reason string, quiet bool) {
-	if c.closeReason == "" {
-		if reason == "" {
-			reason = "closed"
-		}
-		c.closeReason, c.closeQuiet = reason, quiet
-	}
-	c.phase = phaseClosed
-}
-
-// Closing tells whether the connection ends, and why.
-func (c *Conn) Closing() (reason string, quiet, closing bool) {
-	return c.closeReason, c.closeQuiet, c.closeReason != ""
 }

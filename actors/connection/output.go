@@ -12,11 +12,7 @@ const maxCoalesce = 32 << 10
 // Output queues frames produced by the stages.
 func (c *Conn) Output(m *messages.Output) {
 	if len(c.out) >= maxCoalesce && len(c.out)+len(m.Frames) > cap(c.out) {
-		c.full = append(c.full, c.newest())
-		c.fullBytes += c.full[len(c.full)-1].Bytes
-		c.fullMemory += cap(c.out)
-		c.fullPieces += len(c.pieces)
-		c.out, c.pieces = nil, nil
+		c.seal()
 	}
 	if len(c.out) == 0 {
 		c.out, c.pieces = m.Frames, m.Pieces // common case: nothing else is pending, so nothing is copied
@@ -38,8 +34,52 @@ func (c *Conn) Output(m *messages.Output) {
 	c.closeIfAnswered()
 }
 
+// seal moves the newest output to the queue of buffers that are no longer extended.
+func (c *Conn) seal() {
+	c.full = append(c.full, c.newest())
+	c.fullBytes += c.full[len(c.full)-1].Bytes
+	c.fullMemory += cap(c.out)
+	c.fullPieces += len(c.pieces)
+	c.out, c.pieces = nil, nil
+}
+
 // TakeOutput removes and returns the oldest part of the pending output.
 func (c *Conn) TakeOutput() (u Unwritten) {
+	if c.stream != nil {
+		return c.takeTranslated()
+	}
+	return c.takePlain()
+}
+
+// translateSize is how many bytes of output are translated at a time. The rest stays in its plain form, in which large data is shared
+// with other connections and the output budget counts it.
+const translateSize = 128 << 10
+
+// takeTranslated removes the oldest bytes of the pending output and returns them in the format of the client's stream.
+func (c *Conn) takeTranslated() Unwritten {
+	if len(c.full) == 0 {
+		c.seal()
+	}
+	oldest := &c.full[0]
+	bytes, pieces := oldest.Bytes, oldest.pieces
+	frames := engine.TakeBuffer()
+	for left := translateSize; left > 0 && oldest.Bytes > 0; {
+		part := oldest.Next()
+		part = part[:min(len(part), left)]
+		frames = c.stream.Write(frames, part)
+		oldest.wrote(len(part))
+		left -= len(part)
+	}
+	done := len(pieces) - len(oldest.pieces)
+	clear(pieces[:done])
+	c.fullBytes, c.fullPieces = c.fullBytes-(bytes-oldest.Bytes), c.fullPieces-done
+	if oldest.Bytes == 0 {
+		engine.GiveBuffer(c.takePlain().frames)
+	}
+	return Unwritten{frames: frames, Bytes: len(frames)}
+}
+
+func (c *Conn) takePlain() (u Unwritten) {
 	if len(c.full) > 0 {
 		u, c.full[0] = c.full[0], u
 		c.full = c.full[1:]

@@ -49,6 +49,7 @@ type Splitter struct {
 	parts [][]byte // what follows it, in chunks from keepChunk on; nil: nothing
 	kept  int      // bytes of parts
 	err   error
+	rest  []byte // the input from the length that caused err
 }
 
 // Feed takes the next bytes of the stream. The chunk belongs to the Splitter and the frames' owners from now on: the
@@ -96,6 +97,13 @@ func (s *Splitter) Next() (frame []byte, ok bool) {
 	return frame, true
 }
 
+// Recover clears the error of Feed and returns the bytes from the rejected length to the end of the chunk that caused it. The caller
+// can skip that frame or raise Limit, and then feed the remaining bytes again.
+func (s *Splitter) Recover() (rest []byte) {
+	rest, s.rest, s.err = s.rest, nil, nil
+	return rest
+}
+
 // add puts a run behind those that are there.
 func (s *Splitter) add(run []byte) {
 	if s.run == nil {
@@ -123,7 +131,7 @@ func (s *Splitter) wholeFrames(buf []byte) int {
 	for len(buf)-end >= prefixSize {
 		length, err := s.length(buf[end:])
 		if err != nil {
-			s.err = err
+			s.err, s.rest = err, buf[end:len(buf):len(buf)]
 			return end
 		}
 		if length > len(buf)-end-prefixSize {
@@ -144,7 +152,7 @@ func (s *Splitter) complete(chunk []byte) []byte {
 	}
 	length, err := s.length(s.carry)
 	if err != nil {
-		s.err, s.carry = err, nil
+		s.err, s.rest = err, s.join(chunk)
 		return nil
 	}
 	whole := prefixSize + length

@@ -107,6 +107,8 @@ var actorMetrics = []metricRow{
 		func(m *engine.Metrics) *engine.Counter { return &m.AuthFailed }),
 	counter("connections_broken_total", "Connections closed because the client sent invalid frames, stopped reading or lacked permission.",
 		func(m *engine.Metrics) *engine.Counter { return &m.BadFrames }),
+	counter("requests_oversized_total", "Requests above the size limit (jute.maxbuffer or keeper.maxRequestSize).",
+		func(m *engine.Metrics) *engine.Counter { return &m.Oversized }),
 	counter("requests_malformed_total", "Requests that could not be decoded.",
 		func(m *engine.Metrics) *engine.Counter { return &m.BadRecords }),
 	counter("connections_throttled_total", "Times that reading from a connection was paused because too many requests were outstanding.",

@@ -52,7 +52,7 @@ func (s *Stream) Held() int { return len(s.in.blocks) + max(len(s.in.plain), s.i
 
 // Read returns the next part of the stream of plain frames, which the caller owns. The part may be empty. ok is false if Read needs
 // more input. limit is the client's maximum request size, which also bounds the size of a block. After an error the Stream is
-// unusable, but the part that is returned with it is valid.
+// unusable.
 func (s *Stream) Read(limit int) (part []byte, ok bool, err error) {
 	r := &s.in
 	if len(r.plain) == 0 {

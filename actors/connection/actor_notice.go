@@ -1,0 +1,40 @@
+package connection
+
+import (
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// slotNotice is the destination of events that the connection's actor logs.
+const slotNotice messages.Slot = 102
+
+func (a *connActor) notice(event any) {
+	log := a.rt.Log.With().Str("component", "connection").Str("client", a.stats.Remote).Logger()
+	switch e := event.(type) {
+	case extendedHandshake:
+		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "extended handshake").Int32("version", e.version).
+			Msg("a client requested ClickHouse Keeper's compression, 64-bit xids or tracing, which require keeper.compatible=true")
+	case *oversized:
+		a.rt.Metrics.Oversized.Inc()
+		a.logOversized(engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "oversized request"), e)
+	}
+}
+
+func (a *connActor) logOversized(line *zerolog.Event, o *oversized) {
+	names := make([]string, len(a.core.identities))
+	for i, id := range a.core.identities {
+		names[i] = id.Scheme + ":" + auth.UserName(id)
+	}
+	line.Stringer("session", a.core.session).Strs("identities", names)
+	if h, path, ok := o.describe(); ok {
+		line.Stringer("op", h.Op).Str("path", path)
+	}
+	outcome := "closing the connection"
+	if o.answered {
+		outcome = "replying with BadArguments"
+	}
+	line.Int("size", o.size).Int("limit", o.limit).Msg("request too large, " + outcome + ": send less data, or raise " + o.setting)
+}

@@ -1,0 +1,45 @@
+package connection
+
+import "fmt"
+
+// HandshakeTimeout ends a connection that has no session yet, and tells whether it did.
+func (c *Conn) HandshakeTimeout() bool {
+	if c.session != 0 || c.closeReason != "" {
+		return false
+	}
+	c.close(fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
+	return true
+}
+
+// InputEnded notes that the client has closed its direction of the connection. It may still read, as nc does after a
+// four-letter word, so the connection ends when everything that was read from it is answered.
+func (c *Conn) InputEnded() {
+	c.inputEnded = true
+	c.closeIfAnswered()
+}
+
+// closeIfAnswered closes a connection whose client sends nothing more, unless an answer is still to come: to requests, to
+// the handshake, or to the last thing that the server reads from a connection, after which the answer closes it.
+func (c *Conn) closeIfAnswered() {
+	awaited := c.waits() || c.phase == phaseClosed || c.batch != nil || c.outstanding > 0 || c.backlogged()
+	if c.inputEnded && !awaited {
+		c.close("the client closed the connection", true)
+	}
+}
+
+// close notes that the connection ends when its output is written. The first reason counts. The end is logged for debugging
+// only if the reason is quiet: an everyday event.
+func (c *Conn) close(reason string, quiet bool) {
+	if c.closeReason == "" {
+		if reason == "" {
+			reason = "closed"
+		}
+		c.closeReason, c.closeQuiet = reason, quiet
+	}
+	c.phase = phaseClosed
+}
+
+// Closing tells whether the connection ends, and why.
+func (c *Conn) Closing() (reason string, quiet, closing bool) {
+	return c.closeReason, c.closeQuiet, c.closeReason != ""
+}
