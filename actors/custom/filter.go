@@ -64,7 +64,7 @@ const allOps = ^opSet(0)
 
 // bit returns the set that contains only op, or the empty set if op is not an operation that a stage can receive.
 func bit(op messages.OpCode) opSet {
-	switch op = equivalentOp(op); op {
+	switch op = stage.EquivalentOp(op); op {
 	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
 		op = messages.OpCreate
 	case messages.OpDeleteContainer:

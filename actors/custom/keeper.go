@@ -108,7 +108,7 @@ func equivalent(p jute.MultiOp) jute.MultiOp {
 	if q, ok := p.Record.(jute.PathVersion); ok && p.Op == messages.OpCheckNotExists {
 		p.Record = jute.PathVersion{Path: q.Path, Version: -1} // success does not show that the node has this version
 	}
-	p.Op = equivalentOp(p.Op)
+	p.Op = stage.EquivalentOp(p.Op)
 	switch q := p.Record.(type) {
 	case jute.CreateRequest:
 		if p.Op == messages.OpCreate && q.Flags == stage.FlagContainer {
@@ -130,21 +130,6 @@ func equivalent(p jute.MultiOp) jute.MultiOp {
 	return p
 }
 
-// equivalentOp returns the ZooKeeper operation that stands for one of Keeper's, and op itself for all others.
-func equivalentOp(op messages.OpCode) messages.OpCode {
-	switch op {
-	case messages.OpCreateIfNotExists:
-		return messages.OpCreate
-	case messages.OpTryRemove, messages.OpRemoveRecursive:
-		return messages.OpDelete
-	case messages.OpCheckNotExists, messages.OpCheckStat:
-		return messages.OpCheck
-	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
-		return messages.OpGetChildren
-	}
-	return op
-}
-
 // executedParts returns one operation for each operation of the transaction that a write has become; see messages.TxnHeader. A recursive
 // removal becomes its deletes, and an operation without an effect becomes a check.
 func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.MultiOp) {
@@ -162,7 +147,7 @@ func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.Mul
 		p := parts[0]
 		path := partPath(p)
 		switch {
-		case done.Body == nil && equivalentOp(p.Op) != messages.OpCheck:
+		case done.Body == nil && stage.EquivalentOp(p.Op) != messages.OpCheck:
 			p = named(messages.OpCheck, path)
 		case p.Op == messages.OpRemoveRecursive:
 			deleted := messages.TxnPath(done.Body)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -63,6 +64,21 @@ func (f *Processor) appendChildList(c *connState, path []byte, n tree.Node, list
 	}
 	lengths := 4 + 4*n.NumChildren() // the metric counts the names' bytes without their length prefixes
 	count(&f.nsReads, path, len(list)-lengths+jute.StatSize)
+}
+
+// shownFrame returns the current reply for the stages at BeforeReply. They read only its header, except in Keeper's listings, so only those
+// replies include the data that was lent.
+func (f *Processor) shownFrame(o *messages.Output, r *messages.Request, start int) []byte {
+	if f.lent == 0 || !r.Op.IsKeeper() && (r.Op != messages.OpMultiRead || !f.keeper.Enabled()) {
+		return o.Frames[start:]
+	}
+	frame, at := make([]byte, 0, len(o.Frames)-start+f.lent), start
+	for _, p := range o.Pieces {
+		if p.At > start {
+			frame, at = append(append(frame, o.Frames[at:p.At]...), p.Data...), p.At
+		}
+	}
+	return append(frame, o.Frames[at:]...)
 }
 
 // maxScratch is the largest buffer that a processor keeps for encoding child lists.

@@ -2,6 +2,7 @@ package final
 
 import (
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -13,6 +14,9 @@ type opCounts struct {
 
 // answered counts a request if ZooKeeper does: it counts reads and multis with any result, but other writes only if they succeed.
 func (c *opCounts) answered(op messages.OpCode, code messages.ErrCode) {
+	if op.IsKeeper() {
+		op = stage.EquivalentOp(op)
+	}
 	if op < messages.OpCloseSession || op > messages.OpWhoAmI {
 		return
 	}

@@ -227,7 +227,7 @@ func (f *Processor) end(c *connState, r *messages.Request, start int) {
 	f.replies++
 	f.spend(c, cost)
 	if f.shown != nil {
-		f.shown.See(r, o.Frames[start:], f.now)
+		f.shown.See(r, f.shownFrame(o, r, start), f.now)
 	}
 	if r.Received == 0 {
 		return

@@ -32,6 +32,21 @@ func MakesEphemeral(op messages.OpCode, flags int32) bool {
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
+// EquivalentOp returns the ZooKeeper operation that stands for one of Keeper's in custom stages and metrics, and op itself for all others.
+func EquivalentOp(op messages.OpCode) messages.OpCode {
+	switch op {
+	case messages.OpCreateIfNotExists:
+		return messages.OpCreate
+	case messages.OpTryRemove, messages.OpRemoveRecursive:
+		return messages.OpDelete
+	case messages.OpCheckNotExists, messages.OpCheckStat:
+		return messages.OpCheck
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		return messages.OpGetChildren
+	}
+	return op
+}
+
 // NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper uses the flag to decide whether to
 // create a container or a TTL node. For other nodes, the opcode determines whether the result includes a Stat. NameCreates returns
 // false if a record has a TTL flag but no TTL field, which makes the whole multi malformed.

@@ -23,6 +23,8 @@ type Options struct {
 	Log io.Writer
 	// With lists further stages that run on every server, such as actors to which the tested stage sends messages.
 	With []custom.Spec
+	// KeeperCompatible makes the servers accept ClickHouse Keeper's operations, as the setting keeper.compatible does.
+	KeeperCompatible bool
 
 	// Prefix is the start of every path that the clients of Run write; choose one that the stage handles. The default is /stagetest,
 	// or a path that the stage's filter selects.

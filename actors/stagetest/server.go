@@ -100,6 +100,7 @@ func (s *Server) assemble() error {
 	p := &process{world: s.world, paused: map[string]bool{}}
 	s.instance = &instance{process: p, net: actortest.NewNetwork(s.steps, s.options.Seed), settings: stage.DefaultOptions()}
 	s.instances = append(s.instances, s.instance)
+	s.settings.SetKeeper(stage.NewKeeper(s.options.KeeperCompatible))
 	if s.id != 0 {
 		s.settings.SessionServer = s.id
 	}

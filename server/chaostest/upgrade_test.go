@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
-var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for TestRollingUpgrade")
+var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for the upgrade and downgrade tests")
 
 // TestRollingUpgrade replaces members of the last release one at a time, rolls them back, and upgrades them again, while clients write.
 // No write may be lost, and the ensemble must get one id and keep it.

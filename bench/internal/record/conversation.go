@@ -18,6 +18,8 @@ const (
 	maxHandshakeBytes = 1024
 	maxPending        = 1 << 18
 	tlsHandshake      = 0x16 // the first byte that a TLS client sends
+
+	firstKeeperVersion = 10
 )
 
 // conversation decodes both directions of one connection into entries.
@@ -83,7 +85,8 @@ func (c *conversation) request(frame []byte) bool {
 		c.handshake = &recording.Entry{
 			Type: recording.Connect, At: c.journal.now(), Session: sessionName(r.Session), Resumed: r.Session != 0,
 		}
-		return err == nil
+		// ClickHouse's versions of the handshake change the framing, so data could be mistaken for paths.
+		return err == nil && r.ProtocolVersion < firstKeeperVersion
 	}
 	d := jute.NewDecoder(frame)
 	xid, op := d.Int(), messages.OpCode(d.Int())

@@ -38,8 +38,14 @@ func decodeRecord(code messages.OpCode, d *jute.Decoder) any {
 		return jute.DecodePathMode(d)
 	case messages.OpSetWatches, messages.OpSetWatches2:
 		return jute.DecodeSetWatches(d, code)
-	case messages.OpMulti, messages.OpMultiRead:
-		return jute.DecodeMulti(d, code == messages.OpMultiRead)
+	case messages.OpMulti:
+		return jute.DecodeMulti(d, false)
+	case messages.OpMultiRead:
+		return jute.DecodeKeeperMultiRead(d)
+	case messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove:
+		return jute.DecodeKeeperWrite(d, code)
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		return jute.DecodeListRequest(d, code)
 	}
 	return nil
 }
@@ -56,6 +62,12 @@ func describe(code messages.OpCode, record any) Op {
 	case jute.SetACLRequest:
 		op.Path, op.ACL, op.Version = r.Path, withoutIdentities(r.ACL), r.Version
 	case jute.PathWatch:
+		op.Path, op.Watch = string(r.Path), r.Watch
+	case jute.RemoveRecursiveRequest:
+		op.Path = r.Path
+	case jute.CheckStatRequest:
+		op.Path, op.Version = r.Path, r.Version
+	case jute.ListRequest:
 		op.Path, op.Watch = string(r.Path), r.Watch
 	case jute.Path:
 		op.Path = string(r)
@@ -89,6 +101,9 @@ func withoutIdentities(list []messages.ACL) []ACL {
 func (o *Op) DecodeReply(result messages.ErrCode, record []byte) error {
 	o.Code = result
 	code, d := o.OpCode(), jute.NewDecoder(record)
+	if code == messages.OpMultiRead && result == messages.ErrOK && o.decodeKeeperResults(record) {
+		return nil
+	}
 	if code == messages.OpMulti && len(record) > 0 || code == messages.OpMultiRead && result == messages.ErrOK {
 		return o.decodeResults(&d)
 	}
@@ -142,6 +157,26 @@ func (o *Op) decodeResults(d *jute.Decoder) error {
 		}
 	}
 	return nil
+}
+
+// decodeKeeperResults reads the results of a multiRead in Keeper's form, in which a failed operation has no body. It returns false, and
+// changes nothing, if the record has another form.
+func (o *Op) decodeKeeperResults(record []byte) bool {
+	d := jute.NewDecoder(record)
+	results := jute.DecodeKeeperReadResults(&d)
+	if d.Err() != nil || len(results) != len(o.Ops) {
+		return false
+	}
+	for i := range results {
+		r, part := &results[i], &o.Ops[i]
+		if part.Code = r.Err; r.Err != messages.ErrOK || part.OpCode().IsKeeper() {
+			continue
+		}
+		if part.Children = r.Names; r.Op != messages.OpGetChildren {
+			part.Stat = statOf(r.Stat)
+		}
+	}
+	return true
 }
 
 func statOf(s messages.Stat) *Stat {

@@ -74,7 +74,7 @@ type Stat struct {
 var opCodes = func() map[string]messages.OpCode {
 	codes := map[string]messages.OpCode{}
 	for op := messages.OpCloseSession; op <= messages.OpWalk; op++ {
-		if op.Known() {
+		if op.Known() || op.IsKeeper() {
 			codes[op.String()] = op
 		}
 	}

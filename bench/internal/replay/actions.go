@@ -247,6 +247,9 @@ func (p *planner) obstacle(op *recording.Op) string {
 			if reason := p.obstacle(&op.Ops[i]); reason != "" {
 				return reason
 			}
+			if part := &op.Ops[i]; part.OpCode() == messages.OpExists || part.OpCode() == messages.OpGetChildren2 {
+				return "the operation " + part.Name + " in a multiRead is not replayed" // only Keeper accepts it there
+			}
 		}
 		valid = op.Code == messages.ErrOK || slices.ContainsFunc(op.Ops, func(part recording.Op) bool { return part.Code == op.Code })
 	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
