@@ -10,7 +10,7 @@ import (
 const txnVersion = 1
 
 // txnVersion64 marks a transaction with a count of creates above 2³¹-1, so that a release that cannot store the count refuses it.
-const txnVersion64 = 2
+const txnVersion64 = 64
 
 // EncodeTxn gives the one encoding of a transaction that goes to the log and to every other server: a msgpack
 // array of version, zxid, time, session, xid, op, kind and body. Nil and empty data stay apart, nil and empty lists

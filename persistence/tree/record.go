@@ -25,7 +25,7 @@ var ErrRecord = errors.New("damaged snapshot record")
 const recordVersion = 1
 
 // recordVersion64 marks a snapshot with a count of creates above 2³¹-1, so that a release that cannot store the count refuses it.
-const recordVersion64 = 2
+const recordVersion64 = 64
 
 // HeaderRecord comes first. The counts allow to make room at once; they are checked at the end.
 type HeaderRecord struct {
