@@ -182,5 +182,6 @@ func (a *peerActor) show() {
 	if s.Epoch = a.epochs.current; s.State == messages.Looking {
 		s.Epoch = 0
 	}
+	a.publishFeatures()
 	a.m.Board.PutPeer(*s)
 }

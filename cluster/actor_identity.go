@@ -255,7 +255,7 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	}
 	return &zab.LeaderIdentity{
 		Credentials: *a.credentials(), NewID: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), NowMs: a.m.rt.Clock.WallMs(),
-		Expect: a.bootstrapExpect(), Digest: digest,
+		Expect: a.bootstrapExpect(), Digest: digest, Features: a.features(),
 	}, nil
 }
 

@@ -20,6 +20,8 @@ type role struct {
 	pid     *actor.PID // the leader or learner actor
 	removed bool       // this server was a member when the role started and has since been removed
 	digest  uint64     // the tree's digest when the role started
+
+	leaderHasFeatures bool // the leader has sent its list of the members' features
 }
 
 // leaveFunc ends the role in the way that the current state requires. If failed is true, the tree may not match the log.
@@ -87,7 +89,7 @@ func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
 }
 
 func (r *role) learn(ctx actor.Context, from zab.LearnerStart) (err error) {
-	from.Accepted, from.Current = r.epochs.accepted, r.epochs.current
+	from.Accepted, from.Current, from.Features = r.epochs.accepted, r.epochs.current, r.features()
 	if r.follows() {
 		from.ZooKeeper = r.zooKeeper(from.State)
 	} else {
@@ -122,6 +124,8 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 		r.saveMembers(ctx, m, leave)
 	case *zab.SaveRoster:
 		r.saveRoster(ctx, m, leave)
+	case *zab.SaveFeatures:
+		r.saveFeatures(m.Entries)
 	case *zab.TreeDiffers:
 		r.digestMismatch(ctx, m, leave)
 	case *zab.AdoptMembers:
@@ -160,6 +164,7 @@ func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links sta
 	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
 	r.membersUnsent = r.members.LeaderFound() || r.membersUnsent
 	r.inEffect(ctx, m.Committed)
+	r.noteEarlierLeader(m.Epoch)
 	r.synchronized(m.State == nil || m.State.Full == nil)
 	if m.State != nil {
 		r.noteRecovery(m.State)

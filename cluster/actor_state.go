@@ -63,6 +63,8 @@ func generationOf(msg any) (generation int, ok bool) {
 		return m.Generation, true
 	case *zab.SaveRoster:
 		return m.Generation, true
+	case *zab.SaveFeatures:
+		return m.Generation, true
 	case *zab.TreeDiffers:
 		return m.Generation, true
 	case *zab.AdoptMembers:
@@ -113,7 +115,7 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
 		// The role is ending, so these messages get no reply. Without a reply, the role's actor sends no acknowledgment to other servers.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
-		treeDiffers, takeOverRejected, *zab.TreeDiffers:
+		treeDiffers, takeOverRejected, *zab.TreeDiffers, *zab.SaveFeatures:
 		// The role has already ended.
 	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.

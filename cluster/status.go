@@ -30,6 +30,8 @@ type PeerStatus struct {
 	Ensemble  messages.EnsembleID // 0 until a quorum has confirmed one
 	Directory messages.DirectoryID
 	Excluded  *Exclusion // nil unless this server is kept from voting or serving
+
+	KeeperBlockers []KeeperBlocker // members that are not known to have keeper.compatible=true
 }
 
 // Candidacy is what a server brings that looks for a leader.

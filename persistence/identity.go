@@ -32,6 +32,8 @@ type Identity struct {
 	Trusted bool `json:"trusted"`
 	// SupersededBy is an older ensemble that lists this server as a member; 0 if none is known.
 	SupersededBy messages.EnsembleID `json:"superseded_by,omitempty"`
+	// Features lists the last known features of the ensemble's servers. Earlier releases ignore it.
+	Features []messages.FeatureEntry `json:"features,omitempty"`
 }
 
 // Identity returns the directory's identity. Any goroutine may call it.

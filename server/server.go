@@ -283,6 +283,7 @@ func (s *Server) environment() *command.Environment {
 		Config: s.config, Runtime: s.runtime, View: s.view.Load, ClientAddress: s.ClientAddress,
 		SecureAddress: s.SecureClientAddress, Handshakes: s.client.handshakes.Running,
 		Board:    s.board,
+		Keeper:   s.options.Keeper,
 		Members:  s.members,
 		Backups:  s.backups,
 		Restores: s.restores(s.backups),

@@ -161,6 +161,7 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.core.Tick(now)
 	a.core.compareDigests(now)
+	a.core.maintainFeatures()
 	a.publishStatus()
 	self, root := ctx.Self(), a.env.Runtime.System.Root
 	a.timer = a.env.Runtime.Clock.After(checkInterval, func() { root.Send(self, leaderLook{}) })
@@ -187,6 +188,8 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.NewLeaderAck(w.server, m, now)
 	case *messages.RosterAck:
 		a.core.rosterSaved(w.server, m, now)
+	case *messages.MemberFeatures:
+		a.core.featuresReported(w.server, m)
 	case *messages.DigestMismatch:
 		a.core.learnerDiffers(w.server, m.Own)
 	case wantSlot, syncEnded:
@@ -236,6 +239,7 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	}
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
 	a.core.introduce(server, m.Credentials)
+	a.core.features.announced[server] = m.Peer.Incarnation&featuresFlag != 0
 	if _, listed := a.core.members.Member(server); !listed {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "unlisted").Uint8("server", uint8(server)).Str("remote", m.Remote).
 			Msg("a server that is not a member is following this leader and receives a copy of all data; to keep out unknown peers, see troupe " +
@@ -321,6 +325,8 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 		case *SaveMembers:
 			m.Generation = a.generation
 		case *SaveRoster:
+			m.Generation = a.generation
+		case *SaveFeatures:
 			m.Generation = a.generation
 		case *TreeDiffers:
 			m.Generation = a.generation

@@ -77,7 +77,8 @@ type learnerActor struct {
 
 	syncedInMemory bool // it has acknowledged a history that is not on its disk
 
-	digests learnerDigests
+	digests      learnerDigests
+	featuresSent bool
 
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
 }
@@ -91,6 +92,7 @@ type LearnerStart struct {
 	Proposed          messages.Zxid    // and of the proposed one
 	Leader            link.Destination // where it takes learners
 	State             *persistence.Recovered
+	Features          messages.MemberFeatures // reported to a leader that requests them
 	// ZooKeeper makes the actor that stands for the leader of a ZooKeeper ensemble, instead of a link; nil: one of this server's own
 	// ensemble leads. It is called before the learner changes State.
 	ZooKeeper func(owner *actor.PID) *actor.Props
@@ -154,7 +156,8 @@ func endsActor(msg any) bool {
 // other is what doesn't come from the leader.
 func (a *learnerActor) other(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
-	case *messages.RosterUpdate, *messages.RosterAck, *messages.DigestQuery, *messages.TreeDigest, stage.Digest:
+	case *messages.RosterUpdate, *messages.RosterAck, *messages.DigestQuery, *messages.TreeDigest, stage.Digest,
+		*messages.MemberFeatures:
 		a.identity(ctx, m)
 	case link.Up:
 		a.linkUp(ctx, m)
@@ -202,7 +205,7 @@ func (a *learnerActor) dial(ctx actor.Context) {
 		Options: link.LearningOptions(), Gate: a.env.Self.Gate,
 		Hello: messages.Hello{
 			Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: a.env.Self.ID, To: a.leader,
-			Incarnation: a.env.Self.Incarnation, Knock: true,
+			Incarnation: a.env.Self.Incarnation | featuresFlag, Knock: true,
 		},
 	}))
 }

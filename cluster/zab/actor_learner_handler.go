@@ -64,7 +64,8 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.adopt(ctx)
 	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate:
 		a.fromLearner(ctx, m)
-	case *messages.LearnerInfo, *messages.EpochAck, *messages.NewLeaderAck, *messages.RosterAck, *messages.DigestMismatch, wantSlot:
+	case *messages.LearnerInfo, *messages.EpochAck, *messages.NewLeaderAck, *messages.RosterAck, *messages.DigestMismatch,
+		*messages.MemberFeatures, wantSlot:
 		ctx.Send(a.leader, fromLearner{server: a.server, msg: a.named(m), handler: ctx.Self()})
 	case *messages.Truncated, *messages.SnapCredit:
 		a.toSender(ctx, m)
@@ -73,6 +74,8 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.broadcast(ctx, m)
 	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest:
 		ctx.Send(a.link, m)
+	case featureList:
+		ctx.Send(a.link, &messages.MemberFeatures{Entries: m})
 	case *BeginSync:
 		a.beginSync(ctx, m)
 	case *SyncSlot:

@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// This file is the learner's side of leader_roster.go and leader_digest.go.
+// This file is the learner's side of leader_roster.go, leader_features.go and leader_digest.go.
 
 // learnerDigests holds the two digests of a comparison, which arrive in either order.
 type learnerDigests struct {
@@ -19,7 +19,7 @@ type learnerDigests struct {
 	newLeader   *messages.NewLeader // the learner acknowledges this message once the digests have matched
 }
 
-// identity handles the messages about the roster and the tree digests.
+// identity handles the messages about the roster, the members' features and the tree digests.
 func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case *messages.RosterUpdate:
@@ -28,6 +28,12 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 		}
 	case *messages.RosterAck:
 		ctx.Send(a.link, m)
+	case *messages.MemberFeatures:
+		if own := a.start.Features; !a.featuresSent {
+			a.featuresSent = true
+			ctx.Send(a.link, &own)
+		}
+		ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})
 	case *messages.DigestQuery:
 		if a.links != nil && a.saving == nil { // otherwise commits are pending, and the comparison can wait for the next query
 			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})

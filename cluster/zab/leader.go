@@ -50,6 +50,7 @@ type Leader struct {
 	recovery *messages.RecoveryMark // nil: the ensemble never lost its majority
 	roster   leaderRoster
 	digests  leaderDigests
+	features leaderFeatures
 
 	confirmations []confirmation // oldest first
 
@@ -94,6 +95,7 @@ const (
 
 type learnerState struct {
 	learnerRoster
+	learnerFeatures
 	id       messages.ServerID
 	observer bool
 	phase    learnerPhase
@@ -204,6 +206,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 	}
 	if id := m.Identity; id != nil {
 		l.roster = leaderRoster{LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{}}
+		l.features = leaderFeatures{own: id.Features.Own, current: id.Features.Entries}
 		l.digests = leaderDigests{
 			own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
 			awaited: map[messages.ServerID]messages.Zxid{}, differing: map[messages.ServerID]messages.TreeDigest{},

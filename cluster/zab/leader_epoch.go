@@ -58,6 +58,7 @@ func (l *Leader) discover() {
 
 func (l *Leader) ask(s *learnerState) {
 	s.phase = learnerAsked
+	l.requestFeatures(s)
 	l.send(ToLearner, s.id, &messages.LeaderInfo{Epoch: l.epoch})
 }
 
@@ -163,6 +164,7 @@ func (l *Leader) NewLeaderAck(server messages.ServerID, m *messages.NewLeaderAck
 // progress establishes the leader and lets learners serve, as far as their histories and the roster are durable.
 func (l *Leader) progress(now int64) {
 	l.maintainRoster()
+	l.maintainFeatures()
 	if l.phase != leaderBroadcasts {
 		l.activate(now)
 	} else if ready := l.readyLearners(); len(ready) > 0 {

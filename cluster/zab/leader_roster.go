@@ -21,6 +21,8 @@ type LeaderIdentity struct {
 	// Expect is how many servers, including this one, must be present to bootstrap an ensemble. 0 means a quorum.
 	Expect int
 	Digest uint64 // the digest of this server's tree when the term starts
+	// Features holds this server's features and its list of the other servers' features.
+	Features messages.MemberFeatures
 }
 
 type (

@@ -108,6 +108,7 @@ var registered = []struct {
 	{153, messages.DigestQuery{}},
 	{154, messages.TreeDigest{}},
 	{155, messages.DigestMismatch{}},
+	{156, messages.MemberFeatures{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

@@ -133,6 +133,7 @@ func (a *assessment) ensemble() {
 		a.checkMember(&a.Members[i])
 	}
 	a.releases()
+	a.keeperFlags()
 }
 
 // established reports whether a server is in Zab's broadcast phase.

@@ -212,6 +212,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 		}
 	}
 	c.measured(f)
+	f.Keeper = c.keeper()
 	if s, ok := env.Ensemble(); ok {
 		now := clock.MonoUs()
 		f.ID, f.Phase, f.Leader, f.Epoch = env.Members.Self(), s.Phase.String(), s.Leader, s.Epoch

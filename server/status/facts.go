@@ -64,7 +64,8 @@ type Facts struct {
 	AwaitsBootstrap  bool                    `json:"awaits_bootstrap"`  // it has bootstrapExpect and has never had a leader
 	ReconfigDisabled bool                    `json:"reconfig_disabled"` // it has reconfigEnabled=false, so it refuses membership changes
 
-	Following *Following `json:"following"` // null unless it follows a ZooKeeper ensemble before a takeover
+	Following *Following `json:"following"`        // null unless it follows a ZooKeeper ensemble before a takeover
+	Keeper    *Keeper    `json:"keeper,omitempty"` // absent unless it has keeper.compatible=true
 
 	Znodes              int64  `json:"znodes"`
 	DataBytes           int64  `json:"data_bytes"` // size of paths and data, as ZooKeeper counts it

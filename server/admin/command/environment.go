@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
@@ -84,6 +85,9 @@ type Environment struct {
 
 	// ExpectedVoters returns how many voters the ensemble should have, or 0 if that is unknown. It may be nil.
 	ExpectedVoters func() int
+
+	// Keeper reports whether ClickHouse Keeper's extensions are enabled. It may be nil.
+	Keeper *stage.Keeper
 
 	// Stages are the custom and built-in stages that are enabled on this server, in the configured order.
 	Stages []custom.Active

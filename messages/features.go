@@ -1,0 +1,29 @@
+package messages
+
+// Features is a set of facts about a member's release and settings that the other members depend on. 0 means that nothing is known about
+// the member. The values are sent between servers and stored on disk.
+type Features uint32
+
+const (
+	// FeatureSeen is set for every member that has connected, whatever its release.
+	FeatureSeen Features = 1 << iota
+	// FeatureKeeperRelease means that the member's release supports ClickHouse Keeper's extensions.
+	FeatureKeeperRelease
+	// FeatureKeeperEnabled means that the member has the setting keeper.compatible.
+	FeatureKeeperEnabled
+)
+
+// FeatureEntry holds the last known features of a server.
+type FeatureEntry struct {
+	Server   ServerID `json:"server"`
+	Features Features `json:"features"`
+	// Version determines which of two entries for the same server is newer, like RosterEntry.Version.
+	Version Zxid `json:"version"`
+}
+
+// MemberFeatures is exchanged between a leader and a learner that has announced support for it. The leader sends it before LeaderInfo and
+// after each change. The learner replies to the first one, before its EpochAck.
+type MemberFeatures struct {
+	Own     Features       // of the learner; 0 from the leader
+	Entries []FeatureEntry // sorted by server id, and never modified
+}
