@@ -64,6 +64,8 @@ type question struct {
 	watch bool
 	at    int64
 	floor messages.Zxid // of a sync or a linearizable read: what everybody had been told when it was asked
+
+	keeper *keeperQuestion // nil unless the request has Keeper's operations
 }
 
 const (

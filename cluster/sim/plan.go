@@ -28,6 +28,7 @@ type plan struct {
 	lastCounter       uint32        // of an epoch
 	reconfig          bool          // members change
 	linearizable      bool          // reads.linearizable
+	keeper            bool          // keeper.compatible, and clients send Keeper's operations
 	distrustEmpty     bool          // db.autocreate=false
 	localSessions     bool          // localSessionsEnabled
 	localUpgrading    bool          // localSessionsUpgradingEnabled
@@ -114,6 +115,7 @@ func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o.Conn.HandshakeTimeout = 3 * time.Second
 	o.Conn.Words = map[string]bool{}
 	o.Sweep.Interval = time.Second
+	o.SetKeeper(stage.NewKeeper(p.keeper))
 	o.SnapCount = p.snapCount
 	o.SessionServer = id
 	o.LocalSessions, o.LocalUpgrading = p.localSessions, p.localUpgrading

@@ -65,6 +65,9 @@ func (v *visit) reply(frame []byte) {
 	case q.op == messages.OpSync:
 		v.synced(q, h)
 	case q.op.IsWrite():
+		if q.keeper != nil {
+			v.keeperWritten(q, h, d.Rest())
+		}
 		v.write1(q, h, d.Rest())
 	default:
 		v.read(q, h, &d)
@@ -163,6 +166,11 @@ func (v *visit) read(q question, h jute.ReplyHeader, d *jute.Decoder) {
 	case messages.OpGetChildren:
 		if s.exists {
 			v.children(d.Strings(), q.path, h.Zxid)
+		}
+		v.arm(v.child, q.watch && s.exists, q.path, h.Zxid)
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		if s.exists {
+			v.keeperListed(q, h.Zxid, d)
 		}
 		v.arm(v.child, q.watch && s.exists, q.path, h.Zxid)
 	}

@@ -73,6 +73,9 @@ func TestEnsembles(t *testing.T) {
 //	done; wait
 func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator) }
 
+// TestKeeperOperations runs seeds in which half of the requests are Keeper's operations, and takes the same flags.
+func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
+
 // runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short.
 func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
 	t.Helper()

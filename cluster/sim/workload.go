@@ -39,7 +39,11 @@ func (w *World) act() {
 			return
 		}
 		for range 1 + w.rand.IntN(3) {
-			w.request(v)
+			if w.plan.keeper && w.rand.IntN(2) == 0 {
+				w.keeperRequest(v)
+			} else {
+				w.request(v)
+			}
 		}
 	}
 }
