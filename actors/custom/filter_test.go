@@ -12,10 +12,10 @@ import (
 
 func TestFilterCoversEveryOperation(t *testing.T) {
 	for op := messages.OpCode(-20); op < 2000; op++ {
-		if (op.Known() || op.IsWrite()) && bit(op) == 0 {
+		if (op.Known() || op.IsWrite() || op.IsKeeper()) && bit(op) == 0 {
 			t.Errorf("a Filter cannot select %v", op)
 		}
-		if op.IsWrite() != slices.Contains(WriteOps(), op) {
+		if op.IsWrite() != slices.Contains(WriteOps(), stage.EquivalentOp(op)) {
 			t.Errorf("WriteOps and IsWrite disagree about %v", op)
 		}
 	}
