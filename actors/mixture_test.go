@@ -40,9 +40,12 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 		p := newPipeline(t, pipelineOptions{
 			seed: seed + 1,
 			wrap: seeOutput(func(o *messages.Output) { work += allocatedBytes(o) }),
-			set:  func(o *stage.Options) { o.Conn.MaxFrame = longest + 8 },
+			set: func(o *stage.Options) {
+				o.Conn.MaxFrame = longest + 8
+				o.SetKeeper(stage.NewKeeper(seed%2 == 0))
+			},
 		})
-		source, probe := actortest.NewRequests(seed, longest), p.connect(nil)
+		source, probe := actortest.NewRequests(seed, longest).WithKeeper(), p.connect(nil)
 		crowd := make([]*client, clients)
 		for i := range requests {
 			c := crowd[i%clients]

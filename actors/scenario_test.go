@@ -9,18 +9,20 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // TestPipelineScenarios plays testdata/pipeline through a whole server. The commands:
 //
-//	server                          a new server
+//	server [keeper]                 a new server, optionally with keeper.compatible
+//	downgrade                       a member without Keeper's operations joins
 //	connect c [session=d]           client c opens a session, or reattaches that of d
 //	hangup c                        c's connection breaks
 //	pass d                          time passes: 10s, 500ms …
 //	ask                             one request a line, all under way at once, "c op path …" with the settings
-//	                                data=x version=n flags=n watch
+//	                                data=x version=n flags=n limit=n watch
 //
 // Each prints what the clients have seen since, in the order in which they saw it.
 func TestPipelineScenarios(t *testing.T) {
@@ -28,7 +30,8 @@ func TestPipelineScenarios(t *testing.T) {
 		var s *scene
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			if d.Cmd == "server" {
-				s = &scene{pipeline: newPipeline(t, pipelineOptions{}), clients: map[string]*client{}, gone: map[string]bool{}}
+				set := func(o *stage.Options) { o.SetKeeper(stage.NewKeeper(d.HasArg("keeper"))) }
+				s = &scene{pipeline: newPipeline(t, pipelineOptions{set: set}), clients: map[string]*client{}, gone: map[string]bool{}}
 				return ""
 			}
 			s.play(t, d)
@@ -52,6 +55,8 @@ func (s *scene) play(t *testing.T, d *datadriven.TestData) {
 		}
 		s.clients[d.CmdArgs[0].Key] = s.dial(old)
 		delete(s.gone, d.CmdArgs[0].Key)
+	case "downgrade":
+		s.options.Keeper.SetMembers(false, false)
 	case "hangup":
 		s.clients[d.CmdArgs[0].Key].peer.Hangup()
 	case "pass":
@@ -77,7 +82,7 @@ func (s *scene) ask(t *testing.T, c *client, words []string) {
 		path = words[1]
 	}
 	create := jute.CreateRequest{Path: path, ACL: messages.WorldACL(messages.PermAll)}
-	version, watch := int32(-1), false
+	version, watch, removal := int32(-1), false, jute.RemoveRecursiveRequest{Path: path}
 	for _, word := range words[min(2, len(words)):] {
 		key, value, _ := strings.Cut(word, "=")
 		switch key {
@@ -87,6 +92,8 @@ func (s *scene) ask(t *testing.T, c *client, words []string) {
 			fmt.Sscan(value, &version)
 		case "flags":
 			fmt.Sscan(value, &create.Flags)
+		case "limit":
+			fmt.Sscan(value, &removal.Limit)
 		case "watch":
 			watch = true
 		default:
@@ -103,6 +110,16 @@ func (s *scene) ask(t *testing.T, c *client, words []string) {
 		c.ask(messages.OpSetData, set.Append(nil))
 	case "delete":
 		c.ask(messages.OpDelete, pathVersion.Append(nil))
+	case "checknotexists":
+		c.ask(messages.OpCheckNotExists, pathVersion.Append(nil))
+	case "createifnotexists":
+		c.ask(messages.OpCreateIfNotExists, create.Append(nil, messages.OpCreate))
+	case "removerecursive":
+		c.ask(messages.OpRemoveRecursive, removal.Append(nil))
+	case "checkstat":
+		c.ask(messages.OpCheckStat, (&jute.CheckStatRequest{Path: path, Version: version, Stat: anyStat}).Append(nil))
+	case "tryremove":
+		c.ask(messages.OpTryRemove, pathVersion.Append(nil))
 	case "get":
 		c.ask(messages.OpGetData, getRequest(path, watch))
 	case "exists":
@@ -167,7 +184,7 @@ func describeFrame(f frameIn) string {
 	}
 	d := jute.NewDecoder(f.body)
 	switch f.op {
-	case messages.OpCreate:
+	case messages.OpCreate, messages.OpCreateIfNotExists:
 		return text + ": " + d.String()
 	case messages.OpGetData:
 		return fmt.Sprintf("%s: %q version %d", text, d.Buffer(), jute.DecodeStat(&d).Version)

@@ -12,13 +12,32 @@ import (
 // Requests generates a random mix of valid requests of every kind. Most are small and target the same few nodes, so that they conflict.
 // Some reach the maximum request size.
 type Requests struct {
-	rand  *rand.Rand
-	limit int
+	rand   *rand.Rand
+	limit  int
+	keeper bool
 }
 
 // NewRequests returns a generator of requests whose bodies have at most limit bytes. The same seed yields the same requests.
 func NewRequests(seed uint64, limit int) *Requests {
 	return &Requests{rand: rand.New(rand.NewPCG(seed, 3)), limit: limit}
+}
+
+// WithKeeper adds ClickHouse Keeper's writes to the mix and returns g.
+func (g *Requests) WithKeeper() *Requests {
+	g.keeper = true
+	return g
+}
+
+var keeperKinds = []messages.OpCode{
+	messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove,
+}
+
+// kind picks one of the operations or, occasionally, one of Keeper's writes.
+func (g *Requests) kind(kinds []messages.OpCode) messages.OpCode {
+	if g.keeper && kinds[0].IsWrite() && g.rand.IntN(5) == 0 {
+		kinds = keeperKinds
+	}
+	return kinds[g.rand.IntN(len(kinds))]
 }
 
 // requestKinds lists the client operations to generate. Repeating an entry makes it more frequent.
@@ -33,7 +52,7 @@ var requestKinds = []messages.OpCode{
 // Next returns the operation and the body of the next request.
 func (g *Requests) Next() (messages.OpCode, []byte) {
 	for {
-		op := requestKinds[g.rand.IntN(len(requestKinds))]
+		op := g.kind(requestKinds)
 		size := g.rand.IntN(100)
 		if g.rand.IntN(25) == 0 {
 			size = g.rand.IntN(g.limit)
@@ -69,9 +88,18 @@ func (g *Requests) body(op messages.OpCode, size int) []byte {
 	case messages.OpSync, messages.OpGetEphemerals, messages.OpGetAllChildrenNumber, messages.OpGetACL:
 		return jute.AppendString(nil, g.path(size))
 	}
-	switch r := g.record(op, size).(type) {
+	return RecordOf(jute.MultiOp{Op: op, Record: g.record(op, size)})
+}
+
+// RecordOf encodes an operation as the body of a request of its own.
+func RecordOf(op jute.MultiOp) []byte {
+	switch r := op.Record.(type) {
 	case jute.CreateRequest:
-		return r.Append(nil, op)
+		return r.Append(nil, op.Op)
+	case jute.RemoveRecursiveRequest:
+		return r.Append(nil)
+	case jute.CheckStatRequest:
+		return r.Append(nil)
 	case jute.SetDataRequest:
 		return r.Append(nil)
 	case jute.PathVersion:
@@ -81,13 +109,13 @@ func (g *Requests) body(op messages.OpCode, size int) []byte {
 	case jute.PathWatch:
 		return r.Append(nil)
 	}
-	panic("cannot generate a request for " + op.String())
+	panic("cannot generate a request for " + op.Op.String())
 }
 
 // record builds the request record for setACL, for a read of a path, or for any operation that can be part of a multi or multiRead.
 func (g *Requests) record(op messages.OpCode, size int) any {
 	switch op {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL, messages.OpCreateIfNotExists:
 		path, data := g.path(30), g.text(size)
 		if g.rand.IntN(2) == 0 {
 			path, data = g.path(size), ""
@@ -102,7 +130,11 @@ func (g *Requests) record(op messages.OpCode, size int) any {
 		return r
 	case messages.OpSetData:
 		return jute.SetDataRequest{Path: g.path(30), Data: []byte(g.text(size)), Version: -1}
-	case messages.OpDelete, messages.OpCheck:
+	case messages.OpRemoveRecursive:
+		return jute.RemoveRecursiveRequest{Path: g.path(30), Limit: uint32(g.rand.IntN(10) - 1)}
+	case messages.OpCheckStat:
+		return jute.CheckStatRequest{Path: g.path(30), Version: -1}
+	case messages.OpDelete, messages.OpCheck, messages.OpCheckNotExists, messages.OpTryRemove:
 		return jute.PathVersion{Path: g.path(30), Version: int32(g.rand.IntN(3)) - 1}
 	case messages.OpSetACL:
 		return jute.SetACLRequest{Path: g.path(30), ACL: g.acl(size), Version: -1}
@@ -117,7 +149,7 @@ func (g *Requests) operations(op messages.OpCode, size int) []jute.MultiOp {
 	}
 	var ops []jute.MultiOp
 	for left := size; left >= 0; left -= 100 {
-		kind := kinds[g.rand.IntN(len(kinds))]
+		kind := g.kind(kinds)
 		ops = append(ops, jute.MultiOp{Op: kind, Record: g.record(kind, 30)})
 	}
 	return ops

@@ -128,6 +128,9 @@ func (p *Processor) checkStat(r *messages.Request, q *jute.CheckStatRequest) mes
 		return code
 	}
 	want, is := &q.Stat, node.stat()
+	if _, stored := p.pending.get(messages.KeeperPath); q.Path == messages.RootPath && !stored {
+		is.NumChildren++ // Keeper's clients see /keeper as a child
+	}
 	if matches(q.Version, is.Version) && matches(want.Version, is.Version) && matches(want.Cversion, is.Cversion) &&
 		matches(want.Aversion, is.Aversion) && matches(want.DataLength, is.DataLength) && matches(want.NumChildren, is.NumChildren) &&
 		matches(want.Ctime, is.Ctime) && matches(want.Mtime, is.Mtime) && matches(want.EphemeralOwner, is.EphemeralOwner) &&

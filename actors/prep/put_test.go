@@ -76,8 +76,8 @@ func TestPutSetsTheWholeStat(t *testing.T) {
 		}
 		d.prep.pending.tree = d.tree
 		pending.zxid = 0
-		if now, _ := d.prep.pending.get(c.put.Path); now.version != pending.version || now.aversion != pending.aversion ||
-			now.creates != pending.creates || now.data != pending.data || now.owner != pending.owner {
+		if now, _ := d.prep.pending.get(c.put.Path); now.stat() != pending.stat() || now.creates != pending.creates ||
+			now.owner != pending.owner {
 			t.Errorf("%s: prep expected %+v, the tree has %+v", c.name, pending, now)
 		}
 		if len(d.prep.pending.nodes) > 0 {

@@ -18,7 +18,7 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	if !*longFlag {
 		rounds = 1
 	}
-	e := newTroupe(t, 3, 1, "syncLimit=50").startAll()
+	e := newTroupe(t, 3, 1, "syncLimit=50", "keeper.compatible=true").startAll()
 	looked := make([]int64, len(e.servers))
 	for i := range looked {
 		looked[i] = e.looked(i)
@@ -26,7 +26,7 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	var clients sync.WaitGroup
 	for i := range e.servers {
 		clients.Go(func() {
-			source := actortest.NewRequests(uint64(i), longest)
+			source := actortest.NewRequests(uint64(i), longest).WithKeeper()
 			for range rounds { // a request may cause its session to be closed
 				w := sessionWire(t, e.address(i), 10*time.Second)
 				read := make(chan struct{})
