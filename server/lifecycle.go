@@ -31,6 +31,7 @@ func (s *Server) stop() {
 		s.stopSchedule()
 	}
 	s.recoveryWatch.Stop()
+	s.memory.Stop()
 	s.members.Close()
 	s.stopActor(s.calls)
 	s.stopActor(s.loopbackListener)

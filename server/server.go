@@ -30,6 +30,7 @@ import (
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/loopback"
 	"github.com/troupekeeper/troupe/server/members"
@@ -80,6 +81,7 @@ type Server struct {
 	board        *cluster.StatusBoard // what the peer and its roles tell; nil on a server that runs alone
 	members      *members.Calls       // what the members of an ensemble ask each other for operators
 	backups      *backup.Service
+	memory       *memory.Monitor
 	schedule     *backup.Schedule // nil unless backup.dir is set
 	stopSchedule func()
 
@@ -153,6 +155,7 @@ func New(o Options) (*Server, error) {
 		s.board = &cluster.StatusBoard{}
 	}
 	s.members = members.New(s.callOptions())
+	s.limitMemory()
 	return s, nil
 }
 
@@ -215,6 +218,7 @@ func (s *Server) start() (err error) {
 	}
 	env := s.environment()
 	env.Auth, env.Audit = reg, s.audit
+	s.monitorMemory(env)
 	env.Clients = clients.Start(clients.Options{
 		Members: s.members, Runtime: s.runtime, View: s.view.Load, Status: env.Ensemble, Auth: reg, LocalSessions: s.options.LocalSessions,
 	})
@@ -260,13 +264,6 @@ func (s *Server) openStore() (err error) {
 	s.options.SnapSizeLimit = min(s.options.SnapSizeLimit, max(room/16, 1<<20))
 	return err
 }
-
-// connLoops is how many goroutines read from clients, cut their bytes into requests and write to them; 0: the one of the
-// stages does. With two processors that is the cheapest: what comes in goes to the log, or back to the client, without
-// waking anybody. With more of them, system calls and parsing run beside the stages.
-func connLoops(processors int) int { return min(max(processors-3, 0)/2, maxConnLoops) }
-
-const maxConnLoops = 4
 
 func (s *Server) startRuntime() {
 	loops, stop := engine.NewLoops(connLoops(runtime.GOMAXPROCS(0)))

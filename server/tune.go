@@ -1,17 +1,21 @@
 package server
 
 import (
+	"math"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
 // TuneRuntime fits Go's runtime to a process that does nothing but serve; Main does so, and troupe serve. It leaves alone
-// what the operator has decided, by GOGC or GOMAXPROCS. A program that has other things to do knows better itself.
+// what the operator has decided, by GOGC, GOMEMLIMIT or GOMAXPROCS. A program that has other things to do knows better itself.
 func TuneRuntime() {
 	tuneMemory()
+	tuneSoftLimit()
 	tuneProcessors()
 }
 
@@ -25,6 +29,13 @@ func tuneProcessors() {
 	}
 }
 
+// connLoops is how many goroutines read from clients, cut their bytes into requests and write to them; 0: the one of the
+// stages does. With two processors that is the cheapest: what comes in goes to the log, or back to the client, without
+// waking anybody. With more of them, system calls and parsing run beside the stages.
+func connLoops(processors int) int { return min(max(processors-3, 0)/2, maxConnLoops) }
+
+const maxConnLoops = 4
+
 // How much garbage may collect before a collection, relative to what lives. The tree is most of what lives and holds
 // few pointers, so a collection costs about the same whatever the tree's size, and garbage of a fixed number of bytes is right. With a
 // small heap that would be several times what lives, hence the greatest percentage; the least is there because it is a whole number.
@@ -33,6 +44,18 @@ const (
 	gcPercentMost  = 800
 	gcFloorBytes   = 32 << 20
 )
+
+// softLimitPercent is the share of the system's memory at which the garbage collector runs regardless of GOGC. The rest is for memory that
+// Go does not count, such as the binary and socket buffers.
+const softLimitPercent = 90
+
+// tuneSoftLimit makes the garbage collector free memory before the system kills the process. It keeps a limit that the operator has set.
+func tuneSoftLimit() {
+	available := memory.Available()
+	if available > 0 && os.Getenv("GOMEMLIMIT") == "" && debug.SetMemoryLimit(-1) == math.MaxInt64 {
+		debug.SetMemoryLimit(available / 100 * softLimitPercent)
+	}
+}
 
 // tuneMemory keeps the percentage right as the heap grows, unless the operator has decided (GOGC).
 func tuneMemory() {

@@ -116,6 +116,7 @@ type Metrics struct {
 	StartLoadMs, StartReplayMs atomic.Int64
 	StartReplayed              atomic.Int64
 	WritesRejectedDisk         Counter
+	WritesRejectedMemory       Counter
 	DiskFull                   atomic.Bool
 	LocalSessions              atomic.Int64 // how many there are at the moment
 	dropProbability            atomic.Uint64

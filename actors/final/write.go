@@ -1,6 +1,7 @@
 package final
 
 import (
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -177,6 +178,12 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	}
 	if c == nil {
 		return
+	}
+	if forKeeper, ok := stage.RejectedForMemory(outcome); ok {
+		f.metrics.WritesRejectedMemory.Inc()
+		if r.Keeper {
+			outcome = &forKeeper
+		}
 	}
 	if outcome.Err == messages.ErrNotReadOnly && !f.readOnly {
 		f.metrics.WritesRejectedDisk.Inc()

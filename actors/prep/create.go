@@ -61,6 +61,9 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
+	if code := p.chargeMemory(r, path, &record{}, &record{exists: true, acl: acl, owner: txn.Owner, data: len(q.Data)}); code != messages.ErrOK {
+		return nil, code
+	}
 	p.enterCreate(txn, parentPath, &parent)
 	return txn, messages.ErrOK
 }

@@ -70,6 +70,7 @@ func (p *Processor) enterDelete(path string, node *record) {
 	up.pzxid = p.zxid
 	p.pending.set(parentPath, up, p.zxid)
 	p.pending.bury(path, node)
+	p.creditMemory(path, node)
 	p.pending.set(path, record{}, p.zxid)
 	p.pending.countEphemeral(node.owner, path, -1)
 	p.chargeQuota(path, -1, -int64(node.data))

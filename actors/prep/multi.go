@@ -20,6 +20,7 @@ func (p *Processor) multi(r *messages.Request, ops []jute.MultiOp) (messages.Txn
 	mark := p.pending.begin()
 	txn := &messages.MultiTxn{Ops: make([]messages.MultiOp, 0, len(ops))}
 	size := messages.TxnSize(txn)
+	growing := 0
 	for i := range ops {
 		grown, code := p.appendOp(r, &ops[i], txn.Ops)
 		if code == messages.ErrOK {
@@ -33,6 +34,11 @@ func (p *Processor) multi(r *messages.Request, ops []jute.MultiOp) (messages.Txn
 			return nil, multiResults(len(ops), i, code), code
 		}
 		txn.Ops = grown
+		growing = p.firstGrowing(growing, i)
+	}
+	if code := p.checkMemory(r); code != messages.ErrOK {
+		p.pending.end(mark, false)
+		return nil, multiResults(len(ops), growing, code), code
 	}
 	p.pending.end(mark, true)
 	return txn, nil, messages.ErrOK

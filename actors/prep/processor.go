@@ -41,6 +41,7 @@ type Processor struct {
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
 	overLimit      func(r *messages.Request, err error)       // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
+	memory         memoryLedger
 	endings        []ending
 	firstPuts      map[messages.SessionID]messages.Zxid // see countsChild
 	timeClose      func() (ended func())                // measures how long closing a session takes; may be nil
@@ -80,6 +81,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 // Applied removes the changes up to zxid from the overlay of pending changes, after the tree has applied them.
 func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 	p.inFlight.applied(zxid)
+	p.memory.applied(zxid)
 	if e := p.ensemble; e != nil && e.changing <= zxid {
 		e.changing = 0
 	}
@@ -166,6 +168,7 @@ func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	}
 	p.last = p.zxid
 	p.inFlight.add(len(encoded))
+	p.memory.propose(p.zxid)
 	if p.proposals == nil {
 		p.proposals = make([]messages.Proposal, 0, engine.BatchCap(p.lastBatch, 1))
 	}
@@ -175,6 +178,10 @@ func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 // reject completes a request without a transaction. The result is routed to the client's server.
 func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results []messages.ErrCode) {
 	rejection := messages.Completion{Origin: r.Origin, Ticket: r.Ticket, After: p.last, Err: code, Results: results}
+	p.memory.request = growth{}
+	if code == messages.ErrOutOfMemory && r.Op != messages.OpRejected {
+		p.rejectForMemory(r, &rejection)
+	}
 	if r.Op == messages.OpRejected {
 		if stageCode, _ := stage.RejectedAs(r); stageCode == code { // the checks in admit take precedence over the stage
 			rejection.Rejection = stage.RejectionOf(r)

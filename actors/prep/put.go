@@ -133,6 +133,9 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	node := newRecord(create, p.zxid, q.Ctime)
 	node.version, node.aversion, node.creates = q.Version, q.Aversion, q.Creates64()
 	parent.pzxid = p.zxid
+	if code := p.chargeMemory(r, q.Path, old, &node); code != messages.ErrOK {
+		return nil, code
+	}
 	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, growth.count, growth.bytes)
@@ -176,6 +179,9 @@ func (p *Processor) putChange(
 		&messages.SetACLTxn{Path: q.Path, ACL: q.ACL, Version: q.Aversion},
 		&messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}))
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(body)); code != messages.ErrOK {
+		return nil, code
+	}
+	if code := p.chargeMemory(r, q.Path, node, &record{exists: true, acl: q.ACL, owner: node.owner, data: len(q.Data)}); code != messages.ErrOK {
 		return nil, code
 	}
 	p.time = p.putTime(node.owner, q.Mtime)

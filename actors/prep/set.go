@@ -21,7 +21,11 @@ func (p *Processor) setData(r *messages.Request, q *jute.SetDataRequest) (messag
 	if code != messages.ErrOK {
 		return nil, code
 	}
+	old := node
 	node.version, node.data, node.mzxid, node.mtime = version, len(q.Data), p.zxid, p.time
+	if code := p.chargeMemory(r, q.Path, &old, &node); code != messages.ErrOK {
+		return nil, code
+	}
 	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: version}, messages.ErrOK
@@ -50,7 +54,11 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
+	old := node
 	node.aversion, node.acl = version, acl
+	if code := p.chargeMemory(r, q.Path, &old, &node); code != messages.ErrOK {
+		return nil, code
+	}
 	p.pending.set(q.Path, node, p.zxid)
 	return txn, messages.ErrOK
 }

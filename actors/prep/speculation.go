@@ -76,6 +76,7 @@ func (p *Processor) withdraw(t savepoint) {
 	p.pending.withdraw()
 	p.last, p.epoch, p.endings = t.last, t.epoch, t.endings
 	p.inFlight.withdraw()
+	p.memory.withdraw(t.last)
 	if p.ensemble != nil {
 		*p.ensemble = t.ensemble
 	}

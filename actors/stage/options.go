@@ -193,6 +193,8 @@ type PrepOptions struct {
 	// their paths (maxEphemeralBytesPerSession). Zero means no limit.
 	MaxEphemerals     int
 	MaxEphemeralBytes int64
+	// MemoryLimit returns the size of the tree in bytes above which writes may not grow it. A nil function or the result 0 means no limit.
+	MemoryLimit func() int64
 	// MaxTxn is the maximum size in bytes of a transaction or a write request. Zero means messages.MaxTxnBytes.
 	MaxTxn int
 	// MaxEnded is the maximum size in bytes of the paths in one CloseSessionTxn. Zero means 8 MiB.

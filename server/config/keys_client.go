@@ -84,6 +84,10 @@ var limitsGroup = &keyGroup{
 			"Size in bytes above which a request counts toward largeRequestMaxBytes. -1 disables the limit on large requests.").raise(1, "-1"),
 		keyCount("maxWatchesPerConnection", "1000000", 0, func(c *Config) any { return &c.Limits.WatchesPerConnection },
 			"Maximum number of watches per connection. Every 256 bytes of a watch's path count as one additional watch. 0 means unlimited.").ours(),
+		keyText("maxTreeMemory", "40%", func(c *Config) any { return &c.Limits.TreeMemory },
+			"Size of the tree in memory above which writes that grow it are rejected: a size such as `8GiB`, a percentage of the available "+
+				"memory, or `off`. The available memory is the lowest of the machine's memory, the cgroup's limit and `GOMEMLIMIT`. An "+
+				"ensemble uses the lowest limit of its voters.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
 			"Maximum total size in bytes of the output that is buffered for slow clients, across all connections. Above this limit, the "+
 				"connections with the most buffered output are closed.").

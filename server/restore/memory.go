@@ -8,27 +8,27 @@ import (
 	"net/http"
 	"os"
 	"runtime/metrics"
-	"strconv"
 	"strings"
 
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
 // LoadUpload builds the tree of an uploaded backup that is stored in a temporary file. A small compressed file can expand to any size,
 // so LoadUpload fails as soon as the contents exceed the available memory.
 func LoadUpload(fsys disk.FS, name string) (*tree.Tree, file.Info, error) {
-	return loadWithin(fsys, name, availableMemory(os.DirFS("/"), readRuntimeMemory()))
+	return loadWithin(fsys, name, availableMemory(os.DirFS("/"), memory.System(), readRuntimeMemory()))
 }
 
-func loadWithin(fsys disk.FS, name string, memory int64) (*tree.Tree, file.Info, error) {
+func loadWithin(fsys disk.FS, name string, bytes int64) (*tree.Tree, file.Info, error) {
 	r, err := file.Open(fsys, name)
 	if err != nil {
 		return nil, file.Info{}, problem(http.StatusBadRequest, AboutSent(err, name))
 	}
-	r.Limit(memory)
+	r.Limit(bytes)
 	t, info, err := r.Tree(name, nil)
 	switch {
 	case errors.Is(err, snapshot.ErrTooLarge):
@@ -52,9 +52,9 @@ func readRuntimeMemory() runtimeMemory {
 	return runtimeMemory{live: live, reusable: max(held-live, 0)}
 }
 
-// availableMemory estimates how many more bytes this process can use, given the machine's free memory and the limit of its container.
+// availableMemory estimates how many more bytes this process can use, given the machine's free memory and the system's limit (0 if unknown).
 // It returns math.MaxInt64 on a system that reports neither. GOMEMLIMIT is ignored, because a process can exceed it.
-func availableMemory(root fs.FS, own runtimeMemory) int64 {
+func availableMemory(root fs.FS, limit int64, own runtimeMemory) int64 {
 	available := int64(math.MaxInt64)
 	text, _ := fs.ReadFile(root, "proc/meminfo") // exists only on Linux
 	for line := range strings.Lines(string(text)) {
@@ -63,11 +63,8 @@ func availableMemory(root fs.FS, own runtimeMemory) int64 {
 			available = kib<<10 + own.reusable
 		}
 	}
-	for _, name := range []string{"sys/fs/cgroup/memory.max", "sys/fs/cgroup/memory/memory.limit_in_bytes"} {
-		text, _ := fs.ReadFile(root, name) // at most one of them exists
-		if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
-			available = min(available, max(limit-own.live, 0))
-		}
+	if limit > 0 {
+		available = min(available, max(limit-own.live, 0))
 	}
 	return available
 }

@@ -37,12 +37,15 @@ func TestUploadMustFitIntoMemoryAfterDecompression(t *testing.T) {
 
 func TestAvailableMemory(t *testing.T) {
 	machine := &fstest.MapFile{Data: []byte("MemTotal:  9 kB\nMemAvailable:    4 kB\n")}
-	for want, root := range map[int64]fstest.MapFS{
+	for want, c := range map[int64]struct {
+		root  fstest.MapFS
+		limit int64
+	}{
 		math.MaxInt64: {},
-		4096 + 10:     {"proc/meminfo": machine, "sys/fs/cgroup/memory.max": {Data: []byte("max\n")}},
-		2000 - 100:    {"proc/meminfo": machine, "sys/fs/cgroup/memory.max": {Data: []byte("2000\n")}},
+		4096 + 10:     {fstest.MapFS{"proc/meminfo": machine}, 9 << 10},
+		2000 - 100:    {fstest.MapFS{"proc/meminfo": machine}, 2000},
 	} {
-		if got := availableMemory(root, runtimeMemory{live: 100, reusable: 10}); got != want {
+		if got := availableMemory(c.root, c.limit, runtimeMemory{live: 100, reusable: 10}); got != want {
 			t.Errorf("%d bytes, want %d", got, want)
 		}
 	}

@@ -62,6 +62,7 @@ func Assess(q Question, answers []Answer) *Report {
 			a.resources(m)
 		}
 	}
+	a.memory()
 	a.stages()
 	a.otherServers()
 	a.backups()

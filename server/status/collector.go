@@ -187,6 +187,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 		MemoryBytes: memoryBytes(), Certificates: []Certificate{},
 	}
 	f.LogFull = env.Runtime.Metrics.DiskFull.Load()
+	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
 	f.Stages, _ = c.stages()
 	c.identity(f)
 	if env.SecureAddress != nil {

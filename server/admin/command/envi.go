@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
 // enviCommand describes the process and its machine. The keys are ZooKeeper's, those about Java included, because
@@ -68,7 +69,7 @@ func (r enviResult) text(w *bytes.Buffer) {
 func megabytes(n uint64) string { return fmt.Sprintf("%dMB", n>>20) }
 
 // memoryBytes is what the process has from the system, what of it is free for its use, and how much it may take: its
-// own limit (GOMEMLIMIT) or else the machine's memory.
+// own limit (GOMEMLIMIT) or else the system's.
 func memoryBytes() (free, limit, total uint64) {
 	samples := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/free:bytes"},
@@ -83,22 +84,7 @@ func memoryBytes() (free, limit, total uint64) {
 	if l := debug.SetMemoryLimit(-1); l < none {
 		return free, uint64(l), total
 	}
-	return free, max(machineMemory(), total), total
-}
-
-// machineMemory is 0 where the system doesn't tell in a file.
-func machineMemory() (bytes uint64) {
-	text, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		var kib uint64
-		if _, err := fmt.Sscanf(line, "MemTotal: %d kB", &kib); err == nil {
-			return kib << 10
-		}
-	}
-	return 0
+	return free, max(uint64(memory.System()), total), total
 }
 
 // osName writes the system's name as Java does.

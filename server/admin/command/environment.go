@@ -29,6 +29,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/memory"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/recovery"
 	"github.com/troupekeeper/troupe/server/restore"
@@ -53,6 +54,7 @@ type Environment struct {
 	View          func() *actors.View                     // nil while nothing is served
 	Sizes         func() (snapshots, logs int64)          // bytes on disk
 	DiskFree      func() (int64, error)                   // bytes where the transaction log lies
+	MemoryLimit   func() memory.Limit                     // of the tree; may be nil
 	LastSnap      func() (messages.Zxid, time.Time, bool) // see persistence.Store.LastSnapshot
 	ClientAddress func() string                           // host:port
 	SecureAddress func() string                           // the same for the port for TLS, "": there is none; may be nil
@@ -184,6 +186,8 @@ type TreeFacts struct {
 	Zxid                        messages.Zxid
 	Nodes, Ephemerals, Sessions int64
 	Bytes                       int64
+	Memory                      int64        // see tree.Tree.MemorySize
+	Limit                       memory.Limit // the limit that applies to Memory
 }
 
 // Tree reads the numbers about the tree; all are 0 while nothing is served.
@@ -195,9 +199,12 @@ func (env *Environment) Tree() (f TreeFacts) {
 	v.Tree.Read(func(t *tree.Tree) {
 		f = TreeFacts{
 			Zxid: t.LastZxid(), Nodes: int64(t.NodeCount()), Ephemerals: int64(t.EphemeralCount()),
-			Sessions: int64(t.SessionCount()), Bytes: t.DataSize(),
+			Sessions: int64(t.SessionCount()), Bytes: t.DataSize(), Memory: t.MemorySize(),
 		}
 	})
+	if env.MemoryLimit != nil {
+		f.Limit = env.MemoryLimit()
+	}
 	return f
 }
 

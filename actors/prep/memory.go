@@ -1,0 +1,152 @@
+package prep
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// The memory limit applies to the tree's accounted size plus the estimated growth of the transactions that are proposed but not applied.
+// Only prep enforces it: a committed transaction is always applied, whatever the limit of the server that applies it.
+//
+// A reserve above the limit keeps locks, elections and service discovery working. Small ephemeral nodes may use all of it. Small
+// containers, which recipes create as parents, and the write that crosses the limit may use the first half.
+
+const (
+	reserveShare = 20      // the reserve is the limit divided by this number
+	maxSmallNode = 4 << 10 // bytes; larger nodes may not use the reserve
+)
+
+// growth is a change of the tree's size in bytes, by the kind of node that causes it.
+type growth struct{ ordinary, container, ephemeral int64 }
+
+func (g growth) total() int64 { return g.ordinary + g.container + g.ephemeral }
+
+func (g growth) plus(o growth) growth {
+	return growth{g.ordinary + o.ordinary, g.container + o.container, g.ephemeral + o.ephemeral}
+}
+
+// memoryLedger tracks the growth that the tree does not show yet.
+type memoryLedger struct {
+	request   growth // of the request that is being validated
+	unapplied int64  // sum of proposals
+	proposals engine.FIFO[proposedGrowth]
+}
+
+type proposedGrowth struct {
+	zxid  messages.Zxid
+	bytes int64
+}
+
+// propose assigns the growth of the current request to its transaction.
+func (l *memoryLedger) propose(zxid messages.Zxid) {
+	if bytes := l.request.total(); bytes != 0 {
+		l.proposals.Add(proposedGrowth{zxid, bytes})
+		l.unapplied += bytes
+	}
+	l.request = growth{}
+}
+
+// applied removes the proposals up to zxid.
+func (l *memoryLedger) applied(zxid messages.Zxid) {
+	for l.proposals.Len() > 0 && l.proposals.First().zxid <= zxid {
+		l.unapplied -= l.proposals.First().bytes
+		l.proposals.Drop(1)
+	}
+}
+
+// withdraw removes the proposals after zxid.
+func (l *memoryLedger) withdraw(zxid messages.Zxid) {
+	items := l.proposals.Items()
+	n := len(items)
+	for ; n > 0 && items[n-1].zxid > zxid; n-- {
+		l.unapplied -= items[n-1].bytes
+	}
+	l.proposals.Cut(n)
+}
+
+// nodeGrowth returns the growth if the node at path changes from the state old to the state next. Either may be a node that does not exist.
+func (p *Processor) nodeGrowth(path string, old, next *record) growth {
+	if p.opts.MemoryLimit == nil {
+		return growth{}
+	}
+	name := len(messages.BaseName(path))
+	var before, after int64
+	if old.exists {
+		before = tree.NodeMemory(name, old.data, old.owner)
+	}
+	if next.exists {
+		after = tree.NodeMemory(name, next.data, next.owner) + p.pending.tree.ACLGrowth(old.acl, next.acl)
+	}
+	switch {
+	case !next.exists || after > maxSmallNode:
+	case next.owner.IsEphemeral():
+		return growth{ephemeral: after - before}
+	case next.owner == messages.ContainerOwner:
+		return growth{container: after - before}
+	}
+	return growth{ordinary: after - before}
+}
+
+// chargeMemory adds the change of a node to the current request, and returns an error code if the limit does not allow the request. It
+// must be the last check of an operation. The operations of a multi are checked together, by a call of checkMemory after the last one.
+func (p *Processor) chargeMemory(r *messages.Request, path string, old, next *record) messages.ErrCode {
+	p.memory.request = p.memory.request.plus(p.nodeGrowth(path, old, next))
+	if p.pending.inMulti {
+		return messages.ErrOK
+	}
+	return p.checkMemory(r)
+}
+
+// creditMemory subtracts a deleted node from the growth of the current request.
+func (p *Processor) creditMemory(path string, node *record) {
+	p.memory.request = p.memory.request.plus(p.nodeGrowth(path, node, &record{}))
+}
+
+// checkMemory returns an error code if the limit does not allow the growth of the current request. The code is ErrOutOfMemory, which
+// rejectForMemory replaces before the result leaves prep.
+func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
+	g := p.memory.request
+	if g.total() <= 0 || fromServer(r) {
+		return messages.ErrOK
+	}
+	t, limit := p.pending.tree, p.opts.MemoryLimit()
+	p.memory.applied(t.LastZxid()) // the tree can be ahead of the last call of Applied
+	used, reserve := t.MemorySize()+p.memory.unapplied, limit/reserveShare
+	excess := used + g.total() - limit
+	allowed := false
+	switch {
+	case limit == 0:
+		allowed = true
+	case g.ordinary > 0:
+		allowed = used < limit && excess <= reserve/2
+	case g.ordinary+g.container > 0:
+		allowed = excess <= reserve/2
+	default: // the second condition keeps some locks available in a tree that is far above a newly set limit
+		allowed = excess <= reserve || int64(t.EphemeralCount())*maxSmallNode+max(p.memory.unapplied, 0)+g.total() <= reserve
+	}
+	if allowed {
+		return messages.ErrOK
+	}
+	return messages.ErrOutOfMemory
+}
+
+// rejectForMemory gives a rejection by the memory limit the form in which it travels to the client's server, and reports it.
+func (p *Processor) rejectForMemory(r *messages.Request, c *messages.Completion) {
+	stage.RejectForMemory(c)
+	if p.overLimit != nil {
+		p.overLimit(r, fmt.Errorf("%w: the limit is %s", stage.ErrMemoryLimit, messages.FormatSize(p.opts.MemoryLimit())))
+	}
+}
+
+// firstGrowing remembers the first operation of a multi after which the multi has grown the tree for the rest of its operations. That
+// operation is reported as the failed one. The arguments are the result so far and the index of the operation that was just validated.
+func (p *Processor) firstGrowing(first, validated int) int {
+	if p.memory.request.total() <= 0 {
+		return validated + 1
+	}
+	return first
+}

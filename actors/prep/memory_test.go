@@ -1,0 +1,171 @@
+package prep
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+const testMemoryLimit = 200 << 10
+
+func newMemoryKit(t *testing.T) (*kit, *int64) {
+	limit := int64(testMemoryLimit)
+	return newKit(t, stage.PrepOptions{MemoryLimit: func() int64 { return limit }, Keeper: stage.NewKeeper(true)}), &limit
+}
+
+func sizedCreate(path string, size int, flags int32) jute.CreateRequest {
+	return jute.CreateRequest{Path: path, Data: make([]byte, size), ACL: actortest.OpenACL(), Flags: flags}
+}
+
+func (d *kit) createSized(op messages.OpCode, path string, size int, flags int32) messages.ErrCode {
+	d.t.Helper()
+	q := sizedCreate(path, size, flags)
+	return d.code(op, q.Append(nil, op))
+}
+
+// fillMemory creates nodes of 1000 bytes until one is rejected, without applying them, and returns how many were accepted.
+func (d *kit) fillMemory(op messages.OpCode, prefix string, flags int32) int {
+	d.t.Helper()
+	for n := range 1000 {
+		switch code := d.createSized(op, fmt.Sprintf("%s%03d", prefix, n), 1000, flags); code {
+		case messages.ErrOK:
+		case messages.ErrQuotaExceeded:
+			return n
+		default:
+			d.t.Fatal(code)
+		}
+	}
+	d.t.Fatal("no create was rejected")
+	return 0
+}
+
+func TestMemoryLimitCountsEachProposalOnce(t *testing.T) {
+	d, _ := newMemoryKit(t)
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	d.apply()
+	if size := d.tree.MemorySize(); size < testMemoryLimit || size > testMemoryLimit+3000 {
+		t.Errorf("the tree takes %d bytes with a limit of %d", size, testMemoryLimit)
+	}
+	for i := range 10 {
+		d.delete(fmt.Sprintf("/n%03d", i), -1)
+	}
+	// The tree applies the deletes before prep is notified.
+	applyUnnoticed(d)
+	if n := d.fillMemory(messages.OpCreate, "/m", 0); n < 9 || n > 10 {
+		t.Errorf("10 deletes made room for %d nodes", n)
+	}
+}
+
+func applyUnnoticed(d *kit) {
+	original := d.prep
+	d.prep = New(stage.PrepOptions{}, original.auth, 0, nil)
+	d.applyWaiting()
+	d.prep = original
+}
+
+func TestWritesAtTheMemoryLimit(t *testing.T) {
+	const full, ok = messages.ErrQuotaExceeded, messages.ErrOK
+	d, limit := newMemoryKit(t)
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	d.apply()
+	setACL := func(acl []messages.ACL) messages.ErrCode {
+		q := jute.SetACLRequest{Path: "/n001", ACL: acl, Version: -1}
+		return d.code(messages.OpSetACL, q.Append(nil))
+	}
+	put := jute.PutRequest{Path: "/put", ACL: actortest.OpenACL(), Mode: jute.PutNew}
+	_, putResult := d.validate(messages.Request{
+		Conn: 1, Op: messages.OpPut, Body: put.Append(nil), Identities: []messages.Identity{{Scheme: messages.SchemeSuper}},
+	})
+	own := sizedCreate("/own", 10, 0)
+	_, ownResult := d.validate(messages.Request{Op: messages.OpCreate, Body: own.Append(nil, messages.OpCreate)})
+	if putResult == nil || putResult.Err != full || ownResult != nil {
+		t.Errorf("a put: %v; the server's own write: %v", putResult, ownResult)
+	}
+	d.openSession(kitSession + 1)
+	for _, c := range []struct {
+		name      string
+		got, want messages.ErrCode
+	}{
+		{"create", d.create("/new", 0), full},
+		{"create an existing node", d.create("/n000", 0), messages.ErrNodeExists},
+		{"createIfNotExists", d.createSized(messages.OpCreateIfNotExists, "/new", 0, 0), full},
+		{"createIfNotExists of an existing node", d.createSized(messages.OpCreateIfNotExists, "/n000", 0, 0), ok},
+		{"larger value", d.set("/n000", strings.Repeat("x", 1001), -1), full},
+		{"value of the same size", d.set("/n000", strings.Repeat("x", 1000), 0), ok},
+		{"smaller value", d.set("/n000", strings.Repeat("x", 999), 1), ok},
+		{"new ACL", setACL(messages.WorldACL(messages.PermAdmin)), full},
+		{"ACL of another node", setACL(messages.WorldACL(messages.PermRead)), ok},
+		{"large ephemeral", d.createSized(messages.OpCreate, "/large", 5000, stage.FlagEphemeral), full},
+		{"small ephemeral", d.create("/lock", stage.FlagEphemeral), ok},
+		{"container", d.createSized(messages.OpCreateContainer, "/locks", 0, stage.FlagContainer), ok},
+		{"delete", d.delete("/n002", -1), ok},
+		{"another delete", d.delete("/n003", -1), ok},
+		{"create after the deletes", d.create("/new", 0), ok},
+		{"value far above the limit", d.set("/new", strings.Repeat("x", 20_000), -1), full},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s: %v, want %v", c.name, c.got, c.want)
+		}
+	}
+	*limit = 0
+	if code := d.set("/new", strings.Repeat("x", 20_000), -1); code != ok {
+		t.Errorf("without a limit: %v", code)
+	}
+}
+
+func TestMultiIsLimitedByItsNetGrowth(t *testing.T) {
+	d, _ := newMemoryKit(t)
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	multi := func(size int) *messages.Completion {
+		_, rejection := d.validate(messages.Request{Conn: 1, Op: messages.OpMulti, Body: jute.AppendMulti(nil, []jute.MultiOp{
+			{Op: messages.OpCheck, Record: jute.PathVersion{Path: "/n000", Version: -1}},
+			{Op: messages.OpCreate, Record: sizedCreate("/m000", size, 0)},
+			{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/n000", Version: -1}},
+		})})
+		return rejection
+	}
+	c := multi(1100)
+	if c == nil || !slices.Equal(c.Results, []messages.ErrCode{0, messages.ErrQuotaExceeded, messages.ErrRuntimeInconsistency}) {
+		t.Fatalf("a multi that grows the tree: %+v", c)
+	}
+	if keeper, ok := stage.RejectedForMemory(c); !ok || keeper.Err != messages.ErrOutOfMemory || keeper.Results[1] != messages.ErrOutOfMemory {
+		t.Errorf("the result for ClickHouse: %+v", keeper)
+	}
+	if c := multi(1000); c != nil {
+		t.Errorf("a multi that replaces a node: %+v", c)
+	}
+}
+
+func TestReserveForEphemeralsIsBounded(t *testing.T) {
+	d, limit := newMemoryKit(t)
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	containers := d.fillMemory(messages.OpCreateContainer, "/c", stage.FlagContainer)
+	ephemerals := d.fillMemory(messages.OpCreate, "/e", stage.FlagEphemeral)
+	d.apply()
+	if size := d.tree.MemorySize(); containers == 0 || ephemerals == 0 || size > testMemoryLimit*106/100 {
+		t.Errorf("%d containers and %d ephemerals, %d bytes", containers, ephemerals, size)
+	}
+	d.code(messages.OpCloseSession, nil)
+	d.apply()
+	d.openSession(kitSession)
+	*limit /= 2
+	if n := d.fillMemory(messages.OpCreate, "/e", stage.FlagEphemeral); n == 0 || n > 5 {
+		t.Errorf("%d ephemerals in a tree of twice the limit", n)
+	}
+}
+
+func TestWithdrawnProposalsTakeNoMemory(t *testing.T) {
+	d, _ := newMemoryKit(t)
+	before := d.prep.speculate()
+	first := d.fillMemory(messages.OpCreate, "/n", 0)
+	d.prep.withdraw(before)
+	if second := d.fillMemory(messages.OpCreate, "/n", 0); second != first {
+		t.Errorf("%d nodes fit after %d were withdrawn", second, first)
+	}
+}

@@ -1,0 +1,41 @@
+package config
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+)
+
+// minTreeMemory is the lowest limit in bytes. A lower number is most likely a percentage or a size whose unit is missing.
+const minTreeMemory = 1 << 20
+
+// TreeMemoryBytes returns the limit that TreeMemory specifies for a process that may use the given bytes of memory. It returns 0 if there
+// is no limit, or if the value is invalid, which loading a configuration reports.
+func (l *Limits) TreeMemoryBytes(available int64) int64 {
+	bytes, _ := parseTreeMemory(l.TreeMemory, available)
+	return bytes
+}
+
+func parseTreeMemory(text string, available int64) (int64, error) {
+	if text == "0" || strings.EqualFold(text, "off") {
+		return 0, nil
+	}
+	if number, ok := strings.CutSuffix(text, "%"); ok {
+		if percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64); err == nil && percent > 0 && percent <= 100 {
+			return int64(float64(available) * percent / 100), nil
+		}
+	} else if bytes, err := humanize.ParseBytes(text); err == nil && bytes >= minTreeMemory && bytes <= math.MaxInt64 &&
+		!strings.Contains(text, ",") { // the library would read 1,5GiB as 15GiB
+		return int64(bytes), nil
+	}
+	return 0, errors.New("invalid limit; allowed: a size of at least 1MiB such as 8GiB, a percentage up to 100% such as 40%, or off")
+}
+
+func (l *loader) validateTreeMemory() {
+	if _, err := parseTreeMemory(l.cfg.Limits.TreeMemory, 0); err != nil {
+		l.fail("maxTreeMemory", err.Error())
+	}
+}
