@@ -76,3 +76,13 @@ func TestReadOnlyServerRejectsLinearizableReads(t *testing.T) {
 		t.Errorf("commit %v, prep %v, completed %v", commits, preps, completed)
 	}
 }
+
+// A leader of an earlier release would treat an unknown operation as a failed write.
+func TestLinearizableListingAsksWithKnownOperation(t *testing.T) {
+	p := newMember()
+	p.Requests(linearizableBatch(messages.OpListWithOptions))
+	commits, preps, _ := sent(t, p)
+	if len(commits) != 1 || commits[0].Op != messages.OpListWithOptions || len(preps) != 1 || !preps[0].Op.Known() || !preps[0].Fresh {
+		t.Errorf("the commit processor got %v, and prep got %v", commits, preps)
+	}
+}
