@@ -119,7 +119,7 @@ func (r rawRecord) Append(dst []byte) []byte { return append(dst, r...) }
 func (m *member) hasSnapshot() error {
 	var names []string
 	var err error
-	m.host().do(func() { names, err = filepath.Glob(filepath.Join(m.dataDir(), "snapshots", "snapshot.*")) })
+	m.host().do(func() { names, err = filepath.Glob(filepath.Join(m.dataDir(), "troupe", "snapshots", "snapshot.*")) })
 	if err == nil && len(names) < 2 {
 		return fmt.Errorf("%v has the snapshots %v", m, names)
 	}
