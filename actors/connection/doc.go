@@ -12,5 +12,6 @@
 //   - No actor blocks on a socket. The server stops reading from a client that does not read its replies. All pending output shares one
 //     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed.
 //   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
+//   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).
 //   - A connection removes itself from the connection table before it reports that it has closed.
 package connection

@@ -23,7 +23,7 @@ const translateTurn = 256 << 10
 // receivingRequests is how many requests of the maximum size ClickHouse's connections may be receiving at the same time. Their total
 // may always reach minReceivingBudget bytes.
 const (
-	receivingRequests  = 8
+	receivingRequests  = 16
 	minReceivingBudget = 64 << 20
 )
 

@@ -63,7 +63,7 @@ var limitsGroup = &keyGroup{
 	keys: []*keyRow{
 		keyMeasure("jute.maxbuffer", "1048575", unitBytes, 1, func(c *Config) any { return &c.Limits.FrameMax },
 			"Maximum size of a request in bytes. For larger requests, see oversizedRequests. Clients have a separate limit with the same name."),
-		keyMeasure("keeper.maxRequestSize", "33554432", unitBytes, 1024, func(c *Config) any { return &c.Limits.KeeperFrameMax },
+		keyMeasure("keeper.maxRequestSize", "16777216", unitBytes, 1024, func(c *Config) any { return &c.Limits.KeeperFrameMax },
 			"Maximum size in bytes of a request from ClickHouse, with keeper.compatible. If only jute.maxbuffer is set, that limit applies to "+
 				"ClickHouse too.").upTo(128 << 20).ours(),
 		keyWord("oversizedRequests", "close", []string{"close", "error"}, func(c *Config) any { return &c.Limits.Oversized },

@@ -1,0 +1,67 @@
+package e2e_test
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+func setRootData(size int) []byte {
+	return jute.AppendInt(jute.AppendBuffer(jute.AppendString(nil, "/"), bytes.Repeat([]byte{'x'}, size)), -1)
+}
+
+func TestOversizedRequestIsAnsweredInOrderAndLogged(t *testing.T) {
+	t.Parallel()
+	s := startSecure(t, with("oversizedRequests", "error"))
+	w := sessionWire(t, s.ClientAddress(), 30*time.Second)
+	for xid, size := range []int{1, 2 << 20, 2} {
+		w.write(requestFrame(int32(xid), messages.OpSetData, setRootData(size)))
+	}
+	for xid, want := range []messages.ErrCode{messages.ErrOK, messages.ErrBadArguments, messages.ErrOK} {
+		frame, err := w.frame()
+		d := jute.NewDecoder(frame)
+		if h := jute.DecodeReplyHeader(&d); err != nil || h.Xid != int32(xid) || h.Err != want {
+			t.Fatalf("reply %d: got %+v, %v; want the code %v", xid, h, err, want)
+		}
+	}
+	if want := `"op":"setData","path":"/","size":2097173,"limit":1048575`; !s.book.has(want) {
+		t.Errorf("the log lacks %s:\n%s", want, s.book.tail(10))
+	}
+}
+
+// TestClickHouseSendsLargeRequestsOverTLS uses 64-bit xids and tracing, and more input than a connection translates in one turn.
+func TestClickHouseSendsLargeRequestsOverTLS(t *testing.T) {
+	t.Parallel()
+	const xid, size = 1<<40 + 7, 3 << 20
+	s := startSecure(t, with("keeper.compatible", "true"))
+	w, err := dialSecure(t, s.SecureClientAddress(), s.settings(s.by, "clickhouse"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	request := func(xid int64, op messages.OpCode, body []byte) []byte {
+		header := jute.AppendInt(jute.AppendLong(jute.AppendInt(nil, int32(12+len(body))), xid), int32(op))
+		return slices.Concat(header, body, []byte("\x01id\n1\n\n0\n"))
+	}
+	connect := jute.ConnectRequest{ProtocolVersion: 12, Timeout: 30_000, Password: make([]byte, 16), HasReadOnly: true, ReadOnly: true}
+	w.write(slices.Concat(slices.Insert(jute.AppendBuffer(nil, connect.Append(nil)), 8, 1, 0),
+		request(xid, messages.OpSetData, setRootData(size)),
+		request(xid+1, messages.OpGetData, (&jute.PathWatch{Path: []byte("/")}).Append(nil))))
+	if _, err := w.frame(); err != nil {
+		t.Fatal(err)
+	}
+	for i, minSize := range []int{0, size} {
+		frame, err := w.frame()
+		d := jute.NewDecoder(frame)
+		if got, _, code := d.Long(), d.Long(), d.Int(); err != nil || got != xid+int64(i) || code != 0 || len(frame) < minSize {
+			t.Fatalf("reply %d: xid %#x, code %d, %d bytes, %v", i, got, code, len(frame), err)
+		}
+	}
+
+	plain := sessionWire(t, s.ClientAddress(), 30*time.Second)
+	plain.write(requestFrame(1, messages.OpSetData, setRootData(size)))
+	plain.mustEnd("a large request from a ZooKeeper client")
+}
