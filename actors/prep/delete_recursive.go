@@ -11,7 +11,7 @@ import (
 
 // maxRemovalBytes limits the total size of the deletes that the recursive removals of one request produce. All other writes wait while
 // they are validated and applied, so the client's own limit is not enough.
-const maxRemovalBytes = 32 << 20
+const maxRemovalBytes = 16 << 20
 
 // removeRecursive validates the removal of a subtree and appends its deletes to dst. A missing node is not an error.
 func (p *Processor) removeRecursive(
