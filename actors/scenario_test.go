@@ -126,6 +126,16 @@ func (s *scene) ask(t *testing.T, c *client, words []string) {
 		c.ask(messages.OpExists, getRequest(path, watch))
 	case "children":
 		c.ask(messages.OpGetChildren, getRequest(path, watch))
+	case "list": // the flags are the filter
+		q := jute.ListRequest{Path: []byte(path), Watch: watch, Filter: jute.ListFilter(create.Flags), WithData: true}
+		c.ask(messages.OpFilteredListWithStats, q.Append(nil, messages.OpFilteredListWithStats))
+	case "descendants":
+		c.ask(messages.OpListRecursive, (&jute.ListRequest{Path: []byte(path), Limit: removal.Limit}).Append(nil, messages.OpListRecursive))
+	case "multiread": // the data and the children of this path
+		q := jute.PathWatch{Path: []byte(path), Watch: watch}
+		c.ask(messages.OpMultiRead, jute.AppendMulti(nil, []jute.MultiOp{
+			{Op: messages.OpGetData, Record: q}, {Op: messages.OpGetChildren, Record: q},
+		}))
 	case "addwatch":
 		c.ask(messages.OpAddWatch, mode.Append(nil))
 	case "move": // a multi: delete this path, create another one
@@ -192,6 +202,12 @@ func describeFrame(f frameIn) string {
 		list := d.Strings()
 		sort.Strings(list)
 		return fmt.Sprintf("%s: %v", text, list)
+	case messages.OpFilteredListWithStats, messages.OpListRecursive:
+		reply := jute.DecodeListReply(&d, f.op)
+		return fmt.Sprintf("%s: %v %q", text, reply.Names, reply.Data)
+	case messages.OpMultiRead:
+		first := jute.DecodeMultiHeader(&d)
+		return fmt.Sprintf("%s: the first part is [%v %d]", text, first.Op, int32(first.Err))
 	case messages.OpMulti:
 		for _, r := range jute.DecodeMultiResults(&d) {
 			text += fmt.Sprintf(" [%v %d]", r.Op, int32(r.Err))

@@ -22,22 +22,43 @@ func NewRequests(seed uint64, limit int) *Requests {
 	return &Requests{rand: rand.New(rand.NewPCG(seed, 3)), limit: limit}
 }
 
-// WithKeeper adds ClickHouse Keeper's writes to the mix and returns g.
+// WithKeeper adds ClickHouse Keeper's operations to the mix and returns g.
 func (g *Requests) WithKeeper() *Requests {
 	g.keeper = true
 	return g
 }
 
-var keeperKinds = []messages.OpCode{
-	messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove,
+var (
+	keeperWrites = []messages.OpCode{
+		messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove,
+	}
+	// keeperReads are the reads that only Keeper allows in a multiRead.
+	keeperReads = []messages.OpCode{
+		messages.OpExists, messages.OpGetChildren2,
+		messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions,
+	}
+)
+
+// kind picks one of the operations. With Keeper's operations, it occasionally replaces a write or a read with one of those.
+func (g *Requests) kind(kinds []messages.OpCode) messages.OpCode {
+	op := kinds[g.rand.IntN(len(kinds))]
+	switch {
+	case !g.keeper || g.rand.IntN(4) > 0:
+		return op
+	case op.IsWrite():
+		return keeperWrites[g.rand.IntN(len(keeperWrites))]
+	}
+	return keeperReads[g.rand.IntN(len(keeperReads))]
 }
 
-// kind picks one of the operations or, occasionally, one of Keeper's writes.
-func (g *Requests) kind(kinds []messages.OpCode) messages.OpCode {
-	if g.keeper && kinds[0].IsWrite() && g.rand.IntN(5) == 0 {
-		kinds = keeperKinds
+// listRequest builds the record of one of Keeper's listings. Some combinations of its options are invalid.
+func (g *Requests) listRequest(size int) jute.ListRequest {
+	flag := func() bool { return g.rand.IntN(3) == 0 }
+	paths := []string{g.path(size), g.path(30), messages.RootPath, messages.KeeperPath}
+	return jute.ListRequest{
+		Version: 1 + g.rand.Int32N(2), Path: []byte(paths[g.rand.IntN(len(paths))]), Watch: flag(), Filter: jute.ListFilter(g.rand.IntN(3)),
+		WithStat: flag(), WithData: flag(), Recursive: flag(), Limit: g.rand.Uint32N(10), Shuffle: flag(), StartAfter: g.text(g.rand.IntN(2)),
 	}
-	return kinds[g.rand.IntN(len(kinds))]
 }
 
 // requestKinds lists the client operations to generate. Repeating an entry makes it more frequent.
@@ -108,6 +129,8 @@ func RecordOf(op jute.MultiOp) []byte {
 		return r.Append(nil)
 	case jute.PathWatch:
 		return r.Append(nil)
+	case jute.ListRequest:
+		return r.Append(nil, op.Op)
 	}
 	panic("cannot generate a request for " + op.Op.String())
 }
@@ -130,6 +153,8 @@ func (g *Requests) record(op messages.OpCode, size int) any {
 		return r
 	case messages.OpSetData:
 		return jute.SetDataRequest{Path: g.path(30), Data: []byte(g.text(size)), Version: -1}
+	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+		return g.listRequest(size)
 	case messages.OpRemoveRecursive:
 		return jute.RemoveRecursiveRequest{Path: g.path(30), Limit: uint32(g.rand.IntN(10) - 1)}
 	case messages.OpCheckStat:
