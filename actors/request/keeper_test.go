@@ -13,7 +13,9 @@ func TestKeeperWritesAreForwardedOnlyIfAllMembersSupportThem(t *testing.T) {
 	create := jute.MultiOp{
 		Op: messages.OpCreateIfNotExists, Record: jute.CreateRequest{Path: "/e", ACL: actortest.OpenACL(), Flags: stage.FlagEphemeral},
 	}
-	bodies := map[messages.OpCode][]byte{create.Op: actortest.RecordOf(create), messages.OpMulti: jute.AppendMulti(nil, []jute.MultiOp{create})}
+	bodies := map[messages.OpCode][]byte{
+		create.Op: actortest.RecordOf(create), messages.OpMulti: jute.AppendMulti(nil, []jute.MultiOp{create}),
+	}
 	for op, body := range bodies {
 		p, id, _ := newMemberWithLocal(t, true)
 		p.keeper = stage.NewKeeper(true)
