@@ -9,6 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -68,6 +70,14 @@ func actorOptions(c *config.Config, words []string) stage.Options {
 		o.SessionServer = messages.ServerID(c.Ensemble.MyID)
 	}
 	return o
+}
+
+// fourLetterWords returns the words that the client port recognizes, whether or not the whitelist allows them.
+func fourLetterWords(c *config.Config) []string {
+	if c.Client.KeeperCompatible {
+		return append(command.Words(), admin.KeeperWords()...)
+	}
+	return command.Words()
 }
 
 func connOptions(c *config.Config, words []string) stage.ConnOptions {

@@ -141,7 +141,7 @@ func New(o Options) (*Server, error) {
 		o: o, config: o.Config, log: o.Log, started: time.Now(),
 		failed: make(chan error, 1), ready: make(chan struct{}),
 	}
-	s.options = actorOptions(o.Config, command.Words())
+	s.options = actorOptions(o.Config, fourLetterWords(o.Config))
 	active, err := o.Config.ActiveStages(o.Stages)
 	if err != nil {
 		return nil, err
@@ -225,7 +225,7 @@ func (s *Server) start() (err error) {
 	if s.admin, err = admin.Start(env, s.feed); err != nil {
 		return err
 	}
-	if s.commands, err = s.runtime.System.Root.SpawnNamed(admin.NewFourLetterWords(env), "commands"); err != nil {
+	if s.commands, err = s.runtime.System.Root.SpawnNamed(s.admin.FourLetterWords(), "commands"); err != nil {
 		return err
 	}
 	return s.startRole(reg)
@@ -279,8 +279,8 @@ func (s *Server) environment() *command.Environment {
 	env := &command.Environment{
 		Config: s.config, Runtime: s.runtime, View: s.view.Load, ClientAddress: s.ClientAddress,
 		SecureAddress: s.SecureClientAddress, Handshakes: s.client.handshakes.Running,
-		Board:    s.board,
-		Keeper:   s.options.Keeper,
+		Board:  s.board,
+		Keeper: s.options.Keeper, KeeperFlags: s.options.KeeperFlags,
 		Members:  s.members,
 		Backups:  s.backups,
 		Restores: s.restores(s.backups),

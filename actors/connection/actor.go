@@ -369,6 +369,9 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 		case slotCommands:
 			a.rt.Metrics.PacketsReceived.Inc()
 			a.stats.Received.Add(1)
+			ids, local := a.core.identities, engine.LocalAddress(a.transport)
+			a.stats.Identities.Store(&ids) // some words require a role
+			a.stats.Local.Store(&local)
 			ctx.Send(a.links.Commands, s.Msg)
 		case slotNotice:
 			a.notice(s.Msg)

@@ -44,6 +44,8 @@ type ConnStats struct {
 
 	// Identities are who the client is: its address, then what it has proved. The slice is frozen; nil: it hasn't sent anything.
 	Identities atomic.Pointer[[]messages.Identity]
+	// Local is the server's end of the connection, as ip:port. It is nil unless the client has sent a four-letter word.
+	Local atomic.Pointer[string]
 }
 
 // Reset is the effect of the four-letter word crst on each connection.
@@ -164,4 +166,11 @@ func (t *ConnTable) WantsReasons(id messages.ConnID) bool {
 	defer t.mu.RUnlock()
 	e, ok := t.conns[id]
 	return ok && e.Stats != nil && e.Stats.Reasons.Load()
+}
+
+// Stats returns the statistics of a connection, or nil if it has closed.
+func (t *ConnTable) Stats(id messages.ConnID) *ConnStats {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.conns[id].Stats
 }

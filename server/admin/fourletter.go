@@ -12,23 +12,30 @@ import (
 
 // NewFourLetterWords makes the actor that answers four-letter words. It waits for other actors' answers and may look at the
 // disk, so it has a goroutine to itself.
-func NewFourLetterWords(env *command.Environment) *actor.Props {
+func NewFourLetterWords(env *command.Environment) *actor.Props { return wordProps(env, nil) }
+
+func wordProps(env *command.Environment, server *Server) *actor.Props {
+	running := make(chan struct{}, maxKeeperWords)
 	return env.Runtime.PinnedProps("commands", func() actor.Actor {
-		return &wordActor{env: env, log: env.Runtime.Log.With().Str("component", "commands").Logger()}
+		return &wordActor{env: env, server: server, running: running, log: env.Runtime.Log.With().Str("component", "commands").Logger()}
 	})
 }
 
 // wordActor is the front end of the four-letter words.
 type wordActor struct {
-	env *command.Environment
-	log zerolog.Logger
+	env     *command.Environment
+	log     zerolog.Logger
+	server  *Server       // runs Keeper's words; nil if there are none
+	running chan struct{} // has an element for each of Keeper's words in progress
 }
 
 // Receive implements actor.Actor.
 func (a *wordActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *messages.FourLetterWord:
-		a.answer(m)
+		if !a.answerKeeperWord(m) {
+			a.answer(m)
+		}
 	case *actor.Started, *actor.Stopping, *actor.Stopped, *actor.Restarting, engine.Drained:
 	default:
 		a.env.Runtime.Metrics.Unexpected.Inc()
@@ -43,10 +50,13 @@ const wordChunk = 8192
 // close the connection.
 func (a *wordActor) answer(m *messages.FourLetterWord) {
 	text := []byte("the command failed; see the server log\n")
-	defer func() {
-		a.env.Runtime.Metrics.PacketsSent.Add(int64(len(text)+wordChunk-1) / wordChunk)
-		a.env.Runtime.SendToConn(m.Conn, &messages.Output{Conn: m.Conn, Frames: text, Close: true})
-	}()
+	defer func() { a.reply(m.Conn, text) }()
 	who := auth.PeerIdentity(auth.Peer{Remote: a.env.Runtime.Conns.Remote(m.Conn)})
 	text = command.AnswerWordTo(a.env, command.Operator{Address: who.ID, IDs: []messages.Identity{who}}, m.Word, m.Argument)
+}
+
+// reply sends the text and closes the connection.
+func (a *wordActor) reply(conn messages.ConnID, text []byte) {
+	a.env.Runtime.Metrics.PacketsSent.Add(int64(len(text)+wordChunk-1) / wordChunk)
+	a.env.Runtime.SendToConn(conn, &messages.Output{Conn: conn, Frames: text, Close: true})
 }

@@ -90,6 +90,8 @@ type Environment struct {
 
 	// Keeper reports whether ClickHouse Keeper's extensions are enabled. It may be nil.
 	Keeper *stage.Keeper
+	// KeeperFlags is stage.Options.KeeperFlags. It must be set if Keeper is enabled.
+	KeeperFlags func() []byte
 
 	// Stages are the custom and built-in stages that are enabled on this server, in the configured order.
 	Stages []custom.Active

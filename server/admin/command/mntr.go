@@ -33,7 +33,7 @@ func (mntrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	if s, ok := env.member(); ok {
 		f = append(f, field{"peer_state", s.State.String() + " - " + s.Phase.String()})
 	}
-	f = append(f, numbers...)
+	f = append(append(f, numbers...), env.mntrKeeper()...)
 	sources := env.mntrSources()
 	for _, k := range mntrCounters {
 		f = append(f, field{k.key, k.value(sources)})

@@ -32,6 +32,25 @@ func (env *Environment) mntrMember() fields {
 	}...)
 }
 
+// mntrKeeper returns the gauges that ClickHouse Keeper has in addition to ZooKeeper's, or nil without the setting keeper.compatible.
+func (env *Environment) mntrKeeper() fields {
+	if !env.Keeper.Enabled() {
+		return nil
+	}
+	_, size := env.Store.NewestSnapshot()
+	f := fields{{"latest_snapshot_size", size}}
+	if s, ok := env.member(); ok && s.State == messages.Leading {
+		followers := 0
+		for _, l := range s.Learners {
+			if !l.Observer {
+				followers++
+			}
+		}
+		f = append(f, field{"followers", followers})
+	}
+	return f
+}
+
 // proposalSizes are -1 before the first proposal.
 func proposalSizes(s cluster.Status) responseSizes {
 	p := s.Proposals

@@ -3,6 +3,7 @@ package probes
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"time"
@@ -27,6 +28,7 @@ const (
 	processCall    = "process"     // returns process
 	restartCall    = "restart"     // takes restartRequest, returns process
 	moveLeaderCall = "move-leader" // takes and returns Move
+	zxidCall       = "zxid"        // returns the last applied zxid
 )
 
 // New creates a server's Prober and registers its handlers for calls from other members.
@@ -39,7 +41,27 @@ func New(env *command.Environment) *Prober {
 	handle(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
 	handle(env.Members, restartCall, func(ctx context.Context, o restartRequest) (any, error) { return p.restartSelf(ctx, o) })
 	handle(env.Members, moveLeaderCall, func(ctx context.Context, m Move) (any, error) { return p.moveLeader(ctx, m) })
+	handle(env.Members, zxidCall, func(context.Context, struct{}) (any, error) { return p.appliedZxid() })
 	return p
+}
+
+// LeaderZxid returns the zxid of the last transaction that this server's leader has applied. A standalone server returns its own.
+func (p *Prober) LeaderZxid(ctx context.Context) (messages.Zxid, error) {
+	s, member := p.env.Ensemble()
+	if !member || s.State == messages.Leading {
+		return p.appliedZxid()
+	}
+	if s.State == messages.Looking || s.Following != nil {
+		return 0, errors.New("no member is known to be the leader")
+	}
+	return members.Ask[messages.Zxid](ctx, p.env.Members, s.Leader, zxidCall, nil)
+}
+
+func (p *Prober) appliedZxid() (messages.Zxid, error) {
+	if view := p.env.View(); view != nil {
+		return view.Tree.LastZxid(), nil
+	}
+	return 0, errors.New("the server is not serving requests")
 }
 
 // handle registers a handler for the named call. The arguments and the result are JSON documents.
