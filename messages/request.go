@@ -14,7 +14,7 @@ type Request struct {
 	Origin     ServerID   // the learner whose client asks; 0: of this server
 	Local      bool       // the session is known to the origin alone; nothing of it is in the tree
 	Fresh      bool       // it must see all that was acknowledged before it came, wherever that was
-	Keeper     bool       `msgpack:"-"` // the client knows ClickHouse Keeper's reply forms and error codes; set only on the client's own server
+	Keeper     bool       `msgpack:"-"` // the client knows ClickHouse Keeper's protocol; set only on the client's own server
 	Received   int64      // monotonic microseconds at which the frame was read, for latencies
 }
 

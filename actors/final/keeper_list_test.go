@@ -99,7 +99,8 @@ func (m listModel) answer(k *readsKit, op messages.OpCode, q *jute.ListRequest) 
 
 func TestListingsAgreeWithModel(t *testing.T) {
 	ops := []messages.OpCode{
-		messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions, messages.OpListWithOptions,
+		messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive,
+		messages.OpListWithOptions, messages.OpListWithOptions,
 	}
 	for seed := range uint64(6) {
 		k, r := newReadsKit(t), rand.New(rand.NewPCG(seed, 1))

@@ -51,8 +51,8 @@ func (f *Processor) keeperRead(c *connState, r *messages.Request, d *jute.Decode
 			return false
 		}
 		f.singleRead(c, r, asListRequest(jute.DecodePathWatch(d)), d.Err())
-	case messages.OpGetACL:
-		return f.virtualACL(c, r)
+	case messages.OpGetACL, messages.OpGetAllChildrenNumber:
+		return f.describeVirtual(c, r)
 	default:
 		return false
 	}
@@ -86,8 +86,8 @@ func (f *Processor) singleRead(c *connState, r *messages.Request, q jute.ListReq
 	s.end()
 }
 
-// virtualACL answers a getACL of a virtual node, and reports whether the request is one.
-func (f *Processor) virtualACL(c *connState, r *messages.Request) bool {
+// describeVirtual answers a getACL or getAllChildrenNumber if its node is virtual, and reports whether it did.
+func (f *Processor) describeVirtual(c *connState, r *messages.Request) bool {
 	e, found := f.lookup(r, []byte(jute.PeekPath(r.Body)))
 	if !found || e.virtual == nil {
 		return false
@@ -97,7 +97,11 @@ func (f *Processor) virtualACL(c *connState, r *messages.Request) bool {
 		return true
 	}
 	start, stat := f.ok(c, r), e.stat()
-	c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, messages.WorldACL(messages.PermRead)), &stat)
+	if r.Op == messages.OpGetACL {
+		c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, messages.WorldACL(messages.PermRead)), &stat)
+	} else {
+		c.pending.Frames = jute.AppendInt(c.pending.Frames, stat.NumChildren) // no virtual node has grandchildren
+	}
 	f.end(c, r, start)
 	return true
 }

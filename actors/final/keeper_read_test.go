@@ -145,6 +145,8 @@ func TestKeeperNodes(t *testing.T) {
 		k.want([]any{string(results[0].Value), results[0].Stat, len(results[1].Names)}, []any{"2", messages.Stat{DataLength: 1}, 5})
 		_, d := k.call(messages.OpGetACL, jute.AppendString(nil, "/keeper"))
 		k.want(jute.DecodeACLReply(d).ACL, messages.WorldACL(messages.PermRead))
+		_, d = k.call(messages.OpGetAllChildrenNumber, jute.AppendString(nil, "/keeper"))
+		k.want(d.Int(), 5)
 	}
 	k.want(k.names("/"), "keeper zookeeper")
 	k.keeper = false

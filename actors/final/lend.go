@@ -47,7 +47,9 @@ func (f *Processor) childList(c *connState, n tree.Node) (list []byte, encoded b
 		return list, false
 	}
 	if list = f.encodeChildren(n); len(list) >= cacheAbove {
-		list = bytes.Clone(list)
+		if cap(list) <= maxScratch || cap(list)-len(list) > len(list)/8 { // the list is in the scratch buffer, or wastes memory
+			list = bytes.Clone(list)
+		}
 		f.lists.keep(n, list)
 	}
 	if len(list) >= lendAbove { // a shorter list is charged as part of the frames
@@ -86,7 +88,7 @@ const maxScratch = 2 << 20
 
 // encodeChildren encodes a node's list of children. The result is valid until the next call.
 func (f *Processor) encodeChildren(n tree.Node) []byte {
-	list := jute.AppendInt(f.scratch[:0], int32(n.NumChildren()))
+	list := jute.AppendInt(slices.Grow(f.scratch[:0], estimateList(n)), int32(n.NumChildren()))
 	n.EachChild(func(name []byte) {
 		if cap(list)-len(list) < 4+len(name) {
 			list = slices.Grow(list, len(list)+4+len(name)) // append alone would grow a large buffer in many small steps
@@ -97,4 +99,17 @@ func (f *Processor) encodeChildren(n tree.Node) []byte {
 		f.scratch = list
 	}
 	return list
+}
+
+// estimateList estimates the encoded size of a very long list from its first name, because siblings usually have names of the same length.
+// Growing the buffer would take longer than encoding the list. It returns 0 for a shorter list.
+func estimateList(n tree.Node) (size int) {
+	const minChildren, maxName = 64 << 10, 64
+	if n.NumChildren() >= minChildren {
+		n.Children(func(first tree.Node) bool {
+			size = 4 + n.NumChildren()*(4+min(first.NameLength(), maxName))
+			return false
+		})
+	}
+	return size
 }
