@@ -3,6 +3,7 @@ package final
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -148,7 +149,7 @@ func (c *connState) admitWalk(nowUs int64) bool {
 func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.nodes--
 	s.work -= len(path) / bytesPerWork
-	if !s.mayRead(n) {
+	if !s.mayRead(n) || s.wouldTruncate(n) {
 		s.seen++
 		s.walker.Skip()
 		if s.usage != nil {
@@ -192,6 +193,12 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	s.seen++
 	s.appendNode(path, n, &stat, data)
 	return s.hasBudget()
+}
+
+// wouldTruncate reports whether the walk is an export by an earlier release, which would silently cut the node's count of creates to 31
+// bits. That client is told that it cannot read the node.
+func (s *walkStep) wouldTruncate(n tree.Node) bool {
+	return !s.q.LongCreates && s.q.Data && s.q.ACL && n.Creates64() > math.MaxInt32
 }
 
 // hasBudget reports whether the step may visit another node.
@@ -241,7 +248,7 @@ func (s *walkStep) hasRoom(size int) bool {
 
 func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
 	dst := jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), false)
-	dst = jute.AppendInt(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), n.Creates())
+	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates64())
 	var acl []messages.ACL
 	if s.q.ACL {
 		acl = s.f.shownACL(s.r, n.ACL())

@@ -1,6 +1,10 @@
 package jute
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"math"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // This file defines the records of the Troupe extensions that scan large trees in small steps.
 
@@ -74,6 +78,8 @@ type WalkRequest struct {
 	// number of subtrees, and the Depth field limits how many levels below the first node their roots may be.
 	Usage       bool
 	Depth, Most int32
+	// LongCreates indicates that the client can read counts of creates above 2³¹-1. Earlier releases neither send nor read the field.
+	LongCreates bool
 }
 
 // Append appends the record.
@@ -84,7 +90,10 @@ func (r *WalkRequest) Append(dst []byte) []byte {
 	dst = AppendLong(AppendLong(AppendBool(dst, f.Ephemeral), int64(f.LeastBytes)), int64(f.MostBytes))
 	dst = AppendLong(AppendLong(dst, f.ChangedAfter), f.ChangedBefore)
 	dst = AppendBool(AppendBool(AppendBool(dst, r.Data), r.ACL), r.Usage)
-	return AppendInt(AppendInt(dst, r.Depth), r.Most)
+	if dst = AppendInt(AppendInt(dst, r.Depth), r.Most); r.LongCreates {
+		dst = AppendBool(dst, true)
+	}
+	return dst
 }
 
 // DecodeWalkRequest reads the record.
@@ -95,7 +104,7 @@ func DecodeWalkRequest(d *Decoder) WalkRequest {
 			Name: d.String(), Value: d.Buffer(), Owner: messages.SessionID(d.Long()), Ephemeral: d.Bool(),
 			LeastBytes: int(d.Long()), MostBytes: int(d.Long()), ChangedAfter: d.Long(), ChangedBefore: d.Long(),
 		},
-		Data: d.Bool(), ACL: d.Bool(), Usage: d.Bool(), Depth: d.Int(), Most: d.Int(),
+		Data: d.Bool(), ACL: d.Bool(), Usage: d.Bool(), Depth: d.Int(), Most: d.Int(), LongCreates: len(d.Rest()) > 0 && d.Bool(),
 	}
 }
 
@@ -110,13 +119,22 @@ type WalkReply struct {
 
 // WalkEntry is one node. If the client may not read it, only Path and Denied are set, and its descendants are skipped.
 type WalkEntry struct {
-	Path    string
-	Denied  bool
-	Stat    messages.Stat
-	Owner   messages.Owner
-	Creates int32
-	Data    []byte
-	ACL     []messages.ACL
+	Path          string
+	Denied        bool
+	Stat          messages.Stat
+	Owner         messages.Owner
+	Creates       int32
+	Data          []byte
+	ACL           []messages.ACL
+	ExcessCreates int64 // the part of the count above 2³¹-1; see messages.SplitCreates
+}
+
+// AppendWalkCreates appends a node's count of creates in the form that the request allows.
+func AppendWalkCreates(dst []byte, r *WalkRequest, count int64) []byte {
+	if r.LongCreates && (count > math.MaxInt32 || count == longCreates) {
+		return AppendLong(AppendInt(dst, longCreates), count)
+	}
+	return AppendInt(dst, int32(min(count, math.MaxInt32)))
 }
 
 // DecodeWalkReply reads the record.
@@ -127,6 +145,9 @@ func DecodeWalkReply(d *Decoder) WalkReply {
 		e := WalkEntry{Path: d.String(), Denied: d.Bool()}
 		if !e.Denied {
 			e.Stat, e.Owner, e.Creates = DecodeStat(d), messages.Owner(d.Long()), d.Int()
+			if e.Creates == longCreates {
+				e.Creates, e.ExcessCreates = messages.SplitCreates(d.Long())
+			}
 			e.ACL, e.Data = DecodeACL(d), d.Buffer()
 		}
 		r.Nodes = append(r.Nodes, e)

@@ -59,6 +59,9 @@ func (c *metricsCollector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- r.desc
 	}
 	describeStages(ch)
+	for _, d := range outlierDescs {
+		ch <- d
+	}
 	for _, d := range []*prometheus.Desc{
 		buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, busyDesc, ensembleInfoDesc, excludedDesc,
 	} {
@@ -108,6 +111,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	s.facts = c.env.Tree()
 	send(treeMetrics)
+	c.collectOutliers(ch)
 	if w, err := c.env.Watches(false); err == nil {
 		ch <- series(watchesDesc, prometheus.GaugeValue, float64(w.All))
 	}

@@ -114,19 +114,44 @@ func (c *Client) findCreated(ctx context.Context, path string, mode Mode) ([]str
 	if err != nil {
 		return nil, ignoreNoNode(err)
 	}
+	digits := sequenceDigits
+	mayBeLong := func(p string) bool { // it could end in a number with more than ten digits
+		suffix, ok := strings.CutPrefix(p, path)
+		n, err := strconv.ParseInt(suffix, 10, 64)
+		return ok && err == nil && n >= 1e10
+	}
+	if mode.sequential() && slices.ContainsFunc(paths, mayBeLong) {
+		if digits, err = c.maxSequenceDigits(ctx, parent); err != nil {
+			return nil, ignoreNoNode(err)
+		}
+	}
 	paths = slices.DeleteFunc(paths, func(p string) bool {
 		suffix, ok := strings.CutPrefix(p, path)
 		if !ok || !mode.sequential() {
 			return p != path
 		}
 		_, err := strconv.ParseInt(suffix, 10, 64) // the number is negative after the parent's counter has overflowed
-		return err != nil || len(strings.TrimPrefix(suffix, "-")) > sequenceDigits || len(suffix) < sequenceDigits
+		return err != nil || len(strings.TrimPrefix(suffix, "-")) > digits || len(suffix) < sequenceDigits
 	})
 	slices.Sort(paths)
 	return paths, nil
 }
 
-// sequenceDigits is the width of the number that the server appends to the name of a sequential node.
+// maxSequenceDigits returns the width of a parent's next sequence number, which can exceed sequenceDigits with keeper.compatible.
+func (c *Client) maxSequenceDigits(ctx context.Context, parent string) (int, error) {
+	digits := sequenceDigits
+	errFound := errors.New("stop after the first node")
+	err := c.Walk(ctx, parent, WalkOptions{}, func(w *Walked) error {
+		digits = max(digits, len(strconv.FormatInt(int64(w.Creates)+w.ExcessCreates, 10)))
+		return errFound
+	})
+	if errors.Is(err, errFound) {
+		err = nil
+	}
+	return digits, err
+}
+
+// sequenceDigits is the minimum width of the number that the server appends to the name of a sequential node.
 const sequenceDigits = 10
 
 // DeleteGuaranteed deletes a node of any version, and repeats the request until its outcome is known. A missing node counts as success.

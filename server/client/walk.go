@@ -34,6 +34,8 @@ type Walked struct {
 	Creates int32
 	Data    []byte         // set with WalkOptions.Data
 	ACL     []messages.ACL // set with WalkOptions.ACL
+	// ExcessCreates is the number of children created in addition to Creates, which stops at 2³¹-1. It needs keeper.compatible.
+	ExcessCreates int64
 }
 
 // Walk calls f for a node and all of its descendants that the user may read, depth first with parents before children. It stops at the
@@ -43,7 +45,7 @@ type Walked struct {
 // If the session moves to another server, the walk restarts there, but f is never called twice for the same node.
 func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*Walked) error) error {
 	w := visitedSet{seed: maphash.MakeSeed()}
-	q := jute.WalkRequest{Find: o.Find, Data: o.Data, ACL: o.ACL}
+	q := jute.WalkRequest{Find: o.Find, Data: o.Data, ACL: o.ACL, LongCreates: true}
 	err := c.steps(ctx, root, &q, func(restarted bool, r *jute.WalkReply) error {
 		if restarted {
 			w.remember()
@@ -60,7 +62,8 @@ func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*W
 				}
 				continue
 			}
-			if err := f(&Walked{Path: path, Stat: n.Stat, Owner: n.Owner, Creates: n.Creates, Data: n.Data, ACL: n.ACL}); err != nil {
+			found := &Walked{Path: path, Stat: n.Stat, Owner: n.Owner, Creates: n.Creates, ExcessCreates: n.ExcessCreates, Data: n.Data, ACL: n.ACL}
+			if err := f(found); err != nil {
 				return err
 			}
 		}

@@ -25,16 +25,21 @@ const keptPlaces = 8
 func candidates(shared *tree.Shared) (list []*candidate, all bool) {
 	byPath := map[string]*candidate{}
 	scanned := 0
+	next := map[string]int64{} // the next sequence numbers that may have more than ten digits, by parent
+	shared.Read(func(t *tree.Tree) {
+		for _, o := range t.HighCounts() {
+			next[o.Node.Path()] = o.Size
+		}
+	})
 	all = eachEphemeral(shared, func(session messages.SessionID, path string) bool {
 		if scanned++; scanned > maxEphemerals {
 			return false
 		}
-		name := messages.BaseName(path)
-		_, sequence, ok := splitSequence(name)
+		parent, name := messages.ParentPath(path), messages.BaseName(path)
+		_, sequence, ok := splitLongSequence(name, next[parent]+maxEphemerals) // the count may rise during the scan
 		if !ok {
 			return true
 		}
-		parent := messages.ParentPath(path)
 		c := byPath[parent]
 		if c == nil {
 			c = &candidate{path: parent}

@@ -178,7 +178,7 @@ func placesOf(node tree.Node, persistent bool) (places []Place, whole bool) {
 			return true
 		}
 		name := string(child.Name())
-		if _, sequence, ok := splitSequence(name); ok {
+		if _, sequence, ok := splitLongSequence(name, node.Creates64()); ok {
 			places = append(places, Place{Name: name, Sequence: sequence, Session: ID(stat.EphemeralOwner), CreatedMs: stat.Ctime})
 		}
 		return true

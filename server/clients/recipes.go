@@ -31,7 +31,7 @@ type Place struct {
 	Client *Client `json:"client"`
 }
 
-// sequenceDigits is the length of the sequence number that servers append to a name.
+// sequenceDigits is the minimum length of the sequence number that servers append to a name.
 const sequenceDigits = 10
 
 // splitSequence splits a name into its stem and sequence number. Clients choose arbitrary stems, so only the number determines the
@@ -48,6 +48,18 @@ func splitSequence(name string) (stem string, sequence int64, ok bool) {
 	}
 	sequence, _ = strconv.ParseInt(name[at:], 10, 64)
 	return name[:at], sequence, true
+}
+
+// splitLongSequence is splitSequence for numbers that may have more than ten digits. A stem may end in digits too, so the number is the
+// longest one that is below next, the parent's next sequence number.
+func splitLongSequence(name string, next int64) (stem string, sequence int64, ok bool) {
+	stem, sequence, ok = splitSequence(name)
+	for i := len(stem) - 1; ok && i >= 0 && name[i] >= '0' && name[i] <= '9'; i-- {
+		if longer, err := strconv.ParseInt(name[i:], 10, 64); err == nil && name[i] != '0' && longer < next {
+			stem, sequence = name[:i], longer
+		}
+	}
+	return stem, sequence, ok
 }
 
 // marks are the strings that client recipes put before the sequence number. Every lease node of a semaphore counts as held, because
@@ -95,7 +107,7 @@ func line(places []Place, acquiring ID) (recipe string) {
 	found := map[string]bool{}
 	owned := false
 	for i := range places {
-		stem, _, _ := splitSequence(places[i].Name)
+		stem, _, _ := splitLongSequence(places[i].Name, places[i].Sequence+1)
 		mark, shares := markOf(stem)
 		found[mark], places[i].Shares = true, shares
 		owned = owned || places[i].Session != 0

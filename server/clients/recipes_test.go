@@ -95,3 +95,13 @@ func TestNoSequence(t *testing.T) {
 		}
 	}
 }
+
+func TestLongSequenceNumbers(t *testing.T) {
+	for name, want := range map[string]int64{
+		"lock-9999999999": 9_999_999_999, "lock-10000000001": 10_000_000_001, "host70000000005": 5, "host710000000001": 10_000_000_001,
+	} {
+		if _, got, ok := splitLongSequence(name, 10_000_000_002); !ok || got != want {
+			t.Errorf("%s has the number %d, want %d", name, got, want)
+		}
+	}
+}

@@ -43,6 +43,10 @@ type Node struct {
 	// Later is the number of transactions since the value was written. It bounds the search of the log for the value's author. It is -1 if
 	// the value was written in an earlier epoch.
 	Later int64 `json:"later"`
+	// MadeExcess is the number of children created in addition to Made, which stops at 2³¹-1.
+	MadeExcess int64 `json:"made_excess,omitempty,string"`
+	// Warnings describe the limits of clients that the node approaches or exceeds.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Stat is a node's Stat with zxids and session ids as strings, because JavaScript rounds large numbers.
@@ -109,6 +113,7 @@ func (s *Service) node(r *Request) (any, error) {
 		n.Later = -1
 	}
 	n.Stat, n.Size, n.Data = statOf(stat), int(stat.DataLength), data
+	n.Warnings = s.status.NodeWarnings(path)
 	if r.URL.Query().Get("whole") == "" {
 		n.Data = data[:min(len(data), firstBytes)]
 	}
@@ -133,7 +138,7 @@ var errEnough = errors.New("stop after the first node")
 // addOwner adds the node's kind, TTL and sequence counter, which a Stat does not contain.
 func (n *Node) addOwner(ctx context.Context, c *client.Client) error {
 	err := c.Walk(ctx, n.Path, client.WalkOptions{}, func(w *client.Walked) error {
-		n.Made = w.Creates
+		n.Made, n.MadeExcess = w.Creates, w.ExcessCreates
 		switch {
 		case w.Owner.IsContainer():
 			n.Kind = "container"

@@ -352,7 +352,9 @@ func (c *Collector) report(ctx context.Context, inspect bool) *Report {
 			q.Members = c.env.Config.Ensemble.Membership
 		}
 	}
-	return Assess(q, c.gather(ctx, c.env.Members.IDs(), inspect))
+	r := Assess(q, c.gather(ctx, c.env.Members.IDs(), inspect))
+	r.Findings = append(r.Findings, c.outliers()...) // notes come last and do not change the verdict
+	return r
 }
 
 // recentContact reports whether the election link to a member was up within recoverAfter.

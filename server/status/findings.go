@@ -45,6 +45,9 @@ const (
 	ConsumerFailing  = "consumer_failing"
 	ConsumerBehind   = "consumer_behind"
 	ConsumerGap      = "consumer_gap"
+	LargeValue       = "large_value"
+	LongChildList    = "long_child_list"
+	HighSequence     = "high_sequence_number"
 )
 
 const (

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -76,6 +77,9 @@ var publicTexts = map[string]string{
 	ConsumerFailing:  "it has a stage that fails to process commits",
 	ConsumerBehind:   "it has a stage that is far behind",
 	ConsumerGap:      "it has a stage that has missed commits",
+	LargeValue:       "a value is near or above the clients' limit of 1 MiB",
+	LongChildList:    "a list of children is near or above the clients' limit of 1 MiB",
+	HighSequence:     "a sequence number is near or above 2^31",
 }
 
 // Overview returns the part of the report that a caller without a role may see.
@@ -87,6 +91,7 @@ func (r *Report) Overview() *Overview {
 	for _, f := range r.Findings {
 		a.Findings = append(a.Findings, r.public(f))
 	}
+	a.Findings = slices.CompactFunc(a.Findings, func(x, y Finding) bool { return x == y && x.Next == limitsCommand }) // one for all nodes
 	a.conclude()
 	o := &Overview{
 		Reduced: true, Verdict: r.Verdict, Summary: a.Summary, Time: r.Time, Asked: r.Asked, Leader: r.Leader, Voters: r.Voters,
@@ -106,7 +111,7 @@ func (r *Report) public(f Finding) Finding {
 	if !strings.HasPrefix(f.Next, "troupe ") || strings.Contains(f.Next, "/") {
 		f.Next = "troupe help troubleshooting"
 	}
-	if publicFindings[f.Code] {
+	if f.Path = ""; publicFindings[f.Code] {
 		return f
 	}
 	text, known := publicTexts[f.Code]

@@ -56,6 +56,8 @@ type Finding struct {
 	Member   messages.ServerID `json:"member"` // 0 for the whole ensemble or a standalone server
 	Text     string            `json:"text"`   // one sentence, without a period
 	Next     string            `json:"next"`   // the command to run next
+	// Path is the node that the finding is about. It is empty if there is none, or if the caller may not read the node.
+	Path string `json:"path,omitempty"`
 }
 
 // Member is a member of the ensemble, or a queried server that is not a member.

@@ -68,6 +68,7 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 func (c *Collector) Redact(ctx context.Context, r *Report) *Report {
 	visible := visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
 	shown := *r
+	shown.Findings = redactPaths(r.Findings, visible)
 	shown.Members = slices.Clone(r.Members)
 	for i := range shown.Members {
 		m := &shown.Members[i]

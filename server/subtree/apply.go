@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -47,13 +48,16 @@ type applier struct {
 	result Applied
 	guards bool // see supportsGuards
 	// missing maps a node's relative path to the difference between its count of created children at the source and at the destination.
-	missing map[string]int32
+	missing map[string]int64
+	wanted  map[string]int64 // the counts at the source, for the nodes in missing that exist at the destination
 }
 
 // Apply adds the missing nodes. Depending on the options, it also changes and deletes existing nodes, but only those that have not
 // changed since Compare. To resume after an interruption, call Compare again; identical nodes are skipped.
 func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
-	a := &applier{Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int32{}}
+	a := &applier{
+		Plan: p, o: o, w: writer{c: p.to.Client}, result: Applied{Path: p.Path}, missing: map[string]int64{}, wanted: map[string]int64{},
+	}
 	if p.Masked > 0 {
 		return a.result, ErrMasked
 	}
@@ -85,10 +89,10 @@ func (a *applier) node(ctx context.Context, n *Node) error {
 	if n.Owner.IsEphemeral() || now != nil && now.ephemeral {
 		return nil
 	}
-	if now != nil && n.Creates > now.creates {
-		a.missing[n.Path] = n.Creates - now.creates
+	if now != nil && n.creates() > now.creates {
+		a.missing[n.Path], a.wanted[n.Path] = n.creates()-now.creates, n.creates()
 	} else if now == nil && n.Creates > 0 && !a.Counters {
-		a.missing[n.Path] = n.Creates
+		a.missing[n.Path] = n.creates()
 	}
 	if now == nil {
 		a.countChild(n.Path)
@@ -119,8 +123,10 @@ func (a *applier) add(n *Node, path string) *write {
 	if a.Counters {
 		q := &jute.PutRequest{
 			Path: at, Data: n.Data, ACL: n.ACL, Owner: n.Owner, Ctime: n.Ctime, Mtime: n.Mtime, Version: n.Version, Aversion: n.Aversion,
-			Creates: n.Creates, Counted: a.isCounted(n),
+			Creates: n.Creates, ExcessCreates: n.ExcessCreates, Counted: a.isCounted(n),
 		}
+		done := r.done
+		r.done = func(err error) error { return done(explainExcess(err, n.creates())) }
 		r.op, r.record = messages.OpPut, q
 		r.settled = func(ctx context.Context) bool { return a.isPut(ctx, path, q) }
 		return r
@@ -243,7 +249,7 @@ func (a *applier) left(path string, err error) {
 func (a *applier) deleteSurplus(ctx context.Context) error {
 	for _, path := range a.surplus() {
 		full, now := a.to.at(path), a.now[path]
-		g := jute.Guard{Czxid: now.czxid, Version: now.version, Aversion: now.aversion, Creates: now.creates}
+		g := jute.Guard{Czxid: now.czxid, Version: now.version, Aversion: now.aversion, Creates: int32(now.creates & math.MaxInt32)}
 		if err := a.w.deleteSame(ctx, full, g, a.guards, a.count(full, &a.result.Deleted, 0)); err != nil {
 			return a.w.end(ctx, err)
 		}
@@ -254,7 +260,13 @@ func (a *applier) deleteSurplus(ctx context.Context) error {
 // raiseAll advances sequence counters so that sequential nodes continue with the source's numbers.
 func (a *applier) raiseAll(ctx context.Context) error {
 	for path, by := range a.missing {
-		err := raiseCreates(ctx, a.to.Client, a.to.at(path), by)
+		var err error
+		// Without keeper.compatible, creating children cannot take a count beyond 2³¹-1, but only a put reports that.
+		if a.Counters && (by > maxRaise || a.wanted[path] > math.MaxInt32) {
+			err = putCreates(ctx, a.to.Client, a.to.at(path), a.wanted[path])
+		} else {
+			err = raiseCreates(ctx, a.to.Client, a.to.at(path), by)
+		}
 		switch {
 		case err == nil, errors.Is(err, messages.ErrNoNode):
 		case ctx.Err() != nil, ignoreCode(err) != nil && !errors.Is(err, ErrCounter):

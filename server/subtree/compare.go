@@ -40,7 +40,7 @@ type Plan struct {
 type existing struct {
 	data, acl         digest
 	version, aversion int32
-	creates           int32
+	creates           int64
 	ctime             int64
 	czxid             messages.Zxid
 	ephemeral         bool
@@ -129,7 +129,7 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	}
 	return p.to.walk(ctx, true, func(w *client.Walked) error {
 		p.now[relative(path, w.Path)] = &existing{
-			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: creates(&w.Stat),
+			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: walkedCreates(w),
 			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
 		}
 		return nil
@@ -140,7 +140,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 	now := p.now[n.Path]
 	if now != nil {
 		now.stays = true
-		now.whole = now.ctime == n.Ctime && now.creates >= n.Creates
+		now.whole = now.ctime == n.Ctime && now.creates >= n.creates()
 	}
 	switch {
 	case n.Owner.IsEphemeral():

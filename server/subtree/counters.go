@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -46,7 +47,7 @@ const (
 // raiseCreates advances a node's count of created children, so that the next sequential child gets a name that was never used. It
 // creates and deletes children within one transaction, so they are counted but never visible. This works on every server for any user
 // who may create and delete children.
-func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) error {
+func raiseCreates(ctx context.Context, c *client.Client, path string, by int64) error {
 	if by > maxRaise {
 		return fmt.Errorf("%w, by %d", ErrCounter, by)
 	}
@@ -61,4 +62,23 @@ func raiseCreates(ctx context.Context, c *client.Client, path string, by int32) 
 		}
 	}
 	return nil
+}
+
+// putCreates raises a node's count of created children in one request, which only an administrator may send.
+func putCreates(ctx context.Context, c *client.Client, path string, count int64) error {
+	q := jute.PutRequest{Path: path, Mode: jute.PutCreates}
+	q.Creates, q.ExcessCreates = messages.SplitCreates(count)
+	_, err := c.Put(ctx, q)
+	if err == nil || errors.Is(err, messages.ErrNodeExists) { // the count is already high enough
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrCounter, explainExcess(err, count))
+}
+
+// explainExcess adds the cause and the remedy to the error of a put whose count of created children needs 64 bits.
+func explainExcess(err error, count int64) error {
+	if count <= math.MaxInt32 || !errors.Is(err, messages.ErrBadArguments) {
+		return err
+	}
+	return fmt.Errorf("%w: its next sequence number, %d, is beyond 2^31-1: set keeper.compatible=true on every member", err, count)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -20,7 +21,7 @@ type guarded struct {
 func (g *guarded) Append(dst []byte) []byte { return g.guard.Append(g.record.Append(dst)) }
 
 func guardOf(n *Node) jute.Guard {
-	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: n.Creates}
+	return jute.Guard{Czxid: n.Czxid, Version: n.Version, Aversion: n.Aversion, Creates: int32(n.creates() & math.MaxInt32)}
 }
 
 // supportsGuards reports whether the server supports guards. ZooKeeper closes the connection after the request, so supportsGuards also
@@ -66,7 +67,7 @@ func deletePinned(ctx context.Context, c *client.Client, path string, g jute.Gua
 	pinned := err == nil || errors.Is(err, messages.ErrNodeExists)
 	if pinned {
 		ops = append([]jute.MultiOp{client.DeleteOp(pin, -1)}, ops...)
-		g.Creates++
+		g.Creates = (g.Creates + 1) & math.MaxInt32
 	}
 	sent := false
 	err = repeat(ctx, c, func() error {

@@ -42,7 +42,7 @@ type nodeLine struct {
 	Kind    string    `json:"kind,omitempty"`
 	TTL     int64     `json:"ttl,omitempty"`     // for kind ttl, in milliseconds
 	Session string    `json:"session,omitempty"` // for kind ephemeral
-	Creates int32     `json:"creates,omitempty"`
+	Creates int64     `json:"creates,omitempty"`
 	Version int32     `json:"dataVersion,omitempty"`
 	Aver    int32     `json:"aclVersion,omitempty"`
 	Ctime   timestamp `json:"ctime,omitempty"`
@@ -90,8 +90,8 @@ func newNodeLine(n *Node) nodeLine {
 		acl[i] = a.String()
 	}
 	l := nodeLine{
-		Path: &path, ACL: &acl, Creates: n.Creates, Version: n.Version, Aver: n.Aversion, Ctime: timestamp(n.Ctime), Mtime: timestamp(n.Mtime),
-		Czxid: n.Czxid.String(),
+		Path: &path, ACL: &acl, Creates: n.creates(), Version: n.Version, Aver: n.Aversion, Ctime: timestamp(n.Ctime),
+		Mtime: timestamp(n.Mtime), Czxid: n.Czxid.String(),
 	}
 	switch {
 	case n.Data == nil:
@@ -153,7 +153,7 @@ func explainJSON(err error, length int) error {
 // node converts a line to a Node.
 func (l *nodeLine) node() (*Node, error) {
 	n := &Node{
-		ACL: messages.WorldACL(messages.PermAll), Creates: l.Creates, Version: l.Version, Aversion: l.Aver, Ctime: int64(l.Ctime),
+		ACL: messages.WorldACL(messages.PermAll), Version: l.Version, Aversion: l.Aver, Ctime: int64(l.Ctime),
 		Mtime: int64(max(l.Mtime, l.Ctime)),
 	}
 	if *l.Path != topPath {
@@ -163,10 +163,12 @@ func (l *nodeLine) node() (*Node, error) {
 				`without . or ..; "." alone is the exported node`, n.Path)
 		}
 	}
-	if n.Creates < 0 && n.Creates >= math.MinInt32/2 { // early releases exported a count of 2³⁰ or more as that count minus 2³¹
-		n.Creates &= math.MaxInt32
+	count := l.Creates
+	if count < 0 && count >= math.MinInt32/2 { // early releases exported a count of 2³⁰ or more as that count minus 2³¹
+		count &= math.MaxInt32
 	}
-	if n.Creates < 0 || n.Ctime < 0 || n.Mtime < 0 {
+	n.Creates, n.ExcessCreates = messages.SplitCreates(count)
+	if count < 0 || n.Ctime < 0 || n.Mtime < 0 {
 		return nil, errors.New("creates, ctime and mtime must not be negative")
 	}
 	var err error

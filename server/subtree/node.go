@@ -25,8 +25,12 @@ type Node struct {
 	Ctime, Mtime int64 // Unix milliseconds
 	Czxid        messages.Zxid
 
+	ExcessCreates int64 // the part of the number of children ever created above 2³¹-1; see messages.SplitCreates
+
 	keepACL bool // an existing node keeps its current ACL
 }
+
+func (n *Node) creates() int64 { return int64(n.Creates) + n.ExcessCreates }
 
 // Source provides the nodes of a subtree.
 type Source interface {
@@ -65,9 +69,10 @@ func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 	sorted := sorter{next: f}
 	err := p.walk(ctx, true, func(w *client.Walked) error {
 		n := Node{
-			Path: relative(p.Path, w.Path), Data: w.Data, ACL: w.ACL, Owner: w.Owner, Creates: creates(&w.Stat),
+			Path: relative(p.Path, w.Path), Data: w.Data, ACL: w.ACL, Owner: w.Owner,
 			Version: w.Stat.Version, Aversion: w.Stat.Aversion, Ctime: w.Stat.Ctime, Mtime: w.Stat.Mtime, Czxid: w.Stat.Czxid,
 		}
+		n.Creates, n.ExcessCreates = messages.SplitCreates(walkedCreates(w))
 		if w.Stat.EphemeralOwner != 0 {
 			n.Owner = messages.Owner(w.Stat.EphemeralOwner)
 		}
@@ -122,8 +127,16 @@ func relative(top, path string) string {
 // parentOf returns the relative path of a node's parent. The node must not be the top.
 func parentOf(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
-// creates returns the number of children that a node has ever had. Servers report cversion = 2*creates - numChildren.
+// creates returns the number of children that a node has ever had, modulo 2³¹. Servers report cversion = 2*creates - numChildren.
 func creates(s *messages.Stat) int32 { return int32(uint32(s.Cversion+s.NumChildren) / 2) }
+
+// walkedCreates returns the complete number of children that a node has ever had.
+func walkedCreates(w *client.Walked) int64 {
+	if w.ExcessCreates != 0 {
+		return int64(w.Creates) + w.ExcessCreates
+	}
+	return int64(creates(&w.Stat))
+}
 
 // digest is a hash of a node's data or ACL, used to compare nodes.
 type digest [16]byte

@@ -84,9 +84,10 @@ func (c contender) sees(m marker) bool {
 }
 
 // checkSequence rejects the numbers that a server assigns when its counter is exhausted. It then repeats the highest number, or assigns
-// negative ones, which other libraries sort before the holder's.
-func (c contender) checkSequence() error {
-	if c.sequence < 0 || c.sequence >= math.MaxInt32 {
+// negative ones, which other libraries sort before the holder's. Higher numbers come only from a server that counts in 64 bits.
+// The number that may repeat is rejected only for the caller's own node: the owner of any other such node gives up or comes later.
+func (c contender) checkSequence(own bool) error {
+	if c.sequence < 0 || own && c.sequence == math.MaxInt32 {
 		return fmt.Errorf("%w (child %s): delete the path when it has no children, which resets the counter", ErrSequenceOverflow, c.name)
 	}
 	return nil
@@ -108,7 +109,7 @@ func predecessor(own contender, children []string) (string, error) {
 			return "", fmt.Errorf("%w: child %s belongs to %s, which does not wait for %s; use one recipe and layout for each path",
 				ErrLayout, name, markerInfo[c.marker].user, markerInfo[own.marker].user)
 		}
-		if err := c.checkSequence(); err != nil {
+		if err := c.checkSequence(name == own.name); err != nil {
 			return "", err
 		}
 		conflicts := name != own.name && (!own.marker.shared() || !c.marker.shared())

@@ -54,7 +54,12 @@ func compareItems(a, b string) int {
 	key := func(name string) string {
 		return name[max(strings.IndexByte(name, '-'), strings.LastIndexByte(name, '|'))+1:]
 	}
-	return strings.Compare(key(a), key(b))
+	a, b = key(a), key(b)
+	stemA, stemB := strings.TrimRight(a, "0123456789"), strings.TrimRight(b, "0123456789")
+	if stemA == stemB && len(a) != len(b) { // a 64-bit counter has gained a digit
+		return len(a) - len(b)
+	}
+	return strings.Compare(a, b)
 }
 
 // Curator's framing is a version, then a marker, a length and the bytes for each message, and then an end marker.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -60,15 +61,31 @@ func (w *waitlist) awaitTurn(ctx context.Context, m marker, wait bool) (*Hold, e
 	if err != nil {
 		return nil, err
 	}
-	h, err := createHold(ctx, session, messages.JoinPath(w.path, m.newName()), client.EphemeralSequential, w.settings)
+	h, err := w.enqueue(ctx, session, m)
+	if err == nil && strings.HasSuffix(h.node, string(m)+lastShortSequence) { // the next number shows whether the counter continues
+		if err = h.abandon(nil); err == nil {
+			h, err = w.enqueue(ctx, session, m)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
-	h.list = w
 	if err := w.awaitPredecessors(ctx, h, wait); err != nil {
 		return nil, h.abandon(err)
 	}
 	return h, nil
+}
+
+// lastShortSequence is the number at which a 32-bit counter stops.
+const lastShortSequence = "2147483647"
+
+// enqueue creates a node at the end of the list.
+func (w *waitlist) enqueue(ctx context.Context, session *client.Client, m marker) (*Hold, error) {
+	h, err := createHold(ctx, session, messages.JoinPath(w.path, m.newName()), client.EphemeralSequential, w.settings)
+	if err == nil {
+		h.list = w
+	}
+	return h, err
 }
 
 // awaitPredecessors watches one node at a time, so that a release wakes only the next participant. It lists the children again after

@@ -249,3 +249,21 @@ tests:
           - {value: 1, labels: '{alertname="TroupeConsumerBehind"}'}
           - {value: 1, labels: '{alertname="TroupeConsumerFailing"}'}
           - {value: 1, labels: '{alertname="TroupeConsumerGap"}'}
+
+  - name: nodes approach the limits of clients
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x30'}
+      - {series: 'troupe_large_value_max_bytes{job="troupe",instance="a"}', values: '900000x20 0x9'}
+      - {series: 'troupe_long_child_list_max_bytes{job="troupe",instance="a"}', values: '900000x20 0x9'}
+      - {series: 'troupe_high_sequence_numbers{job="troupe",instance="a"}', values: '1x20 0x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {value: 1, labels: '{alertname="TroupeHighSequenceNumber"}'}
+          - {value: 1, labels: '{alertname="TroupeLargeValue"}'}
+          - {value: 1, labels: '{alertname="TroupeLongChildList"}'}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: []

@@ -215,3 +215,27 @@ groups:
         annotations:
           summary: "The consumer {{ $labels.stage }} has missed commits that were not in the log of {{ $labels.instance }}."
           action: "Resynchronize the receiver from the current tree. See troupe help durable-consumers"
+
+      - alert: TroupeLargeValue
+        expr: max by (job) (troupe_large_value_max_bytes{job="troupe"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A value has {{ $value | humanize1024 }}B, and ZooKeeper's Java clients read at most 1 MiB by default."
+          action: "Run troupe status to see the node. Split the value or store it elsewhere. See troupe help limits"
+
+      - alert: TroupeLongChildList
+        expr: max by (job) (troupe_long_child_list_max_bytes{job="troupe"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A list of children has {{ $value | humanize1024 }}B, and ZooKeeper's Java clients read at most 1 MiB by default."
+          action: "Run troupe status to see the node. Delete children or spread them over several parents. See troupe help limits"
+
+      - alert: TroupeHighSequenceNumber
+        expr: max by (job) (troupe_high_sequence_numbers{job="troupe"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sequence numbers of a node are close to 2^31 or have reached it."
+          action: "Run troupe status to see the node. Delete and recreate it while it has no children. See troupe help limits"

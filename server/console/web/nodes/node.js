@@ -12,7 +12,7 @@ import { Create } from "./nodecreate.js";
 import { Delete } from "./nodedelete.js";
 import { useKeys } from "./nodekeys.js";
 import { read, useNode } from "./noderead.js";
-import { Facts, Summary } from "./nodestat.js";
+import { Facts, Summary, Warnings } from "./nodestat.js";
 import { bytesOf, open } from "./value.js";
 import { ValueView } from "./valueview.js";
 
@@ -123,6 +123,7 @@ export function Node({ path, canWrite, onChange }) {
         <//>`
     }
     ${others.length > 0 && html`<p class="dim">Unsaved drafts: ${others.map((one, i) => [i ? ", " : "", html`<${PathLink} path=${one} />`])}</p>`}
+    <${Warnings} node=${node} />
     <${Facts} node=${node} create=${button("create", "Create a child")} rights=${button("rights", "Edit ACL")} />
     <p class="row">
       <a href=${to("nodes", { ...query, show: past ? undefined : "history" })}>${past ? "Hide history" : "History"}</a>

@@ -1,6 +1,7 @@
 // Displays the Stat of a node.
 
 import { ago, count, noun, span, time } from "../lib/format.js";
+import { sentence } from "../overview/report.js";
 import { html } from "../vendor/preact.js";
 import { Rights } from "./acl.js";
 import { Author, Holder, Watchers } from "./nodeusers.js";
@@ -11,6 +12,11 @@ import { Author, Holder, Watchers } from "./nodeusers.js";
 export function Summary({ node }) {
   const { stat } = node;
   return html`<span class="dim" title=${time(stat.mtime)}>version ${count(stat.version)} · changed ${ago(stat.mtime)}<${Author} node=${node} /></span>`;
+}
+
+/** Shows the limits of clients that a node approaches or exceeds. @param {{node: Read}} props */
+export function Warnings({ node }) {
+  return (node.warnings ?? []).map((text) => html`<p class="notice warn" role="status">${sentence(text)}</p>`);
 }
 
 /** Describes the type of a node and when it will be deleted. @param {Read} node */
@@ -27,7 +33,8 @@ function lifetime({ kind, ttl = 0, stat, made }) {
 /** @param {{node: Read, rights?: any, create?: any}} props rights and create are the buttons in the ACL and Children rows */
 export function Facts({ node, rights, create }) {
   const { stat, made } = node;
-  const next = made < 0 ? "" : ` · ${count(made)} created in total · next sequence number ${String(made).padStart(10, "0")}`;
+  const total = BigInt(made) + BigInt(node.made_excess ?? 0);
+  const next = made < 0 ? "" : ` · ${count(Number(total))} created in total · next sequence number ${String(total).padStart(10, "0")}`;
   return html`<dl class="facts">
     <dt>Type</dt><dd>${lifetime(node)}</dd>
     <dt>Created</dt><dd>${time(stat.ctime)}, ${ago(stat.ctime)}</dd>
