@@ -54,7 +54,7 @@ type connActor struct {
 	receiving int64 // … of the budget for incomplete requests …
 	holds     bool  // … and whether it has a share of the budget for output
 	paused    bool
-	resuming  bool // a resumeInput is in the mailbox
+	resuming  bool // an empty chunkRead is in the mailbox; see resumeInput
 	leaving   bool // the connection ends as soon as its output is written
 	stopping  bool
 
@@ -91,8 +91,6 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.start(ctx)
 	case chunkRead:
 		a.read(ctx, m.bytes)
-	case resumeInput:
-		a.resumeInput(ctx)
 	case *messages.Output:
 		a.output(m)
 	case *messages.SessionReady:
@@ -129,6 +127,10 @@ func (a *connActor) Receive(ctx actor.Context) {
 }
 
 func (a *connActor) read(ctx actor.Context, chunk []byte) {
+	if len(chunk) == 0 {
+		a.resumeInput(ctx)
+		return
+	}
 	a.ahead.Add(-int64(len(chunk)))
 	if a.relay != nil {
 		a.relay.Deliver(chunk)

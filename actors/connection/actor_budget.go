@@ -22,7 +22,7 @@ func (a *connActor) flow(ctx actor.Context) {
 	if a.core.backlogged() {
 		if !pause && !a.resuming {
 			a.resuming = true
-			ctx.Send(ctx.Self(), resumeInput{})
+			ctx.Send(ctx.Self(), chunkRead{})
 		}
 		pause = true
 	}
@@ -38,9 +38,7 @@ func (a *connActor) flow(ctx actor.Context) {
 	a.transport.Pause(pause)
 }
 
-// resumeInput makes a connection translate more of the input that it has already received.
-type resumeInput struct{}
-
+// resumeInput translates more of the input that has already arrived. The connection triggers it by sending itself an empty chunk.
 func (a *connActor) resumeInput(ctx actor.Context) {
 	a.resuming = false
 	a.send(ctx, a.core.frames(a.rt.Clock.MonoUs()))

@@ -2,7 +2,7 @@ package connection
 
 import "fmt"
 
-// HandshakeTimeout ends a connection that has no session yet, and tells whether it did.
+// HandshakeTimeout ends a connection that has no session yet, and reports whether it did.
 func (c *Conn) HandshakeTimeout() bool {
 	if c.session != 0 || c.closeReason != "" {
 		return false
@@ -39,7 +39,7 @@ func (c *Conn) close(reason string, quiet bool) {
 	c.phase = phaseClosed
 }
 
-// Closing tells whether the connection ends, and why.
+// Closing reports whether the connection ends, and why.
 func (c *Conn) Closing() (reason string, quiet, closing bool) {
 	return c.closeReason, c.closeQuiet, c.closeReason != ""
 }
