@@ -137,6 +137,8 @@ def consume_queue(settings):
             return sorted(int(row) for engine in engines for row in engine.query("SELECT n FROM target"))
 
         eventually(lambda: len(set(consumed())) == count, "all files are processed", 60)
+        # A file whose engine stops between the insert and the commit would be processed again.
+        eventually(lambda: not site.children("/queues/files/processing"), "all files are committed")
         for i, engine in enumerate(engines):
             site.children("", MEMBERS[i])
             engine.query("DROP TABLE consumer SYNC", "DROP TABLE queue SYNC")
