@@ -354,31 +354,3 @@ func (a *connActor) tell(ctx actor.Context, stage *actor.PID, msg any) {
 		ctx.Send(stage, msg)
 	}
 }
-
-func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
-	for _, s := range out {
-		switch s.Slot {
-		case messages.SlotRequest:
-			a.rt.Metrics.ConnRequests.Inc()
-			if c, ok := s.Msg.(*messages.Connect); ok && c.Session != 0 {
-				a.rt.Metrics.ConnRevalidate.Inc()
-			}
-			ctx.Send(a.links.Entry(), s.Msg)
-		case messages.SlotSessions:
-			ctx.Send(a.links.Touches(), s.Msg)
-		case messages.SlotNext:
-			ctx.Send(a.links.Final, s.Msg)
-		case slotCommands:
-			a.rt.Metrics.PacketsReceived.Inc()
-			a.stats.Received.Add(1)
-			ids, local := a.core.identities, engine.LocalAddress(a.transport)
-			a.stats.Identities.Store(&ids) // some words require a role
-			a.stats.Local.Store(&local)
-			ctx.Send(a.links.Commands, s.Msg)
-		case slotNotice:
-			a.notice(s.Msg)
-		case slotSASL:
-			a.startStep(ctx, s.Msg.(*saslStep))
-		}
-	}
-}
