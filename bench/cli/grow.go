@@ -29,9 +29,13 @@ func growCommand() *cobra.Command {
 node, watches and ensemble members, and with the value size. Each of these parameters produces one curve,
 measured at powers of ten up to the maximum that its flag sets; 0 skips the curve. ZooKeeper and Troupe
 run alternately, each on fresh servers. The raw data, an HTML report and a PNG image with a chart per curve
-go to --out. Ctrl-C stops the run early and saves the results so far.`,
+go to --out. Ctrl-C stops the run early and saves the results so far.
+
+--large takes a tree like ClickHouse's through fill, snapshot, restart and a follower's first sync. With it,
+other curves run only if their flags are given, and there is no time limit unless --timeout is given.`,
 		Example: `  troupe bench grow --troupe ./troupe
-  troupe bench grow --only troupe --connections 10000 --znodes 10000000 --children 1000000 --watches 1000000 --servers 7`,
+  troupe bench grow --only troupe --connections 10000 --znodes 10000000 --children 1000000 --watches 1000000 --servers 7
+  troupe bench grow --only troupe --large 50000000`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
@@ -42,6 +46,8 @@ go to --out. Ctrl-C stops the run early and saves the results so far.`,
 		f.largest[curve.Name] = set.Int(curve.Name, curve.Usual, "maximum number of "+curve.Title)
 	}
 	set.Lookup("value").Usage = "maximum value size in bytes"
+	set.IntVar(&f.cfg.LargestSync, "large-sync", 0, "maximum size at which --large includes a follower's first sync, which needs memory for "+
+		"two servers (0 for all sizes)")
 	f.find.bindSubjects(set)
 	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement")
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
@@ -58,8 +64,14 @@ func (f *growFlags) run(c *cobra.Command) error {
 	ctx, clear, stop := f.find.prepare(c)
 	defer stop()
 	f.cfg.Say, f.cfg.Progress = f.find.cfg.Say, f.find.cfg.Progress
+	large, given := *f.largest["large"] != 0, c.Flags().Changed
 	for name, largest := range f.largest {
-		f.cfg.Largest[name] = *largest
+		if f.cfg.Largest[name] = *largest; large && !given(name) {
+			f.cfg.Largest[name] = 0
+		}
+	}
+	if large && !given("timeout") && !given("patience") {
+		f.cfg.Patience = 0
 	}
 	if err := f.find.subjects(); err != nil {
 		return err

@@ -19,6 +19,9 @@ type Config struct {
 	// Largest maps the name of each of the [Curves] to its maximum size. A curve is measured at the powers of ten below that size and at
 	// the size itself. A curve whose entry is missing or 0 is skipped.
 	Largest map[string]int
+	// LargestSync is the maximum size at which the curve "large" includes a follower's first synchronization, which needs memory for two
+	// servers. Zero means no maximum.
+	LargestSync int
 	// Each measurement under load warms up for Warmup and lasts for Measure.
 	Warmup, Measure time.Duration
 	// Patience is the timeout for measuring one point. If a subject exceeds it, the subject's curve ends at that point. Zero means no
@@ -53,6 +56,9 @@ func (c Config) Validate() error {
 	}
 	if c.Patience < 0 {
 		return fmt.Errorf("invalid timeout %v: must not be negative", c.Patience)
+	}
+	if c.LargestSync < 0 {
+		return fmt.Errorf("invalid large-sync %d: must not be negative", c.LargestSync)
 	}
 	known := 0
 	for _, curve := range Curves() {

@@ -36,6 +36,7 @@ func Curves() []Curve {
 		{"watches", "watches, one per znode", 1000, 100_000, keyspace.KeysMax, (*grower).watches, false},
 		{"servers", "servers in the ensemble", 1, 5, subject.EnsembleMax, (*grower).servers, true},
 		{"observers", "observers added to a three-member ensemble", 1, 2, subject.EnsembleMax, (*grower).observers, true},
+		{"large", "znodes in a tree like ClickHouse's", 1000, 0, 1_000_000_000, (*grower).large, false},
 	}
 }
 
@@ -56,7 +57,11 @@ func (c Curve) points(largest int) []int {
 		return all
 	}
 	const decade = 10
-	for n := c.First; n < largest; n *= decade {
+	first := c.First
+	if c.Name == "large" {
+		first = 1_000_000 // below that, fixed costs dominate the results
+	}
+	for n := first; n < largest; n *= decade {
 		all = append(all, n)
 	}
 	return append(all, largest)
