@@ -90,6 +90,7 @@ func (r *Recovered) ApplyHistory(items []messages.Proposal) error {
 		if err := r.Tree.Apply(&p.Header, p.Body, &result); err != nil {
 			return fmt.Errorf("apply the leader's transaction %v: %w", p.Header.Zxid, err)
 		}
+		r.Operations += int64(max(len(result.Changes), 1))
 	}
 	return nil
 }

@@ -25,6 +25,7 @@ type Recovered struct {
 	Log          *txnlog.Log
 	SnapshotZxid messages.Zxid // the snapshot that it was built from
 	Replayed     int64         // transactions of the log that followed it
+	Operations   int64         // like Replayed, but counts each node that a transaction changed, and includes ApplyHistory
 	Load, Replay time.Duration // how long the two took, by the clock that Recover was given
 	// Full is set while a member's disk has no space to synchronise with a leader. The member then neither votes nor writes to its disk:
 	// it follows in memory, and Tree may be ahead of Log. nil: the disk is in use.

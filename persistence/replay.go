@@ -18,7 +18,7 @@ type logTail struct {
 	notices []txnlog.Notice
 }
 
-// replay applies the logged transactions that follow the snapshot. It modifies nothing on disk.
+// replay applies the logged transactions that follow the snapshot. It modifies nothing on disk. After an error the tree must be discarded.
 //
 // A second goroutine reads and decodes ahead, which is about half of the work. It reads to the end of the log even if a transaction
 // cannot be applied, so its disk operations never depend on goroutine scheduling.
@@ -30,10 +30,11 @@ func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
 		return logTail{}, err
 	}
 	defer reader.Close()
+	var replayer tree.Replayer
 	records := readahead.Start(func(b *logBatch) bool { return b.fill(reader) })
 	for batch := range records.Full {
 		if err == nil {
-			err = r.apply(batch, progress)
+			err = r.apply(batch, &replayer, progress)
 		}
 		records.Free <- batch
 	}
@@ -62,7 +63,7 @@ type logItem struct {
 // A batch ends with the record that reaches either of these limits. Batches should be large enough to amortize the handoff between
 // goroutines, and small enough to fit in the CPU cache.
 const (
-	batchRecords = 512
+	batchRecords = 1024
 	batchBytes   = 128 << 10
 )
 
@@ -92,23 +93,19 @@ func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 }
 
 // apply applies a batch to the tree.
-func (r *Recovered) apply(b *logBatch, progress func(Progress)) error {
-	var result tree.Result
-	var hints tree.Hints
+func (r *Recovered) apply(b *logBatch, replayer *tree.Replayer, progress func(Progress)) error {
+	replayer.Announce(len(b.items), func(i int) messages.TxnBody { return b.items[i].body })
 	for i := range b.items {
-		if i%tree.PrefetchGroup == 0 {
-			hints = r.Tree.Prefetch(len(b.items)-i, func(j int) string { return messages.TxnPath(b.items[i+j].body) })
-		}
 		item := &b.items[i]
-		err := item.err
+		operations, err := 0, item.err
 		if err == nil {
-			r.Tree.Expect(hints[i%tree.PrefetchGroup])
-			err = r.Tree.Apply(&item.header, item.body, &result)
+			operations, err = replayer.Apply(r.Tree, &item.header, item.body)
 		}
 		if err != nil {
 			return recordDamage(&item.Record, err)
 		}
-		if r.Replayed++; r.Replayed%progressEvery == 0 {
+		r.Replayed++
+		if r.Operations += int64(operations); r.Operations%progressEvery < int64(operations) {
 			progress(Progress{Phase: "log", Done: b.done, Total: b.total, Records: r.Replayed})
 		}
 	}

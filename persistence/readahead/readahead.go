@@ -7,7 +7,7 @@ type Batches[T any] struct {
 }
 
 // ahead is the maximum number of batches that can wait for the consumer.
-const ahead = 3
+const ahead = 8
 
 // Start calls fill in a new goroutine until fill returns false. Batches are reused.
 func Start[T any](fill func(*T) (more bool)) Batches[T] {

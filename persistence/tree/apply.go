@@ -86,6 +86,9 @@ func (t *Tree) apply(h *messages.TxnHeader, body messages.TxnBody, out *Result) 
 
 // applyOne applies a body that may also be an operation of a multi.
 func (t *Tree) applyOne(h *messages.TxnHeader, body messages.TxnBody, out *Result, op *OpResult) error {
+	if t.replayer != nil {
+		t.expected = t.replayer.nextHint(t)
+	}
 	switch b := body.(type) {
 	case *messages.CreateTxn:
 		op.Path = b.Path

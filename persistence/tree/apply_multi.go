@@ -9,15 +9,17 @@ import (
 // applyMulti applies all operations or none. So it first walks through them with the effects that they would have on
 // one another, and only then touches the tree.
 func (t *Tree) applyMulti(h *messages.TxnHeader, m *messages.MultiTxn, out *Result) error {
-	if err := t.check.run(t, m); err != nil {
-		return err
+	if t.replayer == nil {
+		if err := t.check.run(t, m); err != nil {
+			return err
+		}
 	}
 	for i := range m.Ops {
 		item := &m.Ops[i]
 		op := OpResult{Op: item.Op}
 		if item.Body != nil {
 			if err := t.applyOne(h, item.Body, out, &op); err != nil {
-				// The check has passed, so this is a bug here; the caller ends the process.
+				// Unless a Replayer skipped the check, this is a bug here; the caller ends the process.
 				return fmt.Errorf("operation %d of %d: %w", i, len(m.Ops), err)
 			}
 		}
@@ -60,6 +62,9 @@ func (c *multiCheck) run(t *Tree, m *messages.MultiTxn) error {
 	}
 	defer c.reset()
 	for i := range m.Ops {
+		if i%PrefetchGroup == 0 {
+			t.Prefetch(len(m.Ops)-i, func(j int) string { return messages.TxnPath(m.Ops[i+j].Body) })
+		}
 		if err := c.op(t, m.Ops[i].Body); err != nil {
 			return fmt.Errorf("operation %d of %d: %w", i, len(m.Ops), err)
 		}

@@ -194,15 +194,29 @@ func (t *Tree) findOrVacancy(hash uint64, parent uint32, name string) (uint32, v
 	}
 }
 
-// fillIndex makes the index of a tree that has none from the places of each segment. It returns the entry of a node whose
-// parent has another child of the same name, or noRef.
-func (t *Tree) fillIndex(places *[indexSegments][]place) ref {
-	for i := range places {
-		s := &t.index.segments[i]
-		s.resize(len(places[i])*4/3 + indexMinPlaces)
-		s.count = len(places[i])
-		for _, p := range places[i] {
-			if other := s.putNew(p, t.sameName); other != noRef {
+// fillIndex builds the index of a tree that has none. It returns the entry of a node whose parent has another child of the same name,
+// or noRef. Each insertion misses the CPU cache, so the buckets of a group of nodes are prefetched together.
+func (t *Tree) fillIndex() ref {
+	for i := range t.index.segments {
+		t.index.segments[i].resize(t.nodes.live/indexSegments*4/3 + indexMinPlaces)
+	}
+	var hashes [PrefetchGroup]uint64
+	var slots [PrefetchGroup]uint32
+	var homes [PrefetchGroup]*place
+	for slot := t.nodes.next(rootSlot + 1); slot != none; {
+		n := 0
+		for ; n < PrefetchGroup && slot != none; n, slot = n+1, t.nodes.next(slot+1) {
+			r := t.nodes.at(slot).ref
+			hash := t.hash(t.arena.parent(r), text(t.arena.name(r)))
+			s := t.index.segment(hash)
+			hashes[n], slots[n], homes[n] = hash, slot, &s.places[s.home(uint32(hash))]
+		}
+		touchPlaces(homes[:n])
+		for i, hash := range hashes[:n] {
+			s := t.index.segment(hash)
+			s.grow()
+			s.count++
+			if other := s.putNew(newPlace(hash, slots[i], t.nodes.at(slots[i]).ref), t.sameName); other != noRef {
 				return other
 			}
 		}

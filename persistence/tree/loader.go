@@ -24,9 +24,6 @@ type Loader struct {
 	acl    struct{ from, to uint32 }
 	node   NodeRecord
 	known  int // nodes whose record has come; others have only been named as a parent
-	// places are the index's entries by segment. They go in at the end, a segment at a time: it fits into the
-	// processor's cache, the whole index doesn't, and to insert each node as it comes would be a cache miss a node.
-	places [indexSegments][]place
 }
 
 // NewLoader returns a loader that waits for the header.
@@ -147,9 +144,6 @@ func (l *Loader) addNode(r *NodeRecord) error {
 	t.setRecord(slot, parent, r, acl)
 	l.known++
 	if slot != rootSlot {
-		hash := t.hash(parent, text(r.Name))
-		segment := &l.places[indexSegmentOf(hash)]
-		*segment = append(*segment, newPlace(hash, slot, t.nodes.at(slot).ref))
 		t.linkChild(parent, slot)
 	}
 	return nil
@@ -244,10 +238,14 @@ func (l *Loader) Finish() (*Tree, error) {
 	for _, id := range l.acls {
 		t.acls.release(id)
 	}
-	if r := t.fillIndex(&l.places); r != noRef {
+	// Both steps read every node, and neither uses what the other writes.
+	duplicate := make(chan ref, 1)
+	go func() { duplicate <- t.fillIndex() }()
+	reached := t.sumUp()
+	if r := <-duplicate; r != noRef {
 		return nil, fmt.Errorf("%w: two children of one node are named %q", ErrRecord, t.arena.name(r))
 	}
-	if reached := t.sumUp(); reached != t.nodes.live {
+	if reached != t.nodes.live {
 		return nil, fmt.Errorf("%w: %d nodes are unreachable from the root", ErrRecord, t.nodes.live-reached)
 	}
 	if t.digest != l.end.Digest {

@@ -1,6 +1,9 @@
 package tree
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"strings"
+)
 
 // PrefetchGroup is the maximum number of paths per call to Prefetch. The data for that many paths fits in the L1 cache.
 const PrefetchGroup = 32
@@ -31,20 +34,61 @@ func (t *Tree) Prefetch(n int, path func(i int) string) (hints Hints) {
 	if n < 2 || t.nodes.live < prefetchNodes {
 		return hints
 	}
+	// The parents are resolved first, and consecutive siblings share one lookup.
 	var d descents
-	for i := range min(n, PrefetchGroup) {
-		if p := path(i); len(p) > 1 && p[0] == '/' {
-			d.of[d.n], d.rest[d.n], d.slot[d.n] = uint8(i), p, rootSlot
-			d.n++
+	var names [PrefetchGroup]string  // with the leading slash; empty for an invalid path
+	var sharing [PrefetchGroup]uint8 // index of the path whose lookup finds the parent
+	previous, first := "", 0
+	n = min(n, PrefetchGroup)
+	for i := range n {
+		p := path(i)
+		if len(p) <= 1 || p[0] != '/' {
+			continue
+		}
+		if !isChild(p, previous) {
+			if previous, first = p[:strings.LastIndexByte(p, '/')], i; previous != "" {
+				d.add(i, previous, rootSlot)
+			}
+		}
+		names[i], sharing[i] = p[len(previous):], uint8(first)
+		if previous == "" {
+			sharing[i] = topLevel
 		}
 	}
-	for depth := 0; depth < prefetchDepth && d.n > 0; depth++ {
-		t.aim(&d)
-		touchPlaces(d.home[:d.n])
-		t.descend(&d, &hints)
+	var parents Hints
+	t.descendAll(&d, prefetchDepth-1, &parents)
+	for i, name := range names[:n] {
+		switch {
+		case name == "":
+		case sharing[i] == topLevel:
+			d.add(i, name, rootSlot)
+		case parents[sharing[i]] != 0:
+			d.add(i, name, uint32(parents[sharing[i]]))
+		}
 	}
-	t.touchNodes(d.found[:d.ends])
+	t.descendAll(&d, 1, &hints)
 	return hints
+}
+
+// topLevel stands in place of an index for a path whose parent is the root.
+const topLevel = PrefetchGroup
+
+// isChild reports whether path is directly below parent. The root's path is empty.
+func isChild(path, parent string) bool {
+	n := len(parent)
+	return len(path) > n && path[n] == '/' && path[:n] == parent && strings.IndexByte(path[n+1:], '/') < 0
+}
+
+// descendAll advances the lookups by at most depth components, and prefetches every node on the way, because verifying a hint reads
+// them all. It leaves d empty.
+func (t *Tree) descendAll(d *descents, depth int, hints *Hints) {
+	for ; depth > 0 && d.n > 0; depth-- {
+		t.aim(d)
+		touchPlaces(d.home[:d.n])
+		t.descend(d, hints)
+		t.touchNodes(d.found[:d.ends])
+	}
+	d.n = 0
 }
 
 // LookupHinted is like Lookup, but faster if the hint is correct.
@@ -91,7 +135,13 @@ type descents struct {
 	home [PrefetchGroup]*place // index position at which the search for that component starts
 
 	ends  int
-	found [PrefetchGroup]*place // index entries of the nodes at which paths ended
+	found [PrefetchGroup]*place // index entries of the nodes that the last step reached
+}
+
+// add starts the lookup for path number i, which continues with rest below slot.
+func (d *descents) add(i int, rest string, slot uint32) {
+	d.of[d.n], d.rest[d.n], d.slot[d.n] = uint8(i), rest, slot
+	d.n++
 }
 
 // aim computes the index position of each path's next component. Most paths share a prefix with the previous one, so results are
@@ -99,9 +149,9 @@ type descents struct {
 func (t *Tree) aim(d *descents) {
 	before := ""
 	for i, rest := range d.rest[:d.n] {
-		end := 1
-		for end < len(rest) && rest[end] != '/' {
-			end++
+		end := strings.IndexByte(rest[1:], '/') + 1
+		if end == 0 {
+			end = len(rest)
 		}
 		name := rest[1:end]
 		d.rest[i] = rest[end:]
@@ -122,15 +172,19 @@ var noPlace place
 // descend advances each lookup by one component. It compares only hashes, because verifying the name would cost another cache miss.
 func (t *Tree) descend(d *descents, hints *Hints) {
 	further := 0
+	d.ends = 0
 	for i, p := range d.home[:d.n] {
 		if p.ref1 != 0 && p.hash != uint32(d.hash[i]) {
 			p = t.index.segment(d.hash[i]).firstWith(uint32(d.hash[i]))
 		}
+		if p.ref1 != 0 && (d.ends == 0 || d.found[d.ends-1] != p) {
+			d.found[d.ends] = p
+			d.ends++
+		}
 		switch {
 		case p.ref1 == 0:
 		case d.rest[i] == "":
-			hints[d.of[i]], d.found[d.ends] = Hint(p.slot), p
-			d.ends++
+			hints[d.of[i]] = Hint(p.slot)
 		default:
 			d.of[further], d.rest[further], d.slot[further] = d.of[i], d.rest[i], p.slot
 			further++

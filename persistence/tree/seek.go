@@ -35,10 +35,10 @@ func (t *Tree) seek(path string) uint32 {
 // seekParent returns the slot of a path's parent. The path must start with a slash.
 func (t *Tree) seekParent(path string) uint32 {
 	p := &t.last
-	parent := path[:strings.LastIndexByte(path, '/')]
-	if parent == text(p.path) {
+	if isChild(path, text(p.path)) {
 		return p.slot
 	}
+	parent := path[:strings.LastIndexByte(path, '/')]
 	slot := t.findNear(p, parent)
 	if slot != none {
 		p.path, p.slot = append(p.path[:0], parent...), slot
@@ -97,7 +97,7 @@ func (f *Finder) Lookup(t *Tree, path string, h Hint) (Node, bool) {
 		return t.LookupStringHinted(path, h)
 	}
 	slash := len(f.parent)
-	if len(path) <= slash || path[slash] != '/' || path[:slash] != f.parent || strings.IndexByte(path[slash+1:], '/') >= 0 {
+	if !isChild(path, f.parent) {
 		slash = strings.LastIndexByte(path, '/')
 		f.parent, f.slot = path[:slash], t.findBelow(rootSlot, path[:slash])
 	}

@@ -36,6 +36,7 @@ type Tree struct {
 	last     position // where the writer was
 	expected Hint     // see Expect
 	deep     deepParents
+	replayer *Replayer // set while it applies a transaction
 	far      farTimes
 	outliers outliers
 
