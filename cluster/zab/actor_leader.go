@@ -192,6 +192,10 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.featuresReported(w.server, m)
 	case *messages.DigestMismatch:
 		a.core.learnerDiffers(w.server, m.Own)
+	case syncPlanned:
+		a.core.syncPlanned(w.server, m.snapshotBytes)
+	case *messages.SnapCredit:
+		a.core.syncAdvanced(w.server, now)
 	case wantSlot, syncEnded:
 		a.slot(w.server, m)
 	}

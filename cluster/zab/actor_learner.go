@@ -131,6 +131,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		if err := a.synchronise(ctx, m); err != nil {
 			a.end(ctx, err.Error())
 		}
+		a.heard = a.env.now() // with a large tree a step may outlast initLimit, while the leader's messages wait in the mailbox
 	case PipelineReady:
 		a.ready(ctx, m)
 	case *MembersSaved:

@@ -12,12 +12,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// heldLimit is how many bytes of broadcast are kept for a learner that is being synchronised. One that takes longer has
-// to begin anew.
+// heldLimit is how many bytes of broadcast are kept for a learner that is being synchronised. If there are more, they are discarded.
+// The learner still receives and stores the history, so that its next attempt needs only the log that was written meanwhile.
 const heldLimit = 128 << 20
 
 type (
-	// wantSlot is a sync sender's first message: what its learner, whose history ends at last, has to be sent.
+	// syncPlanned is a sync sender's first message: the size of the leader's newest snapshot.
+	syncPlanned struct{ snapshotBytes int64 }
+	// wantSlot follows it: what its learner, whose history ends at last, has to be sent.
 	wantSlot struct {
 		kind syncKind
 		last messages.Zxid
@@ -40,6 +42,7 @@ type learnerHandlerActor struct {
 	sender  *actor.PID
 	senders int  // how many there have been
 	queued  bool // its learner waits for a slot: what is broadcast until then is of no use to it
+	synced  bool // its learner has the history on disk
 	up      bool
 	held    []any
 	bytes   int
@@ -64,11 +67,19 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.adopt(ctx)
 	case *messages.Ack, *messages.Pong, *messages.Requests, *messages.Touches, *messages.Revalidate:
 		a.fromLearner(ctx, m)
-	case *messages.LearnerInfo, *messages.EpochAck, *messages.NewLeaderAck, *messages.RosterAck, *messages.DigestMismatch,
-		*messages.MemberFeatures, wantSlot:
-		ctx.Send(a.leader, fromLearner{server: a.server, msg: a.named(m), handler: ctx.Self()})
-	case *messages.Truncated, *messages.SnapCredit:
+	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
+		syncPlanned, wantSlot:
+		a.toLeader(ctx, a.named(m))
+	case *messages.NewLeaderAck:
+		a.synced = true
+		if !a.dropIfOverflowed(ctx) {
+			a.toLeader(ctx, m)
+		}
+	case *messages.Truncated:
 		a.toSender(ctx, m)
+	case *messages.SnapCredit:
+		a.toSender(ctx, m)
+		a.toLeader(ctx, m)
 	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
@@ -157,14 +168,29 @@ func (a *learnerHandlerActor) broadcast(ctx actor.Context, msg any) {
 	case a.queued:
 		return
 	}
-	if a.bytes > heldLimit {
-		a.drop(ctx, "too many proposals accumulated during its synchronization")
-		return
-	}
 	a.held = append(a.held, msg)
-	if p, ok := msg.(link.Packed); ok {
+	if p, ok := msg.(link.Packed); ok && a.bytes <= heldLimit {
 		a.bytes += len(p.Frames)
 	}
+	if a.bytes > heldLimit {
+		a.held = nil
+		if a.synced {
+			a.dropIfOverflowed(ctx)
+		}
+	}
+}
+
+// dropIfOverflowed drops the learner if broadcast was discarded, because the learner would miss those transactions.
+func (a *learnerHandlerActor) dropIfOverflowed(ctx actor.Context) bool {
+	overflowed := a.bytes > heldLimit
+	if overflowed && !a.over {
+		a.drop(ctx, "too many proposals accumulated during its synchronization; it will reconnect and catch up from the log")
+	}
+	return overflowed
+}
+
+func (a *learnerHandlerActor) toLeader(ctx actor.Context, msg any) {
+	ctx.Send(a.leader, fromLearner{server: a.server, msg: msg, handler: ctx.Self()})
 }
 
 // beginSync starts to send the learner what it lacks. What was proposed by now and isn't committed comes first of what is
@@ -214,7 +240,7 @@ func (a *learnerHandlerActor) sent(ctx actor.Context, m syncEnded) {
 		a.drop(ctx, m.reason)
 		return
 	}
-	ctx.Send(a.leader, fromLearner{server: a.server, msg: m, handler: ctx.Self()})
+	a.toLeader(ctx, m)
 }
 
 // childGone is about the sync sender or the link. The library tells of their end before their last messages have come.
@@ -229,6 +255,9 @@ func (a *learnerHandlerActor) childGone(ctx actor.Context, who *actor.PID) {
 }
 
 func (a *learnerHandlerActor) ready(ctx actor.Context, m *LearnerReady) {
+	if a.dropIfOverflowed(ctx) {
+		return
+	}
 	a.up = true
 	ctx.Send(a.link, &messages.UpToDate{Epoch: m.Epoch})
 	for _, msg := range a.held {

@@ -99,7 +99,8 @@ func (a *syncSenderActor) close() {
 
 func (a *syncSenderActor) plan(ctx actor.Context) {
 	// A snapshot would replace transactions that a durable consumer has not processed, and the learner needs them if it leads next.
-	snapshot, _ := a.env.Store.NewestSnapshot()
+	snapshot, size := a.env.Store.NewestSnapshot()
+	ctx.Send(a.handler, syncPlanned{snapshotBytes: size})
 	o := SyncOptions{SnapshotFactor: a.env.SnapshotFactor, LogBytes: max(leastLog, a.env.Store.RetainLimit(snapshot))}
 	p, err := planSync(a.last, a.begin, storeView{a.env.Store}, o)
 	if err != nil {

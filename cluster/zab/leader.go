@@ -108,6 +108,7 @@ type learnerState struct {
 	moved    int64 // when it last acknowledged something new, or had nothing to acknowledge
 	beat     uint64
 	full     bool // its disk is
+	sync     syncProgress
 }
 
 // follows tells whether the broadcast reaches it, at once or collected for later.

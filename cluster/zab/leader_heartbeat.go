@@ -138,7 +138,7 @@ func (l *Leader) Tick(now int64) {
 			l.end("no quorum of followers connected within %d ms", now-l.began)
 		}
 	default:
-		if now-l.began > l.limits.EpochWait+l.limits.InitLimit {
+		if now > l.syncDeadline() {
 			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
 		}
 	}
@@ -182,7 +182,7 @@ func (l *Leader) checkLearners(now int64) {
 			reason = "it has been silent for longer than syncLimit"
 		case s.phase == learnerUp && now-s.moved > l.limits.SyncLimit:
 			reason = "it has not acknowledged a proposal for longer than syncLimit"
-		case s.phase != learnerUp && now-s.heard > l.limits.InitLimit:
+		case s.phase != learnerUp && now-s.heard > l.limits.InitLimit+s.sync.grace:
 			reason = "it has been silent for longer than initLimit"
 		default:
 			return

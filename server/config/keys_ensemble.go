@@ -33,7 +33,8 @@ var ensembleTimingGroup = &keyGroup{
 	title: "Ensemble timeouts, elections and replication",
 	keys: []*keyRow{
 		keyMeasure("initLimit", "5", unitTicks, 0, func(c *Config) any { return &c.Ensemble.InitLimit },
-			"Timeout in ticks for a follower to connect to the leader and synchronize with it.").inFile("0").
+			"Timeout in ticks for a follower to connect to the leader and synchronize with it. It restarts whenever the synchronization "+
+				"advances, and is extended by 40 seconds per GB of the leader's snapshot.").inFile("0").
 			means("an ensemble's configuration file must set it"),
 		keyMeasure("syncLimit", "2", unitTicks, 0, func(c *Config) any { return &c.Ensemble.SyncLimit },
 			"Maximum time in ticks for which a follower may be unresponsive or lag behind the leader.").inFile("0").
