@@ -63,7 +63,7 @@ func smallGrowth(t *testing.T, largest map[string]int) Config {
 // Every curve must have its figures at every point.
 func TestGrow(t *testing.T) {
 	g, err := Run(context.Background(), smallGrowth(t, map[string]int{
-		"connections": 10, "znodes": 2000, "value": 1000, "children": 2000, "watches": 1000, "servers": 1, "observers": 1,
+		"connections": 10, "znodes": 2000, "value": 1000, "children": 2000, "watches": 1000, "servers": 1, "observers": 1, "large": 5000,
 	}))
 	if err != nil {
 		t.Fatal(err)
@@ -81,6 +81,7 @@ func TestGrow(t *testing.T) {
 		"children":    {[]int{1000, 2000}, []string{"create", "list, per child", "get", "set"}},
 		"watches":     {[]int{1000}, []string{"watches left", "events"}},
 		"servers":     {[]int{1}, []string{"get", "set", "lone set, median"}},
+		"large":       {[]int{5000}, []string{"fill", "snapshot", "snapshot, file", "start after kill", "start after stop", "first sync"}},
 		"observers":   {[]int{0, 1}, []string{"get", "set", "lone set, median"}},
 	} {
 		for _, metric := range want.metrics {
@@ -94,6 +95,20 @@ func TestGrow(t *testing.T) {
 				t.Errorf("%s, %s: figures at %v, want %v", curve, metric, sizes, want.sizes)
 			}
 		}
+	}
+}
+
+func TestLargeShape(t *testing.T) {
+	for _, batch := range []int{0, wideBatches, 99_999} {
+		leaf := appendLeaf(nil, appendLeafParent(nil, batch), batch, batchNodes-1)
+		path := string(leaf[4 : 4+be.Uint32(leaf)])
+		name, value := path[strings.LastIndexByte(path, '/')+1:], leaf[4+len(path)+4:]
+		if len(path) != 115 || len(name) != 24 || len(value) != 46 {
+			t.Errorf("%s has %d bytes, its name %d and its value %d; want 115, 24 and 46", path, len(path), len(name), len(value))
+		}
+	}
+	if got := wideChildren(50_000_000 / batchNodes); got != 12_000_000 {
+		t.Errorf("the wide node has %d of 50 million znodes as children, want 12 million", got)
 	}
 }
 

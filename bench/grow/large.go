@@ -142,10 +142,7 @@ func (t *largeTree) snapshot(ctx context.Context) error {
 		return fmt.Errorf("wait for the end of a snapshot: %w", err)
 	}
 	t.addTime("snapshot", time.Since(began))
-	size, err := s.snapshotSize(timed)
-	if err != nil {
-		return err
-	}
+	size := file.fullBytes
 	t.g.add(t.run, t.nodes(), "snapshot, file", "B per znode", float64(size)/float64(t.nodes()), nil)
 	if err := until(func(f snapshotFile) bool { return f.name > timed && f.bytes >= size-size/20 }); err != nil {
 		return fmt.Errorf("wait for the second snapshot: %w", err)

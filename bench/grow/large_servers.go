@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,9 @@ type largeServer struct {
 	process   *subject.Process // nil while the server is not running
 }
 
-func (s *largeServer) address() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.ClientPort)) }
+func (s *largeServer) address() string {
+	return net.JoinHostPort("127.0.0.1", strconv.Itoa(s.ClientPort))
+}
 
 // start starts the server as one of the members. A single member is a standalone server.
 func (s *largeServer) start(of subject.Subject, members ...subject.Member) error {
@@ -81,7 +84,7 @@ func (s *largeServer) awaitTree(ctx context.Context, batches int) (err error) {
 
 // hasLeader reports whether the server has ever accepted the epoch of a leader, which is the first step of synchronization.
 func (s *largeServer) hasLeader() bool {
-	_, err := os.Stat(filepath.Join(s.home, "data", string(persistence.AcceptedEpochFile)))
+	_, err := os.Stat(s.path(persistence.AcceptedEpochFile))
 	return err == nil
 }
 
@@ -90,28 +93,34 @@ type snapshotFile struct {
 	name     string // without the suffix of an incomplete file
 	bytes    int64
 	complete bool
+	// fullBytes is the size of the newest complete snapshot, which may be this one.
+	fullBytes int64
 }
 
-// newestSnapshot returns the server's snapshot with the highest zxid, or the zero value if it cannot be read at the moment.
-func (s *largeServer) newestSnapshot() snapshotFile {
-	entries, err := os.ReadDir(s.snapshotDir())
-	if err != nil || len(entries) == 0 {
-		return snapshotFile{}
-	}
-	info, err := entries[len(entries)-1].Info() // zxids have a fixed width, so the names sort by age
+// newestSnapshot returns the server's snapshot with the highest zxid, or the zero value if the files cannot be read at the moment.
+func (s *largeServer) newestSnapshot() (newest snapshotFile) {
+	entries, err := os.ReadDir(s.path("snapshots"))
 	if err != nil {
 		return snapshotFile{}
 	}
-	name, incomplete := strings.CutSuffix(info.Name(), disk.TempSuffix)
-	return snapshotFile{name: name, bytes: info.Size(), complete: !incomplete}
-}
-
-func (s *largeServer) snapshotSize(name string) (int64, error) {
-	info, err := os.Stat(filepath.Join(s.snapshotDir(), name))
-	if err != nil {
-		return 0, fmt.Errorf("get the size of a snapshot: %w", err)
+	for _, entry := range slices.Backward(entries) { // zxids have a fixed width, so the names sort by age
+		info, err := entry.Info()
+		if err != nil {
+			break
+		}
+		name, incomplete := strings.CutSuffix(info.Name(), disk.TempSuffix)
+		if newest.name == "" {
+			newest = snapshotFile{name: name, bytes: info.Size(), complete: !incomplete}
+		}
+		if !incomplete {
+			newest.fullBytes = info.Size()
+			return newest
+		}
 	}
-	return info.Size(), nil
+	return snapshotFile{}
 }
 
-func (s *largeServer) snapshotDir() string { return filepath.Join(s.home, "data", "snapshots") }
+// path returns the path of a file in the server's data directory; see persistence/FORMAT.md.
+func (s *largeServer) path(name ...string) string {
+	return filepath.Join(s.home, "data", "troupe", filepath.Join(name...))
+}
