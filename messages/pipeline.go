@@ -61,6 +61,8 @@ type Applied struct {
 	Zxid  Zxid
 	Count int64
 	Bytes int64
+	// Operations is like Count, but counts each node that a transaction changed.
+	Operations int64
 }
 
 // DiskSpace tells that the log is about to run out of space, or that there is enough of it again.

@@ -37,6 +37,8 @@ type snapshotterActor struct {
 	count   int64 // transactions since the last snapshot
 	bytes   int64 // of log since the last snapshot
 	limit   int64 // at which count the next one is due
+	bound   replayBound
+	behind  bool // the snapshot in progress is too slow for the bound
 	image   *tree.Snapshot
 	writer  *snapshot.Writer
 	copied  copiedRecords
@@ -86,7 +88,10 @@ func NewSnapshotter(env *stage.Env) actor.Actor {
 	var seed [32]byte
 	env.FillRandom(seed[:])
 	a := &snapshotterActor{env: env, rand: rand.New(rand.NewChaCha8(seed)), count: env.Recovery.Replayed}
-	a.limit = a.draw()
+	a.limit, a.bound.recent = a.draw(), env.Recovery.Operations
+	if env.Options.SnapByTreeSize {
+		a.bound.snapCount = int64(env.Options.SnapCount)
+	}
 	return a
 }
 
@@ -111,6 +116,7 @@ func (a *snapshotterActor) Receive(ctx actor.Context) {
 	case *messages.Applied:
 		a.count += m.Count
 		a.bytes += m.Bytes
+		a.bound.recent += m.Operations
 		a.consider(ctx)
 	case TakeSnapshot:
 		a.take(ctx, m)
@@ -132,14 +138,18 @@ func (a *snapshotterActor) Receive(ctx actor.Context) {
 }
 
 func (a *snapshotterActor) consider(ctx actor.Context) {
-	if a.env.NoLog {
+	if a.env.NoLog || a.asked {
 		return
 	}
 	due := a.count >= a.limit || a.bytes >= a.env.Options.SnapSizeLimit || len(a.wanted) > 0
-	if !due || a.asked {
+	if !due && a.bound.recent >= a.limit { // the bound is never lower, so most calls need no lock
+		a.env.Tree.Read(func(t *tree.Tree) { due = a.bound.due(t.NodeCount(), a.limit) })
+	}
+	if !due {
 		return
 	}
 	a.asked = true
+	a.bound.begin()
 	a.served, a.wanted = a.wanted, nil
 	a.count, a.bytes, a.limit = 0, 0, a.draw()
 	ctx.Send(a.env.Sync, stage.RollLog{})
@@ -186,6 +196,7 @@ func (a *snapshotterActor) copyPortion() (done bool, err error) {
 		for n := 0; n < snapshotPortion && len(a.copied.bytes) < portionBytes && !done && err == nil; n++ {
 			done, err = a.image.Next(a.copied.add, 1)
 		}
+		a.behind = a.bound.behind(a.image.Done(), a.image.Total())
 	})
 	return done, err
 }
@@ -199,10 +210,13 @@ func (a *snapshotterActor) next(ctx actor.Context) {
 	self, root := ctx.Self(), a.env.System.Root
 	rest := a.pace.rest(workPeriod{
 		worked: a.worked, written: a.written, grown: a.bytes, maxLogBytes: a.env.Options.SnapSizeLimit,
-		awaited: len(a.served)+len(a.wanted) > 0, fsyncs: a.fsyncs(),
+		awaited: len(a.served)+len(a.wanted) > 0, behind: a.behind, fsyncs: a.fsyncs(),
 	})
+	if a.worked = 0; rest == 0 {
+		ctx.Send(self, nextPortion{})
+		return
+	}
 	a.timer = a.env.Clock.After(rest, func() { root.Send(self, nextPortion{}) })
-	a.worked = 0
 }
 
 // fsyncs counts those of the log so far.

@@ -305,7 +305,8 @@ func (f *Processor) tellApplied(out messages.Outbox) messages.Outbox {
 	out = out.To(messages.SlotApplied, &a)
 	g := &f.grown
 	g.Zxid, g.Count, g.Bytes = a.Zxid, g.Count+a.Count, g.Bytes+a.Bytes
-	if g.Count < f.growth.Count && g.Bytes < f.growth.Bytes {
+	g.Operations += a.Operations
+	if g.Operations < f.growth.Count && g.Bytes < f.growth.Bytes {
 		return out
 	}
 	grown := *g

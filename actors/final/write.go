@@ -29,6 +29,7 @@ func (f *Processor) apply(d *messages.Delivery) error {
 	}
 	f.applied.Zxid = p.Header.Zxid
 	f.applied.Count++
+	f.applied.Operations += int64(max(len(f.result.Changes), 1))
 	f.applied.Bytes += int64(len(p.Encoded))
 	f.nsWrites.written(p.Body)
 	if r := &f.result; r.TTLCreated+r.TTLDeleted > 0 {

@@ -16,7 +16,8 @@ var dataGroup = &keyGroup{
 				"value, so that servers do not all take snapshots at the same time.").raise(2, "2"),
 		keyMeasure("snapSizeLimitInKb", "4194304", unitKiB, -1, func(c *Config) any { return &c.Data.SnapSizeLimit },
 			"Amount of transaction log, in KiB, that triggers a snapshot. A value of 0 or less disables size-based "+
-				"snapshots.").upTo(math.MaxInt64).below(0, "-1"),
+				"snapshots. If this key is not set and snapCount has its default, snapshots also keep the log short relative to the tree; see "+
+				"troupe help limits.").upTo(math.MaxInt64).below(0, "-1"),
 		keyWord("snapshot.compression.method", "", []string{"", "zstd", "gz", "snappy"},
 			func(c *Config) any { return &c.Data.SnapCompression },
 			"Compression algorithm for snapshots. If empty, snapshots are not compressed. The values gz and snappy are treated as zstd.").orAny(),
