@@ -61,8 +61,10 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 	for _, to := range []string{"/new", "/existing"} {
 		plan, err := subtree.Compare(w.ctx, file, subtree.Place{Client: w.client, Path: to}, nil)
 		w.must(err)
-		_, err = plan.Apply(w.ctx, subtree.ApplyOptions{})
-		w.must(err)
+		applied, err := plan.Apply(w.ctx, subtree.ApplyOptions{})
+		if err != nil || applied.Added+applied.Raised != 1 {
+			t.Fatalf("import at %s: %+v, %v", to, applied, err)
+		}
 		w.wantNext(to, count)
 	}
 

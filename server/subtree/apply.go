@@ -31,6 +31,8 @@ type Applied struct {
 	Deleted int64  `json:"deleted"`
 	Left    int64  `json:"left"`  // nodes reported to ApplyOptions.Left
 	Bytes   int64  `json:"bytes"` // size of the data written
+	// Raised is the number of existing nodes whose next sequence number an administrator advanced by a large amount.
+	Raised int64 `json:"raised,omitempty"`
 }
 
 // ErrSinceChanged reports a node that another client created, changed or deleted after it was read.
@@ -126,7 +128,7 @@ func (a *applier) add(n *Node, path string) *write {
 			Creates: n.Creates, ExcessCreates: n.ExcessCreates, Counted: a.isCounted(n),
 		}
 		done := r.done
-		r.done = func(err error) error { return done(explainExcess(err, n.creates())) }
+		r.done = func(err error) error { return done(explainExcess(err, path, n.creates())) }
 		r.op, r.record = messages.OpPut, q
 		r.settled = func(ctx context.Context) bool { return a.isPut(ctx, path, q) }
 		return r
@@ -263,7 +265,9 @@ func (a *applier) raiseAll(ctx context.Context) error {
 		var err error
 		// Without keeper.compatible, creating children cannot take a count beyond 2³¹-1, but only a put reports that.
 		if a.Counters && (by > maxRaise || a.wanted[path] > math.MaxInt32) {
-			err = putCreates(ctx, a.to.Client, a.to.at(path), a.wanted[path])
+			if err = putCreates(ctx, a.to.Client, a.to.at(path), a.wanted[path]); err == nil {
+				a.result.Raised++
+			}
 		} else {
 			err = raiseCreates(ctx, a.to.Client, a.to.at(path), by)
 		}

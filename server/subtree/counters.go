@@ -72,13 +72,14 @@ func putCreates(ctx context.Context, c *client.Client, path string, count int64)
 	if err == nil || errors.Is(err, messages.ErrNodeExists) { // the count is already high enough
 		return nil
 	}
-	return fmt.Errorf("%w: %w", ErrCounter, explainExcess(err, count))
+	return fmt.Errorf("%w: %w", ErrCounter, explainExcess(err, path, count))
 }
 
-// explainExcess adds the cause and the remedy to the error of a put whose count of created children needs 64 bits.
-func explainExcess(err error, count int64) error {
+// explainExcess replaces the error code of a put whose count of created children needs 64 bits with the cause and the remedy.
+func explainExcess(err error, path string, count int64) error {
 	if count <= math.MaxInt32 || !errors.Is(err, messages.ErrBadArguments) {
 		return err
 	}
-	return fmt.Errorf("%w: its next sequence number, %d, is beyond 2^31-1: set keeper.compatible=true on every member", err, count)
+	return fmt.Errorf("the server refused the next sequence number %d of %s: numbers above 2^31-1 need keeper.compatible=true on every member",
+		count, path)
 }

@@ -162,6 +162,9 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 
 func describeApplied(r *subtree.Applied) string {
 	if r.Added+r.Changed+r.Deleted == 0 {
+		if r.Raised > 0 {
+			return "raised the next sequence number of " + counted(r.Raised, "node")
+		}
 		return "nothing to do"
 	}
 	return summary(fmt.Sprintf("%d added", r.Added), fmt.Sprintf("%d changed", r.Changed), fmt.Sprintf("%d deleted", r.Deleted))
