@@ -18,7 +18,8 @@ func TestSurvivorLeadsOnlyWithTheRecovery(t *testing.T) {
 	members := messages.Membership{Version: messages.MakeZxid(recovered, 1), Members: []messages.Member{{ID: 1}, {ID: 2}, {ID: 3}}}
 	rt := &engine.Runtime{World: engine.World{Clock: actortest.NewClock(), Random: rand.NewChaCha8([32]byte{})}}
 	for current, mayLead := range map[uint32]bool{5: false, recovered + 1: true} {
-		a := &peerActor{m: &member{Options: Options{Self: link.Identity{ID: 2}, Actors: &stage.Options{}}, rt: rt}, epochs: epochs{current, current}}
+		o := Options{Self: link.Identity{ID: 2}, Actors: &stage.Options{}}
+		a := &peerActor{m: &member{Options: o, rt: rt}, epochs: epochs{current, current}}
 		a.members, _ = NewMembershipView(2, members, persistence.Memberships{}, false)
 		a.identity.Member = true
 		if _, err := a.leaderIdentity(0); (err == nil) != mayLead {

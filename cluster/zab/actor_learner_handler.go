@@ -83,10 +83,8 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
-	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest:
-		ctx.Send(a.link, m)
-	case featureList:
-		ctx.Send(a.link, &messages.MemberFeatures{Entries: m})
+	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList:
+		ctx.Send(a.link, forLink(m))
 	case *BeginSync:
 		a.beginSync(ctx, m)
 	case *SyncSlot:
@@ -101,15 +99,30 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		a.sent(ctx, m)
 	case Drain:
 		a.drain()
-	case link.Up:
-	case link.Down:
-		a.end(ctx, m.Reason)
-	case *actor.Terminated:
-		a.childGone(ctx, m.Who)
+	case link.Up, link.Down, *actor.Terminated:
+		a.linkEvent(ctx, m)
 	case *actor.Stopping, *actor.Restarting:
 		ctx.Send(a.link, link.Close{Reason: "the leader has dropped the learner"})
 	default:
 		a.env.Runtime.Unexpected(ctx, &a.log)
+	}
+}
+
+// forLink returns the form in which a message from the leader is sent to the learner.
+func forLink(msg any) any {
+	if list, ok := msg.(featureList); ok {
+		return &messages.MemberFeatures{Entries: list}
+	}
+	return msg
+}
+
+// linkEvent handles the end of the link or of the sync sender. A link that has come up needs no action.
+func (a *learnerHandlerActor) linkEvent(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case link.Down:
+		a.end(ctx, m.Reason)
+	case *actor.Terminated:
+		a.childGone(ctx, m.Who)
 	}
 }
 

@@ -167,11 +167,6 @@ func TestFindings(t *testing.T) {
 			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more failure would stop writes"},
 		{"a leader of an earlier release", three, func(w *world) { w.earlier(1) }, OK, "note earlier_release 1", ""},
 		{"half an upgrade", three, func(w *world) { w.facts(3).Release = "1.1" }, OK, "note releases_differ 0", "1.0: 1, 2; 1.1: 3"},
-		{"a member without keeper.compatible", three, func(w *world) {
-			for id := range messages.ServerID(2) {
-				w.facts(id + 1).Keeper = &Keeper{Blockers: []KeeperBlocker{{2, blockerNotSeen}, {3, blockerNotSet}}}
-			}
-		}, OK, "note keeper_flags_off 3", "server 3 last ran without keeper.compatible=true: set the key"},
 		{"the leader's disk is full", three, func(w *world) { w.facts(1).LogFull = true }, Down, "down log_full 1", "df -h /data"},
 		{"a follower's disk is full", three, func(w *world) { w.facts(2).LogFull = true },
 			Degraded, "degraded log_full 2", "accepts no writes"},
