@@ -70,16 +70,8 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
 		syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
-	case *messages.NewLeaderAck:
-		a.synced = true
-		if !a.dropIfOverflowed(ctx) {
-			a.toLeader(ctx, m)
-		}
-	case *messages.Truncated:
-		a.toSender(ctx, m)
-	case *messages.SnapCredit:
-		a.toSender(ctx, m)
-		a.toLeader(ctx, m)
+	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
+		a.syncProgress(ctx, m)
 	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
@@ -105,6 +97,22 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 		ctx.Send(a.link, link.Close{Reason: "the leader has dropped the learner"})
 	default:
 		a.env.Runtime.Unexpected(ctx, &a.log)
+	}
+}
+
+// syncProgress handles a learner's replies during synchronization.
+func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case *messages.NewLeaderAck:
+		a.synced = true
+		if !a.dropIfOverflowed(ctx) {
+			a.toLeader(ctx, m)
+		}
+	case *messages.Truncated:
+		a.toSender(ctx, m)
+	case *messages.SnapCredit:
+		a.toSender(ctx, m)
+		a.toLeader(ctx, m)
 	}
 }
 
