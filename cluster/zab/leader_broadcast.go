@@ -2,6 +2,7 @@ package zab
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -148,13 +149,16 @@ type history struct {
 	base  messages.Zxid
 	items []messages.Proposal
 	bytes int64
+	// dropped is the size of the trimmed transactions that the array behind items may still reference.
+	dropped int64
 }
 
 func (h *history) add(items []messages.Proposal) {
-	for i := range items {
-		h.bytes += int64(len(items[i].Encoded))
+	for _, item := range items {
+		item.Body = nil // learners receive only the encoding, and the decoded form keeps the whole request in memory
+		h.bytes += int64(len(item.Encoded))
+		h.items = append(h.items, item)
 	}
-	h.items = append(h.items, items...)
 }
 
 // trim drops the oldest beyond the limits. What is not durable on this server yet can't be read from its disk, so it stays.
@@ -162,8 +166,12 @@ func (h *history) trim(count int, bytes int64, durable messages.Zxid) {
 	n := 0
 	for n < len(h.items) && h.items[n].Header.Zxid <= durable && (len(h.items)-n > count || h.bytes > bytes) {
 		h.bytes -= int64(len(h.items[n].Encoded))
+		h.dropped += int64(len(h.items[n].Encoded))
 		h.base = h.items[n].Header.Zxid
 		n++
 	}
-	h.items = h.items[n:] // what was dropped goes when append moves the rest
+	h.items = h.items[n:]
+	if h.dropped > bytes/8 { // append also moves the rest to a new array, but too rarely if transactions are large
+		h.items, h.dropped = slices.Clone(h.items), 0
+	}
 }

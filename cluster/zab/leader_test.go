@@ -354,3 +354,17 @@ func TestWindowKeepsWhatIsNotDurable(t *testing.T) {
 		t.Errorf("%d items, %d bytes behind %v", len(h.items), h.bytes, h.base)
 	}
 }
+
+func TestWindowKeepsOnlyTheEncodingOfRecentTransactions(t *testing.T) {
+	var h history
+	for z := range messages.Zxid(100) {
+		h.add([]messages.Proposal{{Header: messages.TxnHeader{Zxid: z + 1}, Encoded: make([]byte, 10), Body: &messages.DeleteTxn{}}})
+		h.trim(500, 200, z+1)
+		if h.dropped > 200/8 || h.items[len(h.items)-1].Body != nil {
+			t.Fatalf("after %v, %d dropped bytes and the body %v are still referenced", z+1, h.dropped, h.items[len(h.items)-1].Body)
+		}
+	}
+	if h.base != 80 || len(h.items) != 20 || h.items[0].Header.Zxid != 81 {
+		t.Errorf("%d transactions after %v, want 20 after 0x50", len(h.items), h.base)
+	}
+}
