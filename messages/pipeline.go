@@ -34,7 +34,7 @@ type Completion struct {
 	Err     ErrCode
 	Results []ErrCode
 
-	Rejection *Rejection `msgpack:"-"` // nil unless a custom stage rejected the request; package zab sends it to learners
+	Rejection *Rejection `msgpack:"-"` // nil unless a custom stage or the memory limit rejected it; package zab sends it to learners
 }
 
 // Completions is a batch of them, in the order of their After.

@@ -330,8 +330,13 @@ func (f *Processor) rejectedByStage(c *connState, r *messages.Request) {
 // reject replies with an error code. If a custom stage rejected the request, a client that has asked for reasons also gets `by`.
 func (f *Processor) reject(c *connState, r *messages.Request, code messages.ErrCode, by *messages.Rejection) {
 	start := f.begin(c, r, f.tree.LastZxid(), code)
+	f.appendReason(c, by)
+	f.end(c, r, start)
+}
+
+// appendReason appends a rejection record to the current reply, if there is a rejection and the client has asked for reasons.
+func (f *Processor) appendReason(c *connState, by *messages.Rejection) {
 	if by != nil && f.wantsReasons != nil && f.wantsReasons(c.id) {
 		c.pending.Frames = jute.AppendRejection(c.pending.Frames, by)
 	}
-	f.end(c, r, start)
 }

@@ -204,6 +204,7 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	case r.Op == messages.OpMulti && outcome.Results != nil:
 		start := f.begin(c, r, last, messages.ErrOK)
 		c.pending.Frames = appendMultiErrors(c.pending.Frames, outcome.Results)
+		f.appendReason(c, outcome.Rejection)
 		f.end(c, r, start)
 	default:
 		f.reject(c, r, outcome.Err, outcome.Rejection)

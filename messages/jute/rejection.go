@@ -10,7 +10,7 @@ import (
 // asked receives any of the following:
 //
 //   - The marker after its ConnectResponse, as a confirmation.
-//   - A rejection record after the header of an error reply, which otherwise has no body.
+//   - A rejection record after the header of an error reply, which otherwise has no body, or after the results of a failed multi.
 //   - A rejection notice, which is the last frame of a connection that is closed because a stage rejected a session or a reply.
 const reasonsMarker = "troupe:reasons:1"
 

@@ -44,7 +44,7 @@ type Error struct {
 	Path string // as the caller wrote it, or "" when the operation has none
 	Err  error
 
-	Rejection *messages.Rejection // nil unless a custom stage caused the failure; see RejectionOf
+	Rejection *messages.Rejection // nil unless a custom stage or the server's memory limit caused the failure; see RejectionOf
 
 	outcome Outcome // 0 leaves it to Err
 }

@@ -40,13 +40,13 @@ func ChildrenOp(path string) jute.MultiOp {
 // Multi carries out all the operations or none. When one fails the error names it and its path; the results tell
 // which operations came before it.
 func (c *Client) Multi(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiResult, error) {
-	results, err := c.multi(ctx, messages.OpMulti, ops)
+	results, reason, err := c.multi(ctx, messages.OpMulti, ops)
 	if err != nil {
 		return nil, err
 	}
 	for i, r := range results {
 		if r.Op == messages.OpError && r.Err != messages.ErrOK && i < len(ops) {
-			return results, &Error{Op: ops[i].Op, Path: opPath(ops[i]), Err: r.Err, outcome: OutcomeDone}
+			return results, &Error{Op: ops[i].Op, Path: opPath(ops[i]), Err: r.Err, Rejection: reason, outcome: OutcomeDone}
 		}
 	}
 	return results, nil
@@ -54,10 +54,12 @@ func (c *Client) Multi(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiRe
 
 // MultiRead carries out reads at one point in time. Each has its own result; one that failed has the Op OpError.
 func (c *Client) MultiRead(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiResult, error) {
-	return c.multi(ctx, messages.OpMultiRead, ops)
+	results, _, err := c.multi(ctx, messages.OpMultiRead, ops)
+	return results, err
 }
 
-func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.MultiOp) ([]jute.MultiResult, error) {
+// multi returns the results, and the reason for a failed operation if the server gave one.
+func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.MultiOp) ([]jute.MultiResult, *messages.Rejection, error) {
 	sent := ops
 	if c.opts.Chroot != "" {
 		sent = make([]jute.MultiOp, len(ops))
@@ -66,13 +68,17 @@ func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.Multi
 		}
 	}
 	var results []jute.MultiResult
-	err := c.do(ctx, &Call{Op: op}, "", MultiRecord(sent), func(d *jute.Decoder) { results = jute.DecodeMultiResults(d) })
+	var reason *messages.Rejection
+	err := c.do(ctx, &Call{Op: op}, "", MultiRecord(sent), func(d *jute.Decoder) {
+		results = jute.DecodeMultiResults(d)
+		reason = jute.DecodeRejection(d.Rest())
+	})
 	for i := range results {
 		if results[i].Path != "" {
 			results[i].Path = c.clientPath(results[i].Path)
 		}
 	}
-	return results, err
+	return results, reason, err
 }
 
 // moved puts the operation's path below the chroot.

@@ -46,7 +46,7 @@ type Monitor struct {
 	task   *periodic.Task
 
 	// Only the task uses the following fields.
-	voters    map[messages.ServerID]int64 // last reported limits; an unreachable voter keeps its entry, because it needs to fit when it returns
+	voters    map[messages.ServerID]int64 // last reported limits; an unreachable voter keeps its entry
 	situation string                      // the state of the ensemble at the last query
 	age       int                         // rounds since the last query
 	level     zerolog.Level               // of the last message about the size
@@ -122,18 +122,18 @@ func (m *Monitor) update(membership messages.Membership, responses []members.Ans
 // report logs the tree's size while it is near or above the limit, and once when it has fallen again.
 func (m *Monitor) report(log *engine.LimitedLogger, size int64) {
 	limit := m.Lowest()
-	level, text := zerolog.InfoLevel, "the tree is well below its memory limit again"
+	level, event, text := zerolog.InfoLevel, "memory_ok", "the tree is well below its memory limit again"
 	switch {
 	case size == 0:
 		return
 	case limit.Bytes > 0 && size >= limit.Bytes:
-		level, text = zerolog.ErrorLevel, "the tree has reached its memory limit; writes that grow it are rejected until nodes are deleted "+
-			"or maxTreeMemory is raised"
+		level, event = zerolog.ErrorLevel, "memory_full"
+		text = "the tree has reached its memory limit; writes that grow it are rejected until nodes are deleted or maxTreeMemory is raised"
 	case limit.Bytes > 0 && size >= limit.Bytes/100*WarningPercent:
-		level, text = zerolog.WarnLevel, "the tree is approaching its memory limit; delete nodes or raise maxTreeMemory"
+		level, event, text = zerolog.WarnLevel, "memory_low", "the tree is approaching its memory limit; delete nodes or raise maxTreeMemory"
 	case m.level == zerolog.InfoLevel:
 		return
 	}
 	m.level = level
-	log.Event(level, text).Int64("tree_bytes", size).Int64("limit_bytes", limit.Bytes).Msg(text)
+	log.Event(level, event).Int64("tree_bytes", size).Int64("limit_bytes", limit.Bytes).Msg(text)
 }

@@ -186,6 +186,24 @@ tests:
         eval_time: 1m
         exp_samples: [{value: 1, labels: '{alertname="TroupeDiskFull"}'}]
 
+  - name: the tree reaches its memory limit
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_tree_memory_bytes{job="troupe",instance="a"}', values: '85x9 100x10'}
+      - {series: 'troupe_tree_memory_limit_bytes{job="troupe",instance="a"}', values: '100x20'}
+      - {series: 'troupe_tree_memory_bytes{job="troupe",instance="b"}', values: '85x20'}
+      - {series: 'troupe_tree_memory_limit_bytes{job="troupe",instance="b"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeMemoryLow"}'}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {value: 1, labels: '{alertname="TroupeMemoryLow"}'}
+          - {value: 1, labels: '{alertname="TroupeMemoryFull"}'}
+
   - name: a digest differs
     interval: 1m
     input_series:

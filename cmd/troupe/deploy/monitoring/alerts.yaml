@@ -131,6 +131,23 @@ groups:
           summary: "The disk of {{ $labels.instance }} will be full within 24 hours, and writes will then be rejected."
           action: "Find out what uses the space (troupe_disk_used_bytes, du). Lower autopurge.snapRetainCount, or enlarge the disk. Never delete transaction log files manually"
 
+      - alert: TroupeMemoryLow
+        expr: max by (job) (troupe_tree_memory_bytes{job="troupe"} / (troupe_tree_memory_limit_bytes{job="troupe"} > 0)) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The tree uses {{ $value | humanizePercentage }} of its memory limit. At 100%, writes that grow it are rejected."
+          action: "Run troupe status to see which server has the lowest limit. Delete nodes, add memory or raise maxTreeMemory; see troupe help limits"
+
+      - alert: TroupeMemoryFull
+        expr: >-
+          max by (job) (troupe_tree_memory_bytes{job="troupe"} / (troupe_tree_memory_limit_bytes{job="troupe"} > 0)) >= 1
+          or sum by (job) (increase(troupe_writes_refused_memory_total{job="troupe"}[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The tree has reached its memory limit, so writes that grow it are rejected."
+          action: "Delete nodes, which takes effect immediately. Otherwise add memory or raise maxTreeMemory on every voter; see troupe help limits"
+
       - alert: TroupeBackupTooOld
         expr: time() - max by (job) (troupe_backup_last_success_timestamp_seconds{job="troupe"}) > 36 * 3600
         for: 10m

@@ -192,6 +192,7 @@ var hints = map[messages.ErrCode]string{
 	messages.ErrReconfigInProgress:      "another reconfiguration is in progress; try again when it is done",
 	messages.ErrReconfigDisabled:        "a standalone server cannot be reconfigured, and an ensemble needs reconfigEnabled=true",
 	messages.ErrNotReadOnly:             "this server has lost its quorum and serves only reads",
+	messages.ErrOutOfMemory:             "the server has reached its memory limit; delete nodes, or raise the limit",
 	messages.ErrQuotaExceeded:           "listquota shows the limits, setquota changes them",
 }
 
