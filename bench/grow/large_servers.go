@@ -16,8 +16,6 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
 const pollInterval = 5 * time.Millisecond
@@ -84,7 +82,7 @@ func (s *largeServer) awaitTree(ctx context.Context, batches int) (err error) {
 
 // hasLeader reports whether the server has ever accepted the epoch of a leader, which is the first step of synchronization.
 func (s *largeServer) hasLeader() bool {
-	_, err := os.Stat(s.path(persistence.AcceptedEpochFile))
+	_, err := os.Stat(s.path("acceptedEpoch"))
 	return err == nil
 }
 
@@ -108,7 +106,7 @@ func (s *largeServer) newestSnapshot() (newest snapshotFile) {
 		if err != nil {
 			break
 		}
-		name, incomplete := strings.CutSuffix(info.Name(), disk.TempSuffix)
+		name, incomplete := strings.CutSuffix(info.Name(), ".tmp")
 		if newest.name == "" {
 			newest = snapshotFile{name: name, bytes: info.Size(), complete: !incomplete}
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/readahead"
 )
 
 // Loader builds a tree from the records of a snapshot. Records that contradict each other give an error that wraps
@@ -239,10 +240,12 @@ func (l *Loader) Finish() (*Tree, error) {
 		t.acls.release(id)
 	}
 	// Both steps read every node, and neither uses what the other writes.
-	duplicate := make(chan ref, 1)
-	go func() { duplicate <- t.fillIndex() }()
+	indexed := readahead.Start(func(duplicate *ref) (more bool) {
+		*duplicate = t.fillIndex()
+		return false
+	})
 	reached := t.sumUp()
-	if r := <-duplicate; r != noRef {
+	if r := *<-indexed.Full; r != noRef {
 		return nil, fmt.Errorf("%w: two children of one node are named %q", ErrRecord, t.arena.name(r))
 	}
 	if reached != t.nodes.live {
