@@ -52,7 +52,7 @@ func readRuntimeMemory() runtimeMemory {
 	return runtimeMemory{live: live, reusable: max(held-live, 0)}
 }
 
-// availableMemory estimates how many more bytes this process can use, given the machine's free memory and the system's limit (0 if unknown).
+// availableMemory estimates how many more bytes this process can use, given the machine's free memory and the system's limit, if any.
 // It returns math.MaxInt64 on a system that reports neither. GOMEMLIMIT is ignored, because a process can exceed it.
 func availableMemory(root fs.FS, limit int64, own runtimeMemory) int64 {
 	available := int64(math.MaxInt64)
