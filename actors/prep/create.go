@@ -61,7 +61,8 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
-	if code := p.chargeMemory(r, path, &record{}, &record{exists: true, acl: acl, owner: txn.Owner, data: len(q.Data)}); code != messages.ErrOK {
+	created := record{exists: true, acl: acl, owner: txn.Owner, data: len(q.Data)}
+	if code := p.chargeMemory(r, path, &record{}, &created); code != messages.ErrOK {
 		return nil, code
 	}
 	p.enterCreate(txn, parentPath, &parent)

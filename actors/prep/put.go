@@ -181,7 +181,8 @@ func (p *Processor) putChange(
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(body)); code != messages.ErrOK {
 		return nil, code
 	}
-	if code := p.chargeMemory(r, q.Path, node, &record{exists: true, acl: q.ACL, owner: node.owner, data: len(q.Data)}); code != messages.ErrOK {
+	changed := record{exists: true, acl: q.ACL, owner: node.owner, data: len(q.Data)}
+	if code := p.chargeMemory(r, q.Path, node, &changed); code != messages.ErrOK {
 		return nil, code
 	}
 	p.time = p.putTime(node.owner, q.Mtime)
