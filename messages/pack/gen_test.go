@@ -1,6 +1,7 @@
 package pack
 
 import (
+	"math"
 	"reflect"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -105,6 +106,10 @@ func genTxn(t *rapid.T, typ reflect.Type) messages.TxnBody {
 	}
 	v := reflect.New(typ)
 	genValue(t, v.Elem())
+	if c, ok := v.Interface().(*messages.CreateTxn); ok { // the two fields are one number
+		count := rapid.OneOf(rapid.Int64Range(math.MinInt32, math.MaxInt32), rapid.Int64Min(0)).Draw(t, "creates")
+		c.ParentCreates, c.ExcessCreates = messages.SplitCreates(count)
+	}
 	return withLists(v.Interface().(messages.TxnBody))
 }
 
