@@ -16,8 +16,14 @@ import (
 // requests. Otherwise short requests that expand into long transactions could exhaust memory or overload the links to other servers.
 const maxUnapplied = 64 << 20
 
+// maxChanges is the number of pending changes from which prep postpones further requests. A change takes several hundred bytes of memory,
+// but may take only 20 bytes in a transaction, so maxUnapplied alone would allow gigabytes.
+const maxChanges = 256 << 10
+
 // Crowded reports whether requests must wait until more of the proposed transactions have been applied.
-func (p *Processor) Crowded() bool { return p.inFlight.bytes >= maxUnapplied }
+func (p *Processor) Crowded() bool {
+	return p.inFlight.bytes >= maxUnapplied || p.Outstanding() >= maxChanges
+}
 
 // inFlight tracks the size of the transactions that are proposed but not applied.
 type inFlight struct {

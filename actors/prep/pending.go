@@ -70,7 +70,8 @@ type pending struct {
 	quotas      map[string]usage
 	owning      map[messages.SessionID]usage // what proposals in flight add to a session's ephemerals and the bytes of their paths
 	queue       engine.FIFO[pendingChange]
-	undo        []undoStep
+	peak        int        // the highest number of nodes since that map was allocated
+	undo        []undoStep // the records of earlier proposals that the multi has replaced
 	inMulti     bool
 	released    []pendingChange // what the multi takes away from quotas; it counts once the whole multi is valid
 	speculation *speculation    // nil: no change has to be undone
@@ -137,19 +138,24 @@ func (p *pending) must(path string) record {
 	return r
 }
 
-// set enters the state of a node after a proposal.
+// set enters the state of a node after a proposal. A multi may change one node, such as a parent, for each of its operations. Only the
+// first of these changes needs to be undone and forgotten.
 func (p *pending) set(path string, r record, zxid messages.Zxid) {
 	old, had := p.nodes[path]
-	if p.speculation != nil {
+	first := !had || old.zxid != zxid
+	if first && p.speculation != nil {
 		p.speculation.nodes = append(p.speculation.nodes, undoStep{path, old, had})
 	}
-	if p.inMulti {
+	if first && had && p.inMulti {
 		p.undo = append(p.undo, undoStep{path, old, had})
 	}
 	p.disown(&old)
 	r.zxid = zxid
 	p.put(path, r)
-	p.queue.Add(pendingChange{zxid: zxid, path: path})
+	p.peak = max(p.peak, len(p.nodes))
+	if first || r.owner.IsEphemeral() || old.owner.IsEphemeral() { // countEphemeral needs an entry of its own
+		p.queue.Add(pendingChange{zxid: zxid, path: path})
+	}
 }
 
 // The overlay of nodes changes only in disown, put and remove: disown takes an old record before it is replaced or removed,
@@ -196,7 +202,6 @@ func (p *pending) restore(s *undoStep) {
 // begin starts a multi, whose changes may have to be undone.
 func (p *pending) begin() (mark int) {
 	p.inMulti = true
-	p.undo, p.released = p.undo[:0], p.released[:0]
 	return p.queue.Len()
 }
 
@@ -207,10 +212,21 @@ func (p *pending) end(mark int, keep bool) {
 		for _, c := range p.released {
 			p.account(c.quota, c.usage, c.zxid)
 		}
-		return
+	} else {
+		p.rollBack(mark)
 	}
-	for i := len(p.undo) - 1; i >= 0; i-- {
+	p.undo, p.released = emptied(p.undo), emptied(p.released)
+}
+
+// rollBack restores the records that a multi has replaced, and removes those that it has added.
+func (p *pending) rollBack(mark int) {
+	for i := range p.undo {
 		p.restore(&p.undo[i])
+	}
+	for _, c := range p.queue.Items()[mark:] {
+		if r, ok := p.nodes[c.path]; ok && r.zxid == c.zxid {
+			p.remove(c.path, &r)
+		}
 	}
 	p.forgetSince(mark)
 }
@@ -303,6 +319,7 @@ func (p *pending) trim(applied messages.Zxid) int {
 		}
 	}
 	p.queue.Drop(n)
+	p.shrink()
 	return n
 }
 

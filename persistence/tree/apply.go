@@ -42,7 +42,13 @@ type Change struct {
 	ParentACL []messages.ACL
 }
 
+// maxReusedResults is the maximum number of operations and changes whose memory a Result reuses.
+const maxReusedResults = 32 << 10
+
 func (r *Result) reset() {
+	if cap(r.Ops) > maxReusedResults || cap(r.Changes) > maxReusedResults {
+		r.Ops, r.Changes = nil, nil
+	}
 	r.Path, r.Stat = "", messages.Stat{}
 	r.Ops, r.Changes = r.Ops[:0], r.Changes[:0]
 	r.Session, r.Closed = messages.SessionInfo{}, 0

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -14,6 +15,7 @@ func (t *Tree) applyMulti(h *messages.TxnHeader, m *messages.MultiTxn, out *Resu
 			return err
 		}
 	}
+	out.Ops, out.Changes = slices.Grow(out.Ops, len(m.Ops)), slices.Grow(out.Changes, len(m.Ops))
 	for i := range m.Ops {
 		item := &m.Ops[i]
 		op := OpResult{Op: item.Op}

@@ -38,3 +38,12 @@ func TestMemorySizeFollowsTheContents(t *testing.T) {
 		t.Errorf("%d bytes after all deletes, want %d", size, empty)
 	}
 }
+
+func TestResultFreesTheMemoryOfALargeMulti(t *testing.T) {
+	d := newTestTree(t)
+	d.do(0, &messages.MultiTxn{Ops: make([]messages.MultiOp, maxReusedResults+1)})
+	d.create("/a", "")
+	if cap(d.out.Ops) > maxReusedResults || cap(d.out.Changes) > maxReusedResults {
+		t.Errorf("the result keeps memory for %d operations and %d changes", cap(d.out.Ops), cap(d.out.Changes))
+	}
+}
