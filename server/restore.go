@@ -33,7 +33,7 @@ func (s *Server) restores(backups *backup.Service) *restore.Service {
 			return s.board.Status().Epoch
 		},
 		Store: s.store, FS: s.o.FS, Dir: path.Join(s.config.Data.Dir, "troupe", "backups"), Archive: s.config.Backup.Dir,
-		Clock: s.o.Clock, Release: Version, Backups: backups,
+		Clock: s.o.Clock, Release: Version, Backups: backups, Keeper: s.options.Keeper,
 		Connect: func(ctx context.Context) (*client.Client, error) { return s.inside.Connect(ctx, "127.0.0.1", nil) },
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 	"github.com/troupekeeper/troupe/server/putback"
+	"github.com/troupekeeper/troupe/server/restore"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
@@ -84,6 +85,30 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 	_, err = putback.RestoreSubtree(w.ctx, w.target(), "/q", w.backup, nil)
 	w.must(err)
 	w.wantNext("/q", count+2) // one number is skipped, so that the cversion rises
+}
+
+func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
+	w := newKeeperWorld(t)
+	w.create(client.Persistent, "/q")
+	s := w.Server(1)
+	expect := func(upgraded bool, want string) {
+		t.Helper()
+		s.options.Keeper.SetMembers(upgraded, upgraded)
+		stream, err := s.backups.TakeAtOnce(w.ctx)
+		w.must(err)
+		defer stream.Close()
+		answer, err := s.members.Call(w.ctx, s.members.Self(), "restore", restore.Request{DryRun: true}, stream)
+		w.must(err)
+		defer answer.Close()
+		if reports, err := io.ReadAll(answer); err != nil || !strings.Contains(string(reports), want) {
+			t.Errorf("upgraded %v: got %s and %v, want %s in it", upgraded, reports, err, want)
+		}
+	}
+	expect(false, `"changes"`)
+	expect(true, `"changes"`)
+	w.raiseCount("/q", 5_000_000_000)
+	expect(true, `"changes"`)
+	expect(false, "upgrade and start all members")
 }
 
 func TestLocksWithLongSequenceNumbers(t *testing.T) {

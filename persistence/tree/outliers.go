@@ -93,8 +93,9 @@ func (t *Tree) setCreates(slot uint32, count int64) {
 	d.creates = creates
 }
 
-// hasExcessCreates reports whether a node or a tombstone has a count of creates above 2³¹-1.
-func (t *Tree) hasExcessCreates() bool {
+// HasExcessCreates reports whether a node or a tombstone has a count of creates above 2³¹-1. Releases without
+// keeper.compatible cannot load such a tree.
+func (t *Tree) HasExcessCreates() bool {
 	for _, c := range t.outliers.counts {
 		if c.excess != 0 {
 			return true

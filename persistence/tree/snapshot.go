@@ -60,7 +60,7 @@ func (t *Tree) BeginSnapshot() *Snapshot {
 	}
 	s.header = HeaderRecord{
 		Zxid: t.zxid, Nodes: uint64(t.nodes.live), Sessions: uint64(t.SessionCount()),
-		ACLs: uint64(len(t.acls.entries) - len(t.acls.vacant)), excessCreates: t.hasExcessCreates(),
+		ACLs: uint64(len(t.acls.entries) - len(t.acls.vacant)), excessCreates: t.HasExcessCreates(),
 	}
 	if s.extended != nil {
 		s.header.ACLs++

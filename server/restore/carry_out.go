@@ -43,6 +43,9 @@ const spareBytes = 64 << 20
 // nodeBytes is the approximate size of a node in a snapshot, excluding its name and data.
 const nodeBytes = 64
 
+var errLongSequences = errors.New("the backup has sequence numbers above 2147483647, which earlier releases cannot load, and not every " +
+	"member is known to run a newer one; upgrade and start all members first")
+
 func (s *Service) leads() bool {
 	v := s.o.View()
 	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
@@ -78,6 +81,9 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 		return from.done, nil
 	}
 	restored, info := from.tree, from.info
+	if restored.HasExcessCreates() && !s.o.Keeper.Upgraded() {
+		return nil, problem(http.StatusConflict, unchanged(errLongSequences))
+	}
 	if err := s.checkFreeSpace(int64(info.DataSize+nodeBytes*info.Nodes) + s.presentBytes()); err != nil {
 		return nil, unchanged(err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -47,6 +48,7 @@ type Options struct {
 	Clock   engine.Clock
 	Release string
 	Backups *backup.Service
+	Keeper  *stage.Keeper
 	// Connect opens a session on this server, retrying until the context is done. If it is nil, a restore does not wait for new sessions.
 	Connect func(context.Context) (*client.Client, error)
 }
