@@ -62,7 +62,7 @@ type Applied struct {
 	Count int64
 	Bytes int64
 	// Operations is like Count, but counts each node that a transaction changed.
-	Operations int64
+	Operations int64 `msgpack:"-"`
 }
 
 // DiskSpace tells that the log is about to run out of space, or that there is enough of it again.

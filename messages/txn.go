@@ -68,7 +68,8 @@ type CreateTxn struct {
 	ACL           []ACL
 	Owner         Owner
 	ParentCreates int32
-	ExcessCreates int64 // the part of the parent's count above 2³¹-1; see SplitCreates
+	// ExcessCreates is the part of the parent's count above 2³¹-1; see SplitCreates. It is encoded as part of ParentCreates.
+	ExcessCreates int64 `msgpack:"-"`
 }
 
 // DeleteTxn removes a node that has no children.
