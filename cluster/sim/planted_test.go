@@ -61,7 +61,7 @@ var plantedBugs = []plantedBug{
 	{
 		name: "a cut-off follower outlasts the wait after a restore", invariant: countersAdvance, procedure: "restore",
 		plant: beforeStart(func(s *server, o *cluster.Options) {
-			if s.id == 1 {
+			if s.id != 3 { // server 3 usually leads, and the leader must keep its short wait
 				o.SyncLimit *= 100
 			}
 		}),
@@ -74,11 +74,12 @@ var plantedBugs = []plantedBug{
 	},
 }
 
-// Each invariant's check finds a bug that violates it, in a run that passes without the bug.
+// Each invariant's check finds a bug that violates it, in a run that passes without the bug. Some bugs show in only a few of a hundred
+// seeds, and any change to the protocol's messages changes which ones.
 func TestPlantedBugs(t *testing.T) {
 	for _, bug := range plantedBugs {
 		t.Run(bug.name, func(t *testing.T) {
-			for seed := uint64(1); seed <= 40; seed++ {
+			for seed := uint64(1); seed <= 400; seed++ {
 				o := Options{Seed: seed, tune: bug.tune}
 				j := newJoining()
 				o.commands = j.commands()
