@@ -173,6 +173,9 @@ func (e *Embedded) await(ctx context.Context, n int) error {
 	}
 	select {
 	case <-s.Ready():
+		if s.feed != nil {
+			return s.feed.Wait(ctx)
+		}
 		return nil
 	case err := <-s.Failed():
 		return fmt.Errorf("server %d: %w", n, err)

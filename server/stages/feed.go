@@ -76,6 +76,7 @@ func (f *Feed) Stage() custom.Spec {
 			if f.env == nil {
 				f.base = env.LastZxid()
 				f.last = f.base
+				f.wake()
 			}
 			f.env = env
 			return &feedStage{f}, nil
@@ -151,6 +152,27 @@ type Subscription struct {
 	at    messages.Zxid
 	ready []*Event
 	bytes int // of the transactions of ready, as it was filled
+}
+
+// Wait blocks until the feed's stage has started, so that Subscribe no longer returns ErrFeedNotYet. The stage starts on its own
+// goroutine, which can be shortly after the server has begun to serve.
+func (f *Feed) Wait(ctx context.Context) error {
+	f.mu.Lock()
+	if f.env != nil {
+		f.mu.Unlock()
+		return nil
+	}
+	if f.change == nil {
+		f.change = make(chan struct{})
+	}
+	started := f.change
+	f.mu.Unlock()
+	select {
+	case <-started:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the change feed to start: %w", ctx.Err())
+	}
 }
 
 // Subscribe begins to read behind a zxid, or Now: the changes of path and everything below it. after is that of the last event

@@ -1,6 +1,8 @@
 package stages
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -28,5 +30,13 @@ func TestFeedReadersTakeLittleAtOnce(t *testing.T) {
 		if ahead := len(sub.ready) * size; ahead > feedAhead {
 			t.Fatalf("%d bytes are in hand, want at most %d", ahead, feedAhead)
 		}
+	}
+}
+
+func TestWaitEndsWithItsContextWhileTheStageHasNotStarted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := NewFeed().Wait(ctx); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
