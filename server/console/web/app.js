@@ -51,7 +51,7 @@ function App() {
     document.title = `${shown?.title ?? "Not found"} · ${me.ensemble}`;
     const root = document.documentElement;
     root.dataset.color = me.color;
-    if (me.color.startsWith("#")) root.style.setProperty("--accent", me.color);
+    if (me.color.startsWith("#")) root.style.setProperty("--ensemble", me.color);
     if (!me.write && writing.get()) writing.set(false);
     root.toggleAttribute("data-writing", writing.get());
   }, [me, shown]);
