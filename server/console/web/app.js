@@ -1,8 +1,11 @@
-// The application shell: the ensemble's name and color, navigation, the current user, and the write mode.
+// The application shell: the ensemble's name and color, its health, navigation, the current user, and the write mode.
 
-import { get, user, writing } from "./lib/api.js";
+import { Failure, get, user, writing } from "./lib/api.js";
 import { Header } from "./lib/header.js";
+import { forgetHealth } from "./lib/health.js";
+import { LoginButton, LoginRequired } from "./lib/login.js";
 import { follow, usePlace } from "./lib/route.js";
+import { Stale, Tab } from "./lib/tab.js";
 import { Problem, useAnswer } from "./lib/widgets.js";
 import { Changes } from "./pages/changes.js";
 import { Clients } from "./pages/clients.js";
@@ -18,16 +21,21 @@ import { html, render, useEffect, useState } from "./vendor/preact.js";
  */
 /**
  * The response of /console/api/me.
- * @typedef {{ensemble: string, color: string, version: string, server: number, write: boolean, users: string[]}} Me
+ * @typedef {{ensemble: string, color: string, version: string, server: number, write: boolean, users: string[],
+ *   login_schemes?: string[]}} Me
  */
 
-/** @type {Record<string, {title: string, page: (props: PageProps) => any}>} */
+/**
+ * The pages, in the order of the navigation. A page with `unlisted` is reached only through links. A page with `session` opens a client
+ * session, so it needs a login if the ensemble requires one of its clients.
+ * @type {Record<string, {title: string, page: (props: PageProps) => any, unlisted?: boolean, session?: boolean}>}
+ */
 const pages = {
   overview: { title: "Overview", page: Overview },
-  nodes: { title: "Nodes", page: Nodes },
+  nodes: { title: "Nodes", page: Nodes, session: true },
   locks: { title: "Locks", page: Locks },
   clients: { title: "Clients", page: Clients },
-  changes: { title: "Changes", page: Changes },
+  changes: { title: "Changes", page: Changes, session: true },
   help: { title: "Help", page: Help },
 };
 
@@ -48,25 +56,37 @@ function App() {
   }, []);
   useEffect(() => {
     if (!me) return;
-    document.title = `${shown?.title ?? "Not found"} · ${me.ensemble}`;
     const root = document.documentElement;
     root.dataset.color = me.color;
     if (me.color.startsWith("#")) root.style.setProperty("--ensemble", me.color);
     if (!me.write && writing.get()) writing.set(false);
     root.toggleAttribute("data-writing", writing.get());
-  }, [me, shown]);
+  }, [me]);
   useEffect(() => {
     const passes = !me && error && (!("status" in error) || error.status === 0 || error.status === 503);
     if (!passes) return;
     const timer = setTimeout(again, 3000); // a server that is starting will respond soon
     return () => clearTimeout(timer);
   }, [me, error]);
-  const titles = Object.entries(pages).map(([name, { title }]) => ({ name, title }));
+  const onUser = () => {
+    if (user.get() === who) return again();
+    forgetHealth();
+    setWho(user.get());
+  };
+  const titles = Object.entries(pages).flatMap(([name, { title, unlisted }]) => (unlisted ? [] : { name, title }));
+  const content = (/** @type {Me} */ me) => {
+    if (!shown) return html`<p>Page not found.</p>`;
+    if (shown.session && me.login_schemes) return html`<${LoginRequired} me=${me} onUser=${onUser} />`;
+    return html`<${shown.page} query=${place.query} me=${me} canWrite=${canWrite && me.write} />`;
+  };
   return html`
-    <${Header} me=${me} pages=${titles} place=${place} canWrite=${canWrite} onUser=${() => setWho(user.get())} />
+    <${Header} me=${me} error=${error} pages=${titles} place=${place} canWrite=${canWrite} onUser=${onUser} />
+    ${me && html`<${Tab} title=${`${shown?.title ?? "Not found"} · ${me.ensemble}`} />`}
     <main tabindex="-1" key=${who}>
       <${Problem} error=${error} />
-      ${me && (shown ? html`<${shown.page} query=${place.query} me=${me} canWrite=${canWrite && me.write} />` : html`<p>Page not found.</p>`)}
+      ${error instanceof Failure && [401, 403].includes(error.status) && html`<p><${LoginButton} onUser=${onUser}>Log in again<//></p>`}
+      ${me && place.page !== "overview" && html`<${Stale} />`}
+      ${me && content(me)}
     </main>
   `;
 }

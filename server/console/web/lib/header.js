@@ -1,30 +1,69 @@
 // The bar at the top of every page.
 
-import { html, useState } from "../vendor/preact.js";
-import { user, writing } from "./api.js";
+import { html, useEffect, useRef, useState } from "../vendor/preact.js";
+import { Failure, writing } from "./api.js";
 import { visible } from "./format.js";
+import { Health, useHealth } from "./health.js";
+import { User } from "./login.js";
 import { go, to } from "./route.js";
 import { Ask } from "./widgets.js";
 
 /**
- * @param {{me?: import("../app.js").Me, pages: {name: string, title: string}[], place: import("./route.js").Place, canWrite: boolean,
- *   onUser: () => void}} props
+ * `error` is the reason why `me` is missing. On a phone, the search field, the write switch and the user are in a menu.
+ * @param {{me?: import("../app.js").Me, error?: Error, pages: {name: string, title: string}[], place: import("./route.js").Place,
+ *   canWrite: boolean, onUser: () => void}} props
  */
-export function Header({ me, pages, place, canWrite, onUser }) {
+export function Header({ me, error, pages, place, canWrite, onUser }) {
+  const [menu, setMenu] = useState(false);
+  const toggle = useRef(/** @type {HTMLButtonElement | null} */ (null));
+  useEffect(() => setMenu(false), [place, canWrite, me]);
+  const closeOnEscape = (/** @type {KeyboardEvent} */ event) => {
+    if (event.key !== "Escape" || !menu || document.querySelector("dialog[open]")) return;
+    setMenu(false);
+    toggle.current?.focus();
+  };
   const find = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const text = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("find")).trim();
     if (text) go(text.startsWith("/") ? to("nodes", { path: text === "/" ? text : text.replace(/\/$/, "") }) : to("nodes", { find: text }));
   };
-  return html`<header class="top">
-    <a class="name" href="/">${me ? visible(me.ensemble) : "Troupe"}</a>
+  const unreachable = error instanceof Failure && error.status === 0;
+  return html`<header class="top" onKeyDown=${closeOnEscape}>
+    <div class="identity">
+      <a class="product" href="/"><${Mark} />Troupe</a>
+      ${me && html`<span class="name" title=${visible(me.ensemble)}>${visible(me.ensemble)}</span>`}
+      ${me ? html`<${CurrentVerdict} />` : error && html`<${Verdict} verdict=${unreachable ? "lost" : "unknown"} detail=${error.message} />`}
+    </div>
     <nav aria-label="Pages">
       ${pages.map(({ name, title }) => html`<a href=${to(name)} aria-current=${place.page === name ? "page" : undefined}>${title}</a>`)}
     </nav>
-    <form role="search" onSubmit=${find}><input name="find" placeholder="Path or name" aria-label="Go to a path or search for a name" /></form>
-    ${me && html`<${WriteSwitch} me=${me} canWrite=${canWrite} />`}
-    <${User} users=${me?.users ?? []} onUser=${onUser} />
+    <button type="button" class="menu" ref=${toggle} aria-expanded=${menu} aria-controls="top-controls" onClick=${() => setMenu(!menu)}
+      aria-label=${canWrite ? "Menu (writes enabled)" : "Menu"}>
+      <svg viewBox="0 0 16 16" aria-hidden="true"><path d=${canWrite ? "M2 14l1-4l8-8l3 3l-8 8z" : "M2 4h12M2 8h12M2 12h12"} /></svg>
+    </button>
+    <div id="top-controls" class=${menu ? "controls open" : "controls"}>
+      <form role="search" onSubmit=${find}><input name="find" placeholder="Path or name" aria-label="Go to a path or search for a name" /></form>
+      ${me && html`<${WriteSwitch} me=${me} canWrite=${canWrite} />`}
+      <${User} users=${me?.users ?? []} onUser=${onUser} />
+    </div>
   </header>`;
+}
+
+/** The product's mark, as in icon.svg. */
+function Mark() {
+  return html`<svg viewBox="0 0 32 32" aria-hidden="true">
+    <rect width="32" height="32" rx="7" /><circle cx="16" cy="10" r="4" /><circle cx="9" cy="21" r="4" /><circle cx="23" cy="21" r="4" />
+  </svg>`;
+}
+
+function CurrentVerdict() {
+  const { verdict, report, error } = useHealth();
+  return html`<${Verdict} verdict=${verdict} detail=${error?.message ?? report?.summary ?? ""} />`;
+}
+
+/** @param {{verdict: import("./health.js").Verdict, detail: string}} props */
+function Verdict({ verdict, detail }) {
+  return html`<a class="top-health" href=${to("overview")} title=${visible(detail)} aria-live="polite"><${Health} verdict=${verdict} /></a>`;
 }
 
 /** @param {{me: import("../app.js").Me, canWrite: boolean}} props */
@@ -42,39 +81,6 @@ function WriteSwitch({ me, canWrite }) {
       asking &&
       html`<${Ask} title="Enable writes?" action=${`Enable writes to ${visible(me.ensemble)}`} onYes=${yes} onNo=${() => setAsking(false)}>
       <p>Changes are applied to <b>${visible(me.ensemble)}</b> immediately and are visible to all its clients. Writes stay enabled in this tab until you disable them.</p>
-    <//>`
-    }`;
-}
-
-/**
- * Shows the current user and a button to log in or out. The button is available even if the server has rejected the user.
- * @param {{users: string[], onUser: () => void}} props
- */
-function User({ users, onUser }) {
-  const [asking, setAsking] = useState(false);
-  // A SASL password also proves a digest identity of the same name, which would only repeat the user.
-  const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && users.includes(one.replace("digest:", "sasl:"));
-  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one)).map((one) => (one === "super:" ? "superuser" : one));
-  const login = () => {
-    const form = /** @type {HTMLFormElement} */ (document.querySelector("dialog form"));
-    const data = new FormData(form);
-    user.set(String(data.get("user")), String(data.get("password")));
-    setAsking(false);
-    onUser();
-  };
-  const leave = () => {
-    user.clear();
-    onUser();
-  };
-  return html`<button type="button" class="link dim" onClick=${() => (user.get() ? leave() : setAsking(true))}>
-      ${users.length ? `${named.length ? visible(named.join(", ")) : "anonymous"} · ` : ""}${user.get() ? "log out" : "log in"}
-    </button>
-    ${
-      asking &&
-      html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
-      <p class="dim">Log in with the SASL or digest password that you use as a client. The password is stored in this tab until you close it.</p>
-      <p><label>User <input name="user" autocomplete="username" required autofocus /></label></p>
-      <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
     <//>`
     }`;
 }

@@ -1,0 +1,69 @@
+// Logging in and out.
+
+import { html, useState } from "../vendor/preact.js";
+import { user } from "./api.js";
+import { visible } from "./format.js";
+import { to } from "./route.js";
+import { Ask } from "./widgets.js";
+
+/** Returns the identities that the user has authenticated as, or "" if there are none. @param {string[]} users */
+function namesOf(users) {
+  // A SASL password also proves a digest identity of the same name, which would only repeat the user.
+  const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && users.includes(one.replace("digest:", "sasl:"));
+  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one)).map((one) => (one === "super:" ? "superuser" : one));
+  return visible(named.join(", "));
+}
+
+/**
+ * Shows the current user and a button to log in or out. The button is available even if the server has rejected the user.
+ * @param {{users: string[], onUser: () => void}} props
+ */
+export function User({ users, onUser }) {
+  const label = `${users.length ? `${namesOf(users) || "anonymous"} · ` : ""}${user.get() ? "log out" : "log in"}`;
+  if (!user.get()) return html`<${LoginButton} look="link dim user" onUser=${onUser}>${label}<//>`;
+  const leave = () => {
+    user.clear();
+    onUser();
+  };
+  return html`<button type="button" class="link dim user" title=${label} onClick=${leave}>${label}</button>`;
+}
+
+/** A button that opens the login dialog. @param {{look?: string, onUser: () => void, children?: any}} props */
+export function LoginButton({ look = "go", onUser, children }) {
+  const [asking, setAsking] = useState(false);
+  const login = () => {
+    const data = new FormData(/** @type {HTMLFormElement} */ (document.querySelector("dialog[open] form")));
+    user.set(String(data.get("user")), String(data.get("password")));
+    setAsking(false);
+    onUser();
+  };
+  return html`<button type="button" class=${look} onClick=${() => setAsking(true)}>${children}</button>
+    ${
+      asking &&
+      html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
+      <p class="dim">Log in with the SASL or digest password that you use as a client. The password is stored in this tab until you close it.</p>
+      <p><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
+      <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
+    <//>`
+    }`;
+}
+
+/**
+ * Replaces a page that shows nodes if the ensemble requires an authentication scheme that the user lacks.
+ * @param {{me: import("../app.js").Me, onUser: () => void}} props
+ */
+export function LoginRequired({ me, onUser }) {
+  const schemes = me.login_schemes ?? [];
+  const names = namesOf(me.users);
+  const password = schemes.includes("sasl") || schemes.includes("digest");
+  return html`<section class="card">
+    <header><h1>Login required</h1></header>
+    <p>This ensemble shows nodes only to users authenticated with the scheme ${visible(schemes.join(" or "))}.</p>
+    ${names && html`<p class="notice warn" role="alert">You are logged in as ${names}, which is not such a user.${password && " Check the user name."}</p>`}
+    ${schemes.includes("sasl") && html`<p>Use the name and password of a client, from the server's JAAS file or <code>sasl.users</code>.</p>`}
+    ${schemes.includes("x509") && html`<p>Open the console over HTTPS, with a client certificate installed in your browser.</p>`}
+    ${password && html`<div><${LoginButton} onUser=${onUser}>${names ? "Log in as another user" : "Log in to see nodes"}<//></div>`}
+    <p class="dim">Browsers cannot log in here with Kerberos. If you have no other credentials, you need a
+      ${" "}<a href=${to("help", { topic: "security" })}>role on the admin port</a>.</p>
+  </section>`;
+}
