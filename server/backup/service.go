@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -44,7 +45,11 @@ type Options struct {
 type Service struct {
 	o         Options
 	timelines sync.Mutex // serializes updates of the timelines in the data directory
+	created   atomic.Int64
 }
+
+// Created returns how many complete backups this server has sent as the leader or as a standalone server, scheduled or on request.
+func (s *Service) Created() int64 { return s.created.Load() }
 
 // New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
@@ -188,7 +193,12 @@ func (s *Service) serveBackup(ctx context.Context, r *members.Request, answer io
 		return err
 	}
 	if o.AtOnce {
-		return file.CopySnapshot(answer, taken.File, info)
+		err = file.CopySnapshot(answer, taken.File, info)
+	} else {
+		err = file.CopySnapshot(answer, pacedFile{taken.File}, info)
 	}
-	return file.CopySnapshot(answer, pacedFile{taken.File}, info)
+	if err == nil {
+		s.created.Add(1)
+	}
+	return err
 }

@@ -15,8 +15,13 @@ type Overview struct {
 }
 
 func (s *Service) overviewRoutes() []Route {
-	return []Route{{Pattern: "GET /console/api/overview", Need: access.Viewer, Handler: s.answer(s.overview)}}
+	return []Route{
+		{Pattern: "GET /console/api/overview", Need: access.Viewer, Handler: s.answer(s.overview)},
+		{Pattern: "GET /console/api/charts", Need: access.Viewer, Handler: s.answer(s.charts)},
+	}
 }
+
+func (s *Service) charts(*Request) (any, error) { return s.status.Charts(), nil }
 
 // overviewAgeUs is how long an overview is cached, in microseconds. Each overview queries all members, and during an incident many
 // users have the page open.

@@ -94,7 +94,7 @@ func (a *assessment) standalone() {
 		m.Answered, m.State, m.ClientAddress, m.Facts = true, f.State, f.ClientAddress, f
 		a.Voters, a.OneMoreLoss = 1, true
 		if f.Serving && f.Responsive {
-			a.VotersInStep, a.Writable = 1, !f.LogFull
+			a.VotersInStep, a.Writable, m.InSync = 1, !f.LogFull, true
 		}
 	} else {
 		m.Problem = answer.Problem
@@ -254,6 +254,9 @@ func (a *assessment) fullFollowers() {
 	acknowledges := func(id messages.ServerID) bool {
 		f := a.answers[id].Facts
 		return a.inSync(id) && (id == a.Leader || f == nil || !f.LogFull)
+	}
+	for i := range a.Members {
+		a.Members[i].InSync = acknowledges(a.Members[i].ID)
 	}
 	for _, id := range a.rule.Voters() {
 		if a.inSync(id) && !acknowledges(id) {

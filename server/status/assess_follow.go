@@ -44,9 +44,9 @@ func (a *assessment) following() {
 	inSync := map[bool]int{}
 	for i := range a.Members {
 		m := &a.Members[i]
-		ok := a.followed(m, reach > 0)
+		m.InSync = a.followed(m, reach > 0)
 		if a.rule.Votes(m.ID) {
-			inSync[ok]++
+			inSync[m.InSync]++
 		}
 	}
 	a.VotersInStep = inSync[true]

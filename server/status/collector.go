@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime/metrics"
@@ -47,6 +48,8 @@ type Collector struct {
 	monitorTask *periodic.Task // nil on a standalone server
 	inferred    sync.Map       // *inferredStages by server id
 
+	recorder recorder
+
 	mu        sync.Mutex
 	load      *load
 	course    Course
@@ -68,6 +71,8 @@ type disk struct {
 // and may be nil.
 func Start(env *command.Environment, metrics func() []byte) *Collector {
 	c := &Collector{env: env, metrics: metrics, course: newCourse()}
+	c.recorder.log.run = rand.Uint64()
+	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
 	c.loadShortfall()
 	c.admin.Store("")
 	c.load = newLoad(env.Runtime.Metrics, env.Runtime.Clock.MonoUs())
@@ -89,11 +94,13 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 			return c.writePart(ctx, answer)
 		})
 		env.Members.Handle(callStages, c.serveStages)
+		env.Members.Handle(callRecords, c.serveRecords)
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})
 	if env.Members != nil && env.Board != nil {
 		c.monitorTask = periodic.Start(env.Runtime, periodic.Options{Name: "stage-monitor", Interval: sampleInterval, Run: c.monitorStages})
+		c.recorder.copyTask = periodic.Start(env.Runtime, periodic.Options{Name: "chart-copier", Interval: sampleInterval, Run: c.copyRecords})
 	}
 	return c
 }
@@ -112,6 +119,7 @@ func (c *Collector) SetAdmin(address string) { c.admin.Store(address) }
 // Close stops the monitoring.
 func (c *Collector) Close() {
 	c.task.Stop()
+	c.recorder.copyTask.Stop()
 	if c.monitorTask != nil {
 		c.monitorTask.Stop()
 	}
@@ -125,10 +133,15 @@ func (c *Collector) round(context.Context) {
 	c.sample()
 	c.countVoters()
 	c.saveShortfall()
+	c.recordChanges()
+	if n == 1 { // the charts do not stay empty for a whole interval
+		c.recordSample()
+	}
 	if n%int(loadInterval/sampleInterval) != 0 {
 		return
 	}
 	if n > 0 {
+		c.recordSample()
 		c.markLoad()
 	}
 	c.sampleDisks()

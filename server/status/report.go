@@ -69,9 +69,11 @@ type Member struct {
 	ClientAddress string            `json:"client_address"` // host:port; empty if unknown
 	Answered      bool              `json:"answered"`
 	Earlier       bool              `json:"earlier_release"` // it runs a release that does not support the status call
-	Problem       string            `json:"problem"`         // why it did not respond
-	LagZxids      *int64            `json:"lag_zxids"`       // lag behind the leader; this and the next two are null if unknown
-	LagSeconds    *int64            `json:"lag_seconds"`
+	// InSync is true if it is in sync with the leader and can acknowledge writes. VotersInStep counts the voters for which it is true.
+	InSync     bool   `json:"in_sync"`
+	Problem    string `json:"problem"`   // why it did not respond
+	LagZxids   *int64 `json:"lag_zxids"` // lag behind the leader; this and the next two are null if unknown
+	LagSeconds *int64 `json:"lag_seconds"`
 	// time since the leader lost contact with it or, if they never had contact, since the election
 	AwaySeconds *int64 `json:"away_seconds"`
 	Facts       *Facts `json:"facts"` // null if it did not respond

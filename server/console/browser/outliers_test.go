@@ -14,4 +14,6 @@ func TestWarningAboutALargeValue(t *testing.T) {
 		s.visit(page)
 		s.see("The value of /large has 781 KiB (800000 bytes)")
 	}
+	s.click("Open the node")
+	s.await(`new URLSearchParams(location.search).get("path") === "/large"`)
 }

@@ -93,7 +93,9 @@ func TestPictures(t *testing.T) {
 
 	s.visit("/")
 	s.see("3 of 3 voters are in sync")
-	s.await(`document.querySelectorAll("svg").length > 0`)
+	for steps := range 24 { // the charts fill for four minutes
+		s.awaitCharts(fmt.Sprintf("charts.steps > %d", steps))
+	}
 	s.picture("overview")
 }
 
@@ -149,8 +151,8 @@ func (s *site) picture(name string) {
 	}
 }
 
-// maxColors is enough for antialiased text.
-const maxColors = 48
+// maxColors is enough for antialiased text and chart lines.
+const maxColors = 256
 
 // fewColors reduces an image to its most frequent colors, which makes the file smaller.
 func fewColors(p image.Image) image.Image {

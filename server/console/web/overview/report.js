@@ -7,18 +7,19 @@ import { latency, noun, span, visible } from "../lib/format.js";
  * @typedef {{verdict: "ok" | "degraded" | "down", summary: string, time: string, asked: number, leader: number, epoch: number, voters: number,
  *   voters_in_step: number, writable: boolean, znodes: number, connections: number, reads_per_second: number, writes_per_second: number,
  *   read_p99_ms: number | null, write_p99_ms: number | null, fsync_p99_ms: number | null, disk_full_in_hours: number | null,
- *   ensemble_id: string, backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[], course: Course}} Report
- * @typedef {{code: string, severity: string, member: number, text: string, next: string}} Finding
+ *   ensemble_id: string, backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[]}} Report
+ * @typedef {{code: string, severity: string, member: number, text: string, next: string, path?: string}} Finding
  * @typedef {{id: number, role: string, state: string, addresses: string[] | null, client_address: string, answered: boolean,
  *   earlier_release: boolean, problem: string, lag_zxids: number | null, lag_seconds: number | null, away_seconds: number | null,
- *   facts: Facts | null}} Member
+ *   in_sync: boolean, facts: Facts | null}} Member
  * @typedef {{admin_address: string, uptime_seconds: number, state: string, state_seconds: number, serving: boolean, phase: string,
  *   sessions: number, ephemerals: number, watches: number | null, connections: number, data_bytes: number, memory_bytes: number,
- *   disks: Disk[] | null, following: {phase: string, leader: string} | null, stages: Stage[] | null, stages_inferred?: boolean}} Facts
+ *   disks: Disk[] | null, following: {phase: string, leader: string} | null, stages: Stage[] | null, stages_inferred?: boolean,
+ *   log_full: boolean, tree_memory: TreeMemory | null}} Facts
  * @typedef {{id: string, version: string, place: string, policy: string, roles: string[], state: string, failures: number,
  *   last_error?: string, consumer: {lag: number, lag_seconds: number, failing: boolean, gaps: number} | null}} Stage
  * @typedef {{free_bytes: number, growth_bytes_per_hour: number | null}} Disk
- * @typedef {{every_seconds: number, reads_per_second: number[], writes_per_second: number[]}} Course
+ * @typedef {{used_bytes: number, limit_bytes: number, limit_member: number}} TreeMemory
  */
 
 /** Capitalizes a text from the report and ends it with a period. @param {string} text */
@@ -27,12 +28,18 @@ export function sentence(text) {
   return shown.charAt(0).toUpperCase() + shown.slice(1) + (/[.:!?]$/.test(shown) ? "" : ".");
 }
 
-/** Returns the most severe finding (or the summary if there is no problem) and the remaining findings. @param {Report} report */
-export function headline(report) {
-  const [first, ...rest] = report.findings;
-  if (first && first.severity !== "note") return { text: first.text, next: first.next, rest };
-  return { text: report.summary, next: "", rest: report.findings };
-}
+/** The codes of the findings about each displayed value. */
+export const concerns = {
+  disk: ["log_full", "disk_low", "disk_fills_up"],
+  fsync: ["slow_fsync"],
+  memory: ["memory_low", "memory_full"],
+  backup: ["no_backup", "old_backup"],
+  lag: ["member_behind"],
+};
+
+/** Returns the worst finding with one of the codes, optionally about one member. @param {Report} report @param {string[]} codes @param {number} [id] */
+export const worstFinding = (report, codes, id) =>
+  report.findings.find((finding) => codes.includes(finding.code) && (id === undefined || finding.member === id));
 
 /**
  * Returns the command that a finding suggests, with the flags needed to reach this ensemble from another machine.
@@ -87,12 +94,13 @@ export function roleOf(member) {
   return { role: since, more: member.problem, good: false };
 }
 
-/** Formats a member's replication lag. @param {Report} report @param {Member} member */
+/** Formats a member's replication state. Only members that the verdict counts are "in sync". @param {Report} report @param {Member} member */
 export function behind(report, member) {
-  const { lag_zxids: writes, lag_seconds: seconds } = member;
-  if (writes === null || (member.id === report.leader && member.id !== 0)) return "–";
-  if (member.state === "away") return noun(writes, "write");
-  return seconds ? `${span(seconds * 1000)}, ${noun(writes, "write")}` : "in sync";
+  const { lag_zxids: writes, lag_seconds: seconds, facts } = member;
+  if (member.id === 0 && !facts?.following) return "–";
+  if (member.in_sync) return seconds && writes ? `${span(seconds * 1000)}, ${noun(writes, "write")} behind` : "in sync";
+  if (facts?.log_full) return "not in sync: disk full";
+  return writes && member.id !== report.leader ? `not in sync: ${noun(writes, "write")} behind` : "not in sync";
 }
 
 /** Formats the estimated time until the first disk is full. @param {Report} report @returns {{big: string, small: string}} */

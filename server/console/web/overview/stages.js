@@ -47,7 +47,7 @@ function absence(report, id, member) {
 }
 
 /** @param {Stage} stage */
-function stateOf({ state, roles, failures, consumer }) {
+export function stateOf({ state, roles, failures, consumer }) {
   const standby = state === "off" && roles.includes("leader") && !roles.includes("follower");
   const parts = [standby ? "off (runs on the leader)" : state];
   if (consumer?.failing) parts.push("retrying");

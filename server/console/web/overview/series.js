@@ -1,0 +1,71 @@
+// The data of the charts: the measurements, their units, and the line style of each member.
+
+import { count } from "../lib/format.js";
+
+/**
+ * The response of /console/api/charts, as defined in server/status.
+ * @typedef {{now_ms: number, start_ms: number, step_ms: number, steps: number,
+ *   members: {id: number, series: Record<string, Values | undefined>}[], events: ChartEvent[]}} Hour
+ * @typedef {{at_ms: number, kind: string, member: number, text: string}} ChartEvent
+ * @typedef {(number | null)[]} Values
+ * @typedef {{id: number, color: number, dash: number[]}} Style
+ * @typedef {{title: string, unit: string, series: string, empty: string, whole?: boolean}} Measure
+ */
+
+/** The charts in display order. A % in a series name stands for the selected percentile. @type {Measure[]} */
+export const measures = [
+  { title: "Writes", unit: "per second", series: "writes_per_second", empty: "No samples" },
+  { title: "Write latency", unit: "ms", series: "write_%_ms", empty: "No writes" },
+  { title: "Fsync time", unit: "ms", series: "fsync_%_ms", empty: "No fsyncs" },
+  { title: "Lag", unit: "transactions", series: "lag_zxids", empty: "Not measured", whole: true },
+  { title: "Reads", unit: "per second", series: "reads_per_second", empty: "No samples" },
+  { title: "Read latency", unit: "ms", series: "read_%_ms", empty: "No reads" },
+  { title: "Connections", unit: "clients", series: "connections", empty: "No samples", whole: true },
+  { title: "Sessions", unit: "whole ensemble", series: "sessions", empty: "No samples", whole: true },
+];
+
+/** The letter that marks each kind of event, and its name. @type {Record<string, {letter: string, name: string} | undefined>} */
+export const eventKinds = {
+  election: { letter: "E", name: "election" },
+  start: { letter: "R", name: "start or restart" },
+  membership: { letter: "M", name: "membership change" },
+  backup: { letter: "B", name: "backup" },
+  loss: { letter: "L", name: "lost contact" },
+};
+
+/** @param {ChartEvent} event */
+export const letterOf = (event) => eventKinds[event.kind]?.letter ?? "?";
+
+const dashes = [[], [6, 3], [2, 2], [8, 2, 2, 2], [12, 4], [2, 5], [6, 2, 2, 2, 2, 2]];
+
+/**
+ * Returns the line style of each member. The style depends only on the ID, unless a member with a lower ID has taken it.
+ * @param {number[]} ids in ascending order
+ * @returns {Style[]}
+ */
+export function stylesOf(ids) {
+  const size = dashes.length;
+  const taken = new Set();
+  return ids.map((id) => {
+    const round = Math.floor(taken.size / size); // with more members than colors, the colors repeat with different dashes
+    let slot = Math.max(id - 1, 0) % size;
+    while (taken.has(round * size + slot)) slot = (slot + 1) % size;
+    taken.add(round * size + slot);
+    return { id, color: slot + 1, dash: dashes[(slot + round) % size] };
+  });
+}
+
+const precise = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 3 });
+const compact = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 3, notation: "compact" });
+
+/** Formats a measurement. @param {number | null | undefined} value */
+export function amount(value) {
+  if (value === null || value === undefined) return "–";
+  return value >= 100 ? count(Math.round(value)) : precise.format(value);
+}
+
+/** Formats a label of the value axis. @param {number} value */
+export const tick = (value) => compact.format(value);
+
+/** Returns the newest value. A member's samples arrive up to two steps late; after that it has no current value. @param {Values} values */
+export const latest = (values) => values.slice(-3).findLast((value) => value !== null);
