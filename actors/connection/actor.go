@@ -77,7 +77,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 		PrivateChildren: engine.PrivateChildren{Runtime: rt},
 		rt:              rt, links: links, transport: t, id: id, budgets: budgetsOf(rt),
 		core:  NewConn(id, t.Remote(), o, reg, links.LastZxid),
-		stats: &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t)},
+		stats: &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t), Via: via(t)},
 	}
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
 	a.core.adoptIdentities(t)

@@ -13,6 +13,14 @@ import (
 // trustedTransport is an in-process transport that supplies its client's identities.
 type trustedTransport interface{ Identities() []messages.Identity }
 
+// via returns the part of this server that opened an in-process transport, or "" for any other transport.
+func via(t any) string {
+	if v, ok := t.(interface{ Via() string }); ok {
+		return v.Via()
+	}
+	return ""
+}
+
 // adoptIdentities takes the client's identities from the transport, if the transport supplies them. Such a client does not have to
 // authenticate. It also gets a higher frame size limit. A put request has more fields than a create request, so under the normal limit
 // a put could not restore a node that was created with the maximum amount of data.

@@ -16,6 +16,8 @@ type ConnStats struct {
 	Remote      string // ip:port
 	Established int64  // wall clock, milliseconds since 1970
 	Secure      bool   // it came to a port for TLS alone
+	// Via names the part of this server that opened an in-process connection, such as "console". It is empty for other connections.
+	Via string
 
 	Session     atomic.Int64
 	Timeout     atomic.Int32

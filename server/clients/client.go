@@ -43,9 +43,10 @@ type Client struct {
 	State   string `json:"state"`
 
 	// Fields of the connection.
-	Member      messages.ServerID `json:"member"` // the member that serves it; 0 if standalone
-	Address     string            `json:"address"`
-	Users       []string          `json:"users"` // authenticated identities, such as "digest:ann"
+	Member      messages.ServerID `json:"member"`        // the member that serves it; 0 if standalone
+	Address     string            `json:"address"`       // ip:port, or only the user's IP address if the connection is inside the server
+	Via         string            `json:"via,omitempty"` // "console" if the console opened the session for a user
+	Users       []string          `json:"users"`         // authenticated identities, such as "digest:ann"
 	ConnectedMs int64             `json:"connected_ms"`
 	Requests    int64             `json:"requests"` // this and the following statistics cover the connection's lifetime
 	BytesIn     int64             `json:"bytes_in"`
@@ -60,8 +61,16 @@ type Client struct {
 
 	// Fields of the session.
 	TimeoutMs  int64  `json:"timeout_ms"`
-	LeftMs     *int64 `json:"left_ms"` // time until expiry if the client stays silent; null if the leader did not report it
+	LeftMs     *int64 `json:"left_ms"` // time until expiry without a heartbeat, at most TimeoutMs; null if the leader did not report it
 	Ephemerals int    `json:"ephemerals"`
+}
+
+// withoutZeroPort removes the port from the address of an in-process connection, which has no real port.
+func withoutZeroPort(address string) string {
+	if strings.HasSuffix(address, ":0") {
+		return host(address)
+	}
+	return address
 }
 
 // Rates holds a connection's current per-second rates. They are measured since the previous query or, if there was none, since the

@@ -34,6 +34,10 @@ func (s *Service) addTimeLeft(ctx context.Context, list []Client) {
 			continue
 		}
 		if ms := left[n]; ms != notTracked {
+			// The leader rounds each deadline up to the next tick, but the client can rely only on its timeout.
+			if timeout := list[i].TimeoutMs; timeout > 0 {
+				ms = min(ms, timeout)
+			}
 			list[i].LeftMs = &ms
 		}
 		n++

@@ -58,6 +58,9 @@ func (s *Service) List(ctx context.Context, q Query) (*List, error) {
 		return l, nil
 	}
 	l.Clients = q.first(l.Clients)
+	for i := range l.Clients {
+		l.Clients[i].Address = withoutZeroPort(l.Clients[i].Address)
+	}
 	s.addTimeLeft(ctx, l.Clients)
 	return l, nil
 }
@@ -170,7 +173,7 @@ func countsOf(s *engine.ConnStats) counts {
 
 func clientOf(s *engine.ConnStats) Client {
 	c := Client{
-		Session: ID(s.Session.Load()), State: Connected, Address: s.Remote, Users: []string{}, ConnectedMs: s.Established,
+		Session: ID(s.Session.Load()), State: Connected, Address: s.Remote, Via: s.Via, Users: []string{}, ConnectedMs: s.Established,
 		Requests: s.Received.Load(), BytesIn: s.BytesIn.Load(), BytesOut: s.BytesOut.Load(), SlowestUs: s.MaxLatency.Load(),
 		Waiting: max(s.Outstanding.Load(), 0), LastMs: s.LastReply.Load(), TimeoutMs: int64(s.Timeout.Load()),
 	}

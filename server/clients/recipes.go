@@ -27,6 +27,8 @@ type Place struct {
 	Shares    bool   `json:"shares"`    // it requests a shared (read) lock
 	Holds     bool   `json:"holds"`     // it holds the lock
 	WaitsFor  string `json:"waits_for"` // the name of the nearest entry that blocks it; empty for a holder
+	// Label is the name that the participant stored as the data of its node. Only the console sets it, if the user may read the node.
+	Label string `json:"label,omitempty"`
 	// Client is the owner of the session. It is null for a persistent node or a session that has just ended.
 	Client *Client `json:"client"`
 }

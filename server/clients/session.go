@@ -128,6 +128,9 @@ func (s *Service) watchers(ctx context.Context, path string) (list []Watcher, to
 		list = append(list, a.Value.Watchers...)
 		total += a.Value.Total
 	}
+	for i := range list {
+		list[i].Address = withoutZeroPort(list[i].Address)
+	}
 	if len(missing) > 0 {
 		err = IncompleteError(missing)
 	}

@@ -43,6 +43,9 @@ func (p authorCache) annotate(ctx context.Context, s *Service, list []history.Ch
 		all.Go(func() {
 			if c, _ := s.env.Clients.Holder(ctx, id); c != nil { // sessions on a stalled member remain unknown
 				found[i] = author{user: strings.Join(c.Users, ", "), address: c.Address}
+				if c.Via != "" {
+					found[i].address += " (" + c.Via + ")"
+				}
 			}
 		})
 	}

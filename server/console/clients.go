@@ -11,9 +11,9 @@ func (s *Service) clientsRoutes() []Route {
 	return []Route{
 		{Pattern: "GET /console/api/clients", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerList))},
 		{Pattern: "GET /console/api/watchers", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerWatchers))},
-		{Pattern: "GET /console/api/locks", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerLocks))},
+		{Pattern: "GET /console/api/locks", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLocks))},
 		{Pattern: "GET /console/api/session", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerSession))},
-		{Pattern: "GET /console/api/session/legacy", Need: access.Viewer, Handler: s.answer(ofClients(c.AnswerLegacy))},
+		{Pattern: "GET /console/api/session/legacy", Need: access.Viewer, Handler: s.answer(s.withLabels(c.AnswerLegacy))},
 		{Pattern: "POST /console/api/session/end", Need: access.Operator, Guarded: true, Handler: s.change(s.endSession),
 			Parameters: []string{"id"}},
 	}

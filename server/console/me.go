@@ -1,7 +1,9 @@
 package console
 
 import (
+	"cmp"
 	"net"
+	"os"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
@@ -17,21 +19,34 @@ type Me struct {
 	Write    bool              `json:"write"`  // the configuration allows writing through the console
 	// Users lists the user's ACL identities, such as "digest:ann".
 	Users []string `json:"users"`
+	// LoginSchemes lists the authentication schemes of which the user must use one to see nodes. It is empty if no login is needed.
+	LoginSchemes []string `json:"login_schemes,omitempty"`
 }
 
 func (s *Service) me(r *Request) (any, error) {
 	me := configured(s.env.Config.Console)
 	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), []string{}
+	me.LoginSchemes = s.missingSchemes(r.Caller)
 	if me.Ensemble == "" {
-		me.Ensemble = s.env.ClientAddress()
-		if host, _, err := net.SplitHostPort(me.Ensemble); err != nil || host == "" {
-			me.Ensemble = "Troupe"
-		}
+		hostname, _ := os.Hostname() // empty on failure
+		me.Ensemble = defaultName(s.env.ClientAddress(), cmp.Or(hostname, "localhost"))
 	}
 	for _, id := range r.Caller.IDs {
 		me.Users = append(me.Users, id.Scheme+":"+auth.UserName(id))
 	}
 	return me, nil
+}
+
+// defaultName returns the name of an ensemble without console.name: the client address, with the host name in place of a wildcard.
+func defaultName(clientAddress, hostname string) string {
+	host, port, err := net.SplitHostPort(clientAddress)
+	switch {
+	case err != nil:
+		return hostname
+	case host == "" || net.ParseIP(host).IsUnspecified():
+		return net.JoinHostPort(hostname, port)
+	}
+	return clientAddress
 }
 
 // configured returns the fields of Me that come from the configuration.

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/loopback"
 )
 
 const (
@@ -24,17 +25,25 @@ const (
 // errNotServing reports that the server cannot handle client requests.
 var errNotServing = errors.New("this server is not serving clients: check the overview, or use another member")
 
-// connect opens a session for caller. If the client port requires authentication, so does connect, so that an admin port without access
-// control cannot be used to bypass that requirement.
-func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error) {
+// missingSchemes returns the authentication schemes of which the caller must use one before it may read nodes, or nil if it need not log
+// in. The console requires what the client port requires, so that an admin port without access control cannot be used to bypass that.
+func (s *Service) missingSchemes(caller access.Caller) []string {
 	required := s.env.Config.Access.RequiredSchemes()
 	proved := func(id messages.Identity) bool { return slices.Contains(required, id.Scheme) }
-	if required != nil && !s.env.Config.AdminAccess.Required && !slices.ContainsFunc(caller.IDs, proved) {
+	if s.env.Config.AdminAccess.Required || slices.ContainsFunc(caller.IDs, proved) {
+		return nil
+	}
+	return required
+}
+
+// connect opens a session for caller.
+func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error) {
+	if required := s.missingSchemes(caller); required != nil {
 		return nil, &problem{http.StatusForbidden, fmt.Errorf("this ensemble shows nodes only to users authenticated with the scheme %s: log "+
 			"in at the top of the page. For sasl, use a name and password from the server's JAAS file or sasl.users. With admin.auth=true, a "+
 			"role on the admin port is sufficient", strings.Join(required, " or "))}
 	}
-	c, err := s.env.ConnectWatcher(ctx, caller.Address, slices.Clone(caller.IDs), onEvent)
+	c, err := s.env.ConnectWatcher(loopback.WithVia(ctx, "console"), caller.Address, slices.Clone(caller.IDs), onEvent)
 	if err != nil {
 		return nil, &problem{http.StatusServiceUnavailable, fmt.Errorf("%w (%w)", errNotServing, err)}
 	}

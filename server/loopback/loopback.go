@@ -37,6 +37,13 @@ func (l *Listener) Close() {
 	l.closed = true
 }
 
+type viaKey struct{}
+
+// WithVia returns a context for Connect that names the connecting part of the server, such as "console". Client lists show this name.
+func WithVia(ctx context.Context, name string) context.Context {
+	return context.WithValue(ctx, viaKey{}, name)
+}
+
 // Connect opens a session with the given identities. address is the client's IP address.
 func (l *Listener) Connect(ctx context.Context, address string, ids []messages.Identity) (*client.Client, error) {
 	return l.ConnectWatcher(ctx, address, ids, nil)
@@ -46,6 +53,7 @@ func (l *Listener) Connect(ctx context.Context, address string, ids []messages.I
 func (l *Listener) ConnectWatcher(
 	ctx context.Context, address string, ids []messages.Identity, onEvent func(client.Event),
 ) (*client.Client, error) {
+	via, _ := ctx.Value(viaKey{}).(string)
 	return client.Connect(ctx, client.Options{
 		Servers: []string{"127.0.0.1"}, Wait: true, OnEvent: onEvent,
 		Dial: func(context.Context, string) (net.Conn, error) {
@@ -55,7 +63,7 @@ func (l *Listener) ConnectWatcher(
 				return nil, errNotServing
 			}
 			ours, theirs := net.Pipe()
-			l.accepted(newTransport(theirs, net.JoinHostPort(address, "0"), ids))
+			l.accepted(newTransport(theirs, net.JoinHostPort(address, "0"), via, ids))
 			return ours, nil
 		},
 		KeepSession: true,

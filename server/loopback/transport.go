@@ -13,6 +13,7 @@ import (
 type transport struct {
 	conn   net.Conn
 	remote string
+	via    string
 	ids    []messages.Identity
 
 	mu     sync.Mutex
@@ -21,14 +22,17 @@ type transport struct {
 	closed bool
 }
 
-func newTransport(conn net.Conn, remote string, ids []messages.Identity) *transport {
-	t := &transport{conn: conn, remote: remote, ids: ids}
+func newTransport(conn net.Conn, remote, via string, ids []messages.Identity) *transport {
+	t := &transport{conn: conn, remote: remote, via: via, ids: ids}
 	t.resume = sync.NewCond(&t.mu)
 	return t
 }
 
 // Identities returns the client's identities. The connection actor treats them as authenticated.
 func (t *transport) Identities() []messages.Identity { return t.ids }
+
+// Via returns the part of the server that opened the connection; see WithVia.
+func (t *transport) Via() string { return t.via }
 
 // Remote implements engine.Transport, like the methods below.
 func (t *transport) Remote() string { return t.remote }

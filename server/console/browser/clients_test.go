@@ -26,3 +26,13 @@ func TestClientsByAddress(t *testing.T) {
 	s.click(id.String())
 	s.see("1 watched path")
 }
+
+// TestClientsShowMemberAndConsole checks that the list links each client to its member, and identifies the console's own session.
+func TestClientsShowMemberAndConsole(t *testing.T) {
+	s := open(t, server.EmbedOptions{Servers: 3})
+	s.visit("/console/nodes")
+	s.see("zookeeper")
+	s.click("Clients")
+	s.see("127.0.0.1 via the console")
+	s.await(`document.querySelector("tbody a[href='/console/member?id=1']")?.innerText === "server 1"`)
+}

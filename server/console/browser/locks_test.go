@@ -3,33 +3,36 @@
 package browser
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// TestEndOfALocksHolder checks that the page finds a lock, shows the next waiter, and closes the holder's session once writing is
-// enabled.
+// TestEndOfALocksHolder checks that the page finds a lock, names its holder and the next waiter, and closes the holder's session once
+// writing is enabled.
 func TestEndOfALocksHolder(t *testing.T) {
 	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.write": "true", "console.name": "orders"}})
 	holder, next := s.connect(), s.connect()
 	s.create(holder, "/locks", "", "/locks/<i>billing", "")
-	for _, c := range []*client.Client{holder, next} {
-		if _, err := c.Create(t.Context(), "/locks/<i>billing/lock-", nil, client.EphemeralSequential); err != nil {
+	for i, c := range []*client.Client{holder, next} {
+		if _, err := c.Create(t.Context(), "/locks/<i>billing/lock-", fmt.Appendf(nil, "<u>worker %d", i+1), client.EphemeralSequential); err != nil {
 			t.Fatal(err)
 		}
 	}
 	held, _ := holder.Session()
 	waits, _ := next.Session()
 	s.visit("/console/locks")
+	s.see("<u>worker 1")
 	s.click("/locks/<i>billing")
+	s.see("<u>worker 2")
 	s.see("waiting for #1")
 	s.await(`![...document.querySelectorAll("button")].some(b => b.innerText === "Close session")`)
 	s.click("Read-only")
 	s.click("Enable writes to orders")
 	s.click("Close session " + held.String())
-	s.see("will pass to " + waits.String())
+	s.see("will pass to <u>worker 2, session " + waits.String())
 	s.click("Close the session")
 	s.await(`document.querySelectorAll("tbody tr").length === 1 && document.querySelector("tbody").innerText.includes("holder")`)
 	<-holder.Done()

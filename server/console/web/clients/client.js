@@ -6,8 +6,8 @@ import { html } from "../vendor/preact.js";
 
 /**
  * @typedef {{over_ms: number, requests: number, bytes_in: number, bytes_out: number, latency_us: number}} Rates
- * @typedef {{session: string, state: string, member: number, address: string, users: string[], connected_ms: number, requests: number,
- *   bytes_in: number, bytes_out: number, latency_us: number, slowest_us: number, waiting: number, watches: number, last_op: string,
+ * @typedef {{session: string, state: string, member: number, address: string, via?: string, users: string[], connected_ms: number,
+ *   requests: number, bytes_in: number, bytes_out: number, latency_us: number, slowest_us: number, waiting: number, watches: number, last_op: string,
  *   last_ms: number, now: Rates, timeout_ms: number, left_ms: number | null, ephemerals: number}} Client
  * @typedef {{member: number, problem: string}} Missing
  */
@@ -20,13 +20,18 @@ export const SessionLink = ({ id }) =>
 
 /** Displays the address and users of a client, or that it is disconnected. @param {{client: Client}} props */
 export function From({ client }) {
-  const { state, address, users, left_ms } = client;
-  if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${users.map(visible).join(", ")}</span>`;
+  const { state, address, via, users, left_ms } = client;
+  const details = [via && `via the ${via}`, ...users].filter(Boolean).join(", ");
+  if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${visible(details)}</span>`;
   const left = left_ms === null ? "" : `, expires in ${span(left_ms)}`;
   return state === "gone"
     ? html`<span class="warn">client disconnected${left}</span>`
     : html`<span class="dim">client not found${left}</span>`;
 }
+
+/** Links to the member that serves a client. @param {{client: Client}} props */
+export const MemberLink = ({ client }) =>
+  client.state === "connected" ? html`<a href=${to("member", { id: client.member })}>server ${client.member}</a>` : "–";
 
 /** Warns about members that did not respond. @param {{missing: Missing[]}} props */
 export function Missings({ missing }) {

@@ -6,7 +6,7 @@ import { Ask, Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 import { ephemerals, From, Missings } from "./client.js";
 
-/** @typedef {{path: string, recipe: string, to: {name: string, session: string, client: import("./client.js").Client | null}[]}} Pass */
+/** @typedef {{path: string, recipe: string, to: {name: string, label?: string, session: string, client: import("./client.js").Client | null}[]}} Pass */
 
 /** @param {{id: string, onEnd: () => void}} props */
 export function EndSession({ id, onEnd }) {
@@ -47,7 +47,7 @@ function Legacy({ legacy }) {
     <${Hidden} count=${legacy.hidden} what="node" />
     ${passes.map(
       ({ path, recipe, to }) => html`<p>
-        The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "has no waiters"}${to.map((next, i) => html`${i ? ", " : ""}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.
+        The ${recipe} <${PathLink} path=${path} /> ${to.length ? "will pass to " : "has no waiters"}${to.map((next, i) => html`${i ? ", " : ""}${next.label && html`<b class="participant">${visible(next.label)}</b>, session `}<span class="mono">${next.session}</span> ${next.client && html`<${From} client=${next.client} />`}`)}.
       </p>`,
     )}
     <${Missings} missing=${legacy.missing} />`;

@@ -5,7 +5,7 @@ import { ago, bytes, count, noun, span, time, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
 import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
-import { From, latency, Missings, rate } from "./client.js";
+import { From, latency, MemberLink, Missings, rate } from "./client.js";
 import { EndSession } from "./end.js";
 
 const page = 1000;
@@ -49,7 +49,7 @@ function Facts({ client }) {
   const connected = client.state === "connected";
   return html`<dl class="facts">
     <dt>Client</dt><dd><${From} client=${client} /></dd>
-    ${connected && html`<dt>Connected</dt><dd>${client.member ? `to server ${client.member}, ` : ""}since ${time(client.connected_ms)}</dd>`}
+    ${connected && html`<dt>Connected</dt><dd>${client.member !== 0 && html`to <${MemberLink} client=${client} />, `}since ${time(client.connected_ms)}</dd>`}
     <dt>Timeout</dt><dd>${span(client.timeout_ms)}${client.left_ms !== null && `, expires in ${span(client.left_ms)} without a heartbeat`}</dd>
     ${
       connected &&

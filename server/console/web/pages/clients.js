@@ -1,6 +1,6 @@
 // The Clients page: the busiest clients of all members, optionally grouped by address or user.
 
-import { From, latency, Missings, rate, SessionLink } from "../clients/client.js";
+import { From, latency, MemberLink, Missings, rate, SessionLink } from "../clients/client.js";
 import { Session } from "../clients/session.js";
 import { get } from "../lib/api.js";
 import { bytes, count, noun, span, visible } from "../lib/format.js";
@@ -30,13 +30,13 @@ const columns = [
 ];
 
 /** @param {import("../app.js").PageProps} props */
-export function Clients({ query, canWrite }) {
+export function Clients({ query, me, canWrite }) {
   if (query.session) return html`<${Session} key=${query.session} id=${query.session} canWrite=${canWrite} />`;
-  return html`<${All} query=${query} />`;
+  return html`<${All} query=${query} ensemble=${me.server !== 0} />`;
 }
 
-/** @param {{query: Record<string, string>}} props */
-function All({ query }) {
+/** @param {{query: Record<string, string>, ensemble: boolean}} props */
+function All({ query, ensemble }) {
   const { by, filter, address, user, state, group } = query;
   const { value, error } = useAnswer(
     (signal) => get("/console/api/clients", { query: { by, filter, address, user, state, group }, signal }),
@@ -68,7 +68,7 @@ function All({ query }) {
         </select></label>
         ${only.length > 0 && html`<span>${visible(only.join(" "))} <button type="button" class="link" onClick=${() => change({ address: "", user: "", state: "" })}>Show all</button></span>`}
       </div>
-      ${list && (group ? html`<${Groups} list=${list} group=${group} by=${by || "clients"} query=${query} />` : html`<${Rows} list=${list} by=${by || "requests"} query=${query} />`)}
+      ${list && (group ? html`<${Groups} list=${list} group=${group} by=${by || "clients"} query=${query} />` : html`<${Rows} list=${list} by=${by || "requests"} query=${query} ensemble=${ensemble} />`)}
     </section>`;
 }
 
@@ -84,15 +84,16 @@ function Titles({ by, query, names }) {
   );
 }
 
-/** @param {{list: List, by: string, query: Record<string, string>}} props */
-function Rows({ list, by, query }) {
+/** @param {{list: List, by: string, query: Record<string, string>, ensemble: boolean}} props */
+function Rows({ list, by, query, ensemble }) {
   if (!list.clients.length) return html`<p class="dim">No matching clients.</p>`;
   const titles = columns.map(([name, title]) => /** @type {[string, string]} */ ([name, title]));
   return html`<div class="scroll"><table class="stack">
-      <thead><tr><th>Session</th><th>Client</th><${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th></tr></thead>
+      <thead><tr><th>Session</th><th>Client</th>${ensemble && html`<th>Member</th>`}<${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th></tr></thead>
       <tbody>${list.clients.map(
         (client) => html`<tr key=${client.session + client.address}>
           <td><${SessionLink} id=${client.session} /></td><td class="what"><${From} client=${client} /></td>
+          ${ensemble && html`<td class="client-member" data-name="Member"><${MemberLink} client=${client} /></td>`}
           ${columns.map(([, title, show]) => html`<td class="n" data-name=${title}>${show(client)}</td>`)}
           <td class="n" data-name="Timeout">${client.timeout_ms ? span(client.timeout_ms) : "–"}</td>
         </tr>`,

@@ -9,7 +9,7 @@ import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useRef } from "../vendor/preact.js";
 
 /**
- * @typedef {{name: string, sequence: number, session: string, created_ms: number, shares: boolean, holds: boolean, waits_for: string,
+ * @typedef {{name: string, label?: string, sequence: number, session: string, created_ms: number, shares: boolean, holds: boolean, waits_for: string,
  *   client: import("../clients/client.js").Client | null}} Place
  * @typedef {{path: string, recipe: string, length: number, places: Place[], oldest_ms: number, whole: boolean,
  *   missing: import("../clients/client.js").Missing[]}} Line
@@ -57,7 +57,7 @@ function Lines({ lines }) {
       (line) => html`<tr key=${line.path}>
         <td class="what"><a class="mono" href=${to("locks", { path: line.path })}>${visible(line.path)}</a> <span class="dim">${line.recipe}</span></td>
         <td class="n" data-name="Queue length">${count(line.length)}</td>
-        <td class="what">${line.places.slice(0, 3).map((place, i) => html`${i > 0 && html`<br />`}<${Who} place=${place} />`)}${line.places.length > 3 && " and others"}</td>
+        <td class="what">${line.places.slice(0, 3).map((place) => html`<div><${Who} place=${place} /></div>`)}${line.places.length > 3 && "and others"}</td>
         <td>${ago(line.oldest_ms)}</td>
       </tr>`,
     )}</tbody>
@@ -67,7 +67,7 @@ function Lines({ lines }) {
 /** @param {{place: Place}} props */
 function Who({ place }) {
   if (place.session === "0x0") return html`<span class="dim">no session: the node remains until it is deleted</span>`;
-  return html`<${SessionLink} id=${place.session} /> ${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">session just ended</span>`}`;
+  return html`${place.label && html`<b class="participant">${visible(place.label)}</b> `}<${SessionLink} id=${place.session} /> ${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">session just ended</span>`}`;
 }
 
 /** @param {{path: string, canWrite: boolean}} props */
@@ -96,7 +96,7 @@ function Places({ line, canWrite, onEnd }) {
     return `waiting for ${ahead ? `#${ahead}` : visible(place.waits_for)}${place.shares ? " (read)" : ""}`;
   };
   return html`<div class="scroll"><table class="stack">
-      <thead><tr><th class="n">#</th>${!work && html`<th>State</th><th>Session</th>`}<th>Node</th><th>Queued</th>${!work && html`<th class="n">Expires in</th>`}${canWrite && !work && html`<th></th>`}</tr></thead>
+      <thead><tr><th class="n">#</th>${!work && html`<th>State</th><th>Participant</th>`}<th>Node</th><th>Queued</th>${!work && html`<th class="n">Expires in</th>`}${canWrite && !work && html`<th></th>`}</tr></thead>
       <tbody>${line.places.map(
         (place, i) => html`<tr key=${place.name}>
           <td class="n">${i + 1}</td>

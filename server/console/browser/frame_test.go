@@ -1,0 +1,87 @@
+//go:build browser
+
+package browser
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/troupekeeper/troupe/server"
+)
+
+// seeVerdict waits until the header and the tab's title show a verdict, and the tab's icon has a color.
+func (b *tab) seeVerdict(word, color string) {
+	b.t.Helper()
+	b.await(fmt.Sprintf(`document.querySelector("header a.top-health[href='/']")?.innerText === %[1]q && document.title.startsWith(%[1]q) &&
+		decodeURIComponent(document.querySelector("link[rel=icon]").href).includes(%[2]q)`, word, color))
+}
+
+// TestHealthInTheHeader checks that a page other than the overview follows the verdict, also after its own server stops.
+func TestHealthInTheHeader(t *testing.T) {
+	s := open(t, server.EmbedOptions{Servers: 3})
+	s.visit("/console/help")
+	s.seeVerdict("Healthy", "#2f9150")
+	s.StopServer(3)
+	s.seeVerdict("Degraded", "#c77c00")
+	s.StopServer(2)
+	s.seeVerdict("Down", "#d3362c")
+	s.StopServer(1)
+	s.seeVerdict("No response", "#d3362c")
+}
+
+// TestHealthOfAHungServer checks that the last verdict does not remain if requests get no response, and that the page recovers.
+func TestHealthOfAHungServer(t *testing.T) {
+	s := open(t, server.EmbedOptions{})
+	s.visit("/console/clients")
+	s.seeVerdict("Healthy", "#2f9150")
+	eval[bool](s.tab, `(real => {
+		window.resume = () => Object.assign(window, real);
+		window.fetch = (_, {signal}) => new Promise((_, reject) => signal?.addEventListener("abort", () => reject(signal.reason)));
+		window.setTimeout = (f, ms) => real.setTimeout.call(window, f, ms / 20);
+		return true;
+	})({fetch, setTimeout})`)
+	s.seeVerdict("No response", "#d3362c")
+	s.see("This page was last updated at")
+	eval[bool](s.tab, `(resume(), true)`)
+	s.seeVerdict("Healthy", "#2f9150")
+}
+
+// TestHeaderOnAPhone checks that the header has two rows even with a long name, and that its menu offers the remaining controls.
+func TestHeaderOnAPhone(t *testing.T) {
+	const name = "orders-production-eu-central-1-secondary"
+	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.name": name, "console.write": "true"}})
+	do(s.tab, "set the size", chromedp.EmulateViewport(390, 800))
+	s.visit("/console/locks")
+	s.seeVerdict("Healthy", "#2f9150")
+	s.await(`document.querySelector(".top").offsetHeight < 90 && document.documentElement.scrollWidth <= innerWidth`)
+	s.click("Menu")
+	s.click("Read-only")
+	s.click("Enable writes to " + name)
+	s.focus("Menu (writes enabled)")
+}
+
+// TestLoginOnASASLEnsemble checks that each failed login is explained and can be repeated, and that a client's password opens the nodes.
+func TestLoginOnASASLEnsemble(t *testing.T) {
+	s := open(t, server.EmbedOptions{Keys: map[string]string{
+		"sasl.users": "amy", "sasl.passwords": "amy-secret", "sessionRequireClientSASLAuth": "true",
+	}})
+	login := func(button, user, password string) {
+		t.Helper()
+		s.click(button)
+		s.await(`document.querySelector("dialog[open]") !== null`)
+		s.fill("User", user)
+		s.fill("Password", password)
+		s.keys("\r")
+	}
+	s.visit("/console/nodes")
+	login("Log in to see nodes", "ami", "amy-secret")
+	s.see("You are logged in as digest:ami, which is not such a user")
+	login("Log in as another user", "amy", "wrong")
+	s.see("the user name or password is wrong")
+	login("Log in again", "amy", "amy-secret")
+	s.see("sasl:amy · log out")
+	s.see("zookeeper")
+	s.seeVerdict("Healthy", "#2f9150")
+}

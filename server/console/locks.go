@@ -1,0 +1,71 @@
+package console
+
+import (
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/clients"
+)
+
+// maxLabelBytes is how much of a participant's name the console shows.
+const maxLabelBytes = 200
+
+// withLabels adapts a handler of package clients that returns lock queues, and adds the name of each participant.
+func (s *Service) withLabels(answer clients.Answer) func(*Request) (any, error) {
+	return func(r *Request) (any, error) {
+		document, err := ofClients(answer)(r)
+		switch d := document.(type) {
+		case *clients.Line:
+			s.label(r, d.Path, d.Places)
+		case *clients.Lines:
+			for i := range d.Lines {
+				s.label(r, d.Lines[i].Path, d.Lines[i].Places)
+			}
+		case *clients.Legacy:
+			for _, pass := range d.Passes {
+				s.label(r, pass.Path, pass.To)
+			}
+		}
+		return document, err
+	}
+}
+
+// label sets the Label of each participant in the queue at path. The recipes of Kazoo, Curator and Troupe all store the name as the data
+// of the participant's node, so the user sees it only if a client with the same identities could read that node.
+func (s *Service) label(r *Request, path string, places []clients.Place) {
+	v := s.env.View()
+	if v == nil || s.missingSchemes(r.Caller) != nil {
+		return
+	}
+	v.Tree.Read(func(t *tree.Tree) {
+		for i := range places {
+			p := &places[i]
+			if p.Session == 0 { // a persistent node holds an item of work
+				continue
+			}
+			node, ok := t.LookupString(messages.JoinPath(path, p.Name))
+			if ok && s.env.Auth.Allowed(node.ACL(), messages.PermRead, r.Caller.IDs) {
+				p.Label = labelOf(node.Data())
+			}
+		}
+	})
+}
+
+// labelOf converts the data of a node to a short text. Data that is not UTF-8 is escaped.
+func labelOf(data []byte) string {
+	end, ellipsis := len(data), ""
+	if end > maxLabelBytes {
+		end, ellipsis = maxLabelBytes, "…"
+		for end > maxLabelBytes-utf8.UTFMax && !utf8.RuneStart(data[end]) {
+			end--
+		}
+	}
+	text := string(data[:end])
+	if !utf8.ValidString(text) {
+		text = strconv.Quote(text)
+	}
+	return strings.TrimSpace(text) + ellipsis
+}
