@@ -8,7 +8,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -27,7 +26,7 @@ non-zero exit code if the command failed. Otherwise it reads commands from stand
 completion, or line by line from a script (the exit code is non-zero if any command failed).
 
 The commands, their options and their output match ZooKeeper's zkCli. "help" lists them, and "help create" describes one.
-See also: troupe help command-line
+Long flags such as --server may also follow the command. See also: troupe help shell, troupe help command-line
 
 A value can come from a file ("set /x @FILE") or from standard input ("set /x -"). Arguments after -- are stored literally:
 "set /x -- -" stores a dash. Scripts should put -- before untrusted values: set /x -- "$name".
@@ -40,6 +39,9 @@ matching environment variables, such as $TROUPE_TLS_KEY_STORE for --tls-key-stor
 
 const cliExample = `  troupe cli ls /
   troupe cli --server 10.0.0.1:2181,10.0.0.2:2181/app get -s /limits
+  troupe cli ls -l /services --server zk2
+  troupe cli create -p /services/mail/port 25
+  troupe cli multi "check -v 3 /config" "set /config/a 1" "delete /config/b"
   troupe cli --json ls -s /services
   id=$(troupe cli --quiet create -s /jobs/job- resize)
   troupe cli set /config/app @app.json
@@ -80,7 +82,7 @@ func newCLICommand() *cobra.Command {
 	help := flags.BoolP("help", "h", false, "show this help")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := flags.Parse(doubleDashes(flags, args)); err != nil {
-			return operate.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
+			return cliFlagError(cmd, err)
 		}
 		if *help {
 			return cmd.Help()
@@ -116,6 +118,14 @@ func newCLICommand() *cobra.Command {
 	return cmd
 }
 
+// cliFlagError returns the usage error for an invalid flag. As in the shell, a suggestion appears only on a terminal.
+func cliFlagError(cmd *cobra.Command, err error) error {
+	if isTerminal(os.Stderr) && errors.As(err, new(*pflag.NotExistError)) {
+		return operate.UsageError{Err: fmt.Errorf("cli: %w", nearestFlag(cmd, err))}
+	}
+	return operate.UsageError{Err: fmt.Errorf("cli: %w; see troupe cli --help", err)}
+}
+
 // addSessionFlags adds the flags that cli shares with lock and register, besides those of package connect.
 func addSessionFlags(flags *pflag.FlagSet, servers *string, timeout *time.Duration, wait *bool) {
 	flags.StringVarP(servers, "server", "s", "127.0.0.1:2181", "servers and chroot: host:port[,host:port…][/chroot]; or set $TROUPE_SERVER")
@@ -149,35 +159,6 @@ func runShell(ctx context.Context, o shell.Options, words []string) int {
 		return s.OneShot(ctx, words)
 	}
 	return s.Script(ctx, os.Stdin)
-}
-
-// doubleDashes gives zkCli's long flags, which have one dash, the second one, and makes the flag --context of @NAME. Words from the first
-// that is neither on belong to a command.
-func doubleDashes(flags *pflag.FlagSet, args []string) []string {
-	out := make([]string, 0, len(args))
-	for i := 0; i < len(args); i++ {
-		arg := args[i]
-		if name, is := strings.CutPrefix(arg, "@"); is && name != "" {
-			out = append(out, "--context="+name)
-			continue
-		}
-		if !strings.HasPrefix(arg, "-") || arg == "--" {
-			return append(out, args[i:]...)
-		}
-		name, _, inline := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		flag := flags.Lookup(name)
-		if flag == nil && len(name) == 1 {
-			flag = flags.ShorthandLookup(name)
-		} else if flag != nil && !strings.HasPrefix(arg, "--") {
-			arg = "-" + arg
-		}
-		out = append(out, arg)
-		if flag != nil && flag.NoOptDefVal == "" && !inline && i+1 < len(args) { // its value is no flag
-			i++
-			out = append(out, args[i])
-		}
-	}
-	return out
 }
 
 // historyFile is where the user's state belongs, or "" when the user has no home.

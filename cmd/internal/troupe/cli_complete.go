@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell"
 	"github.com/troupekeeper/troupe/server/connect"
@@ -56,6 +58,9 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 		ctx = context.Background()
 	}
 	found, more := shell.Propose(ctx, o, words, word)
+	if strings.HasPrefix(word, "--") && !slices.Contains(words, "--") {
+		found = appendLongFlags(found, flags, word)
+	}
 	directive = cobra.ShellCompDirectiveNoFileComp
 	for _, p := range found {
 		if !harmlessWord.MatchString(p.Text) {
@@ -73,6 +78,16 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 		list = cobra.AppendActiveHelp(list, more)
 	}
 	return list, directive
+}
+
+// appendLongFlags adds the long flags of cli that start with word, which may follow the verb too.
+func appendLongFlags(found []shell.Proposal, flags *pflag.FlagSet, word string) []shell.Proposal {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if name := "--" + f.Name; !f.Hidden && strings.HasPrefix(name, word) {
+			found = append(found, shell.Proposal{Text: name, About: f.Usage})
+		}
+	})
+	return found
 }
 
 // completeOptions completes the options of a command within `troupe cli`. Cobra would offer the flags of `troupe cli` itself instead.

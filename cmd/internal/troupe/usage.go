@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/cmd/internal/suggest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 )
@@ -60,7 +61,7 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	for _, word := range rest {
 		if !strings.HasPrefix(word, "-") {
 			meant := nearest(c.Commands(), word)
-			if c == root && isShellCommand(word) {
+			if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
 				meant = "troupe cli " + word
 			}
 			return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
@@ -84,33 +85,24 @@ func nearestFlag(c *cobra.Command, err error) error {
 	if letters := unknown.GetSpecifiedShortnames(); letters != "" {
 		name = strings.TrimLeft(letters, "-")
 	}
-	var flags []*cobra.Command // cobra can suggest only command names, so wrap the flags as commands
+	var names []string
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
-			flags = append(flags, &cobra.Command{Use: f.Name, Run: func(*cobra.Command, []string) {}})
+			names = append(names, f.Name)
 		}
 	})
-	near := ""
-	if len(name) > 1 {
-		near = nearest(flags, name)
-	}
-	return fmt.Errorf("%w%s; see %s --help", err, didYouMean("--", near), c.CommandPath())
+	return fmt.Errorf("%w%s; see %s --help", err, didYouMean("--", suggest.Nearest(name, names)), c.CommandPath())
 }
 
 // nearest returns the command name in list that is most similar to word, or "" if none is similar.
 func nearest(list []*cobra.Command, word string) string {
-	all := &cobra.Command{}
+	var names []string
 	for _, c := range list {
 		if c.IsAvailableCommand() {
-			all.AddCommand(&cobra.Command{Use: c.Name(), Run: func(*cobra.Command, []string) {}})
+			names = append(names, c.Name())
 		}
 	}
-	for all.SuggestionsMinimumDistance = 1; all.SuggestionsMinimumDistance <= 2; all.SuggestionsMinimumDistance++ {
-		if near := all.SuggestionsFor(word); len(near) > 0 {
-			return near[0]
-		}
-	}
-	return ""
+	return suggest.Nearest(word, names)
 }
 
 func didYouMean(dashes, name string) string {

@@ -16,6 +16,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -67,7 +68,9 @@ func New() *cobra.Command {
 		if query.limit < 1 || query.limit > history.MostChanges {
 			return operate.UsageError{Err: fmt.Errorf("invalid --limit %d: must be between 1 and %d", query.limit, history.MostChanges)}
 		}
-		values := url.Values{"path": {args[0]}, "limit": {strconv.Itoa(query.limit)}, "all": {strconv.FormatBool(query.all)}}
+		shell := attach.From(cmd.Context())
+		path := shell.ServerPath(args[0])
+		values := url.Values{"path": {path}, "limit": {strconv.Itoa(query.limit)}, "all": {strconv.FormatBool(query.all)}}
 		if err := since(values, query.since, time.Now()); err != nil {
 			return err
 		}
@@ -79,9 +82,9 @@ func New() *cobra.Command {
 		}
 		switch {
 		case query.diff:
-			return difference(ctx, cmd.OutOrStdout(), port, args[0], args[1], args[2])
+			return difference(ctx, cmd.OutOrStdout(), port, path, args[1], args[2])
 		case query.value != "":
-			data, err := value(ctx, port, args[0], query.value)
+			data, err := value(ctx, port, path, query.value)
 			if err == nil {
 				_, err = cmd.OutOrStdout().Write(data)
 			}
@@ -90,6 +93,10 @@ func New() *cobra.Command {
 		var found history.Changes
 		if err := port.Get(ctx, "/history", values, &found); err != nil {
 			return err
+		}
+		found.Path = shell.ClientPath(found.Path)
+		for i := range found.Changes {
+			found.Changes[i].Path = shell.ClientPath(found.Changes[i].Path)
 		}
 		return f.Print(cmd, &found, func(w io.Writer) { list(w, &found, query.all) })
 	}

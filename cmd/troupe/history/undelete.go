@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -46,23 +48,22 @@ func NewUndelete() *cobra.Command {
 		if err := checkPath(args[0]); err != nil {
 			return err
 		}
+		if as != "" && attach.From(cmd.Context()) != nil { // a relative path must not be appended to a chroot
+			if err := checkPath(as); err != nil {
+				return err
+			}
+		}
 		ctx, cancel := operate.Context(cmd)
 		defer cancel()
 		port, err := f.Port(ctx, cmd)
 		if err != nil {
 			return err
 		}
-		values := url.Values{"path": {args[0]}, "as": {as}, "at": {at}}
-		request := func(dryRun bool) (last admin.Undeletion, err error) {
+		shell := attach.From(ctx)
+		values := url.Values{"path": {shell.ServerPath(args[0])}, "as": {shell.ServerPath(as)}, "at": {at}}
+		request := func(dryRun bool) (admin.Undeletion, error) {
 			values.Set("dry_run", strconv.FormatBool(dryRun))
-			resp, err := port.Do(ctx, http.MethodPost, "/undelete", values, nil)
-			if err != nil {
-				return last, err
-			}
-			defer resp.Body.Close()
-			return follow(resp.Body, port, func(u *admin.Undeletion) {
-				fmt.Fprintf(cmd.ErrOrStderr(), "%d of %d nodes\n", u.Put, u.Missing)
-			})
+			return undelete(ctx, port, values, cmd.ErrOrStderr())
 		}
 		if dryRun || !f.Yes {
 			plan, err := request(true)
@@ -95,6 +96,22 @@ func NewUndelete() *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+// undelete sends one request, prints its progress, and returns the result with the paths that the user sees.
+func undelete(ctx context.Context, port *adminport.Port, values url.Values, progress io.Writer) (admin.Undeletion, error) {
+	resp, err := port.Do(ctx, http.MethodPost, "/undelete", values, nil)
+	if err != nil {
+		return admin.Undeletion{}, err
+	}
+	defer resp.Body.Close()
+	last, err := follow(resp.Body, port, func(u *admin.Undeletion) { fmt.Fprintf(progress, "%d of %d nodes\n", u.Put, u.Missing) })
+	shell := attach.From(ctx)
+	last.Path, last.As = shell.ClientPath(last.Path), shell.ClientPath(last.As)
+	for i, path := range last.Examples {
+		last.Examples[i] = shell.ClientPath(path)
+	}
+	return last, err
 }
 
 // follow reads an undelete's progress reports and returns the final one.

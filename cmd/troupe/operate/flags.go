@@ -16,6 +16,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect"
@@ -89,6 +90,10 @@ func Target(cmd *cobra.Command) (flags string) {
 // HTTP returns the options for admin requests, with credentials from flags, environment variables and contexts. It prints warnings to
 // standard error.
 func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
+	if shell := attach.From(cmd.Context()); shell != nil {
+		f.Servers, f.Admin, f.secure, f.confirmed = shell.Port.Servers, shell.Port.Admin, shell.Secure, shell.Confirmed
+		return f.guard(cmd, shell.Context, shell.Port)
+	}
 	f.access.Ask = connect.AskAtTerminal()
 	to, err := f.access.Connection()
 	if errors.Is(err, connect.ErrInterrupted) {
@@ -100,15 +105,21 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 	}
-	f.context, f.secure = to.Context, to.TLS != nil
-	if f.changes && to.Context.Current { // users easily forget which context is current
-		fmt.Fprintf(cmd.ErrOrStderr(), "using the current context, %s\n", messages.Printable(to.Context.Name))
-	}
+	f.secure = to.TLS != nil
 	ask := connect.HTTPOptions{
 		TLS: to.TLS, SASL: to.SASL, Credentials: func() []client.Auth { return to.Auth }, NamedAdmin: f.Admin != "",
 	}.Client()
-	ask = to.Context.Guard(ask, func() error { return f.consent(cmd, "Continue?") })
 	o := adminport.Options{Servers: f.Servers, Admin: f.Admin, HTTP: ask, AnyEnsemble: !cmd.Flags().Changed("server")}
+	return f.guard(cmd, to.Context, o)
+}
+
+// guard validates the options and makes their HTTP client enforce the safeguards of the context.
+func (f *Flags) guard(cmd *cobra.Command, of connect.Context, o adminport.Options) (adminport.Options, error) {
+	f.context = of
+	if f.changes && of.Current { // users easily forget which context is current
+		fmt.Fprintf(cmd.ErrOrStderr(), "using the current context, %s\n", messages.Printable(of.Name))
+	}
+	o.HTTP = of.Guard(o.HTTP, func() error { return f.consent(cmd, "Continue?") })
 	if err := o.Check(); err != nil {
 		return o, UsageError{Err: err}
 	}
@@ -167,10 +178,11 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 	if f.Yes {
 		return nil
 	}
-	if !isatty.IsTerminal(os.Stdin.Fd()) {
+	answer := prompter(cmd)
+	if answer == nil {
 		return UsageError{Err: errors.New("confirmation required, but standard input is not a terminal: " + question + " Pass --yes to confirm")}
 	}
-	if a := strings.ToLower(strings.TrimSpace(prompt(cmd, question+" [y/N] "))); a == "y" || a == "yes" {
+	if a := strings.ToLower(strings.TrimSpace(answer(question + " [y/N] "))); a == "y" || a == "yes" {
 		return nil
 	}
 	return errors.New("nothing was changed")
@@ -178,16 +190,23 @@ func (f *Flags) Confirm(cmd *cobra.Command, question string) error {
 
 // consent prompts for the name of a protected context, unless the user has already confirmed it.
 func (f *Flags) consent(cmd *cobra.Command, question string) error {
-	var answer func(string) string
-	if isatty.IsTerminal(os.Stdin.Fd()) {
-		answer = func(question string) string { return prompt(cmd, question) }
-	}
 	if f.agreed {
 		return nil
 	}
-	err := f.context.Consent(question, f.confirmed, answer)
+	err := f.context.Consent(question, f.confirmed, prompter(cmd))
 	f.agreed = err == nil
 	return err
+}
+
+// prompter returns a function that prompts the user for a line of text, or nil if there is no terminal.
+func prompter(cmd *cobra.Command) func(question string) string {
+	if shell := attach.From(cmd.Context()); shell != nil {
+		return shell.Answer
+	}
+	if !isatty.IsTerminal(os.Stdin.Fd()) {
+		return nil
+	}
+	return func(question string) string { return prompt(cmd, question) }
 }
 
 // prompt prints a question and returns the line that the user types. It returns "" after Ctrl-C, which the commands catch and which

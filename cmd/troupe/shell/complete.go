@@ -35,7 +35,38 @@ func (s *Shell) complete(line string, pos int) terminal.Completion {
 	if quote != "" && len(c.Words) == 0 {
 		c.Words = []string{word + "\t"} // text, in which a tab means itself
 	}
+	if len(found.list) == 1 {
+		c.Words[0], c.Tail = joinTail(c.Words[0], strings.TrimPrefix(found.list[0].text, begun), quote, tail)
+	}
 	return c
+}
+
+// joinTail adapts a completed word to the text after the cursor. The added argument is the part of the name that completion inserts. If
+// the tail already has some of that part, it is not repeated. If the word continues in the tail, it gets no slash, quote or space.
+func joinTail(word, added, quote, tail string) (newWord, newTail string) {
+	ends := blanks + "/"
+	if quote != "" {
+		ends = quote + "/"
+	}
+	rest := tail
+	if end := strings.IndexAny(tail, ends); end >= 0 {
+		rest = tail[:end]
+	}
+	if strings.HasPrefix(added, rest) || strings.HasSuffix(added, rest) {
+		tail = tail[len(rest):]
+	}
+	tail = strings.TrimPrefix(tail, quote)
+	switch {
+	case tail == "" || strings.ContainsRune(blanks, rune(tail[0])):
+		return word, tail
+	case strings.HasSuffix(word, "/"):
+		return strings.TrimSuffix(word, "/"), tail
+	}
+	word = strings.TrimSuffix(word, " ")
+	if word[0] == '"' || word[0] == '\'' {
+		word = word[:len(word)-1]
+	}
+	return word, tail
 }
 
 // written gives the proposals as they have to be typed, in quotes if one of them has blanks: else they would have no beginning in common.

@@ -15,7 +15,7 @@ func TestCompleteVerbsAndOptions(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{"getA", "", `"" [getAcl getAllChildrenNumber] ""`},
 		{"help de", "", `"help " [delete deleteall delquota] ""`},
-		{"create -", " /a", `"create " [-s -e -c -t -o] " /a"`},
+		{"create -", " /a", `"create " [-s -e -c -t -p -o] " /a"`},
 		{"reconfig -add x -f", "", `"reconfig -add x " [-file ] ""`},
 		{"ls /a", "", `"ls " [] ""`}, // without a connection
 		{"create x", "", `"create " [] ""`},
@@ -89,6 +89,7 @@ func TestCompletePaths(t *testing.T) {
 		{"", "get a", `["app/"]`},
 		{"/app", "get l", `["leaf "]`},
 		{"/app", "get ../a", `["../app/"]`},
+		{"/app", "cd ..", `["../"]`},
 		{"/app", "set leaf l", `[]`},
 		{"/app", "get -s ../many/tea", `["../many/tea "]`},
 	} {
@@ -104,6 +105,24 @@ func TestCompletePaths(t *testing.T) {
 		n := len(found.Words)
 		if n < maxProposals || n > maxProposals+3 || found.Words[n-1] != last || !strings.Contains(found.More, "302 children") {
 			t.Errorf("%q: %d words up to %q, %q", before, n, found.Words[n-1], found.More)
+		}
+	}
+}
+
+// TestJoinTail checks completion with the cursor inside a word. The bar marks the cursor after the completion.
+func TestJoinTail(t *testing.T) {
+	for _, c := range []struct{ word, added, quote, tail, want string }{
+		{"config/", "fig", "", "", "config/|"},
+		{"config/", "fig", "", " -s", "config/| -s"},
+		{"config/", "fig", "", "fig", "config/|"},
+		{"config/", "fig", "", "g/leaf", "config|/leaf"},
+		{"config/", "fig", "", "/leaf", "config|/leaf"},
+		{"leaf ", "af", "", "xyz", "leaf|xyz"},
+		{`"my app/`, " app", `"`, `" -s`, `"my app/| -s`},
+		{`"my leaf" `, " leaf", `"`, ` le"`, `"my leaf" |`},
+	} {
+		if word, tail := joinTail(c.word, c.added, c.quote, c.tail); word+"|"+tail != c.want {
+			t.Errorf("%+v: got %s|%s", c, word, tail)
 		}
 	}
 }

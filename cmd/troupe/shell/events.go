@@ -20,7 +20,10 @@ func (s *Shell) onEvent(e client.Event) {
 		return
 	}
 	text, err := s.opts.Output.Event(e)
-	if err == nil {
+	if e.Type == client.EventSession && !s.opts.Verbose {
+		text = s.sessionNotice(e.State, text)
+	}
+	if err == nil && text != "" {
 		err = s.screen.Interrupt(text)
 	}
 	if err != nil {
@@ -29,6 +32,25 @@ func (s *Shell) onEvent(e client.Event) {
 		default: // one is enough
 		}
 	}
+}
+
+// sessionNotice describes a change of the session's state to the user at the prompt. It returns "" for changes that the user has caused,
+// and the usual text for a failed authentication.
+func (s *Shell) sessionNotice(state client.State, usual string) string {
+	wasDisconnected := s.disconnected.Swap(state == client.StateDisconnected)
+	switch {
+	case state == client.StateDisconnected:
+		return "The connection was lost; reconnecting.\n"
+	case state == client.StateExpired:
+		return "The session has expired; the next command opens a new one.\n"
+	case state == client.StateConnectedReadOnly:
+		return "Connected to a server that has lost its quorum and serves only reads.\n"
+	case state == client.StateSyncConnected && wasDisconnected:
+		return "Reconnected.\n"
+	case state == client.StateAuthFailed:
+		return usual
+	}
+	return ""
 }
 
 func (s *Shell) printWatchesCommand() *commands.Command {

@@ -2,12 +2,17 @@ package shell
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 )
+
+// terminalHelp follows the list of commands on a terminal.
+const terminalHelp = `
+create -p also creates the parents, and ls -l lists details. Reading commands accept * in a path: get /services/*/port
+At the prompt, their output can be piped to a program: get /config | jq .limits
+To run a program while holding a lock, use "troupe lock". For the manual, run "troupe help shell".
+`
 
 func (s *Shell) helpCommand() *commands.Command {
 	return &commands.Command{
@@ -31,6 +36,9 @@ func (s *Shell) helpCommand() *commands.Command {
 			}
 			if env.Output.ForPeople() {
 				s.printf("Type help <command> for details.\n")
+			}
+			if env.Output.ForPeople() && env.Terminal {
+				s.printf("%s", terminalHelp)
 			}
 			return list.End()
 		},
@@ -91,19 +99,6 @@ func (s *Shell) find(name string) *commands.Command {
 		name = own
 	}
 	return s.commands[name]
-}
-
-// notFound is the error of an unknown verb.
-func (s *Shell) notFound(name string) error {
-	if instead, ok := formerNames[name]; ok {
-		return fmt.Errorf("Command not found %s - %s", name, instead)
-	}
-	for _, known := range s.names() {
-		if strings.EqualFold(known, name) {
-			return fmt.Errorf("Command not found %s - did you mean %s?", name, known)
-		}
-	}
-	return fmt.Errorf("Command not found %s - help lists the commands", name)
 }
 
 // names lists the verbs in zkCli's order: capital letters count like small ones.

@@ -9,23 +9,27 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 )
 
+// historyCommand extends the command that lists a node's history. Without a path it is zkCli's history command.
 func (s *Shell) historyCommand() *commands.Command {
-	return &commands.Command{
-		Name: "history", Local: true,
-		About:   "prints the commands of this session with their numbers",
-		Example: "history",
-		Run: func(_ context.Context, env *commands.Env, _ commands.Arguments) error {
-			lines := make([]string, len(s.log))
-			for i, c := range s.log {
-				lines[i] = c.shown()
+	ofNode := s.commands["history"]
+	c := *ofNode
+	c.Usage, c.Least = "[path]", 0
+	c.About = "prints the commands of this session with their numbers. With a path, it " + ofNode.About
+	c.Run = func(ctx context.Context, env *commands.Env, a commands.Arguments) error {
+		if a.Word(0) != "" {
+			return ofNode.Run(ctx, env, a)
+		}
+		lines := make([]string, len(s.log))
+		for i, c := range s.log {
+			lines[i] = c.shown()
+		}
+		return env.Show(map[string][]string{"history": lines}, func() {
+			for i, line := range lines {
+				s.printf("%d - %s\n", i, line)
 			}
-			return env.Show(map[string][]string{"history": lines}, func() {
-				for i, line := range lines {
-					s.printf("%d - %s\n", i, line)
-				}
-			})
-		},
+		})
 	}
+	return &c
 }
 
 func (s *Shell) redoCommand() *commands.Command {
@@ -50,5 +54,5 @@ func (s *Shell) runRedo(ctx context.Context, _ *commands.Env, a commands.Argumen
 		return errors.New("Cannot redo a redo command: it would loop forever")
 	}
 	s.log[len(s.log)-1] = again
-	return s.Run(ctx, again.words)
+	return s.execute(ctx, again)
 }

@@ -28,7 +28,7 @@ func (s *Shell) Interactive(ctx context.Context) int {
 		return 1
 	}
 	defer s.Close()
-	fmt.Fprintln(person, `Type "help" to list the commands, and "quit" or Ctrl-D to exit.`)
+	fmt.Fprintln(person, `Connected. Type "help" to list the commands, and "quit" or Ctrl-D to exit.`)
 
 	s.editor = terminal.NewEditor(s.screen, s.opts.History, s.opts.Err, s.complete)
 	defer s.editor.Close()
@@ -70,7 +70,11 @@ func (s *Shell) ask() ([]command, error) {
 		}
 		text = append(text, entered)
 		for line := range strings.SplitSeq(entered, "\n") {
-			var cmd command
+			cmd, piped := s.cutPipe(line)
+			if piped && len(c.text) == 0 { // not within a quoted value
+				found, complete = append(found, cmd), true
+				continue
+			}
 			if cmd, complete = c.add(line); complete && len(cmd.words) > 0 {
 				found = append(found, cmd)
 			}

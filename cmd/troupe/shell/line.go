@@ -12,9 +12,10 @@ const blanks = " \t\r\n"
 
 // command is one command as it was written: its words, and its lines.
 type command struct {
-	words []commands.Word
-	text  string
-	line  int // where it begins in a script, from 1
+	words   []commands.Word
+	text    string
+	line    int    // where it begins in a script, from 1
+	program string // the command line that receives the results; "" if they are printed
 }
 
 // holdsCredential tells of addauth, also where it is misspelt.
@@ -47,7 +48,7 @@ func (c *collector) add(line string) (done command, complete bool) {
 	if c.split.add(line); c.split.quote != 0 {
 		return command{}, false
 	}
-	done = command{c.split.words, strings.Join(c.text, "\n"), c.lines - len(c.text) + 1}
+	done = command{words: c.split.words, text: strings.Join(c.text, "\n"), line: c.lines - len(c.text) + 1}
 	c.split, c.text = splitter{}, nil
 	return done, true
 }
@@ -70,6 +71,16 @@ func parse(text string) ([]command, error) {
 		}
 	}
 	return found, c.err()
+}
+
+// splitCommands returns the words of each command in a text.
+func splitCommands(text string) ([][]commands.Word, error) {
+	list, err := parse(text)
+	words := make([][]commands.Word, len(list))
+	for i, c := range list {
+		words[i] = c.words
+	}
+	return words, err
 }
 
 // splitter cuts the lines of a command into words as zkCli does: blanks separate, a word that begins with a quote goes to the next quote

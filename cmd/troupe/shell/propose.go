@@ -106,6 +106,9 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 	if word == "" {
 		typed = path[:slash]
 	}
+	if s.interactive && prefix == ".." && !strings.HasPrefix(path, "/") {
+		return proposals{list: []proposal{{text: word, partial: true}}}
+	}
 	parent := commands.AbsolutePath(s.place.String(), cmp.Or(path[:slash], "."))
 	if len(parent) > 1 {
 		parent = strings.TrimSuffix(parent, "/")
@@ -133,7 +136,11 @@ func (s *Shell) paths(ctx context.Context, word string) (p proposals) {
 			messages.Printable(parent), page.Parent.NumChildren)
 	}
 	for _, child := range children {
-		p.list = append(p.list, proposal{text: typed + child.Name, partial: child.Stat.NumChildren > 0})
+		text := typed + child.Name
+		if word == "" && strings.ContainsAny(text[:1], `-@"'|`) { // the name would be taken for an option, a file, a quote or a pipe
+			text = "./" + text
+		}
+		p.list = append(p.list, proposal{text: text, partial: child.Stat.NumChildren > 0})
 	}
 	return p
 }

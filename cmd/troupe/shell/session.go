@@ -26,7 +26,8 @@ func (s *Shell) Connect(ctx context.Context, servers string) error {
 	}
 	if servers != "" {
 		if s.leaves(list) {
-			s.opts.Context = connect.Context{}
+			s.opts.Context, s.opts.Admin = connect.Context{}, "" // both belong to the ensemble that the shell leaves
+			s.http = s.newHTTP()
 		}
 		s.opts.Servers, s.place = servers, place{}
 	}

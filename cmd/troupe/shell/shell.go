@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -68,6 +67,8 @@ type Shell struct {
 	changed      atomic.Bool // a request was sent that changes something
 	told         bool        // in which context that was
 	printWatches atomic.Bool
+	disconnected atomic.Bool                        // the user has been notified of a lost connection
+	piped        *terminal.Screen                   // receives the results instead of the screen while a command is piped to a program
 	events       atomic.Pointer[func(client.Event)] // takes the events in the place of the screen
 	interactive  bool
 	editor       *terminal.Editor // in the interactive shell
@@ -94,7 +95,10 @@ func New(opts Options) *Shell {
 	}
 	s.printWatches.Store(true)
 	s.http = s.newHTTP()
-	for _, c := range slices.Concat(commands.All(), s.ownCommands()) {
+	for _, c := range commands.All() {
+		s.commands[c.Name] = c
+	}
+	for _, c := range s.ownCommands() {
 		s.commands[c.Name] = c
 	}
 	return s
@@ -133,13 +137,20 @@ func (s *Shell) RunLine(ctx context.Context, text string) error {
 
 func (s *Shell) runCommand(ctx context.Context, c command) error {
 	s.log = append(s.log, c)
+	return s.execute(ctx, c)
+}
+
+func (s *Shell) execute(ctx context.Context, c command) error {
+	if c.program != "" {
+		return s.runPiped(ctx, c)
+	}
 	return s.Run(ctx, c.words)
 }
 
 // Run carries out one command. What it prints has been written when Run returns.
 func (s *Shell) Run(ctx context.Context, words []commands.Word) (err error) {
 	defer func() {
-		if lost := s.screen.Flush(); err == nil && lost != nil {
+		if lost := s.results().Flush(); err == nil && lost != nil {
 			err = unwritten(lost)
 		}
 		s.tellWhere()
@@ -174,7 +185,7 @@ func (s *Shell) Run(ctx context.Context, words []commands.Word) (err error) {
 		err = cmd.Run(ctx, s.env(args), args)
 	}
 	_ = s.env(args).ShowRejection(err) // the rejection is more important than a failure to print it
-	return err
+	return s.adviseOnPath(ctx, cmd.Name, args.Word(0), err)
 }
 
 // harmless tells of a failure after which a command can be carried out again as if it had not been tried: the server had given up the
@@ -193,10 +204,11 @@ func unwritten(err error) error { return fmt.Errorf("cannot write the result: %w
 // env is what a command works with at present.
 func (s *Shell) env(a commands.Arguments) *commands.Env {
 	env := &commands.Env{
-		Client: s.client, Chroot: s.chroot, Admin: s.opts.Admin, Servers: s.opts.Servers, Out: s.screen, Quiet: s.opts.Quiet,
-		Output: a.Form(s.opts.Output),
+		Client: s.client, Chroot: s.chroot, Admin: s.opts.Admin, Servers: s.opts.Servers, Out: s.results(),
+		Quiet: s.opts.Quiet || s.piped != nil, Output: a.Form(s.opts.Output), Split: splitCommands,
+		Terminal: s.opts.OutTerminal && (s.interactive || s.single),
 	}
-	if s.opts.OutTerminal {
+	if s.opts.OutTerminal && s.piped == nil {
 		env.Columns = terminal.Columns()
 		env.Pager = s.pager
 	}
@@ -207,7 +219,7 @@ func (s *Shell) env(a commands.Arguments) *commands.Env {
 			return s.openOther(ctx, name, true)
 		}
 	}
-	env.Flush = s.screen.Flush
+	env.Flush = s.results().Flush
 	env.Events = func(take func(client.Event)) func() {
 		s.events.Store(&take)
 		return func() { s.events.Store(nil) }
@@ -216,7 +228,7 @@ func (s *Shell) env(a commands.Arguments) *commands.Env {
 		_ = s.screen.Flush()
 		fmt.Fprintln(s.opts.Err, text)
 	}
-	if s.opts.Terminal {
+	if s.opts.Terminal && s.piped == nil {
 		env.Progress = s.opts.Err
 	}
 	if s.single {
@@ -332,10 +344,10 @@ func (s *Shell) complainAt(place string, err error) {
 	if why := commands.Denied(ctx, s.client, err); why != "" {
 		fmt.Fprintln(s.opts.Err, "  "+why)
 	}
-	if h := commands.Hint(err); h != "" && s.opts.Terminal {
+	if h := hint(err); h != "" && s.opts.Terminal {
 		fmt.Fprintln(s.opts.Err, "  "+h)
 	}
 }
 
 // printf prints to the shell's output.
-func (s *Shell) printf(format string, args ...any) { fmt.Fprintf(s.screen, format, args...) }
+func (s *Shell) printf(format string, args ...any) { fmt.Fprintf(s.results(), format, args...) }

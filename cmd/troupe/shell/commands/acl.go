@@ -14,7 +14,7 @@ func getACLCommand() *Command {
 		About:   "prints a node's ACL; the permissions are c(reate) d(elete) r(ead) w(rite) a(dmin)",
 		Example: "getAcl /config",
 		Options: []Option{{"s", "", "also print the Stat"}},
-		Run:     runGetACL,
+		Run:     eachMatch(runGetACL),
 	}
 }
 

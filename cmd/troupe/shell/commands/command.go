@@ -42,6 +42,11 @@ type Env struct {
 	Columns  int            // the terminal width; 0 if the output is not a terminal
 	Quiet    bool           // print only names and paths, one per line
 	In       io.Reader      // the source for the data argument "-"; nil if commands are read from standard input
+	// Terminal means that a user reads the results on a terminal, possibly through a pipe typed at the prompt. Only then may a command
+	// differ from zkCli by expanding wildcards or changing the layout.
+	Terminal bool
+	// Split returns the words of each command in a text, by the shell's quoting rules. If it is nil, multi is not available.
+	Split func(text string) ([][]Word, error)
 	// Contexts gives access to the named contexts.
 	Contexts Contexts
 	// Confirm asks the user a yes/no question. It is nil if not interactive. Consent decides when to call it.
@@ -66,6 +71,9 @@ type Env struct {
 
 func (env *Env) printf(format string, args ...any) { fmt.Fprintf(env.Out, format, args...) }
 
+// readable reports whether results go directly to a terminal, so that their layout may differ from zkCli's.
+func (env *Env) readable() bool { return env.Terminal && env.Pager != nil && !env.Quiet }
+
 func (env *Env) warn(text string) {
 	if env.Warn != nil {
 		env.Warn(text)
@@ -75,7 +83,7 @@ func (env *Env) warn(text string) {
 // All returns the commands that send requests to servers.
 func All() []*Command {
 	return []*Command{
-		createCommand(), setCommand(), deleteCommand(), deleteAllCommand(),
+		createCommand(), setCommand(), deleteCommand(), deleteAllCommand(), multiCommand(),
 		exportCommand(), importCommand(), copyCommand(), moveCommand(),
 		getCommand(), statCommand(), syncCommand(), lsCommand(), countCommand(), ephemeralsCommand(),
 		findCommand(), duCommand(), treeCommand(), diffCommand(),
@@ -83,6 +91,7 @@ func All() []*Command {
 		getACLCommand(), setACLCommand(), addAuthCommand(), whoAmICommand(),
 		setQuotaCommand(), listQuotaCommand(), delQuotaCommand(),
 		configCommand(), reconfigCommand(), leaderCommand(), moveLeaderCommand(), whoCommand(), topCommand(),
+		statusCommand(), nodeHistoryCommand(), undeleteCommand(),
 	}
 }
 

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -59,5 +61,21 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	return env.Done(deletedJSON{a.rest[0], int(n)})
+	return env.Show(deletedJSON{a.rest[0], int(n)}, func() {
+		if !env.readable() {
+			return
+		}
+		env.printf("Deleted %s.\n", counted(n, "node"))
+		if path == a.rest[0] { // undelete does not reach other contexts
+			env.printf("On a Troupe server, you can undo this with: undelete %s\n", asWord(path))
+		}
+	})
+}
+
+// asWord returns a path as it must be typed at the prompt.
+func asWord(path string) string {
+	if strings.Contains(path, " ") {
+		path = `"` + strings.ReplaceAll(path, `"`, `\"`) + `"`
+	}
+	return messages.OneLine(path)
 }

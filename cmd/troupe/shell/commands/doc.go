@@ -14,6 +14,9 @@
 //	acl.go aclbelow.go edit.go    getAcl, setAcl, addauth, whoami; setAcl -R; edit
 //	quota.go quotanode.go         setquota, listquota, delquota; the nodes that store quotas
 //	ensemble.go admin.go          config, reconfig, leader, move-leader; the admin client that the last two use
+//	multi.go listlong.go          multi; ls -l
+//	operator.go                   status, history and undelete, which run the operator commands
+//	wildcard.go                   * in the paths of reading commands
 //	walk.go                       visits a subtree with many requests in flight
 //	options.go data.go            argument parsing; data from a file or standard input
 //	format.go json.go             output formats

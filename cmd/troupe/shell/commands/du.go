@@ -29,7 +29,7 @@ func duCommand() *Command {
 			{"n", "number", "number of entries in each list (default 10)"}, {"b", "", "print exact sizes in bytes"},
 			{"against", "file", "show the growth since this backup, largest first"},
 		},
-		Run: runDu,
+		Run: eachMatch(runDu),
 	}
 }
 

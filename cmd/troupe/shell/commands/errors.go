@@ -178,6 +178,15 @@ type explained struct{ err error }
 func (e *explained) Error() string { return Explain(e.err) }
 func (e *explained) Unwrap() error { return e.err }
 
+// hinted is an error with advice that Hint returns.
+type hinted struct {
+	err  error
+	hint string
+}
+
+func (h *hinted) Error() string { return h.err.Error() }
+func (h *hinted) Unwrap() error { return h.err }
+
 // hints tell what to do, where it isn't plain.
 var hints = map[messages.ErrCode]string{
 	messages.ErrNotEmpty:                "use deleteall to delete a node and all its descendants",
@@ -210,6 +219,10 @@ var reconfigHints = map[messages.ErrCode]string{
 func Hint(err error) string {
 	var code messages.ErrCode
 	var failed *client.Error
+	var h *hinted
+	if errors.As(err, &h) {
+		return h.hint
+	}
 	if errors.Is(err, client.ErrConnectionLoss) && errors.As(err, &failed) && failed.Op.IsWrite() {
 		if client.OutcomeOf(err) == client.OutcomeNotSent {
 			return "the write was not sent, so it is safe to retry"

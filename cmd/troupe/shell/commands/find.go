@@ -29,7 +29,7 @@ func findCommand() *Command {
 			{"maxdepth", "n", "at most this many levels below the path; 0 is the node itself"},
 			{"print0", "", "end each path with a NUL byte instead of a newline, for xargs -0"},
 		},
-		Run: runFind,
+		Run: eachMatch(runFind),
 	}
 }
 

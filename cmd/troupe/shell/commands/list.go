@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -19,8 +21,9 @@ func lsCommand() *Command {
 		Options: []Option{
 			{"s", "", "also print the Stat"}, {"w", "", "set a watch for the next change to the children"},
 			{"R", "", "print the paths of all descendants, one per line; with -w, watch each of them"},
+			{"l", "", "print one line per child, with its type, size, number of children, version and modification time"},
 		},
-		Run: runLs,
+		Run: eachMatch(runLs),
 	}
 }
 
@@ -29,8 +32,13 @@ func runLs(ctx context.Context, env *Env, a Arguments) error {
 	if err := checkPath(path); err != nil {
 		return err
 	}
-	if a.has("R") {
+	switch {
+	case a.has("R") && a.has("l"):
+		return a.Misuse("-l cannot be combined with -R; for the details of all descendants, use: find PATH -o table")
+	case a.has("R"):
 		return env.listBelow(ctx, path, a.has("w"))
+	case a.has("l"):
+		return env.listLong(ctx, path, a)
 	}
 	read := env.Client.Children
 	if a.has("w") {
@@ -42,11 +50,24 @@ func runLs(ctx context.Context, env *Env, a Arguments) error {
 	}
 	slices.Sort(names)
 	return env.Show(newChildrenJSON(path, names, stat, a.has("s")), func() {
-		env.printList(names)
+		env.printNames(names)
 		if a.has("s") {
 			printStat(env.Out, stat)
 		}
 	})
+}
+
+// printNames prints the names of children: in columns on a terminal, and otherwise as a list.
+func (env *Env) printNames(names []string) {
+	if !env.readable() {
+		env.printList(names)
+		return
+	}
+	shown := make([]string, len(names))
+	for i, name := range names {
+		shown[i] = messages.Printable(name)
+	}
+	env.printf("%s", terminal.InColumns(shown, cmp.Or(env.Columns, 80)))
 }
 
 func newChildrenJSON(path string, names []string, stat messages.Stat, withStat bool) childrenJSON {
@@ -129,7 +150,7 @@ func countCommand() *Command {
 		Name: "getAllChildrenNumber", Usage: "path", Least: 1, Most: 1,
 		About:   "prints the number of a node's descendants",
 		Example: "getAllChildrenNumber /",
-		Run: func(ctx context.Context, env *Env, a Arguments) error {
+		Run: eachMatch(func(ctx context.Context, env *Env, a Arguments) error {
 			if err := checkPath(a.rest[0]); err != nil {
 				return err
 			}
@@ -138,7 +159,7 @@ func countCommand() *Command {
 				return err
 			}
 			return env.Show(countJSON{Path: a.rest[0], Count: n}, func() { env.printf("%d\n", n) })
-		},
+		}),
 	}
 }
 

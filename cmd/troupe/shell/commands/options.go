@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/cmd/internal/suggest"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -40,6 +41,7 @@ type Arguments struct {
 	rest  []string
 	form  Form   // "" if no option sets the format
 	exact []bool // for each element of rest, whether it is literal data
+	dir   string // the current node at the prompt; "" elsewhere
 }
 
 func (a *Arguments) add(text string, exact bool) {
@@ -51,6 +53,7 @@ func (a *Arguments) add(text string, exact bool) {
 // another context are left unchanged.
 func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 	a, err := c.parseWords(words)
+	a.dir = dir
 	if err == nil && c.Here && len(a.rest) == 0 {
 		a.add(dir, false)
 		return a, nil
@@ -62,6 +65,9 @@ func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 		if name, _ := SplitPlace(text); name == "" && IsPath(c.Argument(i), text) {
 			a.rest[i] = AbsolutePath(dir, text)
 		}
+	}
+	if name, _ := SplitPlace(a.value("as")); name == "" && a.has("as") {
+		a.set["as"] = []string{AbsolutePath(dir, a.value("as"))}
 	}
 	return a, err
 }
@@ -169,11 +175,31 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 			a.form = cmp.Or(rest.form, a.form)
 			return a, ErrHelp
 		default:
-			return a, a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word)
+			return a, &hinted{a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word), c.optionHint(name)}
 		}
 	}
 	err := a.readForm()
 	return a, err
+}
+
+// optionHint returns advice for an unknown option, or "".
+func (c *Command) optionHint(name string) string {
+	names := []string{"output", "json"}
+	for _, o := range c.Options {
+		if len(o.Name) > 1 {
+			names = append(names, o.Name)
+		}
+	}
+	if near := suggest.Nearest(name, names); near != "" {
+		return "did you mean -" + near + "?"
+	}
+	switch near := suggest.Nearest(name, []string{"server", "context"}); {
+	case near == name:
+		return "to reach other servers from the prompt or a script, use connect or context"
+	case near != "":
+		return "did you mean --" + near + "?"
+	}
+	return ""
 }
 
 func (a Arguments) checkCount() error {

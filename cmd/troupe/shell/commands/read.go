@@ -1,22 +1,24 @@
 package commands
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
+	"encoding/json"
 )
 
 func getCommand() *Command {
 	return &Command{
 		Name: "get", Usage: "[-s] [-w] [-b] [-x] [--raw] path", Least: 1, Most: 1,
-		About:   "prints a node's data, or null if it has none",
+		About:   "prints a node's data, or null if it has none. On a terminal, JSON is indented",
 		Example: "get -s /config/limits",
 		Options: []Option{
 			{"s", "", "also print the Stat"}, {"w", "", "set a watch for the node's next change"},
 			{"b", "", "print the data as base64"}, {"x", "", "print the data as a hex dump"},
 			{"raw", "", "print only the raw bytes, without null or a trailing newline"},
 		},
-		Run: runGet,
+		Run: eachMatch(runGet),
 	}
 }
 
@@ -44,6 +46,8 @@ func runGet(ctx context.Context, env *Env, a Arguments) error {
 			env.printf("%s\n", base64.StdEncoding.EncodeToString(data))
 		case a.has("x") && data != nil:
 			env.printf("%s", formatHex(data))
+		case env.readable():
+			env.printf("%s\n", formatData(indentJSON(data)))
 		default:
 			env.printf("%s\n", formatData(data))
 		}
@@ -53,13 +57,26 @@ func runGet(ctx context.Context, env *Env, a Arguments) error {
 	})
 }
 
+// indentJSON indents a JSON object or array that is stored on one line. It returns any other data unchanged.
+func indentJSON(data []byte) []byte {
+	text := bytes.TrimSpace(data)
+	if len(text) == 0 || text[0] != '{' && text[0] != '[' || bytes.ContainsRune(text, '\n') {
+		return data
+	}
+	var indented bytes.Buffer
+	if json.Indent(&indented, text, "", "  ") != nil {
+		return data
+	}
+	return indented.Bytes()
+}
+
 func statCommand() *Command {
 	return &Command{
 		Name: "stat", Usage: "[-w] path", Least: 1, Most: 1,
 		About:   "prints a node's versions, times and sizes",
 		Example: "stat /config/limits",
 		Options: []Option{{"w", "", "set a watch on the node, even if it does not exist"}},
-		Run:     runStat,
+		Run:     eachMatch(runStat),
 	}
 }
 

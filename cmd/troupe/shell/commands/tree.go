@@ -22,7 +22,7 @@ func treeCommand() *Command {
 				"path"}, {"n", "number", "show at most this many children per node (default 100)"},
 			{"s", "", "print the size of each value"}, {"F", "", "mark ephemeral, container and TTL nodes"},
 		},
-		Run: runTree,
+		Run: eachMatch(runTree),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -25,48 +26,57 @@ func createCommand() *Command {
 			{"s", "", "sequential: append a ten-digit number to the name"}, {"e", "", "ephemeral: deleted when this session ends"},
 			{"c", "", "container: deleted some time after its last child is deleted"},
 			{"t", "ttl", "deleted when it has no children and has not been set for this many milliseconds"},
+			{"p", "", "also create missing parents, as persistent nodes without data and with the same ACL"},
 		},
 		Run: runCreate,
 	}
 }
 
 func runCreate(ctx context.Context, env *Env, a Arguments) error {
-	path := a.rest[0]
-	options, err := createOptions(a)
+	data, options, err := env.readCreate(ctx, a)
 	if err != nil {
 		return err
 	}
-	checked := path
-	if a.has("s") && strings.HasSuffix(path, "/") {
-		checked += "1" // the number will follow
-	}
-	if err := checkPath(checked); err != nil {
-		return err
-	}
-	var data []byte
-	if len(a.rest) > 1 {
-		if data, err = env.data(ctx, a, 1); err != nil {
-			return err
-		}
-	}
-	if len(a.rest) > 2 {
-		if options.ACL, err = parseACL(a.rest[2]); err != nil {
-			return err
-		}
-	}
-	created, err := env.Client.CreateWith(ctx, path, data, options)
-	if err != nil {
-		if errors.Is(err, messages.ErrUnimplemented) && a.has("t") && !byStage(err) {
-			return fmt.Errorf("%w\nTTL nodes are disabled on this server: extendedTypesEnabled=false", &explained{err})
-		}
+	// Parents with such an ACL could not get children, so the command would fail after creating the first of them.
+	childless := options.ACL != nil && !slices.ContainsFunc(options.ACL, func(e messages.ACL) bool { return e.Perms&messages.PermCreate != 0 })
+	options.Parents = a.has("p") && !childless
+	created, err := env.Client.CreateWith(ctx, a.rest[0], data, options)
+	switch {
+	case errors.Is(err, messages.ErrNoNode) && a.has("p") && childless:
+		return fmt.Errorf("create -p %s: the missing parents would get the ACL %s, which does not allow creating children; add the "+
+			"permission c, or create the parents first", a.rest[0], a.rest[2])
+	case errors.Is(err, messages.ErrUnimplemented) && a.has("t") && !byStage(err):
+		return fmt.Errorf("%w\nTTL nodes are disabled on this server: extendedTypesEnabled=false", &explained{err})
+	case err != nil:
 		return blameSize(err, data)
 	}
-	return env.Show(pathJSON{Path: created}, func() {
-		if !env.Quiet {
-			env.printf("Created ")
-		}
-		env.printf("%s\n", messages.OneLine(created))
-	})
+	return env.Show(pathJSON{Path: created}, func() { env.printCreated(created) })
+}
+
+func (env *Env) printCreated(path string) {
+	if !env.Quiet {
+		env.printf("Created ")
+	}
+	env.printf("%s\n", messages.OneLine(path))
+}
+
+// readCreate validates the arguments of create, and returns the data and the options.
+func (env *Env) readCreate(ctx context.Context, a Arguments) (data []byte, options client.CreateOptions, err error) {
+	if options, err = createOptions(a); err != nil {
+		return nil, options, err
+	}
+	checked := a.rest[0]
+	if a.has("s") && strings.HasSuffix(checked, "/") {
+		checked += "1" // the number will follow
+	}
+	err = checkPath(checked)
+	if err == nil && len(a.rest) > 1 {
+		data, err = env.data(ctx, a, 1)
+	}
+	if err == nil && len(a.rest) > 2 {
+		options.ACL, err = parseACL(a.rest[2])
+	}
+	return data, options, err
 }
 
 func createOptions(a Arguments) (client.CreateOptions, error) {
@@ -126,18 +136,25 @@ func runSet(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	data, err := env.data(ctx, a, 1)
+	data, err := env.readSetData(ctx, a)
 	if err != nil {
 		return err
-	}
-	if a.has("b") {
-		if data, err = base64.StdEncoding.DecodeString(strings.TrimSpace(string(data))); err != nil {
-			return fmt.Errorf("set -b %s: the data is not base64: %w", path, err)
-		}
 	}
 	stat, err := env.Client.Set(ctx, path, data, version)
 	if err != nil {
 		return blameSize(err, data)
 	}
 	return env.showChanged(path, stat, a.has("s"))
+}
+
+// readSetData returns the data argument of set, decoded if -b is given.
+func (env *Env) readSetData(ctx context.Context, a Arguments) ([]byte, error) {
+	data, err := env.data(ctx, a, 1)
+	if err != nil || !a.has("b") {
+		return data, err
+	}
+	if data, err = base64.StdEncoding.DecodeString(strings.TrimSpace(string(data))); err != nil {
+		return nil, fmt.Errorf("set -b %s: the data is not base64: %w", a.rest[0], err)
+	}
+	return data, nil
 }

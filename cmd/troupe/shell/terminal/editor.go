@@ -155,9 +155,13 @@ func (e *Editor) press(k key) error {
 	if k != tab {
 		e.tabs = 0
 	}
-	if e.slashed && (k == enter || k == lineFeed || k == ' ') {
+	switch {
+	case !e.slashed:
+	case k == enter || k == lineFeed || k == ' ':
 		e.line.remove(e.line.at - 1)
 		e.line.insert([]rune(e.quote))
+	case e.quote != "" && k == key(e.quote[0]):
+		e.line.remove(e.line.at - 1)
 	}
 	e.slashed = e.slashed && k == tab
 	if e.searched != nil && e.seek(k) {

@@ -129,11 +129,15 @@ func TestEditorSlash(t *testing.T) {
 		if strings.Contains(line, `"`) {
 			return Completion{Head: "get ", Words: []string{`"/my app/`}}
 		}
+		if !strings.HasPrefix(line, "get /") {
+			return Completion{Head: "get ", Words: []string{line[len("get "):pos] + "pp/"}, Tail: line[pos:]}
+		}
 		return Completion{Head: "get ", Words: []string{"/app/"}}
 	}
 	for keys, want := range map[string]string{
 		"get /a\t\r": "get /app", "get /a\tx\r": "get /app/x", "get /a\t -s\r": "get /app -s", "get \"/m\t\r": `get "/my app"`,
-		"get /a\t\x7f\r": "get /app",
+		"get /a\t\x7f\r": "get /app", "get a\t\r": "get app", "get ../a\t\r": "get ../app", "get a\t -s\r": "get app -s",
+		"get a -s\x02\x02\x02\t\r": "get app -s", "get \"/m\t\"\r": `get "/my app"`,
 	} {
 		if lines, _ := typed(80, complete, keys); len(lines) != 1 || lines[0] != want {
 			t.Errorf("%q: entered %q, want %q", keys, lines, want)

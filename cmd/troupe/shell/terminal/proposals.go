@@ -24,7 +24,10 @@ func (e *Editor) completeWord() error {
 	e.line.set(found.Head + word)
 	e.line.text = append(e.line.text, []rune(found.Tail)...)
 	if string(e.line.text) != before {
-		e.slashed, e.quote = len(proposals) == 1 && strings.HasSuffix(word, "/"), strings.TrimRight(word[:min(len(word), 1)], "/")
+		e.slashed, e.quote = len(proposals) == 1 && strings.HasSuffix(word, "/"), ""
+		if strings.HasPrefix(word, `"`) || strings.HasPrefix(word, "'") {
+			e.quote = word[:1]
+		}
 	}
 	if e.tabs++; len(proposals) == 1 || e.tabs < 2 {
 		return nil
@@ -38,7 +41,7 @@ func (e *Editor) completeWord() error {
 		e.draw()
 		e.screen.Leave("")
 	}
-	e.screen.control(inColumns(proposals, e.columns()))
+	e.screen.control(InColumns(proposals, e.columns()))
 	if found.More != "" {
 		e.screen.control(found.More + "\n")
 	}
@@ -80,9 +83,9 @@ func commonPrefix(words []string) string {
 	return string(common)
 }
 
-// inColumns lays out words in as many columns as fit, filling each column from top to bottom.
-func inColumns(words []string, width int) string {
-	widest := 0
+// InColumns lays out words in as many columns as fit, filling each column from top to bottom.
+func InColumns(words []string, width int) string {
+	widest := 1
 	for _, word := range words {
 		widest = max(widest, runewidth.StringWidth(word)+2)
 	}

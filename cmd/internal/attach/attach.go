@@ -1,0 +1,54 @@
+package attach
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+)
+
+// Shell describes the shell in which a command runs. A nil *Shell means that the command runs by itself.
+type Shell struct {
+	Port      adminport.Options // the servers, and an HTTP client with the shell's login
+	Secure    bool              // TLS is configured
+	Context   connect.Context
+	Confirmed []string                     // protected contexts named with --confirm
+	Chroot    string                       // "" if there is none
+	Answer    func(question string) string // prompts the user; nil in a script
+}
+
+type key struct{}
+
+// With returns a context that carries s.
+func With(ctx context.Context, s *Shell) context.Context { return context.WithValue(ctx, key{}, s) }
+
+// From returns the shell that ctx carries, or nil. The context may be nil, as it is for a command that has not been executed.
+func From(ctx context.Context) *Shell {
+	if ctx == nil {
+		return nil
+	}
+	s, _ := ctx.Value(key{}).(*Shell)
+	return s
+}
+
+// ServerPath puts an absolute path below the shell's chroot. An empty path stays empty.
+func (s *Shell) ServerPath(path string) string {
+	if s == nil || s.Chroot == "" || path == "" {
+		return path
+	}
+	if path == messages.RootPath {
+		return s.Chroot
+	}
+	return s.Chroot + path
+}
+
+// ClientPath removes the shell's chroot from a path that a server has sent.
+func (s *Shell) ClientPath(path string) string {
+	if s == nil || s.Chroot == "" || !messages.HasPathPrefix(path, s.Chroot) {
+		return path
+	}
+	return cmp.Or(strings.TrimPrefix(path, s.Chroot), messages.RootPath)
+}
