@@ -47,6 +47,16 @@ type logOutput struct {
 	file   string // "": standard error
 	parsed bool   // the lines are JSON and do not go to a terminal, so a program probably reads them
 	recent output.Recent
+	// warnings keeps the lines of level warn and higher, always as JSON. In recent, a busy audit log would displace them within seconds.
+	warnings output.Recent
+}
+
+// warningSource returns the function that provides the log lines in which the console finds warnings, or nil.
+func (o *Options) warningSource() func() []byte {
+	if o.warnings != nil {
+		return o.warnings
+	}
+	return o.RecentLog
 }
 
 func openLog(c config.Logging, now func() time.Time) (*logOutput, error) {
@@ -79,7 +89,13 @@ func openLog(c config.Logging, now func() time.Time) (*logOutput, error) {
 		lost.Warn().Int("lines", lines).Err(cause).Msg("log lines were dropped here")
 		return line.Bytes()
 	})
-	l.logger, err = NewLogger(io.MultiWriter(l.out, &l.recent), c, terminal, now)
+	out, err := formatWriter(io.MultiWriter(l.out, &l.recent), c.Format, terminal)
+	if err != nil {
+		return l, err
+	}
+	warnings := &zerolog.FilteredLevelWriter{Writer: zerolog.LevelWriterAdapter{Writer: &l.warnings}, Level: zerolog.WarnLevel}
+	l.logger, err = NewLogger(io.Discard, c, terminal, now)
+	l.logger = l.logger.Output(zerolog.MultiLevelWriter(warnings, out))
 	return l, err
 }
 
@@ -123,21 +139,21 @@ func NewLogger(out io.Writer, c config.Logging, terminal bool, now func() time.T
 	if err != nil || c.Level == "" {
 		return zerolog.Nop(), fmt.Errorf("invalid log.level %q: use trace, debug, info, warn or error", c.Level)
 	}
-	switch c.Format {
-	case "json":
-		out = printableWriter{out}
-	case "console":
-		out = consoleWriter(out, terminal)
-	case "auto":
-		if terminal {
-			out = consoleWriter(out, terminal)
-		} else {
-			out = printableWriter{out}
-		}
-	default:
-		return zerolog.Nop(), fmt.Errorf("invalid log.format %q: use auto, console or json", c.Format)
+	if out, err = formatWriter(out, c.Format, terminal); err != nil {
+		return zerolog.Nop(), err
 	}
 	return zerolog.New(out).Level(level).Hook(&timestampHook{now: now}), nil
+}
+
+// formatWriter returns a writer that converts a logger's JSON lines to the given format.
+func formatWriter(out io.Writer, format string, terminal bool) (io.Writer, error) {
+	switch {
+	case format == "console", format == "auto" && terminal:
+		return consoleWriter(out, terminal), nil
+	case format == "json", format == "auto":
+		return printableWriter{out}, nil
+	}
+	return nil, fmt.Errorf("invalid log.format %q: use auto, console or json", format)
 }
 
 // timestampHook adds the time to each line. It replaces the library's hook, which reads a global clock in a global format.

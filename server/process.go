@@ -88,7 +88,7 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 		log.logger.Warn().Str(componentField, "configuration").Msg(w.String())
 	}
 	TuneRuntime()
-	o.Log, o.RecentLog = log.logger, log.recent.Lines
+	o.Log, o.RecentLog, o.warnings = log.logger, log.recent.Lines, log.warnings.Lines
 	if o, err = joinUntil(stop, o); err != nil || o.Config.Pending() {
 		return err
 	}

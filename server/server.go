@@ -57,12 +57,13 @@ type Options struct {
 	// Wrap is given each new actor under the name of its kind and returns what runs in its place; nil: nothing is
 	// wrapped. It is for tests that record messages or inject panics.
 	Wrap func(name string, inner actor.Actor) actor.Actor
-	// RecentLog gives the latest lines of Log, for the bundles that operators attach to tickets; nil: there are none.
+	// RecentLog returns the latest lines of Log, for support bundles. The console shows the warnings among them if they are JSON. It may be nil.
 	RecentLog func() []byte
 	// Manual has the manual's pages in Markdown, for the console; nil: it says where to read them.
 	Manual fs.FS
 
 	restoreInput *userfile.Input // the open file that Restore names; nil unless Serve has opened it
+	warnings     func() []byte   // returns the latest warnings as JSON lines; nil unless Serve has opened the log
 }
 
 // Server is one Troupe server. New makes it, Start lets it serve, Stop ends it.
@@ -297,7 +298,7 @@ func (s *Server) environment() *command.Environment {
 		Zone:     time.Local,
 
 		RecoveryUs:   s.recoveryUs.Load,
-		Certificates: &s.certificates, RecentLog: s.o.RecentLog, Manual: s.o.Manual,
+		Certificates: &s.certificates, RecentLog: s.o.RecentLog, RecentWarnings: s.o.warningSource(), Manual: s.o.Manual,
 	}
 	if s.config.Data.Dir != s.config.Data.LogDir {
 		env.SnapshotFree = func() (int64, error) { return s.o.FS.Free(s.config.Data.Dir) }

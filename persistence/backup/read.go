@@ -120,15 +120,20 @@ func Verify(fsys disk.FS, path string) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
+	return in.Verify(path)
+}
+
+// Verify reads and checks the entire backup like the function Verify, and closes the reader. Next must not have been called before.
+func (r *Reader) Verify(path string) (Info, error) {
 	var found Info
-	info, err := in.each(path, nil, func(kind byte, record []byte) error {
-		r, err := tree.DecodeRecord(kind, record)
-		switch r := r.(type) {
+	info, err := r.each(path, nil, func(kind byte, record []byte) error {
+		decoded, err := tree.DecodeRecord(kind, record)
+		switch decoded := decoded.(type) {
 		case *tree.SessionRecord:
 			found.Sessions++
 		case *tree.NodeRecord:
 			found.Nodes++
-			if r.Owner.IsEphemeral() {
+			if decoded.Owner.IsEphemeral() {
 				found.Ephemerals++
 			}
 		}

@@ -21,10 +21,11 @@ func (a *Server) streams() map[string]http.HandlerFunc {
 }
 
 // backupRoute sends a backup of the ensemble. If that backup cannot be taken and the request has ?allow_incomplete, it sends this
-// server's own data instead.
+// server's own data instead. With ?verify, the response is complete only if the backup is valid.
 func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	allowIncomplete, err := flag(r.URL.Query(), "allow_incomplete")
-	if err != nil {
+	verify, verifyErr := flag(r.URL.Query(), "verify")
+	if err = errors.Join(err, verifyErr); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
@@ -41,7 +42,18 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer stream.Close()
-	a.sendBackup(w, stream)
+	if !verify {
+		a.sendBackup(w, stream)
+		return
+	}
+	downloadHeaders(w.Header(), stream)
+	w.Header().Set("Troupe-Verified", "true")
+	if err := copyVerified(w, stream, stream.Bytes, backup.FileName(stream.Info)); err != nil {
+		if r.Context().Err() == nil {
+			a.log.Warn().Err(err).Msg("failed to verify and send a backup; the download was aborted")
+		}
+		panic(http.ErrAbortHandler)
+	}
 }
 
 // storedRootACL returns the ACL of / as stored on disk. The ACL authorizes a request to back up the data of a server that is not
@@ -108,9 +120,8 @@ func backupStatus(err error) int {
 	return http.StatusInternalServerError
 }
 
-// sendBackup sends the backup file. The client detects a truncated transfer from Content-Length.
-func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
-	h := w.Header()
+// downloadHeaders describes the backup file. The client detects a truncated transfer from Content-Length.
+func downloadHeaders(h http.Header, stream *backup.Stream) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Content-Length", strconv.FormatInt(stream.Bytes, 10))
 	h.Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s"`, backup.FileName(stream.Info)))
@@ -119,6 +130,11 @@ func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
 		h.Set("Troupe-Possibly-Incomplete", "true")
 	}
 	backupHeaders(h, stream)
+}
+
+// sendBackup sends the backup file.
+func (a *Server) sendBackup(w http.ResponseWriter, stream *backup.Stream) {
+	downloadHeaders(w.Header(), stream)
 	part := make([]byte, 256<<10)
 	for {
 		n, err := stream.Read(part)

@@ -63,6 +63,8 @@ func classes() map[string]class {
 		"watches_by_path", "zabstate")
 	add(resetClass, "/commands/", "stat_reset", "connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask")
 	add(operateClass, "", "POST /leave", "POST /move-leader", "POST /restart", "GET /status/bundle", "/commands/move_leader")
+	add(viewClass, "GET /console/api/member/", "access", "writes")
+	add(operateClass, "", "GET /console/api/member/warnings", "POST /console/api/member/transfer")
 	add(endClass, "POST ", "/sessions/{id}/end", "/console/api/session/end")
 	add(repairClass, "POST ", "/recovery", "/takeover")
 	add(repairClass, "GET ", "/backups") // reveals no data

@@ -65,6 +65,7 @@ func (s *Service) Routes() []Route {
 		s.changesRoutes(),
 		s.helpRoutes(),
 		s.clientsRoutes(),
+		s.memberRoutes(),
 	)
 }
 

@@ -95,6 +95,8 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		})
 		env.Members.Handle(callStages, c.serveStages)
 		env.Members.Handle(callRecords, c.serveRecords)
+		env.Members.Handle(callWarnings, c.serveWarnings)
+		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})

@@ -82,6 +82,7 @@ type Environment struct {
 	Certificates   *tlsconfig.Uses                // of all of its ports
 	SnapshotFree   func() (int64, error)          // bytes where snapshots lie; nil: they lie beside the log
 	RecentLog      func() []byte                  // the latest lines of the log; nil: they aren't kept
+	RecentWarnings func() []byte                  // log lines in JSON that include the latest warnings; nil if none are kept
 	LastBackup     func() (at time.Time, ok bool) // the last good one, ok false: there is none yet; nil: none are configured
 	BackupFailures func() int64                   // how many scheduled ones have failed; nil as LastBackup
 

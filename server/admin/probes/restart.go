@@ -173,7 +173,12 @@ func (p *Prober) MoveLeader(ctx context.Context, to messages.ServerID) (Move, er
 	if err != nil {
 		return Move{}, err
 	}
-	return members.Ask[Move](ctx, p.env.Members, s.Leader, moveLeaderCall, Move{To: to})
+	return Move{From: s.Leader, To: to}.Request(ctx, p.env.Members)
+}
+
+// Request sends the transfer to the server m.From, which refuses it unless it is the leader. It returns the completed transfer.
+func (m Move) Request(ctx context.Context, calls *members.Calls) (Move, error) {
+	return members.Ask[Move](ctx, calls, m.From, moveLeaderCall, m)
 }
 
 func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
