@@ -155,3 +155,22 @@ func TestSlogBridge(t *testing.T) {
 		t.Error("the bridge must not lower the level of the log")
 	}
 }
+
+// TestWarningsOutlastOtherLines checks that the console finds a warning as JSON, whatever the log's format and however busy it is.
+func TestWarningsOutlastOtherLines(t *testing.T) {
+	l, err := openLog(config.Logging{Level: "info", Format: "console", File: filepath.Join(t.TempDir(), "troupe.log")}, fixedNow)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.logger.Warn().Msg("slow fsync")
+	for range 20 {
+		l.logger.Info().Msg(strings.Repeat("x", 32<<10))
+	}
+	if kept := string(l.warnings.Lines()); !strings.Contains(kept, `"message":"slow fsync"`) || strings.Contains(kept, "xxx") {
+		t.Errorf("the kept warnings are %.200q", kept)
+	}
+	if strings.Contains(string(l.recent.Lines()), "slow fsync") {
+		t.Error("the other lines did not displace the warning, so the test proves nothing")
+	}
+	_ = l.close() // a slow disk may exceed the time limit for flushing, which is irrelevant here
+}

@@ -91,6 +91,10 @@ func TestPictures(t *testing.T) {
 	s.see("127.0.0.1")
 	s.picture("clients")
 
+	s.visit("/console/member?id=1")
+	s.see("/orders/")
+	s.picture("member")
+
 	s.visit("/")
 	s.see("3 of 3 voters are in sync")
 	for steps := range 24 { // the charts fill for four minutes

@@ -11,6 +11,7 @@ import { Changes } from "./pages/changes.js";
 import { Clients } from "./pages/clients.js";
 import { Help } from "./pages/help.js";
 import { Locks } from "./pages/locks.js";
+import { MemberPage } from "./pages/member.js";
 import { Nodes } from "./pages/nodes.js";
 import { Overview } from "./pages/overview.js";
 import { html, render, useEffect, useState } from "./vendor/preact.js";
@@ -32,6 +33,7 @@ import { html, render, useEffect, useState } from "./vendor/preact.js";
  */
 const pages = {
   overview: { title: "Overview", page: Overview },
+  member: { title: "Member", page: MemberPage, unlisted: true },
   nodes: { title: "Nodes", page: Nodes, session: true },
   locks: { title: "Locks", page: Locks },
   clients: { title: "Clients", page: Clients },
