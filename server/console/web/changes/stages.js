@@ -3,7 +3,8 @@
 import { get } from "../lib/api.js";
 import { ago, count, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
-import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
+import { Hidden, Problem, useAnswer } from "../lib/widgets.js";
+import { NodeLink } from "../nodes/names.js";
 import { html } from "../vendor/preact.js";
 
 /**
@@ -46,7 +47,7 @@ function Row({ stage }) {
     <td class="what">
       ${stage.last_rejections.map(
         (one) =>
-          html`<div>${one.operation} ${one.path && html`<${PathLink} path=${one.path} />`}: ${one.reason}${one.stage_reason && `: ${visible(one.stage_reason)}`} <span class="dim">${ago(one.time)}</span></div>`,
+          html`<div>${one.operation} ${one.path && html`<${NodeLink} path=${one.path} />`}: ${one.reason}${one.stage_reason && `: ${visible(one.stage_reason)}`} <span class="dim">${ago(one.time)}</span></div>`,
       )}
       ${stage.failures > 0 && html`<div class="bad">Last failure: ${visible(stage.last_failure)} <span class="dim">${ago(stage.last_failure_time)}</span></div>`}
     </td>

@@ -7,6 +7,7 @@ import { html, useEffect, useMemo, useRef, useState } from "../vendor/preact.js"
 import { Conflict } from "./editconflict.js";
 import { Difference } from "./editdiff.js";
 import { forget, keep } from "./editdraft.js";
+import { NumberedField } from "./linenumbers.js";
 import { useKeys } from "./nodekeys.js";
 import { read } from "./noderead.js";
 import { base64Of, editable, fromHex, hexOf, textOf, tooLargeToEdit, zip } from "./value.js";
@@ -193,9 +194,9 @@ export function Editor({ path, start, form, typed, maxSize, newer, acl, onLeave,
         ? html`<p>The file <b>${visible(file.name)}</b> (${bytes(file.bytes.length)}) will be stored as the new value, byte for byte.
           <button type="button" class="link" onClick=${() => setFile(undefined)}>Remove file</button></p>`
         : form !== "file" &&
-          html`<textarea ref=${field} aria-label=${form === "hex" ? "New value in hexadecimal" : "New value"} readOnly=${busy} spellcheck=${false} autocomplete="off"
+          html`<${NumberedField} field=${field} aria-label=${form === "hex" ? "New value in hexadecimal" : "New value"} readOnly=${busy} spellcheck=${false} autocomplete="off"
           rows=${Math.min(30, Math.max(8, text.split("\n", 31).length + 1))} value=${text}
-          onInput=${(/** @type {any} */ event) => setText(event.target.value)}></textarea>`
+          onInput=${(/** @type {any} */ event) => setText(event.target.value)} />`
     }
     ${seen?.fault && html`<p class="notice warn" role="alert">${faultText(seen.fault)}</p>`}
     ${large && html`<p class="notice bad" role="alert">The value is too large (${bytes(seen.size)}). This server accepts up to ${bytes(maxSize)} (jute.maxbuffer).</p>`}

@@ -2,11 +2,12 @@
 
 import { lines } from "../lib/api.js";
 import { ago, bytes, count, noun, visible } from "../lib/format.js";
-import { go, to } from "../lib/route.js";
+import { go } from "../lib/route.js";
 import { Problem } from "../lib/widgets.js";
-import { html, useEffect, useLayoutEffect, useRef, useState } from "../vendor/preact.js";
-import { beside, findFields, nameOf, searches } from "./tree-place.js";
-import { Rows } from "./tree-rows.js";
+import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/preact.js";
+import { Rows } from "./find-rows.js";
+import { DecodeSwitch, encoded, Path, spoken, toNodes } from "./names.js";
+import { beside, findFields, searches } from "./tree-place.js";
 
 /**
  * The lines of the response of /console/api/find.
@@ -39,7 +40,7 @@ function labelled(error) {
  * @param {string} path
  * @param {import("./tree-place.js").Query} query
  */
-function useSearch(path, query) {
+export function useSearch(path, query) {
   const [state, setState] = useState({
     found: /** @type {Found[]} */ ([]),
     at: /** @type {Searched} */ ({ seen: 0 }),
@@ -81,38 +82,34 @@ function useSearch(path, query) {
   return { ...state, stop: () => running.current?.abort() };
 }
 
-/** @param {{query: import("./tree-place.js").Query, below: string, onClose: () => void}} props */
-export function Find({ query, below, onClose }) {
+/** @typedef {{query: import("./tree-place.js").Query, below: string, search: ReturnType<typeof useSearch>}} SearchProps */
+
+/** @param {import("./tree-place.js").Query} query */
+const criteria = (query) => Object.fromEntries(findFields.map((field) => [field, query[field]]));
+
+/** The search form. @param {SearchProps & {onClose: () => void}} props */
+export function Find({ query, below, search, onClose }) {
   const form = useRef(/** @type {HTMLFormElement | null} */ (null));
   useLayoutEffect(() => {
     if (!searches(query)) /** @type {HTMLElement | null | undefined} */ (form.current?.querySelector("input"))?.focus();
   }, []);
-  const { found, at, error, busy, stop } = useSearch(below, query);
+  const { busy, stop } = search;
   const submit = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
     const fields = Object.fromEntries(findFields.map((field) => [field, String(data.get(field)).trim()]));
     go(beside(query.path || below, below, fields));
   };
-  const asked = Object.fromEntries(findFields.map((field) => [field, query[field]]));
-  const rows = found.map((one) => ({
-    key: one.path,
-    href: to("nodes", { path: one.path, in: below, ...asked }),
-    name: visible(one.path),
-    title: `${visible(one.path)}\nchanged ${ago(one.changed)}`,
-    stays: true,
-    content: result(one, below),
-  }));
   const close = () => {
     stop();
     onClose();
   };
   return html`<section class="card tree" aria-label="Search">
     <header>
-      <h1>Search below <span class="mono">${visible(below)}</span></h1>
+      <h1>Search below <span class="mono"><${Path} path=${below} /></span></h1>
       <button type="button" class="link dim" onClick=${close}>close</button>
     </header>
-    <form class="find" ref=${form} key=${JSON.stringify(asked)} onSubmit=${submit}>
+    <form class="find" ref=${form} key=${JSON.stringify(criteria(query))} onSubmit=${submit}>
       ${often.map((field) => html`<${Field} ...${field} value=${query[field.name]} />`)}
       <details open=${rarely.some((field) => query[field.name])}>
         <summary class="dim">Size, age, session</summary>
@@ -121,10 +118,34 @@ export function Find({ query, below, onClose }) {
       <p class="row">
         <button class="go">Search</button>
         ${busy && html`<button type="button" onClick=${stop}>Stop</button>`}
-        ${searches(query) && !error && html`<span class="dim" role="status">${progress(found.length, at, busy)}</span>`}
+        <span class="end"><${DecodeSwitch} /></span>
       </p>
     </form>
+  </section>`;
+}
+
+/** The progress and the results of the search. @param {SearchProps} props */
+export function Results({ query, below, search }) {
+  const { found, at, error, busy } = search;
+  const rows = useMemo(
+    () =>
+      found.map((one) => ({
+        key: one.path,
+        href: toNodes({ path: one.path, in: below, ...criteria(query) }),
+        name: one.path.split("/").map(spoken).join("/"),
+        title: `${visible(one.path)}\n${one.changed ? `changed ${ago(one.changed)}` : "built in"}`,
+        content: result(one, below),
+      })),
+    [found, query.decode],
+  );
+  const stored = at.done && !found.length && encoded(query.find);
+  return html`<section class="card" aria-label="Results">
+    <header>
+      <h2>Results</h2>
+      ${!error && html`<span class="dim" role="status">${progress(found.length, at, busy)}</span>`}
+    </header>
     <${Problem} error=${error} />
+    ${stored && html`<p class="dim">The search matches stored names. <a href=${toNodes({ ...query, find: stored })}>Search for the encoded text</a></p>`}
     ${found.length > 0 && html`<${Rows} label="Search results" rows=${rows} current=${query.path} />`}
   </section>`;
 }
@@ -143,10 +164,10 @@ function Field({ name, label, hint, value = "" }) {
 
 /** @param {Found} one @param {string} below */
 function result(one, below) {
-  const folder = one.path.slice(below === "/" ? 1 : below.length + 1, one.path.length - nameOf(one.path).length);
+  const relative = one.path.slice(below === "/" ? 1 : below.length + 1) || one.path;
   const flat = (/** @type {string} */ text) => visible(text.replace(/\s+/g, " "));
   return html`<span class="found">
-    <span class="dim">${visible(folder)}</span>${visible(nameOf(one.path)) || "/"}
+    <${Path} path=${relative} />
     ${one.hit && html`<span class="hit dim">${flat(one.hit.before)}<mark>${flat(one.hit.text)}</mark>${flat(one.hit.after)}</span>`}
   </span>
   <span class="end dim">${bytes(one.size)}</span>`;

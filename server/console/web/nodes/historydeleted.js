@@ -4,8 +4,9 @@ import { get, lines } from "../lib/api.js";
 import { ago, bytes, count, noun, visible } from "../lib/format.js";
 import { Ask, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
-import { nameOf, parentOf } from "./nodedelete.js";
+import { Name } from "./names.js";
 import { Session } from "./nodeusers.js";
+import { nameOf, parentOf } from "./tree-place.js";
 
 /** @typedef {import("./history.js").Change} Change */
 
@@ -38,7 +39,7 @@ export function Deleted({ path, canWrite, onChange }) {
     ${busy && !value && html`<p role="status">Reading the transaction log…</p>`}
     ${value && !list.length && html`<p class="dim">No deleted children found in ${value.more ? "the last 10,000 changes" : "the transaction log"}.</p>`}
     <ul class="plain">${list.map(
-      (one) => html`<li class="row"><span class="mono">${visible(nameOf(one.path))}</span>
+      (one) => html`<li class="row"><span class="mono"><${Name} name=${nameOf(one.path)} /></span>
       <span class="dim">${one.time_ms > 0 && ago(one.time_ms)} ${one.session && html`by <${Session} id=${one.session} />`} ${visible(one.user ?? "")}</span>
       ${canWrite && html`<button type="button" class="link" onClick=${() => setPutting(one.path)}>Restore</button>`}</li>`,
     )}</ul>

@@ -1,13 +1,15 @@
 // The node details pane: the value and metadata of a node.
 
+import { CopyButton } from "../lib/copy.js";
 import { visible } from "../lib/format.js";
 import { to, usePlace } from "../lib/route.js";
-import { PathLink, Problem } from "../lib/widgets.js";
+import { Problem } from "../lib/widgets.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
 import { EditRights } from "./acl.js";
 import { Editor, formOf, save } from "./edit.js";
 import { forget, kept, paths } from "./editdraft.js";
 import { History } from "./history.js";
+import { decoded, NodeLink, Path } from "./names.js";
 import { Create } from "./nodecreate.js";
 import { Delete } from "./nodedelete.js";
 import { useKeys } from "./nodekeys.js";
@@ -26,7 +28,7 @@ const saved = new Map();
  * onChange is called after the user creates, deletes or changes a node in this pane.
  * @param {{path: string, me: import("../app.js").Me, canWrite: boolean, onChange: () => void}} props
  */
-export function Node({ path, canWrite, onChange }) {
+export function Node({ path, me, canWrite, onChange }) {
   const { node, error, newer, load, put } = useNode(path);
   const [editing, setEditing] = useState(
     /** @type {{path: string, start: import("./edit.js").Base, form: import("./edit.js").Form, typed?: string} | undefined} */ (undefined),
@@ -98,12 +100,19 @@ export function Node({ path, canWrite, onChange }) {
   };
   const button = (/** @type {string} */ name, /** @type {string} */ text, kind = "link") =>
     canWrite && html`<button type="button" class=${kind} onClick=${() => setDialog(name)}>${text}</button>`;
+  const create = () => {
+    if (node.kind === "ephemeral") return html`<span class="dim">An ephemeral node cannot have children.</span>`;
+    if (canWrite) return button("create", "Create a child", "");
+    const remedy = me.write ? "Enable writes at the top of the page." : "Requires console.write=true.";
+    return html`<button type="button" disabled>Create a child</button><span class="dim">${remedy}</span>`;
+  };
   const others = paths().filter((one) => one !== path);
   return html`<section class="card node" aria-label="Node">
     <header>
-      <h2 class="mono">${visible(node.path)}</h2>
+      <div class="title"><h2 class="mono"><${Path} path=${path} /></h2><${CopyButton} text=${path} what="path" /></div>
       <${Summary} node=${node} />
     </header>
+    ${path.split("/").some((name) => decoded(name) !== undefined) && html`<p class="dim stored">Stored as <span class="mono">${visible(path)}</span></p>`}
     <${Problem} error=${error ?? problem} />
     ${newer && !edited && html`<${News} newer=${newer} onShow=${() => load()} />`}
     ${
@@ -122,9 +131,9 @@ export function Node({ path, canWrite, onChange }) {
           ${undo && canWrite && html`<button type="button" title="Ctrl+Z" onClick=${back}>Undo save</button>`}
         <//>`
     }
-    ${others.length > 0 && html`<p class="dim">Unsaved drafts: ${others.map((one, i) => [i ? ", " : "", html`<${PathLink} path=${one} />`])}</p>`}
+    ${others.length > 0 && html`<p class="dim">Unsaved drafts: ${others.map((one, i) => [i ? ", " : "", html`<${NodeLink} path=${one} />`])}</p>`}
     <${Warnings} node=${node} />
-    <${Facts} node=${node} create=${button("create", "Create a child")} rights=${button("rights", "Edit ACL")} />
+    <${Facts} node=${node} create=${create()} rights=${button("rights", "Edit ACL")} />
     <p class="row">
       <a href=${to("nodes", { ...query, show: past ? undefined : "history" })}>${past ? "Hide history" : "History"}</a>
       ${path !== "/" && button("delete", "Delete this node", "link bad end")}

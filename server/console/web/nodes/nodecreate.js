@@ -2,10 +2,11 @@
 
 import { get } from "../lib/api.js";
 import { visible } from "../lib/format.js";
-import { go, to } from "../lib/route.js";
+import { go } from "../lib/route.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useRef, useState } from "../vendor/preact.js";
 import { inWords, isOpen } from "./aclwords.js";
+import { toNodes } from "./names.js";
 import { base64Of } from "./value.js";
 
 const kinds = {
@@ -39,7 +40,7 @@ export function Create({ parent, onClose, onChange }) {
       });
       onChange();
       onClose();
-      go(to("nodes", { path: created.path }));
+      go(toNodes({ path: created.path }));
     } catch (failure) {
       setError(/** @type {Error} */ (failure));
       setBusy(false);

@@ -2,10 +2,12 @@
 
 import { get } from "../lib/api.js";
 import { bytes, count, noun, visible } from "../lib/format.js";
-import { go, to } from "../lib/route.js";
+import { go } from "../lib/route.js";
 import { Ask, Problem } from "../lib/widgets.js";
 import { html, useEffect, useRef, useState } from "../vendor/preact.js";
+import { toNodes } from "./names.js";
 import { work } from "./nodework.js";
+import { nameOf, parentOf } from "./tree-place.js";
 
 /**
  * The size of a subtree, as measured by the server.
@@ -13,12 +15,6 @@ import { work } from "./nodework.js";
  */
 
 const many = 100; // to delete more nodes than this, the user must type the node's name
-
-/** Returns the last component of a path. @param {string} path */
-export const nameOf = (path) => path.slice(path.lastIndexOf("/") + 1);
-
-/** @param {string} path */
-export const parentOf = (path) => path.slice(0, path.lastIndexOf("/")) || "/";
 
 /** @param {{path: string, self: string, onClose: () => void, onChange: () => void}} props */
 export function Delete({ path, self, onClose, onChange }) {
@@ -49,7 +45,7 @@ export function Delete({ path, self, onClose, onChange }) {
     setSeen(0);
     try {
       await work("/console/api/node/delete", { body: { path, below: what && what.nodes > 1 }, signal: stop.current.signal }, setSeen);
-      go(to("nodes", { path: parentOf(path) }));
+      go(toNodes({ path: parentOf(path) }));
       onClose();
     } catch (failure) {
       setError(/** @type {Error} */ (failure));

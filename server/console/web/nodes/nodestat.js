@@ -11,6 +11,7 @@ import { Author, Holder, Watchers } from "./nodeusers.js";
 /** @param {{node: Read}} props */
 export function Summary({ node }) {
   const { stat } = node;
+  if (!stat.mtime) return html`<span class="dim">version ${count(stat.version)} · built in</span>`;
   return html`<span class="dim" title=${time(stat.mtime)}>version ${count(stat.version)} · changed ${ago(stat.mtime)}<${Author} node=${node} /></span>`;
 }
 
@@ -30,19 +31,35 @@ function lifetime({ kind, ttl = 0, stat, made }) {
   return `TTL: expires ${left > 0 ? `in ${span(left)}` : "at any moment"} (${span(ttl)} after its last change)`;
 }
 
+/** The zxid in the Stat of a built-in node, for an event that no transaction has caused. */
+const noZxid = "0x0";
+
+/** @param {{stat: import("./noderead.js").Stat}} props */
+function Zxids({ stat }) {
+  const facts = [
+    stat.mzxid !== noZxid && `value last changed at ${stat.mzxid}`,
+    stat.pzxid !== noZxid && `children last changed at ${stat.pzxid}`,
+    `child version ${count(stat.cversion)}`,
+    `ACL version ${stat.aversion}`,
+  ];
+  return html`<details>
+    <summary>${stat.czxid === noZxid ? "not created by a transaction" : `created at ${stat.czxid}`}</summary>
+    ${facts.filter(Boolean).join(", ")}
+  </details>`;
+}
+
 /** @param {{node: Read, rights?: any, create?: any}} props rights and create are the buttons in the ACL and Children rows */
 export function Facts({ node, rights, create }) {
   const { stat, made } = node;
   const total = BigInt(made) + BigInt(node.made_excess ?? 0);
-  const next = made < 0 ? "" : ` · ${count(Number(total))} created in total · next sequence number ${String(total).padStart(10, "0")}`;
+  const sequence = `${noun(Number(total), "child", "children")} created in total · next sequence number ${String(total).padStart(10, "0")}`;
   return html`<dl class="facts">
     <dt>Type</dt><dd>${lifetime(node)}</dd>
-    <dt>Created</dt><dd>${time(stat.ctime)}, ${ago(stat.ctime)}</dd>
-    <dt>Children</dt><dd class="row">${stat.children ? noun(stat.children, "child", "children") : "none"}${next} ${create}</dd>
+    <dt>Created</dt><dd>${stat.ctime ? `${time(stat.ctime)}, ${ago(stat.ctime)}` : "with the ensemble (built-in node)"}</dd>
+    <dt>Children</dt><dd class="row"><span>${stat.children ? noun(stat.children, "child", "children") : "none"}</span>${create}</dd>
+    ${made > 0 && html`<dt>Sequence</dt><dd>${sequence}</dd>`}
     <dt>ACL</dt><dd class="row"><${Rights} acl=${node.acl} /> ${rights}</dd>
     <${Watchers} node=${node} />
-    <dt>Zxids</dt><dd><details><summary>created at ${stat.czxid}</summary>
-      value last changed at ${stat.mzxid}, children last changed at ${stat.pzxid}, child version ${count(stat.cversion)}, ACL version ${stat.aversion}
-    </details></dd>
+    <dt>Zxids</dt><dd><${Zxids} stat=${stat} /></dd>
   </dl>`;
 }

@@ -1,4 +1,4 @@
-// Loads the list of children and refreshes it periodically.
+// Loads the lists of children in the tree and refreshes them periodically.
 
 import { get } from "../lib/api.js";
 import { useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
@@ -13,7 +13,34 @@ import { nameOf, parentOf } from "./tree-place.js";
  */
 
 const refreshMs = 3000;
+const branchRefreshMs = 10_000; // the refresh interval of the branches other than the listed one
 const sortingMs = 500; // the refresh interval while the server is still sorting the names
+
+/**
+ * The state of the listed branch. busy is true while the list still belongs to the previous URL. hold freezes the row positions, so that a
+ * row does not move just before the user clicks it, and held reports whether they are frozen.
+ * @typedef {{list?: Children, error?: import("../lib/api.js").Failure, busy: boolean, hold: (on: boolean) => void, held: () => boolean}} Listed
+ */
+
+/** @param {Record<string, string | undefined>} query @param {AbortSignal} signal @returns {Promise<Children>} */
+const children = (query, signal) => get("/console/api/children", { query, signal });
+
+/**
+ * Calls run now, and again after each delay that it returns, while the page is visible. It returns the function that stops the calls.
+ * @param {(signal: AbortSignal) => Promise<number>} run
+ */
+function poll(run) {
+  const stop = new AbortController();
+  let timer = 0;
+  const later = (/** @type {number} */ ms) => {
+    if (!stop.signal.aborted) timer = setTimeout(() => (document.hidden ? later(ms) : run(stop.signal).then(later)), ms);
+  };
+  run(stop.signal).then(later);
+  return () => {
+    stop.abort();
+    clearTimeout(timer);
+  };
+}
 
 /**
  * Loads the list for a URL. For a node without children, it loads the parent's list.
@@ -24,7 +51,7 @@ const sortingMs = 500; // the refresh interval while the server is still sorting
  * @returns {Promise<Children>}
  */
 async function load({ path = "/", in: folder, prefix, after, before }, signal, last) {
-  const ask = (/** @type {Record<string, string | undefined>} */ query) => get("/console/api/children", { query, signal });
+  const ask = (/** @type {Record<string, string | undefined>} */ query) => children(query, signal);
   if (last) return ask({ path: last.path, prefix: last.prefix, after: last.after, before: last.before });
   if (folder) return ask({ path: folder, prefix, after, before, at: parentOf(path) === folder ? nameOf(path) : "" });
   const own = await ask({ path, prefix, after, before });
@@ -52,9 +79,7 @@ function steady(old, fresh) {
 /**
  * @param {import("./tree-place.js").Query | undefined} query undefined if the list is not displayed
  * @param {number} round incrementing it reloads the list
- * @returns {{list?: Children, error?: import("../lib/api.js").Failure, busy: boolean, hold: (on: boolean) => void}}
- *   busy is true while the list still belongs to the previous URL. hold freezes the row positions, so that a row does not move just before
- *   the user clicks it.
+ * @returns {Listed}
  */
 export function useChildren(query, round) {
   const [state, setState] = useState(/** @type {{list?: Children, error?: any, of?: string}} */ ({}));
@@ -64,35 +89,61 @@ export function useChildren(query, round) {
   const of = [path, folder, prefix, after, before, round].join("\n");
   useEffect(() => {
     if (!query) return;
-    const stop = new AbortController();
-    let timer = 0;
     /** @type {Children | undefined} */
     let last;
-    const run = async () => {
+    return poll(async (signal) => {
       try {
-        const list = await load(query, stop.signal, last);
+        const list = await load(query, signal, last);
+        if (signal.aborted) return 0;
         last = list;
         latest.current = list;
         setState((old) => ({ list: held.current && old.list && samePage(old.list, list) ? steady(old.list, list) : list, of }));
-        later(list.sorted < 1 ? sortingMs : refreshMs);
+        return list.sorted < 1 ? sortingMs : refreshMs;
       } catch (error) {
-        if (stop.signal.aborted) return;
-        setState((old) => ({ list: old.of === of ? old.list : undefined, error, of }));
-        later(refreshMs);
+        if (!signal.aborted) setState((old) => ({ list: old.of === of ? old.list : undefined, error, of }));
+        return refreshMs;
       }
-    };
-    const later = (/** @type {number} */ ms) => {
-      if (!stop.signal.aborted) timer = setTimeout(() => (document.hidden ? later(ms) : run()), ms);
-    };
-    run();
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
+    });
   }, [!query, of]);
   const hold = useCallback((/** @type {boolean} */ on) => {
     held.current = on;
     if (!on) setState((old) => (old.list && latest.current ? { ...old, list: latest.current } : old));
   }, []);
-  return { ...state, busy: state.of !== of, hold };
+  return { ...state, busy: state.of !== of, hold, held: () => held.current };
+}
+
+/**
+ * Returns the page of children that a branch shows. A branch that stops being the listed one keeps its page, so that its rows stay in place.
+ * @param {string} path
+ * @param {string} step the name that the page must contain, or ""
+ * @param {number} round incrementing it reloads the list
+ * @param {Listed} listed
+ * @param {boolean} isListed whether this is the listed branch, which useChildren loads
+ * @returns {{list?: Children, error?: import("../lib/api.js").Failure}}
+ */
+export function useBranch(path, step, round, listed, isListed) {
+  const state = useRef(/** @type {{list?: Children, error?: any}} */ ({}));
+  const [, setLoads] = useState(0);
+  if (isListed) state.current = { list: listed.list, error: listed.error };
+  useEffect(() => {
+    if (isListed) return;
+    let refresh = false;
+    return poll(async (signal) => {
+      const old = state.current.list;
+      const usable = old && !old.prefix && old.children.length > 0 && (!step || old.children.some((child) => child.name === step));
+      try {
+        const list = await children(usable ? { path, after: old.after, before: old.before } : { path, at: step }, signal);
+        if (signal.aborted) return 0;
+        state.current = { list: refresh && listed.held() && old?.sorted === 1 && samePage(old, list) ? steady(old, list) : list };
+      } catch (error) {
+        if (signal.aborted) return 0;
+        state.current = { list: ["NoAuth", "NoNode"].includes(/** @type {any} */ (error).code) ? undefined : old, error };
+      }
+      refresh = true;
+      setLoads((n) => n + 1);
+      if (state.current.error) return refreshMs;
+      return state.current.list?.sorted === 1 ? branchRefreshMs : sortingMs;
+    });
+  }, [isListed, step, round]);
+  return state.current;
 }

@@ -3,6 +3,7 @@
 import { CopyButton } from "../lib/copy.js";
 import { bytes, noun, visible } from "../lib/format.js";
 import { html, useEffect, useMemo, useState } from "../vendor/preact.js";
+import { Blocks, marginFor, numbering } from "./linenumbers.js";
 import { hasMoreLines, hexDump, indent } from "./value.js";
 
 /** @typedef {import("./value.js").Opened} Opened @typedef {import("./value.js").Format} Format */
@@ -10,6 +11,7 @@ import { hasMoreLines, hexDump, indent } from "./value.js";
 const maxColored = 100_000; // maximum characters to highlight, because each token becomes an element
 const maxTokens = 20_000; // tokens to highlight; the rest of the text is plain
 const maxUnsplitLines = 10_000; // a text with more lines is drawn in blocks
+const maxBlockLength = 8192; // characters in a block; the browser lays out only the visible blocks
 const maxShown = 1 << 20; // characters to draw
 const maxHex = 32 << 10; // bytes per page of the hex view
 const maxMarks = 2000;
@@ -38,37 +40,34 @@ const tokens = {
 };
 const classes = ["key", "string", "word", "dim"];
 
-/** Splits a long text into blocks at line boundaries, so that the browser lays out only the visible blocks. @param {string} text */
-function blocks(text) {
-  const maxLength = 8192; // characters
-  const out = [];
-  for (let at = 0; at < text.length; ) {
-    let end = at + maxLength < text.length ? at + text.slice(at, at + maxLength + 1).lastIndexOf("\n") : text.length;
-    if (end <= at) end = at + maxLength;
-    out.push(text.slice(at, end));
-    at = text[end] === "\n" ? end + 1 : end;
-  }
-  return out;
+/** Returns a function that draws pieces of one text, and highlights at most about marks escapes in all of them. @param {number} marks */
+function escaping(marks) {
+  return (/** @type {string} */ text) => {
+    const drawn = Plain({ text, marks: Math.max(1, marks) });
+    marks -= typeof drawn === "string" ? marks : (drawn.length - 1) / 2;
+    return drawn;
+  };
 }
 
-/** @param {{text: string, format: Format}} props */
+/** Displays a value with line numbers. A hex dump has offsets instead. @param {{text: string, format: Format}} props */
 function Colored({ text, format }) {
   if (text.length > maxColored || hasMoreLines(text, maxUnsplitLines)) {
-    return blocks(text).map((block) => html`<div class="block"><${Plain} text=${block} marks=${50} /></div>`);
+    return html`<${Blocks} text=${text} maxLength=${maxBlockLength} drawing=${() => escaping(50)} numbered=${format !== "hex"} />`;
   }
-  if (format === "text" || format === "hex") return html`<${Plain} text=${text} />`;
+  if (format === "hex") return html`<${Plain} text=${text} />`;
+  const draw = numbering(escaping(maxMarks));
   const out = [];
   let at = 0;
   let colored = 0;
-  for (const found of text.matchAll(tokens[format])) {
+  for (const found of format === "text" ? [] : text.matchAll(tokens[format])) {
     if (++colored > maxTokens) break;
-    if (found.index > at) out.push(html`<${Plain} text=${text.slice(at, found.index)} />`);
+    if (found.index > at) out.push(draw(text.slice(at, found.index)));
     const kind = found.slice(1).findIndex((group) => group !== undefined);
-    out.push(html`<span class=${classes[kind]}><${Plain} text=${found[0]} /></span>`);
+    out.push(html`<span class=${classes[kind]}>${draw(found[0])}</span>`);
     at = found.index + found[0].length;
   }
-  out.push(html`<${Plain} text=${text.slice(at)} />`);
-  return out;
+  out.push(draw(text.slice(at)));
+  return html`<div class="lines">${out}</div>`;
 }
 
 /** Downloads bytes as a file. @param {string} path its last component becomes the file name @param {Uint8Array} data */
@@ -102,12 +101,16 @@ export function ValueView({ path, value, size, whole, more, children }) {
     const text = windows ? value.text?.replaceAll("\r\n", "\n") : value.text;
     return form === "json" && !text?.includes("\n") ? indent(text ?? "") : (text ?? "");
   }, [value, form, hexAt]);
+  const view = useMemo(() => {
+    const text = shown.slice(0, maxShown);
+    return html`<pre class=${form === "hex" ? "value" : "value numbered"} style=${marginFor(text)} tabindex="0" aria-label="Value"><${Colored} text=${text} format=${form} /></pre>`;
+  }, [shown, form]);
   const saved = async () => download(path, await whole());
   const notes = [bytes(size)];
   if (value.zipped) notes.push(`gzip, ${bytes(value.bytes.length)} uncompressed`);
   if (windows) notes.push("CRLF line endings");
   return html`
-    ${size === 0 ? html`<p class="dim">The node has no value.</p>` : html`<pre class="value" tabindex="0" aria-label="Value"><${Colored} text=${shown.slice(0, maxShown)} format=${form} /></pre>`}
+    ${size === 0 ? html`<p class="dim">The node has no value.</p>` : view}
     ${shown.length > maxShown && html`<p class="dim">Only the first ${noun(maxShown, "character")} are shown. Download the value to see the rest.</p>`}
     ${value.cut && html`<p class="dim">Only the beginning of the value is shown. ${more && html`<button type="button" class="link" onClick=${more}>Show all ${bytes(size)}</button>`}</p>`}
     ${

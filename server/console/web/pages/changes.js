@@ -5,7 +5,8 @@ import { useChanges } from "../changes/follow.js";
 import { Stages } from "../changes/stages.js";
 import { count, noun, time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
-import { Hidden, PathLink } from "../lib/widgets.js";
+import { Hidden } from "../lib/widgets.js";
+import { DecodeSwitch, NodeLink, useStoredCopies } from "../nodes/names.js";
 import { html, useState } from "../vendor/preact.js";
 
 /** @typedef {import("../changes/follow.js").Change} Change */
@@ -17,6 +18,7 @@ export function Changes({ query }) {
   const path = query.path || "/";
   const [paused, setPaused] = useState(false);
   const { list, seen, leftOut, hidden, waiting, connected, error, clear } = useChanges(path, paused);
+  useStoredCopies();
   const shown = query.kind ? list.filter((change) => change.gap || change.change === query.kind) : list;
   const move = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
@@ -40,6 +42,7 @@ export function Changes({ query }) {
         </select>
         <button type="button" onClick=${() => setPaused(!paused)}>${paused ? "Resume" : "Pause"}</button>
         <button type="button" onClick=${clear}>Clear</button>
+        <${DecodeSwitch} />
         <span class="dim end">
           ${paused && waiting > 0 && html`${count(waiting)} new while paused · `}
           ${noun(seen, "change")}${leftOut > 0 && html`, ${count(leftOut)} not shown (rate too high)`}
@@ -70,7 +73,7 @@ function Row({ change }) {
   return html`<tr>
     <td class="dim" title=${`${at}, zxid ${change.zxid}`}>${at.slice(11)}</td>
     <td class=${marks[change.change]}>${change.change}</td>
-    <td class="what"><${PathLink} path=${change.path} />${" "}<${Value} change=${change} /></td>
+    <td class="what"><${NodeLink} path=${change.path} />${" "}<${Value} change=${change} /></td>
     <td><${Who} change=${change} /></td>
   </tr>`;
 }

@@ -1,9 +1,12 @@
-import { go, to } from "../lib/route.js";
-import { Find } from "../nodes/find.js";
+// The Nodes page. The narrow column holds the tree or the search form, and the wide column the search results and the selected node.
+
+import { go } from "../lib/route.js";
+import { Find, Results, useSearch } from "../nodes/find.js";
+import { toNodes, useStoredCopies } from "../nodes/names.js";
 import { Node } from "../nodes/node.js";
 import { Missing, Tree } from "../nodes/tree.js";
 import { useChildren } from "../nodes/tree-load.js";
-import { searches } from "../nodes/tree-place.js";
+import { searches, useExpanded } from "../nodes/tree-place.js";
 import { html, useEffect, useState } from "../vendor/preact.js";
 
 /** @param {import("../app.js").PageProps} props */
@@ -13,7 +16,9 @@ export function Nodes({ query, me, canWrite }) {
   const [opened, setOpened] = useState(false); // the search form is open, but no search has been submitted
   const asked = searches(query);
   const searching = opened || asked;
-  const children = useChildren(searching ? undefined : query, round);
+  const listed = useChildren(searching ? undefined : query, round);
+  const expanded = useExpanded(query);
+  useStoredCopies();
   useEffect(() => {
     document.addEventListener("keydown", toFilter);
     return () => document.removeEventListener("keydown", toFilter);
@@ -21,21 +26,26 @@ export function Nodes({ query, me, canWrite }) {
   useEffect(() => {
     if (asked) setOpened(false);
   }, [asked]);
-  const below = query.in || (!asked && children.list?.path) || path;
+  const below = query.in || (!asked && listed.list?.path) || path;
+  const search = useSearch(below, query);
   const close = () => {
     setOpened(false);
-    if (asked) go(to("nodes", { path }));
+    if (asked) go(toNodes({ path }));
   };
   // Replace the page only if no list was loaded. After that, the user may be editing the node in the right pane.
-  if (children.error?.code === "NoNode" && !children.list)
+  if (!searching && !listed.busy && listed.error?.code === "NoNode" && !listed.list)
     return html`<section class="card"><${Missing} path=${query.in || path} /></section>`;
-  return html`<div class="two">
+  const shared = { path, folder: listed.list?.path ?? (query.in || path), listed, round, users: me.users, expanded };
+  return html`<div class="two nodes">
     ${
       searching
-        ? html`<${Find} query=${query} below=${below} onClose=${close} />`
-        : html`<${Tree} query=${query} me=${me} state=${children} onSearch=${() => setOpened(true)} />`
+        ? html`<${Find} query=${query} below=${below} search=${search} onClose=${close} />`
+        : html`<${Tree} query=${query} shared=${shared} onSearch=${() => setOpened(true)} />`
     }
-    <${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />
+    <div class="details">
+      ${asked && html`<${Results} query=${query} below=${below} search=${search} />`}
+      <${Node} path=${path} me=${me} canWrite=${canWrite} onChange=${() => setRound((n) => n + 1)} />
+    </div>
   </div>`;
 }
 
