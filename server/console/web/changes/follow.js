@@ -35,7 +35,7 @@ export function useChanges(path, paused) {
 
   useEffect(() => {
     const stop = new AbortController();
-    const values = /** @type {Map<string, string>} */ (new Map());
+    const values = /** @type {Map<string, Change>} */ (new Map());
     let timer = 0;
     setState({ list: [], seen: 0, leftOut: 0, hidden: 0, waiting: 0, connected: false, error: undefined });
     held.current.list = [];
@@ -84,11 +84,14 @@ export function useChanges(path, paused) {
   return { ...state, clear };
 }
 
-/** Records the new value of a node and returns the previous one. @param {Map<string, string>} values @param {Change} change */
+/**
+ * Records the new value of a node and returns the previous one. It returns undefined if the page has missed a version in between.
+ * @param {Map<string, Change>} values @param {Change} change
+ */
 function noteValue(values, change) {
   const before = values.get(change.path);
   values.delete(change.path); // reinserting keeps the map ordered by last change, oldest first
-  if (change.change !== "deleted" && change.text !== undefined) values.set(change.path, change.text);
+  if (change.change !== "deleted" && change.text !== undefined) values.set(change.path, change);
   if (values.size > maxValues) values.delete(/** @type {string} */ (values.keys().next().value));
-  return before;
+  return before?.version === change.version - 1 ? before.text : undefined;
 }
