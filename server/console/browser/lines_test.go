@@ -79,7 +79,8 @@ func TestChangesNeedNoColor(t *testing.T) {
 	s.await(`document.querySelector("main [role=status]")?.innerText === "live"`)
 	s.create(c, "/n", "110")
 	for _, step := range [][2]string{
-		{"111", "110 → 111"}, {"111 😀", "111[+  😀]"}, {"111 😁", "111 [😀 → 😁]"}, {"111", "111[-  😁]"},
+		{"111", "110 → 111"}, {"111 😀", "111 → 111 😀"}, {"111 😁", "111 [😀 → 😁]"},
+		{"111 😁!", "111 😁[+ !]"}, {"111 😁", "111 😁[- !]"},
 	} {
 		if _, err := c.Set(t.Context(), "/n", []byte(step[0]), -1); err != nil {
 			t.Fatal(err)

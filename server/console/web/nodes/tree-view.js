@@ -80,12 +80,12 @@ function Branch({ id, path, level, shared }) {
     rows.push(html`<${Item} key=${step} path=${childOf(path, step)} level=${level} common=${common} shared=${shared} />`);
   const page = (/** @type {number} */ n, /** @type {string} */ word, /** @type {Record<string, string | undefined>} */ at) =>
     n > 0 &&
-    html`<li role="none"><span role="treeitem" class="more" tabindex="-1" aria-level=${level}
-      data-href=${beside(shared.path, path, { prefix: list?.prefix, ...at })}>Show ${word} names (${count(n)})</span></li>`;
+    html`<li role="treeitem" class="more" tabindex="-1" aria-level=${level}
+      data-href=${beside(shared.path, path, { prefix: list?.prefix, ...at })}>Show ${word} names (${count(n)})</li>`;
   const note = noteOf(path, list, error, !!step, shared);
   const paged = known && children.length > 0;
   return html`<ul role="group" id=${id} class=${level > maxIndented ? "deep" : undefined} aria-busy=${!list && !error}>
-    ${note && html`<li role="none"><span role="treeitem" class="remark" tabindex="-1" aria-level=${level} aria-disabled="true">${note}</span></li>`}
+    ${note && html`<li role="treeitem" class="remark" tabindex="-1" aria-level=${level} aria-disabled="true">${note}</li>`}
     ${paged && page(list.first, "earlier", { before: children[0].name })}
     ${rows}
     ${paged && list.more && page(list.matching - list.first - children.length, "later", { after: children.at(-1)?.name })}
