@@ -57,7 +57,7 @@ type Options struct {
 	// Wrap is given each new actor under the name of its kind and returns what runs in its place; nil: nothing is
 	// wrapped. It is for tests that record messages or inject panics.
 	Wrap func(name string, inner actor.Actor) actor.Actor
-	// RecentLog returns the latest lines of Log, for support bundles. The console shows the warnings among them if they are JSON. It may be nil.
+	// RecentLog returns the latest lines of Log, for support bundles and, if they are JSON, the console's warnings. It may be nil.
 	RecentLog func() []byte
 	// Manual has the manual's pages in Markdown, for the console; nil: it says where to read them.
 	Manual fs.FS

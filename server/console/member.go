@@ -30,10 +30,15 @@ func (s *Service) memberRoutes() []Route {
 // memberAccess lets the page explain why something is unavailable without requesting it. A rejected request would be recorded in the audit
 // log, and could make the browser prompt for a password.
 func (s *Service) memberAccess(r *Request) (any, error) {
+	// Without a login or a list of operators, only the server's owner is an operator. GET /backups admits the owner even if the ACL of /
+	// is closed or, as during an outage, unknown.
+	roles := &s.env.Config.AdminAccess
+	owner := r.Caller.Role == access.Operator && !roles.Required && len(roles.Operators) == 0
 	return struct {
 		Role    string `json:"role"`
 		Backups bool   `json:"backups_enabled"`
-	}{r.Caller.Role.String(), s.env.Config.Admin.SnapshotEnabled}, nil
+		Lists   bool   `json:"lists_backups"`
+	}{r.Caller.Role.String(), s.env.Config.Admin.SnapshotEnabled, owner || r.Caller.Role == access.Admin}, nil
 }
 
 // ofMember adapts a function that queries the member in the parameter "id".

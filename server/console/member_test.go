@@ -113,7 +113,7 @@ func TestPrivateTextOfAnotherMember(t *testing.T) {
 	s.await("requires the role operator", "ann", warnings)
 	s.await("quota exceeded path=/closed/private", "adam", warnings)
 	s.await(`quota exceeded path=[hidden by an ACL]","count":1,"hidden":true`, "olga", warnings)
-	s.await(`"role":"operator"`, "olga", "GET /console/api/member/access")
+	s.await(`{"role":"operator","backups_enabled":true,"lists_backups":false}`, "olga", "GET /console/api/member/access")
 
 	s.await("404 {\"error\":\"server 9 is not a member", "ann", "GET /console/api/member/writes?id=9")
 	s.await("400 {\"error\":\"invalid server id", "ann", "GET /console/api/member/writes?id=x")

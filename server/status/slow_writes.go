@@ -18,7 +18,8 @@ const callSlowWrites = "status-slow-writes"
 // SlowWrites returns a member's response to the admin command slow_writes, without the paths that the caller in ctx may not see.
 func (c *Collector) SlowWrites(ctx context.Context, id messages.ServerID) (json.RawMessage, error) {
 	caller := access.CallerOf(ctx)
-	return askMember[json.RawMessage](ctx, c, id, callSlowWrites, command.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role})
+	by := command.Operator{Address: caller.Address, IDs: caller.IDs, Role: caller.Role}
+	return askMember[json.RawMessage](ctx, c, id, callSlowWrites, by)
 }
 
 func (c *Collector) serveSlowWrites(_ context.Context, r *members.Request, response io.Writer) error {

@@ -62,7 +62,6 @@ func TestMemberPageTransfersLeadership(t *testing.T) {
 	s.see("Unavailable: Writes are disabled in this tab")
 	s.mayWrite()
 	s.visit(page)
-	s.see("in sync")
 	eval[bool](s.tab, fmt.Sprintf(countRequests, "/console/api/member/transfer"))
 	s.click(fmt.Sprint("Transfer leadership to server ", to))
 	s.see(fmt.Sprintf("Server %d stops leading test, and server %d takes over", from, to))

@@ -26,6 +26,7 @@ function obstacle({ report, member, access, outdated }) {
   if (member.id !== 0 && !report.leader) {
     return "The ensemble has no leader. To save one member's own data, use troupe backup save --allow-incomplete.";
   }
+  if (member.id === 0 && !member.facts?.serving) return "The server is not serving clients.";
   if (access && !access.backups_enabled) return "Backups are disabled by admin.snapshot.enabled=false.";
   return access ? missingRole(access, "admin", "A backup contains all data regardless of ACLs, so it") : "";
 }
@@ -49,8 +50,8 @@ export function Backups(props) {
     <p class="dim" id="backup-note">${reason ? `Unavailable: ${reason}` : `${creator} creates it without blocking clients.`}</p>
     <${Outcome} state=${state} failure="No backup was saved." onCancel=${cancel} />
     ${!report.backup.configured && html`<p class="dim">Set backup.dir to <a href=${to("help", { topic: "backup-and-restore", at: "schedule-backups" })}>schedule backups</a>.</p>`}
-    ${report.backup.configured && access?.role === "admin" && html`<${Scheduled} report=${report} />`}
-    ${report.backup.configured && access && access.role !== "admin" && html`<p class="dim">Listing the scheduled backups requires the admin role.</p>`}
+    ${report.backup.configured && access?.lists_backups && html`<${Scheduled} report=${report} />`}
+    ${report.backup.configured && access && !access.lists_backups && html`<p class="dim">Listing the scheduled backups requires the admin role.</p>`}
     ${
       asking &&
       html`<${Ask} title=${`Back up the data of ${nameOf(member.id)}?`} action="Download the backup" onYes=${yes} onNo=${() => setAsking(false)}>
@@ -86,7 +87,9 @@ async function download(server, progress, signal) {
   const file = await new Response(response.body?.pipeThrough(counter)).blob().catch(() => undefined);
   if (file?.size !== total) {
     const causes = "the connection was lost, the browser ran out of space, or the backup failed verification";
-    throw new Error(`the download stopped after ${bytes(done)} of ${bytes(total)}: ${causes}. Check the warnings of ${nameOf(server)}, or use troupe backup save`);
+    throw new Error(
+      `the download stopped after ${bytes(done)} of ${bytes(total)}: ${causes}. Check the warnings of ${nameOf(server)}, or use troupe backup save`,
+    );
   }
   const link = document.createElement("a");
   link.href = URL.createObjectURL(file);

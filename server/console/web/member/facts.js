@@ -10,7 +10,8 @@ import { html } from "../vendor/preact.js";
 /** @typedef {import("./terms.js").Facts} Facts */
 
 /** A list of labeled values. Rows without a value are omitted. @param {{rows: [string, any][]}} props */
-const Rows = ({ rows }) => html`<dl class="member-rows">${rows.map(([label, value]) => value && html`<dt>${label}</dt><dd>${value}</dd>`)}</dl>`;
+const Rows = ({ rows }) =>
+  html`<dl class="member-rows">${rows.map(([label, value]) => value && html`<dt>${label}</dt><dd>${value}</dd>`)}</dl>`;
 
 /** @param {import("./terms.js").Props} props */
 export function Replication({ report, member }) {
@@ -24,7 +25,8 @@ export function Replication({ report, member }) {
       ["Lag", member.id !== 0 && behind(report, member)],
       ["Leader", !leads && report.leader !== 0 && html`<a href=${to("member", { id: report.leader })}>server ${report.leader}</a>`],
       ["Last zxid", facts && html`<span class="mono">${visible(facts.zxid)}</span>`],
-      ["Clients", facts && `${noun(facts.connections, "connection")}, ${noun(facts.outstanding_requests, "outstanding request")}`],
+      ["Clients", facts && noun(facts.connections, "connection")],
+      ["Outstanding", facts && noun(facts.outstanding_requests, "request")],
       ["Uptime", facts && span(facts.uptime_seconds * 1000)],
       ["Release", facts && visible([facts.release, facts.commit?.slice(0, 8), facts.build].filter(Boolean).join(" "))],
       ["Host", facts && visible(facts.host)],
@@ -41,18 +43,22 @@ export function Memory({ facts }) {
   const share = percent < 1 ? "less than 1%" : `${Math.floor(percent)}%`;
   const owner = tree?.limit_member ? `, set by server ${tree.limit_member}` : "";
   const limit = tree?.limit_bytes ? `${bytes(tree.limit_bytes)}${owner}` : "none";
+  const meter = html`<progress class="member-meter" max="100" value=${percent} aria-label="Share of the tree's limit in use" />`;
+  const size = tree && html`${bytes(tree.used_bytes)}${tree.limit_bytes > 0 && html`, ${share} of its limit${meter}`}`;
   return html`<section class="card" aria-label="Memory">
     <header><h2>Memory</h2><a class="dim" href=${to("help", { topic: "limits" })}>About limits</a></header>
     <p class="member-lead"><span class="big">${bytes(facts.memory_bytes)}</span> <span class="dim">used by the process</span></p>
     <${Rows} rows=${[
-      ["Tree", tree && `${bytes(tree.used_bytes)}${tree.limit_bytes ? `, ${share} of its limit` : ""}`],
-      ["Tree limit", tree ? limit : "not reported by its release"],
+      ["Tree", facts.serving ? size : "unknown while it is not serving clients"],
+      ["Tree limit", facts.serving && (tree ? limit : "not reported by its release")],
       ["Data", facts.serving && `${noun(facts.znodes, "node")}, ${bytes(facts.data_bytes)}`],
       ["Sessions", facts.serving && `${count(facts.sessions)}, with ${noun(facts.ephemerals, "ephemeral node")}`],
       ["Watches", facts.watches !== null && count(facts.watches)],
-      ["Open files", facts.files_open >= 0 && count(facts.files_open) + (facts.files_allowed > 0 ? ` of ${count(facts.files_allowed)}` : "")],
+      [
+        "Open files",
+        facts.files_open >= 0 && count(facts.files_open) + (facts.files_allowed > 0 ? ` of ${count(facts.files_allowed)}` : ""),
+      ],
     ]} />
-    ${percent > 0 && html`<progress class="member-meter" max="100" value=${percent} aria-label="Share of the tree's limit in use" />`}
   </section>`;
 }
 
@@ -71,7 +77,9 @@ export function Disks({ facts }) {
     <header><h2>Disk</h2>${facts.log_full && html`<${Health} verdict="down">Full<//>`}</header>
     ${!facts.disks?.length && html`<p class="dim">The server cannot determine its free disk space.</p>`}
     ${facts.disks?.map(
-      (disk) => html`<p class="member-lead"><span class="big">${bytes(disk.free_bytes)}</span> <span class="dim">free for ${disk.holds}</span></p>
+      (
+        disk,
+      ) => html`<p class="member-lead"><span class="big">${bytes(disk.free_bytes)}</span> <span class="dim">free for ${disk.holds}</span></p>
         <${Rows} rows=${[
           ["Directory", html`<span class="mono">${visible(disk.path)}</span>`],
           ["Used", bytes(disk.used_bytes)],

@@ -34,7 +34,8 @@ function Next({ command, report }) {
 }
 
 /** @param {{text: string}} props */
-const Command = ({ text }) => html`<span class="member-command"><code>${visible(text)}</code> <${CopyButton} text=${text} what="command" /></span>`;
+const Command = ({ text }) =>
+  html`<span class="member-command"><code>${visible(text)}</code> <${CopyButton} text=${text} what="command" /></span>`;
 
 /** Gives the same advice as `troupe status MEMBER`. @param {import("./terms.js").Props} props */
 export function Unreachable({ report, member }) {
@@ -44,7 +45,7 @@ export function Unreachable({ report, member }) {
   return html`<section class="card member-advice" aria-label="What to do">
     <header><h2>What to do</h2><span class="dim">on ${host ? visible(host) : "its machine"}</span></header>
     <ol>
-      <li>Check whether it is running, here or with Docker or Kubernetes: <${Command} text="systemctl status troupe" /></li>
+      <li>Check whether its process or container is running: <${Command} text="systemctl status troupe" /></li>
       <li>Read why it exited: <${Command} text="journalctl -u troupe -n 50" /></li>
       <li>Start it again: <${Command} text="systemctl restart troupe" /></li>
       <li>If it is running, check the network between the members.</li>

@@ -15,7 +15,8 @@ import { missingRole } from "./terms.js";
  */
 
 /** Returns the ids of the members that can take over. @param {import("./terms.js").Report} report */
-const successors = (report) => report.members.filter((m) => m.role === "participant" && m.answered && m.in_sync && m.state === "follower").map((m) => m.id);
+const successors = (report) =>
+  report.members.filter((m) => m.role === "participant" && m.answered && m.in_sync && m.state === "follower").map((m) => m.id);
 
 /** Explains why the state of the ensemble rules out a transfer, or returns "". @param {Props} props */
 function obstacle({ report, member, outdated }) {
@@ -33,7 +34,8 @@ function obstacle({ report, member, outdated }) {
 function denial({ access, me, canWrite }) {
   const role = access ? missingRole(access, "operator", "A transfer") : "";
   if (role) return role;
-  if (!me.write) return "The console is read-only. Set console.write=true to allow transfers, or use the move-leader command of troupe cli.";
+  if (!me.write)
+    return "The console is read-only. Set console.write=true to allow transfers, or use the move-leader command of troupe cli.";
   return canWrite ? "" : "Writes are disabled in this tab. Enable them at the top of the page to allow a transfer.";
 }
 

@@ -15,7 +15,7 @@
  */
 /**
  * The response of /console/api/member/access.
- * @typedef {{role: string, backups_enabled: boolean}} Access
+ * @typedef {{role: string, backups_enabled: boolean, lists_backups: boolean}} Access
  */
 /**
  * The properties of each part of the page. access is undefined while it is loading. outdated is true if the report is not current.

@@ -46,7 +46,10 @@ function Line({ warning }) {
     <span class="when dim">${at > 0 && time(at)}</span>
     <${Health} verdict=${error ? "down" : "degraded"}>${error ? "Error" : "Warning"}<//>
     <span class="component dim">${visible(warning.component)}</span>
-    <span class="text">${warning.text.split("\n").map((line) => visible(line.replaceAll("\t", "  "))).join("\n")}
+    <span class="text">${warning.text
+      .split("\n")
+      .map((line) => visible(line.replaceAll("\t", "  ")))
+      .join("\n")}
       ${warning.count > 1 && html` <span class="dim">(${count(warning.count)} times)</span>`}
     </span>
   </li>`;
