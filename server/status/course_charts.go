@@ -54,7 +54,8 @@ func chartsOf(records []record, nowUs, nowMs int64) *Charts {
 		start = wall(records[0])
 	}
 	start -= start % step
-	c := &Charts{NowMs: nowMs, StartMs: start, StepMs: step, Steps: int((nowMs-start)/step) + 1, Members: []chartMember{}, Events: []chartEvent{}}
+	c := &Charts{NowMs: nowMs, StartMs: start, StepMs: step, Steps: int((nowMs-start)/step) + 1}
+	c.Members, c.Events = []chartMember{}, []chartEvent{}
 	series := map[messages.ServerID]map[string][]*float64{}
 	set := func(id messages.ServerID, name string, from, to int64, value float64) {
 		if series[id] == nil {

@@ -20,7 +20,7 @@ type record struct {
 	Member messages.ServerID `json:"member"` // the member that created the record
 	Run    uint64            `json:"run"`    // a random number that changes with each start of that member
 	Seq    int64             `json:"seq"`    // the position within the run, from 1
-	// Us is a time of the local monotonic clock. In a call it is relative to the time of the response, so the members' clocks need not agree.
+	// Us is a time of the local monotonic clock. In a call it is relative to the time of the response, so clock differences do not matter.
 	Us     int64       `json:"us"`
 	Sample *loadSample `json:"sample,omitempty"` // immutable; nil if the record is an event
 	Event  *event      `json:"event,omitempty"`  // immutable

@@ -146,7 +146,8 @@ func (c *Collector) copyRecords(ctx context.Context) {
 	s, _ := c.env.Ensemble()
 	ids := c.env.Members.IDs()
 	if !r.watched.Swap(false) {
-		if s.Phase != zab.PhaseBroadcast || s.Leader == 0 || s.Following != nil || r.copiedUs != 0 && now-r.copiedUs < copyInterval.Microseconds() {
+		due := r.copiedUs == 0 || now-r.copiedUs >= copyInterval.Microseconds()
+		if !due || s.Phase != zab.PhaseBroadcast || s.Leader == 0 || s.Following != nil {
 			return
 		}
 		ids = []messages.ServerID{s.Leader}

@@ -68,10 +68,10 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 	gone, left := leader%3+1, (leader+1)%3+1
 	e.StopServer(gone)
 	r := await(t, e.Server(left), status.Degraded, status.MemberAway)
-	if m := r.Members[gone-1]; m.Answered || m.InSync || !r.Members[left-1].InSync || m.State != status.Away || m.Problem == "" || m.LagZxids == nil {
+	if m := r.Members[gone-1]; m.Answered || m.InSync || m.State != status.Away || m.Problem == "" || m.LagZxids == nil {
 		t.Errorf("the member that is gone: %+v", m)
 	}
-	if !r.OneMoreLoss || !r.Writable || r.VotersInStep != 2 {
+	if !r.OneMoreLoss || !r.Writable || r.VotersInStep != 2 || !r.Members[left-1].InSync {
 		t.Errorf("with a member gone: %+v", r)
 	}
 	e.StopServer(leader)

@@ -57,8 +57,8 @@ func TestChartsShowValuesAtTheCursor(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	legend := func(chart, want string) {
 		t.Helper()
-		s.await(fmt.Sprintf(`[...document.querySelectorAll('.chart[aria-label=%q] .chart-legend b')].slice(-2).map(e => e.innerText).join() === %q`,
-			chart, want))
+		values := fmt.Sprintf(`[...document.querySelectorAll('.chart[aria-label=%q] .chart-legend b')]`, chart)
+		s.await(fmt.Sprintf(`%s.slice(-2).map(e => e.innerText).join() === %q`, values, want))
 	}
 	s.visit("/console/help")
 	eval[bool](s.tab, fixedHour)
@@ -68,8 +68,9 @@ func TestChartsShowValuesAtTheCursor(t *testing.T) {
 	s.await(`(e => e && (e.click(), true))(document.querySelector(".chart-events li button"))`)
 	legend("Writes", "100,7")
 	s.await(`document.querySelector(".plot .u-over")?.clientWidth > 0`)
-	eval[bool](s.tab, `(e => (r => e.dispatchEvent(new PointerEvent("pointerdown", {bubbles: true, pointerType: "touch", clientX: r.right + 5})))(
-		e.getBoundingClientRect()))(document.querySelector(".plot .u-over"))`)
+	eval[bool](s.tab, `(e => e.dispatchEvent(new PointerEvent("pointerdown", {
+		bubbles: true, pointerType: "touch", clientX: e.getBoundingClientRect().right + 5,
+	})))(document.querySelector(".plot .u-over"))`)
 	legend("Writes", "359,–")
 	eval[bool](s.tab, `(window.canvas = document.querySelector(".plot canvas"), document.querySelector(".plot").focus(), true)`)
 	s.keys(kb.ArrowLeft)

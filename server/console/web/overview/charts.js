@@ -97,7 +97,8 @@ function Choice({ name, label, options, value }) {
   const { page, query } = usePlace();
   return html`<span class="chart-choice" role="group" aria-label=${label}>
     ${Object.entries(options).map(
-      ([key, text]) => html`<button aria-pressed=${String(key === value)} onClick=${() => go(to(page, { ...query, [name]: key }), true)}>${text}</button>`,
+      ([key, text]) =>
+        html`<button aria-pressed=${String(key === value)} onClick=${() => go(to(page, { ...query, [name]: key }), true)}>${text}</button>`,
     )}
   </span>`;
 }

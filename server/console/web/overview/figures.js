@@ -16,12 +16,11 @@ function Figure({ title, note, children }) {
 export function Figures({ report }) {
   const has = contents(report);
   const rate = (/** @type {number} */ n) => count(Math.round(n));
-  const latencies = [report.write_p99_ms !== null && `write ${p99(report.write_p99_ms)}`, report.read_p99_ms !== null && `read ${p99(report.read_p99_ms)}`];
   return html`<div class="figures">
     <${Figure} title="Requests" note="per second">
       <p><span class="big">${rate(report.writes_per_second)}</span> <span class="dim">writes</span>${" "}
         <span class="big">${rate(report.reads_per_second)}</span> <span class="dim">reads</span></p>
-      <p class="dim">${latencies.filter(Boolean).join(" · ") || "no recent requests"}</p>
+      <p class="dim">write ${p99(report.write_p99_ms) || "latency –"}<br />read ${p99(report.read_p99_ms) || "latency –"}</p>
     <//>
     <${Figure} title="Nodes" note=${has && bytes(has.bytes)}>
       <p><span class="big">${has ? count(has.nodes) : "–"}</span></p>
@@ -54,7 +53,8 @@ function Disk({ report }) {
   const free = leastFree(report);
   const trend = diskTime(report);
   const fsync = p99(report.fsync_p99_ms);
-  const flag = (/** @type {string[]} */ codes, /** @type {string} */ text) => html`<${Flagged} finding=${worstFinding(report, codes)}>${text}<//>`;
+  const flag = (/** @type {string[]} */ codes, /** @type {string} */ text) =>
+    html`<${Flagged} finding=${worstFinding(report, codes)}>${text}<//>`;
   return html`<${Figure} title="Disk" note=${fsync && flag(concerns.fsync, `fsync ${fsync}`)}>
     <p><span class="big">${flag(concerns.disk, free === null ? "–" : bytes(free))}</span> <span class="dim">free</span></p>
     <p class="dim">${trend.big} ${trend.small}<br />${flag(concerns.backup, backupOf(report))}</p>

@@ -71,7 +71,8 @@ function colorOf(target, name) {
 function options(target, props) {
   const color = (/** @type {string} */ name) => () => colorOf(target, name);
   const axis = { font, stroke: color("dim"), ticks: { show: false }, gap: 4, grid: { stroke: color("line"), width: 1 } };
-  const labels = (/** @type {(value: number) => string} */ format) => (/** @type {uPlot} */ _, /** @type {number[]} */ all) => all.map(format);
+  const labels = (/** @type {(value: number) => string} */ format) => (/** @type {uPlot} */ _, /** @type {number[]} */ all) =>
+    all.map(format);
   const top = (/** @type {number | null} */ max) => Math.max((max || 1) * 1.1, props.current.whole ? 2 : 0);
   return {
     width: target.clientWidth,
@@ -132,14 +133,17 @@ function drawEvents(u, target, { events }) {
     const x = Math.round(u.valToPos(event.at_ms, "x", true));
     ctx.fillRect(x, bbox.top - 3 * scale, scale, bbox.height + 3 * scale);
     const last = labels.at(-1);
-    if (last && x - last.x < (last.letters.size / 2 + 2) * letterWidth) last.letters.add(letterOf(event));
+    if (last && x - last.x < (last.letters.size + 0.5) * letterWidth) last.letters.add(letterOf(event));
     else labels.push({ x, letters: new Set([letterOf(event)]) });
   }
   ctx.globalAlpha = 1;
   ctx.font = `600 ${10 * scale}px system-ui, sans-serif`;
-  ctx.textAlign = "center";
+  ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
-  for (const { x, letters } of labels) ctx.fillText([...letters].join(""), x, bbox.top - 3 * scale);
+  for (const { x, letters } of labels) {
+    const left = Math.min(x - letterWidth / 2, ctx.canvas.width - letters.size * letterWidth);
+    ctx.fillText([...letters].join(""), left, bbox.top - 3 * scale);
+  }
   ctx.restore();
 }
 

@@ -50,9 +50,8 @@ const severities = /** @type {Record<string, string>} */ ({ down: "Critical", de
 /** @param {{report: Report, current: boolean}} props current is false if the report is out of date */
 function Verdict({ report, current }) {
   const { findings } = report;
-  const outcome = report.writable ? "Clients can read and write." : "Clients cannot write.";
-  const full = findings.some((finding) => finding.code === "memory_full") && report.writable;
-  const summary = report.verdict === "ok" ? sentence(report.summary) : full ? "The tree has reached a memory limit." : outcome;
+  const outcome = report.writable ? "Clients are being served, but the ensemble needs attention." : "Writes are unavailable.";
+  const summary = report.verdict === "ok" ? sentence(report.summary) : outcome;
   return html`<section class="notice verdict ${current ? looks[report.verdict] : ""}" aria-label="Health status">
     <div class="finding">
       <h1 role="status"><${Health} verdict=${current ? report.verdict : "unknown"} /></h1>
