@@ -20,9 +20,10 @@ const (
 	maxCheckInterval = 5 * time.Second
 )
 
-// checkStage asks for the next check of the stage, restartStage ends a pause.
+// checkStage asks for the next check of the stage, restartStage ends a pause, and publishLoad is sent by Stats.Load.
 type (
 	checkStage   struct{}
+	publishLoad  struct{}
 	restartStage struct{ instance int }
 )
 
@@ -68,8 +69,8 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 			a.applyRole(ctx) // items must pass from the start
 		}
 	case stage.Spawned:
-		a.applyRole(ctx)
-		a.scheduleCheck(ctx)
+		a.spawned(ctx)
+	case publishLoad: // Drained follows, and publishes it
 	case *callResult:
 		a.finished(ctx, m)
 	case itemsReleased:
@@ -95,6 +96,14 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 			a.env.Unexpected(ctx, &a.env.Log)
 		}
 	}
+}
+
+// spawned starts the work of a wrapper whose neighbors exist.
+func (a *wrapperActor) spawned(ctx actor.Context) {
+	self, root, load := ctx.Self(), a.env.System.Root, &a.stats.load
+	load.update(0, func() { load.refresh = func() { root.Send(self, publishLoad{}) } })
+	a.applyRole(ctx)
+	a.scheduleCheck(ctx)
 }
 
 // applyRole starts the stage if it has work on a server of this role, and stops it otherwise.
@@ -167,6 +176,8 @@ func (a *wrapperActor) step(ctx actor.Context) {
 	a.pass(ctx)
 	if a.trace != nil { // The test kit waits for the number of held items, which a real server publishes only with each check.
 		a.publish()
+	} else if a.env.Inspected() {
+		a.stats.load.publish(a.env.Clock.MonoUs(), &a.core)
 	}
 }
 
@@ -256,6 +267,7 @@ func (a *wrapperActor) scheduleCheck(ctx actor.Context) {
 // publish updates the status of the stage.
 func (a *wrapperActor) publish() {
 	a.stats.publish(stateNames[a.core.state], a.hangs, len(a.core.keyOf)+len(a.core.flight), a.core.oldest())
+	a.stats.load.publish(a.env.Clock.MonoUs(), &a.core)
 }
 
 func (a *wrapperActor) stop() {
@@ -269,5 +281,6 @@ func (a *wrapperActor) stop() {
 	}
 	a.place.fail()
 	a.core.fail(stateOff) // A stopped stage holds no items.
+	a.stats.load.update(0, func() { a.stats.load.refresh = nil })
 	a.publish()
 }

@@ -35,6 +35,8 @@ func (p *consumerPlace) process() {
 		err := errStillRunning
 		if ctx.Err() == nil && stats.processing.CompareAndSwap(false, true) {
 			defer stats.processing.Store(false)
+			stats.load.processing(runner.clock.MonoUs())
+			defer stats.load.processing(0)
 			err = callConsumer(ctx, runner.process, batch)
 		}
 		if err != nil && ctx.Err() != nil {

@@ -41,6 +41,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	r := &runner{
 		dispatcher: d, release: release, instance: a.instance, tell: func(msg any) { root.Send(self, msg) }, clock: a.env.Clock,
 	}
+	r.rt, r.load = a.env.Runtime, &a.stats.load
 	r.loop, _ = a.env.Dispatchers.Shared().(*engine.Loop)
 	a.runner = r
 	a.core.start(a.env.Clock.MonoUs())

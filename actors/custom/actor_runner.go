@@ -24,6 +24,8 @@ type runner struct {
 	dispatcher actor.Dispatcher
 	release    func()
 	tell       func(msg any) // sends to the wrapper
+	rt         *engine.Runtime
+	load       *loadMeter // nil if the calls are not those of a stage
 
 	instance int
 	mu       sync.Mutex
@@ -166,6 +168,10 @@ func (r *runner) run() {
 
 func (r *runner) call(kind callKind, f func() ([]Item, error)) {
 	result := &callResult{instance: r.instance, kind: kind}
+	if r.load != nil && r.rt.Inspected() {
+		r.load.called(r.clock.MonoUs(), 1)
+		defer func() { r.load.called(r.clock.MonoUs(), -1) }()
+	}
 	defer func() {
 		if reason := recover(); reason != nil {
 			result.err, result.stack = fmt.Errorf("panic: %v", reason), debug.Stack()

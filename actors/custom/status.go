@@ -28,6 +28,7 @@ type Stats struct {
 	Shown, Refused  engine.Counter // items
 	Failures, Stuck engine.Counter // all failures, and those because the stage was stuck
 	counters        map[string]*engine.Counter
+	load            loadMeter
 
 	mu       sync.Mutex
 	state    string

@@ -8,6 +8,7 @@
 //	dispatch           loops: goroutines shared by actors, so that a message needs no goroutine switch
 //	dispatch_lend      how a loop runs code that may not return
 //	props, supervise   how actors are started, and what happens when one panics
+//	inspect            the supervision tree and the load of each actor, read without sending a message
 //	metric, timeline   counters and summaries, and the latency breakdown of writes
 //	tcp, transport     sockets, which on Linux are read by the loops themselves
 //

@@ -25,7 +25,13 @@ type mailbox struct {
 	mu        sync.Mutex
 	user      []any
 	sys       []any
-	scheduled bool // guarded by mu: run is queued or running, or Start has not been called yet
+	scheduled bool  // guarded by mu: run is queued or running, or Start has not been called yet
+	working   bool  // guarded by mu: a turn has taken a message, and has not ended
+	taken     int64 // guarded by mu: messages that swap has taken so far
+
+	group     *group        // nil if the actor is not tracked
+	inspected *atomic.Int64 // see census.until
+	began     atomic.Int64  // start of the current turn if it is timed; otherwise 0
 
 	sysWaiting atomic.Bool
 	length     atomic.Int64
@@ -39,13 +45,15 @@ type mailbox struct {
 	dispatcher actor.Dispatcher
 	resume     func() // nil: a turn goes on behind Drained; otherwise this makes another one of the rest
 	onPanic    func(reason, message any, stack []byte)
+	track      func(actor.Context) // adds the actor to the census; may be nil
 	runFunc    func()
+	againFunc  func() // the turn after one that ended with messages left; nil until it is needed
 	busy       metric.BusyMeter
 }
 
 // newMailbox makes a mailbox. onPanic is called for each panic, before supervision handles it; it may be nil.
 func newMailbox(onPanic func(reason, message any, stack []byte)) *mailbox {
-	m := &mailbox{onPanic: onPanic, scheduled: true}
+	m := &mailbox{onPanic: onPanic, scheduled: true, inspected: &neverInspected}
 	m.runFunc = m.turn
 	return m
 }
@@ -85,6 +93,9 @@ func (m *mailbox) schedule() {
 // RegisterHandlers is called by the library once, before Start.
 func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, dispatcher actor.Dispatcher) {
 	m.invoker, m.dispatcher = invoker, dispatcher
+	if m.track != nil {
+		m.track(invoker.(actor.Context)) // the library passes the actor's context
+	}
 	if brief, ok := dispatcher.(*briefDispatcher); ok {
 		m.resume = brief.resume
 	}
@@ -108,8 +119,12 @@ func (m *mailbox) Start() {
 // UserMessageCount is the number of messages that wait.
 func (m *mailbox) UserMessageCount() int { return int(m.length.Load()) }
 
-// turn is run, measured now and then.
+// turn calls run. It measures every turn during an inspection, and a sample of them otherwise.
 func (m *mailbox) turn() {
+	if until := m.inspected.Load(); until != 0 {
+		m.timedTurn(until)
+		return
+	}
 	kind, began := m.busy.Kind, m.busy.Begin()
 	m.run() // behind it the mailbox may have its next turn already
 	kind.Ended(began)
@@ -120,6 +135,7 @@ func (m *mailbox) run() {
 	var current any
 	defer func() {
 		if reason := recover(); reason != nil {
+			m.group.failed(reason)
 			if m.onPanic != nil {
 				m.onPanic(reason, current, debug.Stack())
 			}
@@ -165,7 +181,30 @@ func (m *mailbox) run() {
 			return
 		}
 	}
-	m.dispatcher.Schedule(m.runFunc)
+	m.yield()
+}
+
+// yield ends a turn that has messages left. An actor that only waits for its loop must not count as working, or it would appear to be
+// stuck together with the actor that blocks the loop.
+func (m *mailbox) yield() {
+	if m.resume != nil { // a briefDispatcher accepts only one function
+		m.dispatcher.Schedule(m.runFunc)
+		return
+	}
+	if m.againFunc == nil {
+		m.againFunc = func() {
+			m.setWorking(true)
+			m.turn()
+		}
+	}
+	m.setWorking(false)
+	m.dispatcher.Schedule(m.againFunc)
+}
+
+func (m *mailbox) setWorking(working bool) {
+	m.mu.Lock()
+	m.working = working
+	m.mu.Unlock()
 }
 
 // swap takes everything that was queued meanwhile.
@@ -176,6 +215,8 @@ func (m *mailbox) swap() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.batch, m.user = m.user, m.batch[:0]
+	m.taken += int64(len(m.batch))
+	m.working = true
 	if cap(m.user) > shrinkAbove {
 		m.user = nil // frees the memory of a burst
 	}
@@ -193,7 +234,7 @@ func (m *mailbox) rest() bool {
 	if len(m.sys) > 0 || (!m.suspended && len(m.user) > 0) {
 		return false
 	}
-	m.scheduled = false
+	m.scheduled, m.working = false, false
 	return true
 }
 
@@ -201,7 +242,7 @@ func (m *mailbox) takeSystem() any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	msg := m.sys[0]
-	m.sys = m.sys[1:]
+	m.sys, m.working = m.sys[1:], true
 	if len(m.sys) == 0 {
 		m.sys = nil
 		m.sysWaiting.Store(false)
@@ -233,5 +274,5 @@ func (i *Inbox) Empty() bool {
 
 // InboxProps are PropsOn for one actor, whose mailbox the inbox shows.
 func (rt *Runtime) InboxProps(inbox *Inbox, name string, d actor.Dispatcher, producer func() actor.Actor) *actor.Props {
-	return rt.propsWith(name, d, nil, inbox, producer)
+	return rt.propsWith(groupKey{kind: name}, d, nil, inbox, producer)
 }

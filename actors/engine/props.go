@@ -8,6 +8,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine/metric"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // SharedProps are for an actor that never blocks. It runs on the stages' loop.
@@ -15,11 +16,16 @@ func (rt *Runtime) SharedProps(name string, producer func() actor.Actor) *actor.
 	return rt.PropsOn(name, rt.Dispatchers.Shared(), producer)
 }
 
+// SharedPropsFor is like SharedProps for an actor that serves one other member. Inspect lists it separately for each member.
+func (rt *Runtime) SharedPropsFor(name string, member messages.ServerID, producer func() actor.Actor) *actor.Props {
+	return rt.propsWith(groupKey{kind: name, member: member}, rt.Dispatchers.Shared(), nil, nil, producer)
+}
+
 // PinnedProps are for an actor that may block. It has a goroutine of its own, which starts with this call and ends when the
 // actor has stopped, so use the props for one actor only.
 func (rt *Runtime) PinnedProps(name string, producer func() actor.Actor) *actor.Props {
 	d, release := rt.Dispatchers.Pinned(name)
-	return rt.propsWith(name, d, release, nil, producer)
+	return rt.propsWith(groupKey{kind: name}, d, release, nil, producer)
 }
 
 // BriefProps are PinnedProps for an actor that blocks mostly for a short time only. If there are few processors it takes its turns on
@@ -32,21 +38,23 @@ func (rt *Runtime) BriefProps(name string, producer func() actor.Actor) *actor.P
 		return rt.PinnedProps(name, producer)
 	}
 	d, release := brief.Brief(name, rt.busy())
-	return rt.propsWith(name, d, release, nil, producer)
+	return rt.propsWith(groupKey{kind: name}, d, release, nil, producer)
 }
 
 // PropsOn are for an actor that runs on the dispatcher d.
 func (rt *Runtime) PropsOn(name string, d actor.Dispatcher, producer func() actor.Actor) *actor.Props {
-	return rt.propsWith(name, d, nil, nil, producer)
+	return rt.propsWith(groupKey{kind: name}, d, nil, nil, producer)
 }
 
 // propsWith makes the props. release is called when the actor has stopped, and inbox shows its mailbox; both may be nil.
-func (rt *Runtime) propsWith(name string, d actor.Dispatcher, release func(), inbox *Inbox, producer func() actor.Actor) *actor.Props {
+func (rt *Runtime) propsWith(key groupKey, d actor.Dispatcher, release func(), inbox *Inbox, producer func() actor.Actor) *actor.Props {
+	name := key.kind
 	busy := rt.busyTime(name, d, release != nil)
 	withLifecycle := func() actor.Actor { return rt.lifecycle(name, release, producer()) }
 	makeMailbox := func() actor.Mailbox {
 		m := newMailbox(func(reason, message any, stack []byte) { rt.reportPanic(name, reason, message, stack) })
 		m.busy.Kind = busy
+		m.track = func(ctx actor.Context) { rt.track(m, ctx.Self(), ctx.Parent(), key, busy.Loop) }
 		if inbox != nil {
 			inbox.box.Store(m)
 		}
@@ -134,6 +142,7 @@ func (s *lifecycle) Receive(ctx actor.Context) {
 	case *actor.Touch: // the library answers it, which tells a probe that this actor gets to its messages
 	case *actor.Stopped:
 		s.lastMessage(ctx)
+		s.rt.Untrack(ctx.Self())
 		if s.release != nil {
 			s.release()
 		}
@@ -151,6 +160,7 @@ func (s *lifecycle) Receive(ctx actor.Context) {
 func (s *lifecycle) lastMessage(ctx actor.Context) {
 	defer func() {
 		if reason := recover(); reason != nil {
+			s.rt.census.groupOf(ctx.Self()).failed(reason)
 			s.rt.reportPanic(s.name, reason, ctx.Message(), debug.Stack())
 		}
 	}()

@@ -15,7 +15,7 @@ func (rt *Runtime) ConnProps(name string, n uint64, producer func() actor.Actor)
 func (rt *Runtime) MovingProps(name string, producer func(*MovingDispatcher) actor.Actor) *actor.Props {
 	own, release := rt.Dispatchers.Pinned(name)
 	d := &MovingDispatcher{at: own, shared: rt.Dispatchers.Shared()}
-	return rt.propsWith(name, d, release, nil, func() actor.Actor { return producer(d) })
+	return rt.propsWith(groupKey{kind: name}, d, release, nil, func() actor.Actor { return producer(d) })
 }
 
 // socketReads is the label under which busy time is reported for the socket reads that loops perform for their connections. No actor

@@ -40,6 +40,7 @@ type Runtime struct {
 	directReads atomic.Int64 // requests ever that connections have answered themselves
 	panics      atomic.Int64
 	shared      sync.Map // by type, see Shared
+	census      census
 }
 
 // Shared returns the one T of a server; the first call makes it. It lives as long as the runtime, so it is the place for

@@ -51,7 +51,7 @@ type learnerHandlerActor struct {
 }
 
 func newLearnerHandler(env *Environment, leader *actor.PID, accepted link.Accepted, links *stage.Links) *actor.Props {
-	return env.Runtime.SharedProps("learnerhandler", func() actor.Actor {
+	return env.Runtime.SharedPropsFor("learnerhandler", accepted.Peer.From, func() actor.Actor {
 		return &learnerHandlerActor{
 			PrivateChildren: engine.PrivateChildren{Runtime: env.Runtime},
 			env:             env, leader: leader, link: accepted.Link, server: accepted.Peer.From, links: links, checks: accepted.Peer.Knock,

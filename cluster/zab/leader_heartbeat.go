@@ -200,5 +200,6 @@ func (l *Leader) Status() (s LeaderStatus) {
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)
+	s.Proposed, s.Committed = l.proposed, l.committed
 	return s
 }

@@ -51,6 +51,8 @@ type LeaderStatus struct {
 	Learners     []LearnerStatus // by rising id
 	Proposals    Tally           // sizes of proposals in bytes
 	PendingSyncs int             // syncs that are not answered yet
+	// Proposed and Committed are the last transactions that were proposed and committed when Learners was collected.
+	Proposed, Committed messages.Zxid
 }
 
 // LearnerStatus is one learner that is connected to this leader.

@@ -20,6 +20,7 @@ func (a *Server) routes() []route {
 	return slices.Concat([]route{
 		{pattern: "GET /members", need: access.Viewer, summary: true, handler: a.membersRoute},
 		{pattern: "GET /status", need: access.Viewer, summary: true, handler: a.statusRoute},
+		{pattern: "GET /actors", need: access.Viewer, handler: a.actorsRoute},
 		{pattern: "GET /status/bundle", need: access.Operator, changes: true, handler: a.bundleRoute},
 		{pattern: "POST /leave", need: access.Operator, changes: true, handler: a.leaveRoute, parameters: []string{"member"}},
 		{pattern: "GET /backups", need: access.Admin, changes: true, handler: a.backupListRoute},

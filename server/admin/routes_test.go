@@ -49,6 +49,7 @@ func classes() map[string]class {
 	add(viewClass, "GET ", "/{$}", "/console/{page}", "/console/web/{file...}", "/console/api/me", "/console/api/overview",
 		"/console/api/manual", "/console/manual/{picture}", "/console/api/settings",
 		"/restore", "/recovery", "/takeover", "/restart", "/console/api/charts")
+	add(viewClass, "GET ", "/actors", "/console/api/actors")
 	// These reveal paths and sessions, like the wchp and dump commands.
 	add(viewClass, "GET ", "/sessions", "/sessions/{id}", "/sessions/{id}/legacy", "/locks", "/watchers", "/console/api/clients",
 		"/console/api/watchers", "/console/api/locks", "/console/api/session", "/console/api/session/legacy")

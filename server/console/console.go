@@ -63,6 +63,7 @@ func (s *Service) Routes() []Route {
 		s.nodeRoutes(),
 		s.overviewRoutes(),
 		s.changesRoutes(),
+		s.actorsRoutes(),
 		s.helpRoutes(),
 		s.clientsRoutes(),
 		s.memberRoutes(),

@@ -51,8 +51,8 @@ type ActorNode struct {
 	Mailbox           int64    `json:"mailbox"` // messages in the mailbox
 	// Waiting counts the requests or transactions that wait for this actor, wherever they are queued.
 	Waiting int64 `json:"waiting"`
-	// Busy is the share of the time, from 0 to 1, in which the actor was working or blocked. For a learner handler it is the share in
-	// which the member owed an acknowledgment.
+	// Busy is the share of the time, from 0 to 1, in which the actor was working or blocked. For a stage it includes the time in which
+	// the stage held an item.
 	Busy   float64 `json:"busy"`
 	Detail string  `json:"detail,omitempty"` // a short measurement, such as "fsync 12 ms"
 
@@ -93,6 +93,6 @@ type ActorTree struct {
 // ActorFailure is a panic of an actor or a failure of a stage.
 type ActorFailure struct {
 	At time.Time `json:"at"`
-	// Message has no secrets and no node names that the caller may not see. It is empty if the member withholds it.
+	// Message has no secrets and no node names that the caller may not see.
 	Message string `json:"message"`
 }

@@ -48,7 +48,8 @@ type Collector struct {
 	monitorTask *periodic.Task // nil on a standalone server
 	inferred    sync.Map       // *inferredStages by server id
 
-	recorder recorder
+	recorder     recorder
+	actorSamples actorSamples
 
 	mu        sync.Mutex
 	load      *load
@@ -97,6 +98,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		env.Members.Handle(callRecords, c.serveRecords)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
+		env.Members.Handle(callActors, c.serveActors)
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})

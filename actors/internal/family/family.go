@@ -224,6 +224,11 @@ func (f *Family) join(m *member) {
 		f.root = m
 	}
 	f.members[m.pid] = m
+	if m.isRoot {
+		f.rt.Track(m.Mailbox, m.pid, nil, f.name)
+	} else { // all descendants form one group, because their number and depth are up to the user
+		f.rt.Track(m.Mailbox, m.pid, f.root.pid, f.name+"/children")
+	}
 	tooMany, late := len(f.members) > MaxMembers, m.isRoot && f.stopped
 	f.mu.Unlock()
 	if tooMany {
@@ -236,6 +241,7 @@ func (f *Family) join(m *member) {
 
 // leave removes a member that has stopped.
 func (f *Family) leave(m *member) {
+	f.rt.Untrack(m.pid)
 	f.mu.Lock()
 	delete(f.members, m.pid)
 	f.mu.Unlock()

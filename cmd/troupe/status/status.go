@@ -32,6 +32,7 @@ type command struct {
 	port   adminport.Options
 	member string // the member to show; "" for all
 	watch  bool
+	actors bool
 	every  time.Duration
 	bundle string
 
@@ -42,6 +43,9 @@ type command struct {
 const long = `Queries any member for the health of the whole ensemble (ok, degraded or down), the cause of any problem, and the
 command to run next. Given the id or host of a member, it shows that member in detail. A caller without a role
 sees only the health summary and the members.
+
+With --actors, it shows the actors of one member instead: their rates, queues and busy time, the bottleneck, and the
+supervision tree. It then exits with 0 if the member has reported them. See troupe help actors.
 
 Exit codes: 0 ok; 1 degraded: clients are served, but fault tolerance is reduced, a resource is running out, or a stage has
 failed or differs between members; 2 down, or no member responds.`
@@ -54,7 +58,7 @@ func New() *cobra.Command {
 		Short: "Show an ensemble's health and how to fix problems",
 		Long:  long,
 		Example: "  troupe status\n  troupe status --server zk1:2181,zk2:2181,zk3:2181 --watch\n" +
-			"  troupe status 3\n  troupe status --bundle ticket.tar.gz",
+			"  troupe status 3\n  troupe status --actors 3\n  troupe status --bundle ticket.tar.gz",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -67,6 +71,7 @@ func New() *cobra.Command {
 	set := c.cmd.Flags()
 	set.BoolVarP(&c.watch, "watch", "w", false, "keep polling: redraw on a terminal, otherwise print changes; with --json, print one line "+
 		"per poll")
+	set.BoolVar(&c.actors, "actors", false, "show the actors of a member (by default the one that responds) and their bottleneck")
 	set.DurationVar(&c.every, "every", 2*time.Second, "polling interval for --watch")
 	set.StringVar(&c.bundle, "bundle", "", "write a support bundle (status, configuration, logs, metrics and profiles of all members, "+
 		"without secrets) to this file, or - for standard output")
@@ -78,6 +83,8 @@ func (c *command) run() error {
 	switch {
 	case c.bundle != "" && (c.watch || c.JSON || c.member != ""):
 		return operate.UsageError{Err: errors.New("--bundle covers all members and cannot be combined with --watch, --json or a member argument")}
+	case c.bundle != "" && c.actors:
+		return operate.UsageError{Err: errors.New("--bundle cannot be combined with --actors")}
 	case c.every <= 0:
 		return operate.UsageError{Err: errors.New("--every must be greater than 0, for example 2s")}
 	}
@@ -91,8 +98,10 @@ func (c *command) run() error {
 	switch {
 	case c.bundle != "":
 		return c.writeBundle(ctx)
+	case c.actors:
+		return c.showActors(ctx)
 	case c.watch:
-		return c.follow(ctx)
+		return c.follow(ctx, func() frame { return c.reportFrame(ctx) })
 	}
 	r, err := c.fetch(ctx)
 	if err != nil {

@@ -14,30 +14,35 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// follow polls the status until Ctrl-C. Members may come and go, so each poll uses whichever member responds.
-func (c *command) follow(ctx context.Context) error {
+// frame is the result of one poll, in each form that --watch prints.
+type frame struct {
+	document any             // for --json
+	write    func(io.Writer) // for a terminal
+	line     string          // for a pipe
+	key      string          // line is printed only if key has changed
+}
+
+// follow polls until Ctrl-C. Members may come and go, so each poll uses whichever member responds.
+func (c *command) follow(ctx context.Context, poll func() frame) error {
 	out := c.cmd.OutOrStdout()
 	terminal := isTerminal(out) && !c.JSON
 	tick := time.NewTicker(c.every)
 	defer tick.Stop()
 	last := ""
 	for {
-		r, err := c.fetch(ctx)
+		f := poll()
 		if ctx.Err() != nil {
 			return nil
 		}
+		var err error
 		switch {
 		case c.JSON:
-			err = line(out, r, err)
+			err = json.NewEncoder(out).Encode(f.document)
 		case terminal:
-			err = c.redraw(out, r, err)
-		default:
-			if now := changes(r, err); now != last {
-				last = now
-				_, err = fmt.Fprintf(out, "%s %s", time.Now().Format(time.RFC3339), now)
-			} else {
-				err = nil
-			}
+			err = c.redraw(out, f.write)
+		case f.key != last:
+			last = f.key
+			_, err = fmt.Fprintf(out, "%s %s", time.Now().Format(time.RFC3339), f.line)
 		}
 		if err != nil {
 			return err
@@ -50,24 +55,26 @@ func (c *command) follow(ctx context.Context) error {
 	}
 }
 
-// line writes a report as one line of JSON. If no member responded, it writes a placeholder report with the status down.
-func line(out io.Writer, r *status.Report, failed error) error {
-	if failed != nil {
-		r = &status.Report{Verdict: status.Down, Summary: "no member reports its status: " + failed.Error(), Time: time.Now().UTC(),
+// reportFrame polls the status once. If no member responds, the JSON document is a placeholder report with the status down.
+func (c *command) reportFrame(ctx context.Context) frame {
+	r, err := c.fetch(ctx)
+	f := frame{line: changes(r, err), write: func(w io.Writer) { c.write(w, r) }}
+	if f.key = f.line; err != nil {
+		r = &status.Report{Verdict: status.Down, Summary: "no member reports its status: " + err.Error(), Time: time.Now().UTC(),
 			Findings: []status.Finding{}, Members: []status.Member{}}
+		f.write = func(w io.Writer) {
+			fmt.Fprintf(w, "unknown: no member reports its status\n%s\n", printable(err.Error()))
+		}
 	}
-	return json.NewEncoder(out).Encode(document(r))
+	f.document = document(r)
+	return f
 }
 
 // redraw overwrites the screen without clearing it first, to avoid flicker.
-func (c *command) redraw(out io.Writer, r *status.Report, failed error) error {
+func (c *command) redraw(out io.Writer, write func(io.Writer)) error {
 	const home, restOfLine, restOfScreen = "\x1b[H", "\x1b[K", "\x1b[J"
 	var text bytes.Buffer
-	if failed != nil {
-		fmt.Fprintf(&text, "unknown: no member reports its status\n%s\n", printable(failed.Error()))
-	} else {
-		c.write(&text, r)
-	}
+	write(&text)
 	fmt.Fprintf(&text, "\n%s, every %v; press Ctrl-C to stop\n", time.Now().Format(time.TimeOnly), c.every)
 	lines := strings.ReplaceAll(messages.PrintableLines(text.String()), "\n", restOfLine+"\n")
 	_, err := io.WriteString(screen.Raw(out), home+lines+restOfScreen)

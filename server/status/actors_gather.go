@@ -1,0 +1,125 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+const (
+	// callActors is the name of the call that returns a member's Actors. Only members may make it, because a failure can name nodes.
+	callActors = "status-actors"
+	// actorsTimeout is how long a member may take to measure and return its Actors.
+	actorsTimeout = minWindow + callTimeout
+	// maxFailureBytes is the length at which a failure's message is cut off.
+	maxFailureBytes = 2000
+)
+
+// ActorsOf returns the actors of a member, without the node names that the caller in ctx may not see. The member is a server id, or "self"
+// or empty for this server. The first request takes a second, because the member measures only while requests keep arriving.
+//
+// The error reports an invalid member argument. If the member does not respond, the result has a Problem instead.
+func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error) {
+	self, ids := messages.ServerID(0), []messages.ServerID{}
+	if _, ok := c.env.Ensemble(); ok {
+		self, ids = c.env.Members.Self(), c.env.Members.IDs()
+	}
+	id := self
+	if member != "" && member != "self" {
+		number, err := strconv.ParseUint(member, 10, 8)
+		if err != nil {
+			return nil, errors.New(`parameter "member" must be "self" or a server id`)
+		}
+		id = messages.ServerID(number)
+	}
+	limited, cancel := context.WithTimeout(ctx, actorsTimeout)
+	defer cancel()
+	var a *Actors
+	var err error
+	switch {
+	case id == self:
+		a, err = c.actors(limited)
+	case !slices.Contains(ids, id):
+		a = UnknownActors(id, fmt.Sprintf("Server %d is not a member of this ensemble.", id))
+	default:
+		a, err = members.Ask[*Actors](limited, c.env.Members, id, callActors, nil)
+	}
+	switch {
+	case errors.Is(err, members.ErrEarlierRelease):
+		a = UnknownActors(id, fmt.Sprintf("Server %d runs an earlier release, which does not report its actors. Upgrade it to see them.", id))
+		a.Earlier = true
+	case err != nil || a == nil:
+		problem := members.Problem(cmp.Or(err, io.ErrUnexpectedEOF), actorsTimeout)
+		a = UnknownActors(id, fmt.Sprintf("Server %d did not report its actors: %s.", id, problem))
+	}
+	a.Members = ids
+	visible := visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
+	a.eachFailure(func(f *ActorFailure) { f.Message, _ = visible.Line(f.Message) })
+	return a, nil
+}
+
+// UnknownActors returns the Actors of a member that did not report them. problem is a sentence that explains why.
+func UnknownActors(id messages.ServerID, problem string) *Actors {
+	return &Actors{
+		Member: id, Members: []messages.ServerID{}, Problem: problem, State: Unknown,
+		Nodes: []ActorNode{}, Edges: []ActorEdge{}, Tree: []ActorTree{},
+	}
+}
+
+func (c *Collector) serveActors(ctx context.Context, _ *members.Request, answer io.Writer) error {
+	a, err := c.actors(ctx)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(answer).Encode(a)
+}
+
+// actors returns this server's actors. The failure messages have no secrets, but can name nodes.
+func (c *Collector) actors(ctx context.Context) (*Actors, error) {
+	w, err := c.measureActors(ctx)
+	if err != nil {
+		return nil, err
+	}
+	a := w.describe()
+	a.eachFailure(func(f *ActorFailure) {
+		for i := range c.env.Stages {
+			f.Message = withoutSecretSettings(f.Message, &c.env.Stages[i])
+		}
+		if f.Message = config.HideSecrets(f.Message); len(f.Message) > maxFailureBytes {
+			// The cut removes the whole last word, because the ACLs of a partial path would be those of other nodes.
+			f.Message = f.Message[:strings.LastIndexByte(f.Message[:maxFailureBytes], ' ')+1] + "[see the log for the rest]"
+		}
+	})
+	return a, nil
+}
+
+// eachFailure calls visit for the last failure of every node and of every actor in the tree.
+func (a *Actors) eachFailure(visit func(*ActorFailure)) {
+	for i := range a.Nodes {
+		if f := a.Nodes[i].LastFailure; f != nil {
+			visit(f)
+		}
+	}
+	var walk func([]ActorTree)
+	walk = func(list []ActorTree) {
+		for i := range list {
+			if f := list[i].LastFailure; f != nil {
+				visit(f)
+			}
+			walk(list[i].Children)
+		}
+	}
+	walk(a.Tree)
+}
