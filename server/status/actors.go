@@ -9,8 +9,8 @@ import (
 // Actors describes the actors of one server: how requests flow through them, how busy they are, and which one supervises which. It is
 // the response of GET /actors and GET /console/api/actors. Its lists are never null.
 type Actors struct {
-	Member  messages.ServerID   `json:"member"`  // 0 on a standalone server
-	Members []messages.ServerID `json:"members"` // the members that can be requested; empty on a standalone server
+	Member  messages.ServerID `json:"member"`  // 0 on a standalone server
+	Members []int             `json:"members"` // the members that can be requested; empty on a standalone server
 	// Problem is a sentence that explains why the member's actors are unknown. If it is set, all later lists are empty.
 	Problem string `json:"problem,omitempty"`
 	Earlier bool   `json:"earlier,omitempty"` // the problem is that the member runs an earlier release

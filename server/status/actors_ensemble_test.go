@@ -84,7 +84,7 @@ type panicsOnce struct {
 
 func (p panicsOnce) Receive(ctx actor.Context) {
 	if _, ok := ctx.Message().(*messages.Requests); ok && p.armed.CompareAndSwap(true, false) {
-		panic("password=hunter2 failed at /closed/name")
+		panic("password=hunter2\nfailed at /closed/name")
 	}
 	p.Actor.Receive(ctx)
 }

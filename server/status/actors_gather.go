@@ -32,9 +32,12 @@ const (
 //
 // The error reports an invalid member argument. If the member does not respond, the result has a Problem instead.
 func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error) {
-	self, ids := messages.ServerID(0), []messages.ServerID{}
+	self, ids := messages.ServerID(0), []int{} // JSON would encode a slice of ServerID as base64
 	if _, ok := c.env.Ensemble(); ok {
-		self, ids = c.env.Members.Self(), c.env.Members.IDs()
+		self = c.env.Members.Self()
+		for _, id := range c.env.Members.IDs() {
+			ids = append(ids, int(id))
+		}
 	}
 	id := self
 	if member != "" && member != "self" {
@@ -51,7 +54,7 @@ func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error
 	switch {
 	case id == self:
 		a, err = c.actors(limited)
-	case !slices.Contains(ids, id):
+	case !slices.Contains(ids, int(id)):
 		a = UnknownActors(id, fmt.Sprintf("Server %d is not a member of this ensemble.", id))
 	default:
 		a, err = members.Ask[*Actors](limited, c.env.Members, id, callActors, nil)
@@ -73,7 +76,7 @@ func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error
 // UnknownActors returns the Actors of a member that did not report them. problem is a sentence that explains why.
 func UnknownActors(id messages.ServerID, problem string) *Actors {
 	return &Actors{
-		Member: id, Members: []messages.ServerID{}, Problem: problem, State: Unknown,
+		Member: id, Members: []int{}, Problem: problem, State: Unknown,
 		Nodes: []ActorNode{}, Edges: []ActorEdge{}, Tree: []ActorTree{},
 	}
 }
