@@ -203,7 +203,7 @@ func (w actorWindow) followerDelay(id messages.ServerID) (delay time.Duration, s
 	acks := w.acks(id)
 	delay = acks.mean(time.Millisecond) - w.beforeBroadcast()
 	// A follower whose disk is like the leader's is not the slower part.
-	if !slow(delay, busyDelay, w.share(delay.Microseconds()*acks.count), acks.count) || delay < 2*w.ownLog() {
+	if !slow(delay, slowDelay, w.share(delay.Microseconds()*acks.count), acks.count) || delay < 2*w.ownLog() {
 		return 0, false
 	}
 	return delay, false

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -129,6 +130,11 @@ func (c *Collector) sampleActors() *actorSample {
 	if e, ok := c.env.Ensemble(); ok {
 		s.self, s.leader, s.leading = e.ID, e.Leader, e.LeaderStatus
 	}
+	for i := range s.tree {
+		if a := &s.tree[i]; strings.HasPrefix(a.Kind, wrapperPrefix) { // a background task, which must not be mistaken for a stage
+			a.Kind = "status-" + a.Kind
+		}
+	}
 	s.addActors(s.tree)
 	s.addMetrics(rt.Metrics)
 	list, _ := c.stages()
@@ -240,5 +246,9 @@ func (w actorWindow) busy(id string) float64 {
 	if id == nodeConnection {
 		us = (us + w.last().socketUs - w.first().socketUs) / int64(max(w.last().connLoops, 1))
 	}
-	return w.share(max(us, w.inOneCall(id).Microseconds())) // a turn that started before the inspection is not timed
+	// A turn that started before the inspection is not timed. It can be stuck, or span many fsyncs.
+	if id == nodeSync {
+		us = max(us, w.last().fsync.minus(w.first().fsync).sum)
+	}
+	return w.share(max(us, w.inOneCall(id).Microseconds()))
 }
