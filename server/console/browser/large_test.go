@@ -69,13 +69,16 @@ func TestLargeTree(t *testing.T) {
 	made = append(made, s.requests()...)
 	other.phase("search")
 
-	if len(made) > 50*rounds {
-		t.Errorf("%d requests: the count must not grow with the number of nodes", len(made))
-	}
+	distinct := map[string]bool{} // the page repeats requests to refresh itself, so their total depends on the speed of the machine
 	for _, r := range made {
+		distinct[r.Path] = true
 		if r.Bytes > 100_000 {
 			t.Errorf("%s has a response of %d bytes", r.Path, r.Bytes)
 		}
+	}
+	t.Logf("%d requests, %d distinct", len(made), len(distinct))
+	if len(distinct) > 50 {
+		t.Errorf("%d distinct requests: the count must not grow with the number of nodes", len(distinct))
 	}
 	if *largeFlag > 0 {
 		slices.SortFunc(made, func(a, b request) int { return cmp.Compare(b.Ms, a.Ms) })

@@ -34,7 +34,8 @@ export function Rows({ label, rows, current }) {
     // On a narrow screen the results fill the window.
     if (matchMedia("(max-width: 800px)").matches) list.current?.closest(".card")?.nextElementSibling?.scrollIntoView();
   };
-  const focused = (/** @type {FocusEvent} */ event) => setAt(rows[links().indexOf(/** @type {HTMLAnchorElement} */ (event.target))]?.key ?? "");
+  const focused = (/** @type {FocusEvent} */ event) =>
+    setAt(rows[links().indexOf(/** @type {HTMLAnchorElement} */ (event.target))]?.key ?? "");
 
   useLayoutEffect(() => {
     const row = /** @type {HTMLElement | null | undefined} */ (list.current?.querySelector("[aria-current]"));

@@ -71,7 +71,9 @@ export function Path({ path }) {
   if (path === "/") return "/";
   const names = path.split("/");
   const last = names.length - 1;
-  return names.map((name, i) => name && html`<span class="segment">${i === 1 && !names[0] && "/"}<${Name} name=${name} />${i < last && "/"}</span>`);
+  return names.map(
+    (name, i) => name && html`<span class="segment">${i === 1 && !names[0] && "/"}<${Name} name=${name} />${i < last && "/"}</span>`,
+  );
 }
 
 /** A link to a node. @param {{path: string}} props */

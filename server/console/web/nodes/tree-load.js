@@ -125,8 +125,9 @@ export function useBranch(path, step, round, listed, isListed) {
   const state = useRef(/** @type {{list?: Children, error?: any}} */ ({}));
   const [, setLoads] = useState(0);
   if (isListed) state.current = { list: listed.list, error: listed.error };
+  const undecided = listed.busy && !listed.list && !listed.error; // the first response determines which branch is the listed one
   useEffect(() => {
-    if (isListed) return;
+    if (isListed || undecided) return;
     let refresh = false;
     return poll(async (signal) => {
       const old = state.current.list;
@@ -144,6 +145,6 @@ export function useBranch(path, step, round, listed, isListed) {
       if (state.current.error) return refreshMs;
       return state.current.list?.sorted === 1 ? branchRefreshMs : sortingMs;
     });
-  }, [isListed, step, round]);
+  }, [isListed, undecided, step, round]);
   return state.current;
 }

@@ -11,7 +11,8 @@ const kinds = { ephemeral: "E", container: "C", ttl: "T" };
 /** @param {Child} child */
 export function marksOf(child) {
   const marks = child.kind ? [kinds[child.kind]] : [];
-  if (/\d{10}$/.test(child.name)) marks.push("S");
+  // A Dubbo URL ends with a timestamp, which is not a sequence number.
+  if (/\d{10}$/.test(child.name) && !/(=|%3D)\d{13}$/.test(child.name)) marks.push("S");
   return marks;
 }
 

@@ -121,7 +121,11 @@ function amount(child) {
 /** @param {Child} child */
 function titleOf(child) {
   if (child.denied) return "You do not have permission to read this node.";
-  const facts = [noun(child.children, "child", "children"), bytes(child.size), child.changed ? `changed ${ago(child.changed)}` : "built in"];
+  const facts = [
+    noun(child.children, "child", "children"),
+    bytes(child.size),
+    child.changed ? `changed ${ago(child.changed)}` : "built in",
+  ];
   if (child.owner) facts.push(`owned by session ${child.owner}`);
   return `${visible(child.name)}\n${facts.join(" · ")}`;
 }
