@@ -73,7 +73,8 @@ func TestNamesRequireTheClientsLogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(e.Stop)
-	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), SASL: digestmd5.NewClient(digestmd5.Clients, "ann", "secret")})
+	login := digestmd5.NewClient(digestmd5.Clients, "ann", "secret")
+	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), SASL: login})
 	if err != nil {
 		t.Fatal(err)
 	}

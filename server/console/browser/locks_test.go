@@ -17,7 +17,8 @@ func TestEndOfALocksHolder(t *testing.T) {
 	holder, next := s.connect(), s.connect()
 	s.create(holder, "/locks", "", "/locks/<i>billing", "")
 	for i, c := range []*client.Client{holder, next} {
-		if _, err := c.Create(t.Context(), "/locks/<i>billing/lock-", fmt.Appendf(nil, "<u>worker %d", i+1), client.EphemeralSequential); err != nil {
+		name := fmt.Appendf(nil, "<u>worker %d", i+1)
+		if _, err := c.Create(t.Context(), "/locks/<i>billing/lock-", name, client.EphemeralSequential); err != nil {
 			t.Fatal(err)
 		}
 	}
