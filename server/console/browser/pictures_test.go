@@ -95,6 +95,11 @@ func TestPictures(t *testing.T) {
 	s.see("/orders/")
 	s.picture("member")
 
+	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader()))
+	s.see("Supervision tree")
+	eval[bool](s.tab, `document.querySelector(".supervision").hidden = true`) // the graph is enough for a picture
+	s.picture("pipeline")
+
 	s.visit("/")
 	s.see("3 of 3 voters are in sync")
 	for steps := range 24 { // the charts fill for four minutes

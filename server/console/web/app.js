@@ -14,6 +14,7 @@ import { Locks } from "./pages/locks.js";
 import { MemberPage } from "./pages/member.js";
 import { Nodes } from "./pages/nodes.js";
 import { Overview } from "./pages/overview.js";
+import { Pipeline } from "./pages/pipeline.js";
 import { html, render, useEffect, useState } from "./vendor/preact.js";
 
 /**
@@ -34,6 +35,7 @@ import { html, render, useEffect, useState } from "./vendor/preact.js";
 const pages = {
   overview: { title: "Overview", page: Overview },
   member: { title: "Member", page: MemberPage, unlisted: true },
+  pipeline: { title: "Pipeline", page: Pipeline },
   nodes: { title: "Nodes", page: Nodes, session: true },
   locks: { title: "Locks", page: Locks },
   clients: { title: "Clients", page: Clients },
