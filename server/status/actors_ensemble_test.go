@@ -46,6 +46,7 @@ func nodeOf(a *status.Actors, id string) status.ActorNode {
 // TestActorsOfAStuckStage blocks a stage on the leader before the first request, and asks a follower.
 func TestActorsOfAStuckStage(t *testing.T) {
 	t.Parallel()
+	keys := map[string]string{"syncLimit": "300"} // a pause of the machine must not change the leader
 	var block atomic.Bool
 	entered := make(chan struct{}, 1)
 	gate := stageOf("gate", custom.BeforePrep, func() {
@@ -54,7 +55,7 @@ func TestActorsOfAStuckStage(t *testing.T) {
 			<-t.Context().Done()
 		}
 	})
-	e := embed(t, server.EmbedOptions{Servers: 3, Change: func(_ int, o *server.Options) { o.Stages = []custom.Spec{gate} }})
+	e := embed(t, server.EmbedOptions{Servers: 3, Stages: []custom.Spec{gate}, Keys: keys})
 	c := connect(t, e)
 	block.Store(true)
 	go func() { _, _ = c.Create(t.Context(), "/a", nil, client.Persistent) }() // it never completes
@@ -92,7 +93,8 @@ func (p panicsOnce) Receive(ctx actor.Context) {
 func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	t.Parallel()
 	var armed atomic.Bool
-	e := embed(t, server.EmbedOptions{Change: func(_ int, o *server.Options) {
+	viewer := map[string]string{"admin.viewers": "ip:127.0.0.1"} // otherwise the caller is an admin, who sees all names
+	e := embed(t, server.EmbedOptions{Keys: viewer, Change: func(_ int, o *server.Options) {
 		o.Wrap = func(name string, inner actor.Actor) actor.Actor {
 			if name == "prep" {
 				return panicsOnce{inner, &armed}
