@@ -51,7 +51,7 @@ function Block({ block, marks }) {
 }
 
 const labelPlacement = {
-  above: { y: -5, "text-anchor": "middle" },
+  above: { y: -7, "text-anchor": "middle" },
   left: { x: -6, y: 4, "text-anchor": "end" },
   right: { x: 6, y: 4 },
   along: { y: 3.5, "text-anchor": "middle", transform: "rotate(90)" },
