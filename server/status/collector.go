@@ -103,7 +103,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})
 	if env.Members != nil && env.Board != nil {
-		c.monitorTask = periodic.Start(env.Runtime, periodic.Options{Name: "stage-monitor", Interval: sampleInterval, Run: c.monitorStages})
+		c.monitorTask = periodic.Start(env.Runtime, periodic.Options{Name: "stages-monitor", Interval: sampleInterval, Run: c.monitorStages})
 		c.recorder.copyTask = periodic.Start(env.Runtime, periodic.Options{Name: "chart-copier", Interval: sampleInterval, Run: c.copyRecords})
 	}
 	return c
