@@ -40,7 +40,7 @@ func (b *tab) awaitNumber(scrolled string, line int) {
 // TestLineNumbers checks that numbers stay with their lines after wrapped lines, in small and large values, and that they are not copied.
 func TestLineNumbers(t *testing.T) {
 	s, c := writer(t)
-	for _, lines := range []int{40, 3000} {
+	for _, lines := range []int{300, 3000} {
 		path, text := fmt.Sprintf("/lines-%d", lines), numberedText(lines)
 		s.create(c, path, text)
 		s.visit("/console/nodes?path=" + path)

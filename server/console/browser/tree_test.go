@@ -33,13 +33,14 @@ func (b *tab) expand(path string) {
 	b.await(fmt.Sprintf(`(row => !!row && (row.querySelector(".expander").click(), true))(%s)`, treeRow(path)))
 }
 
-// TestTreeExpands checks that the tree opens along the path in the URL, loads other branches on request, and follows the ARIA key bindings.
+// TestTreeExpands checks that the tree opens along the path in the URL, loads other branches on request, and follows the ARIA keys.
 func TestTreeExpands(t *testing.T) {
 	s := open(t, server.EmbedOptions{})
 	s.create(s.connect(), "/app", "", "/app/eu", "", "/app/eu/limits", "400", "/other", "", "/other/one", "")
 	s.visit("/console/nodes?path=/app/eu/limits")
 	s.await(treeRow("/other") + `?.ariaExpanded === "false"`)
-	s.await(fmt.Sprintf(`(row => row?.ariaSelected === "true" && row.ariaLevel === "4" && row.ariaExpanded === null && row.tabIndex === 0)(%s)`,
+	s.await(fmt.Sprintf(`(row => row?.ariaSelected === "true" && row.ariaLevel === "4"
+		&& row.ariaExpanded === null && row.tabIndex === 0)(%s)`,
 		treeRow("/app/eu/limits")))
 	if eval[bool](s.tab, `performance.getEntriesByType("resource").some(one => one.name.includes("%2Fother"))`) {
 		t.Error("the children of a collapsed node were loaded")

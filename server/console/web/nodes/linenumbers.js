@@ -4,6 +4,8 @@
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from "../vendor/preact.js";
 
 const maxBlockLines = 200;
+/** The editor does not wrap a text with more characters. All its lines then have one height, so its copy needs no complete layout. */
+const maxWrapped = 100_000;
 
 /** @param {string} text */
 function newlines(text) {
@@ -80,7 +82,7 @@ function Block({ text, line, continued, first, drawing, numbered }) {
     return () => observer.disconnect();
   }, [near]);
   return useMemo(
-    () => html`<div class="lines lazy" ref=${box} style=${{ "--rows": String(Math.max(newlines(text), Math.ceil(text.length / 100))) }}>
+    () => html`<div class="lines lazy" ref=${box} style=${{ "--lines": String(newlines(text)), "--length": String(text.length) }}>
       ${near && numbered ? numbering(drawing(), line, continued)(text) : drawing()(text)}
     </div>`,
     [text, line, continued, near, numbered],
@@ -98,7 +100,7 @@ export function NumberedField({ value, field, ...rest }) {
     if (copy.current && field.current) copy.current.scrollTop = field.current.scrollTop;
   };
   useLayoutEffect(align, [value]);
-  return html`<div class="numbered-field" style=${marginFor(value)}>
+  return html`<div class=${value.length > maxWrapped ? "numbered-field unwrapped" : "numbered-field"} style=${marginFor(value)}>
     <textarea ref=${field} value=${value} onScroll=${align} ...${rest}></textarea>
     <div class="text-copy" ref=${copy} aria-hidden="true">
       <${Blocks} text=${`${value}\n`} maxLength=${Number.POSITIVE_INFINITY} drawing=${() => String} />
