@@ -21,6 +21,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -38,9 +39,13 @@ func TestPictures(t *testing.T) {
 	if !*picturesFlag {
 		t.Skip("pass -pictures to regenerate the manual's screenshots")
 	}
+	gate := newSlowGate()
 	s := open(t, server.EmbedOptions{
-		Servers: 3, Change: func(_ int, o *server.Options) { o.FS.(*disk.MemFS).Capacity = 200e9 },
-		Keys: map[string]string{"console.write": "true", "console.name": "orders-prod", "tickTime": "2000"},
+		Servers: 3, Stages: []custom.Spec{stageCalling("schema-check", custom.BeforePrep, gate.pass)},
+		Change: func(_ int, o *server.Options) {
+			o.FS.(*disk.MemFS).Capacity, o.RecentLog = 200e9, func() []byte { return nil }
+		},
+		Keys: map[string]string{"console.write": "true", "console.name": "orders-prod", "tickTime": "2000", "dataDir": "/var/lib/troupe"},
 	})
 	c := s.connect()
 	s.create(c, "/billing", "", "/orders", "", "/search", "", "/orders/config", "", "/orders/config/limits", limits,
@@ -91,21 +96,28 @@ func TestPictures(t *testing.T) {
 	s.see("127.0.0.1")
 	s.picture("clients")
 
-	s.visit("/console/member?id=1")
-	s.see("/orders/")
-	s.picture("member")
+	s.monitoringPictures(gate)
+}
 
-	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader()))
-	s.see("Supervision tree")
-	eval[bool](s.tab, `document.querySelector(".supervision").hidden = true`) // the graph is enough for a picture
-	s.picture("pipeline")
-
+// monitoringPictures takes the screenshots that need a history. The gate slows a stage down for the last one.
+func (s *site) monitoringPictures(gate *slowGate) {
 	s.visit("/")
 	s.see("3 of 3 voters are in sync")
 	for steps := range 24 { // the charts fill for four minutes
 		s.awaitCharts(fmt.Sprintf("charts.steps > %d", steps))
 	}
 	s.picture("overview")
+
+	s.visit("/console/member?id=1")
+	s.see("/orders/")
+	s.see("Events")
+	s.picture("member")
+
+	gate.engaged.Store(true)
+	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader()))
+	s.seeIn(".pipeline-diagnosis", "schema-check")
+	eval[bool](s.tab, `document.querySelector(".supervision").hidden = true`) // the graph is enough for a picture
+	s.picture("pipeline")
 }
 
 const (
