@@ -69,7 +69,7 @@ func askRandomWrite(r *rand.Rand, c *client, m *writeModel) frameIn {
 	for !single && r.IntN(4) > 0 {
 		ahead := *m // the state after the operations so far, so that a checkStat can match it
 		ahead.nodes = maps.Clone(m.nodes)
-		ahead.request(ops)
+		_, _ = ahead.request(ops)
 		ops = append(ops, randomWrite(r, &ahead))
 	}
 	results, code := m.request(ops)

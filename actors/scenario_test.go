@@ -93,7 +93,7 @@ func (s *scene) ask(t *testing.T, c *client, words []string) {
 		case "flags":
 			fmt.Sscan(value, &create.Flags)
 		case "limit":
-			fmt.Sscan(value, &removal.Limit)
+			_, _ = fmt.Sscan(value, &removal.Limit)
 		case "watch":
 			watch = true
 		default:

@@ -114,7 +114,7 @@ func TestKeeperWritesRejectBadRequests(t *testing.T) {
 	if rejection == nil || rejection.Err != messages.ErrEphemeralOnLocalSession {
 		t.Errorf("an ephemeral node of a local session: %+v", rejection)
 	}
-	d.code(messages.OpCloseSession, nil)
+	_ = d.code(messages.OpCloseSession, nil)
 	for _, op := range keeperWrites("/missing") {
 		d.want(messages.ErrSessionExpired, op)
 	}

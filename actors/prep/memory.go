@@ -117,7 +117,7 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	p.memory.applied(t.LastZxid()) // the tree can be ahead of the last call of Applied
 	used, reserve := t.MemorySize()+p.memory.unapplied, limit/reserveShare
 	excess := used + g.total() - limit
-	allowed := false
+	var allowed bool
 	switch {
 	case limit == 0:
 		allowed = true

@@ -53,7 +53,7 @@ func TestMemoryLimitCountsEachProposalOnce(t *testing.T) {
 		t.Errorf("the tree takes %d bytes with a limit of %d", size, testMemoryLimit)
 	}
 	for i := range 10 {
-		d.delete(fmt.Sprintf("/n%03d", i), -1)
+		_ = d.delete(fmt.Sprintf("/n%03d", i), -1)
 	}
 	// The tree applies the deletes before prep is notified.
 	applyUnnoticed(d)
@@ -151,7 +151,7 @@ func TestReserveForEphemeralsIsBounded(t *testing.T) {
 	if size := d.tree.MemorySize(); containers == 0 || ephemerals == 0 || size > testMemoryLimit*106/100 {
 		t.Errorf("%d containers and %d ephemerals, %d bytes", containers, ephemerals, size)
 	}
-	d.code(messages.OpCloseSession, nil)
+	_ = d.code(messages.OpCloseSession, nil)
 	d.apply()
 	d.openSession(kitSession)
 	*limit /= 2

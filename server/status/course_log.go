@@ -28,7 +28,7 @@ type record struct {
 
 // loadSample describes the interval that ends at the time of its record.
 type loadSample struct {
-	// Values holds the measurements by their names in Charts. A measurement that does not exist, such as the latency of no requests, is absent.
+	// Values holds the measurements by their names in Charts. An undefined one, such as the latency of no requests, is absent.
 	Values map[string]float64 `json:"values"`
 	// Lag is the highest number of transactions that each member was missing. The leader measures it for the connected members.
 	Lag map[messages.ServerID]int64 `json:"lag,omitempty"`

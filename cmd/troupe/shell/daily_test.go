@@ -101,7 +101,7 @@ func TestConveniencesApplyOnlyOnTerminal(t *testing.T) {
 		step{"create /app/new/x/y", "Node does not exist: /app/new/x/y\n  the parent /app/new does not exist; create -p .*"},
 		step{"gte /app", `Command not found gte - did you mean get\?`},
 		step{"lock /app", `Command not found lock - run "troupe lock .*`},
-		step{"find /app -nmae a", `Unrecognized option.*did you mean -name\?`},
+		step{"find /app -namee a", `Unrecognized option.*did you mean -name\?`},
 		step{"deleteall /app", ".*Deleted 3 nodes.\n.*undelete /app"},
 	)
 }
