@@ -42,9 +42,9 @@ func TestLostVolumeDuringOutage(t *testing.T) {
 	r.settle(3)
 
 	r.withhold("zk-troupe-1", "zk-troupe-2")
-	r.kubectl("delete", "pod", "zk-troupe-1")
+	r.remove("pod/zk-troupe-1")
 	r.refuses("replicaCount=2", "zk-troupe-scale-down") // only pod 0 would be running, which is not a quorum of two
-	r.kubectl("delete", "pod", "zk-troupe-2")
+	r.remove("pod/zk-troupe-2")
 	r.loseVolumes("zk-troupe-0", "data")
 	await(t, "pod 0 to wait for the others", func() error {
 		for _, p := range r.members() {

@@ -176,9 +176,26 @@ func (r *release) checkWrites(p *runningPod) error {
 func (r *release) loseVolumes(pod string, volumes ...string) {
 	r.t.Helper()
 	r.t.Log("losing the volumes of", pod)
-	objects := []string{"delete"}
+	var objects []string
 	for _, v := range volumes {
 		objects = append(objects, "pvc/"+v+"-"+pod)
 	}
-	r.kubectl(append(objects, "pod/"+pod)...)
+	r.remove(append(objects, "pod/"+pod)...)
+}
+
+// remove deletes pods and volume claims, and waits until their UIDs are gone. The wait in kubectl can hang when the StatefulSet has
+// already created a new object with the same name.
+func (r *release) remove(objects ...string) {
+	r.t.Helper()
+	uids := func(objects ...string) []string {
+		return strings.Fields(r.kubectl(append([]string{"get", "--no-headers", "-o", "custom-columns=UID:.metadata.uid"}, objects...)...))
+	}
+	old := uids(objects...)
+	r.kubectl(append([]string{"delete", "--wait=false"}, objects...)...)
+	await(r.t, "the deletion of "+strings.Join(objects, ", "), func() error {
+		if slices.ContainsFunc(uids("pods,pvc"), func(uid string) bool { return slices.Contains(old, uid) }) {
+			return errors.New("one of them still exists")
+		}
+		return nil
+	})
 }
