@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, sim, chaos, kill]
+        step: [fuzz, sim, chaos, kill, mutation]
     env:
       CI_KEEP: 1
       CI_TIMEOUT: 10000
