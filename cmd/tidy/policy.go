@@ -72,7 +72,8 @@ var (
 	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/readahead", "actors/security/tlsconfig",
 		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
-		"persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest", "server/client/clienttest")
+		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
+		"server/client/clienttest")
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.
@@ -136,6 +137,7 @@ func DefaultPolicy() *Policy {
 			{"new-package", "server/restore/preview", "its types are part of the restore reports, which cmd prints"},
 			{"new-package", "server/client/clienttest", "users test their programs with it"},
 			{"new-package", "server/client/recipes", "Go programs import its locks, elections and other recipes"},
+			{"new-package", "cluster/guarantees", "the simulation and the chaos tests in server share its checkers"},
 			{"new-package", "server/userfile", "bench and cmd need it too"},
 			{"new-package", "server/serveargs", "server.Main and cmd share the arguments of serve"},
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
