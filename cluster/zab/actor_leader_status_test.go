@@ -24,8 +24,8 @@ func TestLeaderReportsStatusBeforeAMemberServes(t *testing.T) {
 		"the leader": {To: ToPeer, Msg: &LeaderActive{}},
 		"a learner":  {To: ToLearner, Server: 2, Msg: &LearnerReady{}},
 	} {
-		term, status := newTerm(t, 3, 0, 0, 0), &lastStatus{}
-		term.establish()
+		term, status := newTerm(t), &lastStatus{}
+		term.establish(2)
 		env := &Environment{Runtime: engine.NewRuntime(engine.World{Clock: actortest.NewClock()}), Status: status}
 		leader := &leaderActor{env: env, core: term.l, links: &stage.Links{}}
 		leader.deliver(&manualContext{}, send)

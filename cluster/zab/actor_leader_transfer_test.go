@@ -41,7 +41,7 @@ func TestDrainWaitsForEveryLearner(t *testing.T) {
 	}
 	fast, slow := handler(2, "fast"), handler(3, "slow")
 	leader := &manualContext{self: actor.NewPID("", "leader"), actor: &leaderActor{
-		env: env, core: newTerm(t, 3, 0, 0, 0).l, handlers: map[messages.ServerID]*actor.PID{2: fast.self, 3: slow.self},
+		env: env, core: newTerm(t).l, handlers: map[messages.ServerID]*actor.PID{2: fast.self, 3: slow.self},
 	}}
 	fast.deliver(link.Down{}, Drain{})
 	leader.deliver(Drain{})

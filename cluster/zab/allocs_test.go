@@ -27,8 +27,8 @@ type proposalRun struct {
 }
 
 func newProposalRun(t testing.TB) *proposalRun {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish() // with learner 2
+	r := newTerm(t)
+	r.establish(2)
 	epoch := r.l.Epoch()
 	learner := NewLearner(2, 0, 0, 0)
 	if _, err := learner.LeaderInfo(epoch); err != nil {

@@ -13,27 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 )
 
-// A learner in this leader's own epoch has transactions that the leader never proposed, so either the learner or the leader started
-// that epoch without its data. A leader that has no transactions at all steps down in favor of the learner.
-func TestLeaderNoticesItsEpochTwice(t *testing.T) {
-	for _, proposed := range []int{0, 2} {
-		r := newTerm(t, 3, 0, 0, 0)
-		r.establish()
-		if proposed > 0 {
-			r.propose(1, proposed)
-		}
-		r.info(3, 1)
-		r.l.Flush()
-		r.l.EpochAck(3, &messages.EpochAck{CurrentEpoch: 1, Last: messages.MakeZxid(1, 40)}, r.now)
-		if proposed > 0 {
-			r.expect("3: DropLearner")
-		}
-		if reason, ended := r.l.Ended(); ended != (proposed == 0) || ended && !strings.Contains(reason, "different data") {
-			t.Errorf("with %d proposals: ended %v, %q", proposed, ended, reason)
-		}
-	}
-}
-
 // A learner compares the leader's transaction with its own transaction of the same zxid. If it has none, there is nothing to compare.
 func TestLearnerComparesHistories(t *testing.T) {
 	store, err := persistence.OpenStore(persistence.StoreOptions{FS: disk.NewMemFS(), DataDir: "/data", NewDatabaseID: 1})

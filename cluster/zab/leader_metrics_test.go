@@ -8,8 +8,8 @@ import (
 
 // An acknowledgment is measured for each transaction that it covers for the first time, including those that are already committed.
 func TestNewlyAckedTransactions(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
+	r := newTerm(t)
+	r.establish(2)
 	r.propose(1, 4)
 	first := r.l.proposed - 3
 	count := func(server messages.ServerID, upTo messages.Zxid) (n int) {

@@ -2,7 +2,7 @@ package zab
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
@@ -10,106 +10,130 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// term drives a leader's core of server 1 in an ensemble of so many voters.
+// term drives the Leader of server 1. The scenarios in testdata/leader are built on it.
 type term struct {
-	t         testing.TB
-	l         *Leader
-	now       int64
-	followers bool // what it tells prep about its followers is listed too
+	t   testing.TB
+	l   *Leader
+	now int64
 }
 
-func newTerm(t testing.TB, voters int, accepted, current uint32, last messages.Zxid) *term {
-	var ids []messages.ServerID
-	for i := 1; i <= voters; i++ {
-		ids = append(ids, messages.ServerID(i))
+var testLimits = Limits{Tick: 1000, InitLimit: 10_000, SyncLimit: 5000, EpochWait: 2000, Window: 500, WindowBytes: 1 << 20}
+
+// newTerm starts the first term of an ensemble of three voters.
+func newTerm(t testing.TB) *term {
+	return newTermOf(t, testLimits, leaderMembers(t, membership(0, 1, 2, 3), messages.Membership{}), 0, 0, 0)
+}
+
+func newTermOf(t testing.TB, limits Limits, m LeaderMembers, accepted, current uint32, last messages.Zxid) *term {
+	const now = 1_000_000 // far from 0, so that a time that was never set shows as a timeout
+	return &term{t: t, now: now, l: NewLeader(1, limits, m, accepted, current, last, now)}
+}
+
+func member(id messages.ServerID) messages.Member {
+	return messages.Member{ID: id, Addresses: []messages.MemberAddress{{Host: fmt.Sprintf("s%d", id), QuorumPort: 1, ElectionPort: 2}}}
+}
+
+func membership(version messages.Zxid, voters ...messages.ServerID) messages.Membership {
+	m := messages.Membership{Version: version}
+	for _, id := range slices.Sorted(slices.Values(voters)) {
+		m.Members = append(m.Members, member(id))
 	}
-	return newTermOf(t, LeaderMembers{Rules: []quorum.Rule{quorum.NewMajority(ids)}}, accepted, current, last)
+	return m
 }
 
-func newTermOf(t testing.TB, m LeaderMembers, accepted, current uint32, last messages.Zxid) *term {
-	o := Limits{Tick: 1000, InitLimit: 10_000, SyncLimit: 5000, EpochWait: 2000, Window: 500, WindowBytes: 1 << 20,
-		LastCounter: lastCounter}
-	r := &term{t: t, now: 1}
-	r.l = NewLeader(1, o, m, accepted, current, last, r.now)
-	return r
-}
-
-// said lists what the core wants to send, in words.
-func (r *term) said() string {
-	var lines []string
-	for _, s := range r.l.Flush() {
-		if _, ok := s.Msg.(*messages.Followers); ok && !r.followers {
+func leaderMembers(t testing.TB, current, proposed messages.Membership) LeaderMembers {
+	t.Helper()
+	m := LeaderMembers{Current: current, Proposed: proposed}
+	for _, members := range []messages.Membership{current, proposed} {
+		if len(members.Members) == 0 {
 			continue
 		}
-		to := [...]string{fmt.Sprintf("%d", s.Server), "commit", "peer", "prep"}[s.To]
-		text := typeName(s.Msg)
-		switch m := s.Msg.(type) {
-		case *messages.Commit:
-			text += " " + m.Zxid.String()
-		case *messages.Committed:
-			text += fmt.Sprintf(" %d", len(m.Items))
-		case *messages.LeaderInfo:
-			text += fmt.Sprintf(" %d", m.Epoch)
-		case *SaveEpoch:
-			text += fmt.Sprintf(" %s %d", m.File, m.Epoch)
-		case *SaveMembers:
-			text += " " + strings.TrimPrefix(m.Members.Version.String(), "0x")
-		case *MembersCommitted:
-			text += " " + strings.TrimPrefix(m.Members.Version.String(), "0x")
-		case *messages.Followers:
-			text += fmt.Sprintf(" %v", m.Servers)
-		case *SyncSlot:
-			if m.Granted {
-				text += " now"
-			}
-		case *BeginSync:
-			text += fmt.Sprintf(" to %v, %d outstanding", m.Committed, len(m.Outstanding))
+		rule, err := quorum.RuleOf(members)
+		if err != nil {
+			t.Fatal(err)
 		}
-		lines = append(lines, to+": "+text)
+		m.Rules = append(m.Rules, rule)
 	}
-	return strings.Join(lines, "\n")
+	return m
 }
 
-// typeName is the name of a message's type without its package.
-func typeName(msg any) string {
-	name := fmt.Sprintf("%T", msg)
-	return name[strings.LastIndexByte(name, '.')+1:]
+// testLearner is the information that a learner presents when it connects.
+type testLearner struct {
+	messages.LearnerInfo
+	credentials *messages.Credentials
+	features    messages.Features
 }
 
-func (r *term) expect(want ...string) {
+// connect makes the calls that leaderActor makes for a new link and its first message.
+func (r *term) connect(learners ...testLearner) {
+	for _, x := range learners {
+		r.l.introduce(x.Server, x.credentials)
+		r.l.features.announced[x.Server] = x.features != 0
+		r.l.LearnerInfo(&x.LearnerInfo, r.now)
+	}
+}
+
+// join connects learners with empty histories and replies to the leader's messages until it sends no more. All epochs and rosters are
+// stored. The learners acknowledge the leader's history only if complete is true.
+func (r *term) join(complete bool, learners ...testLearner) {
+	r.connect(learners...)
+	if r.l.phase == leaderPromises { // the request may have been flushed already
+		r.l.EpochSaved(&EpochSaved{File: persistence.AcceptedEpochFile, Epoch: r.l.Epoch()}, r.now)
+	}
+	for sends := r.l.Flush(); len(sends) > 0; sends = r.l.Flush() {
+		for _, s := range sends {
+			i := slices.IndexFunc(learners, func(x testLearner) bool { return x.Server == s.Server })
+			switch m := s.Msg.(type) {
+			case *SaveEpoch:
+				r.l.EpochSaved(&EpochSaved{File: m.File, Epoch: m.Epoch}, r.now)
+			case *SaveRoster:
+				r.l.rosterSaved(r.l.self, &messages.RosterAck{Serial: m.Update.Serial}, r.now)
+			case *messages.RosterUpdate:
+				r.l.rosterSaved(s.Server, &messages.RosterAck{Serial: m.Serial}, r.now)
+			case *messages.LeaderInfo:
+				if i >= 0 {
+					r.l.featuresReported(s.Server, &messages.MemberFeatures{Own: learners[i].features})
+					r.l.EpochAck(s.Server, &messages.EpochAck{Fresh: true}, r.now)
+				}
+			case *BeginSync:
+				if i >= 0 && complete {
+					r.l.NewLeaderAck(s.Server, &messages.NewLeaderAck{Epoch: m.Epoch}, r.now)
+				}
+			}
+		}
+	}
+}
+
+// establish brings the leader to the broadcast phase with the given followers.
+func (r *term) establish(followers ...messages.ServerID) {
 	r.t.Helper()
-	if got := r.said(); got != strings.Join(want, "\n") {
-		r.t.Fatalf("said\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+	var learners []testLearner
+	for _, id := range followers {
+		learners = append(learners, testLearner{LearnerInfo: messages.LearnerInfo{Server: id}})
+	}
+	if r.join(true, learners...); !r.l.Active() {
+		r.t.Fatalf("the leader is not established with the followers %v", followers)
 	}
 }
 
-func (r *term) info(server messages.ServerID, accepted uint32) {
-	r.l.LearnerInfo(&messages.LearnerInfo{Server: server, AcceptedEpoch: accepted}, r.now)
+// tick advances the time and makes the calls that leaderActor makes for its timer.
+func (r *term) tick(ms int64) {
+	r.now += ms
+	r.l.Tick(r.now)
+	r.l.compareDigests(r.now)
+	r.l.maintainFeatures()
 }
 
-func (r *term) promise(server messages.ServerID, current uint32, last messages.Zxid) {
-	r.l.EpochAck(server, &messages.EpochAck{Fresh: true, CurrentEpoch: current, Last: last}, r.now)
+func (r *term) nextZxid() messages.Zxid {
+	return max(r.l.proposed, messages.MakeZxid(r.l.Epoch(), 0)) + 1
 }
 
-func (r *term) saved(file string) {
-	r.l.EpochSaved(&EpochSaved{File: file, Epoch: r.l.Epoch()}, r.now)
-}
+func (r *term) propose(from, to int) { r.l.Propose(proposals(r.l.Epoch(), from, to), r.now) }
 
-// establish brings a leader of three to the broadcast with server 2.
-func (r *term) establish() {
-	r.info(2, 0)
-	r.saved(persistence.AcceptedEpochFile)
-	r.promise(2, 0, 0)
-	r.saved(persistence.CurrentEpochFile)
-	r.l.NewLeaderAck(2, &messages.NewLeaderAck{Epoch: r.l.Epoch()}, r.now)
-	if !r.l.Active() {
-		r.t.Fatal("not established")
-	}
-	r.l.Flush()
-}
-
-func (r *term) propose(from, to int) {
-	r.l.Propose(proposals(r.l.Epoch(), from, to), r.now)
+// reconfigure proposes a membership as the next transaction.
+func (r *term) reconfigure(m messages.Membership) {
+	header := messages.TxnHeader{Zxid: r.nextZxid(), Op: messages.OpReconfig}
+	r.l.Propose([]messages.Proposal{{Header: header, Encoded: []byte{1}, Body: messages.ReconfigTxn(m)}}, r.now)
 }
 
 func proposals(epoch uint32, from, to int) (items []messages.Proposal) {
@@ -119,239 +143,24 @@ func proposals(epoch uint32, from, to int) (items []messages.Proposal) {
 	return items
 }
 
-func (r *term) ack(server messages.ServerID, counter uint32) {
-	r.l.Ack(&messages.Ack{Server: server, Zxid: messages.MakeZxid(r.l.Epoch(), counter)}, r.now)
-}
-
-// An empty start: each step waits until the one before it is durable.
-func TestLeaderBecomesEstablished(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.expect()
-	r.info(2, 4)
-	r.expect("peer: SaveEpoch acceptedEpoch 5")
-	r.saved(persistence.AcceptedEpochFile)
-	r.expect("2: LeaderInfo 5")
-	r.promise(2, 0, 0)
-	r.expect("peer: SaveEpoch currentEpoch 5")
-	r.info(3, 0)
-	r.expect("3: LeaderInfo 5")
-	r.saved(persistence.CurrentEpochFile)
-	r.expect("2: BeginSync to 0x0, 0 outstanding")
-	r.l.NewLeaderAck(2, &messages.NewLeaderAck{Epoch: 5}, r.now)
-	r.expect("peer: LeaderActive", "2: LearnerReady")
-	r.promise(3, 0, 0)
-	r.expect("3: BeginSync to 0x0, 0 outstanding")
-	r.l.NewLeaderAck(3, &messages.NewLeaderAck{Epoch: 5}, r.now)
-	r.expect("3: LearnerReady")
-}
-
-// A member of the quorum has a newer history: whoever has that must lead (ZOOKEEPER-335).
-func TestLeaderAbdicatesBeforeANewerHistory(t *testing.T) {
-	for name, last := range map[string]struct {
-		current uint32
-		last    messages.Zxid
+// The counter never overflows into the epoch (ZOOKEEPER-1277). The scenario epoch_exhaustion lowers the limit; this test uses the real one.
+func TestEpochEndsBeforeTheCounterOverflows(t *testing.T) {
+	for _, c := range []struct {
+		counter         uint32
+		transfers, ends bool
 	}{
-		"by a transaction": {1, messages.MakeZxid(1, 6)},
-		"by an epoch":      {2, messages.MakeZxid(1, 1)},
+		{lastCounter - 1, false, false},
+		{lastCounter, true, false},
+		{lastCounter + counterMargin - 1, true, false},
+		{lastCounter + counterMargin, false, true},
 	} {
-		r := newTerm(t, 3, 2, 1, messages.MakeZxid(1, 5))
-		r.info(2, 2)
-		r.saved(persistence.AcceptedEpochFile)
-		r.promise(2, last.current, last.last)
-		if reason, ended := r.l.Ended(); !ended || !strings.Contains(reason, "newer history") {
-			t.Errorf("%s: %q", name, reason)
+		r := newTerm(t)
+		r.establish(2, 3)
+		r.l.proposed = messages.MakeZxid(1, c.counter-1)
+		r.l.Propose([]messages.Proposal{{Header: messages.TxnHeader{Zxid: r.nextZxid()}}}, r.now)
+		if _, ended := r.l.Ended(); ended != c.ends || (r.l.transfer.to == 1) != c.transfers {
+			t.Errorf("at counter %#x: ended is %v, and the successor is %d", c.counter, ended, r.l.transfer.to)
 		}
-	}
-}
-
-// A promise that was given to somebody else before doesn't count again, so two leaders can't share an epoch.
-func TestOldPromisesDoNotCount(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.info(2, 0)
-	r.saved(persistence.AcceptedEpochFile)
-	r.l.Flush()
-	r.l.EpochAck(2, &messages.EpochAck{Fresh: false}, r.now)
-	r.expect()
-}
-
-// A transaction is committed when a quorum has it on disk, this server's own disk only after its own fsync.
-func TestCommitNeedsAQuorumOnDisk(t *testing.T) {
-	r := newTerm(t, 5, 0, 0, 0)
-	r.info(2, 0)
-	r.info(3, 0)
-	r.saved(persistence.AcceptedEpochFile)
-	r.promise(2, 0, 0)
-	r.promise(3, 0, 0)
-	r.saved(persistence.CurrentEpochFile)
-	r.l.NewLeaderAck(2, &messages.NewLeaderAck{Epoch: 1}, r.now)
-	r.l.NewLeaderAck(3, &messages.NewLeaderAck{Epoch: 1}, r.now)
-	r.l.Flush()
-	r.propose(1, 3)
-	r.expect("2: Propose", "3: Propose")
-	r.ack(2, 3)
-	r.ack(3, 2)
-	r.expect()
-	r.ack(1, 1)
-	r.expect("commit: Committed 1", "2: Commit 0x100000001", "3: Commit 0x100000001")
-	r.ack(1, 3)
-	r.expect("commit: Committed 1", "2: Commit 0x100000002", "3: Commit 0x100000002")
-	r.ack(3, 3)
-	r.expect("commit: Committed 1", "2: Commit 0x100000003", "3: Commit 0x100000003")
-}
-
-// What is proposed while a learner is being synchronised reaches it, once: its history ends where its broadcast begins
-// (ZOOKEEPER-962).
-func TestSyncPointAndBroadcastMeet(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
-	r.propose(1, 2)
-	r.ack(1, 2)
-	r.ack(2, 1)
-	r.l.Flush()
-	r.info(3, 0)
-	r.promise(3, 0, 0)
-	r.expect("3: LeaderInfo 1", "3: BeginSync to 0x100000001, 1 outstanding")
-	r.propose(3, 3)
-	r.expect("2: Propose", "3: Propose")
-	r.ack(2, 2)
-	r.expect("commit: Committed 1", "2: Commit 0x100000002", "3: Commit 0x100000002")
-	// Its acknowledgement counts when it is up, not before.
-	r.ack(3, 3)
-	r.ack(1, 3)
-	r.expect()
-	r.l.NewLeaderAck(3, &messages.NewLeaderAck{Epoch: 1}, r.now)
-	r.ack(3, 3)
-	r.expect("3: LearnerReady", "commit: Committed 1", "2: Commit 0x100000003", "3: Commit 0x100000003")
-}
-
-// A sync is answered by a heartbeat that began after it, not by one that was under way.
-func TestSyncNeedsAProofOfItsOwn(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
-	r.l.Syncs(&messages.SyncRequests{Items: []messages.SyncRequest{{Ticket: 7}}}, r.now)
-	r.expect("2: Ping")
-	r.l.Syncs(&messages.SyncRequests{Items: []messages.SyncRequest{{Ticket: 8, Server: 2}}}, r.now)
-	r.expect()
-	r.l.Pong(&messages.Pong{Server: 2, Beat: 1}, r.now)
-	r.expect("commit: Completions", "2: Ping")
-	r.l.Pong(&messages.Pong{Server: 2, Beat: 1}, r.now)
-	r.expect()
-	r.l.Pong(&messages.Pong{Server: 2, Beat: 2}, r.now)
-	r.expect("2: RemoteCompletions")
-}
-
-// Fresh reads need what is committed when they come, not what is only proposed, and share a round.
-func TestLinearizableReadsShareARoundAndWaitForNoProposal(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
-	r.propose(1, 2)
-	r.ack(1, 2)
-	r.ack(2, 1)
-	r.l.Flush()
-	first := []messages.SyncRequest{{Server: 2, Ticket: 1}, {Ticket: 2}}
-	r.l.Syncs(&messages.SyncRequests{Items: first}, r.now)
-	for ticket := range messages.RequestID(100) {
-		r.l.Syncs(&messages.SyncRequests{Items: []messages.SyncRequest{{Server: 2, Ticket: 10 + ticket}}}, r.now)
-	}
-	r.expect("2: Ping")
-	if first[0].After != 0 {
-		t.Error("a message was changed after it had been sent")
-	}
-	r.l.Pong(&messages.Pong{Server: 2, Beat: 1}, r.now)
-	r.expect("commit: Completions", "2: RemoteCompletions", "2: Ping")
-	r.l.Pong(&messages.Pong{Server: 2, Beat: 2}, r.now)
-	words := r.l.Flush()
-	if len(words) != 1 {
-		t.Fatalf("a hundred reads are answered with %d messages", len(words))
-	}
-	items := words[0].Msg.(*messages.RemoteCompletions).Items
-	if committed := messages.MakeZxid(1, 1); len(items) != 100 || items[0].After != committed || items[99].Ticket != 109 {
-		t.Errorf("%d answers, the first %+v", len(items), items[0])
-	}
-}
-
-// A leader that hears no quorum steps down: after syncLimit of silence, or a moment after the links have broken.
-func TestLeaderStepsDownWithoutAQuorum(t *testing.T) {
-	silent := newTerm(t, 3, 0, 0, 0)
-	silent.establish()
-	for silent.now = 100; silent.now < 5000; silent.now += 100 {
-		silent.l.Tick(silent.now)
-		if _, ended := silent.l.Ended(); ended {
-			t.Fatalf("ended at %d ms", silent.now)
-		}
-	}
-	silent.l.Tick(5100)
-	if _, ended := silent.l.Ended(); !ended {
-		t.Error("a silent quorum")
-	}
-	broken := newTerm(t, 3, 0, 0, 0)
-	broken.establish()
-	broken.l.LearnerGone(2)
-	broken.l.Tick(100)
-	if _, ended := broken.l.Ended(); ended {
-		t.Error("a link had no time to come back")
-	}
-	broken.l.Tick(100 + quorumGrace)
-	if _, ended := broken.l.Ended(); !ended {
-		t.Error("broken links")
-	}
-}
-
-// What this server's own pipeline still says when the leader has ended is of no account.
-func TestAcksBehindTheEndAreIgnored(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
-	r.l.LearnerGone(2)
-	r.l.Tick(100)
-	r.l.Tick(100 + quorumGrace)
-	r.propose(1, 2)
-	r.ack(1, 2)
-	if _, ended := r.l.Ended(); !ended {
-		t.Error("the leader goes on")
-	}
-}
-
-// A voter that has promised a later epoch can't follow: the leader makes room for an election that it can join.
-func TestLaterPromiseEndsTheLeader(t *testing.T) {
-	r := newTerm(t, 3, 0, 0, 0)
-	r.establish()
-	r.info(3, 9)
-	if _, ended := r.l.Ended(); !ended {
-		t.Error("server 3 can never come back")
-	}
-}
-
-// The counter never runs into the epoch (ZOOKEEPER-1277): the leader transfers its leadership to itself, and if that fails it ends.
-func TestEpochEndsBeforeTheCounterDoes(t *testing.T) {
-	r := newTerm(t, 1, 0, 0, 0)
-	r.saved(persistence.AcceptedEpochFile)
-	r.saved(persistence.CurrentEpochFile)
-	r.l.Flush()
-	jump := func(counter uint32) {
-		r.l.proposed = messages.MakeZxid(1, counter-1)
-		r.l.Propose([]messages.Proposal{{Header: messages.TxnHeader{Zxid: messages.MakeZxid(1, counter)}}}, r.now)
-	}
-	jump(lastCounter)
-	r.expect("prep: prepOrder")
-	jump(lastCounter + 1)
-	r.expect()
-	jump(lastCounter + counterMargin)
-	if _, ended := r.l.Ended(); !ended {
-		t.Error("the leader goes on")
-	}
-}
-
-// What a quorum needs of this server's disk stays in memory until it is on that disk.
-func TestWindowKeepsWhatIsNotDurable(t *testing.T) {
-	h := history{}
-	h.add(proposals(1, 1, 10))
-	h.trim(3, 1<<20, messages.MakeZxid(1, 5))
-	if len(h.items) != 5 || h.base != messages.MakeZxid(1, 5) {
-		t.Errorf("%d items behind %v", len(h.items), h.base)
-	}
-	h.trim(3, 1<<20, messages.MakeZxid(1, 10))
-	if len(h.items) != 3 || h.base != messages.MakeZxid(1, 7) || h.bytes != 3 {
-		t.Errorf("%d items, %d bytes behind %v", len(h.items), h.bytes, h.base)
 	}
 }
 

@@ -7,7 +7,51 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disktest"
 )
+
+// TestSyncPlanScenarios runs testdata/sync_plan.
+func TestSyncPlanScenarios(t *testing.T) {
+	runScenarios(t, "testdata/sync_plan", commands[planScene]{"leader": (*planScene).define, "plan": (*planScene).plan}, nil)
+}
+
+// planScene is the history of a leader.
+type planScene struct {
+	disk  logModel
+	begin BeginSync
+}
+
+// define reads the leader's committed history. The snapshot has 100 bytes.
+//
+//	leader [snapshot=Z] [log=(Z,…)] [purged=Z]   on disk; the log starts after the purged transaction
+//	  [base=Z] [window=(Z,…)]                    in memory; by default the window starts after the end of the log
+func (p *planScene) define(s *step) {
+	p.disk = logModel{snapshot: s.zxid("snapshot", 0), records: s.zxids("log"), begin: s.zxid("purged", 0)}
+	p.begin = BeginSync{Base: s.zxid("base", slices.Max(append([]messages.Zxid{0}, p.disk.records...)))}
+	p.begin.Committed = p.begin.Base
+	for _, p.begin.Committed = range s.zxids("window") {
+		p.begin.Window = append(p.begin.Window, messages.Proposal{Header: messages.TxnHeader{Zxid: p.begin.Committed}})
+	}
+}
+
+// plan prints the next step for a learner whose history ends at last. The argument bytes is the size of the log that it lacks.
+//
+//	plan last=Z [bytes=N] [factor-percent=N] [always-log-bytes=N] [failed-read=N]
+func (p *planScene) plan(s *step) {
+	disk, last := p.disk, s.zxid("last", 0)
+	disk.bytes, disk.failAt = s.number("bytes", 0), s.number("failed-read", 0)
+	options := SyncOptions{SnapshotFactor: float64(s.number("factor-percent", 50)) / 100, LogBytes: s.number("always-log-bytes", 0)}
+	plan, err := planSync(last, &p.begin, &disk, options)
+	if s.refused(err) {
+		return
+	}
+	s.printf("learner at %s: %s", zxidText(last), map[SyncStep]string{
+		SendWindow:   "send " + proposalsText(p.begin.Window[plan.From:]) + " from memory",
+		SendLog:      "send the log after " + zxidText(plan.After),
+		SendTruncate: "truncate after " + zxidText(plan.After),
+		SendSnapshot: "send the snapshot",
+	}[plan.Step])
+}
 
 // logModel is a leader's disk: a log that begins after a zxid, and a snapshot somewhere in it.
 type logModel struct {
@@ -15,16 +59,25 @@ type logModel struct {
 	records  []messages.Zxid // all of the history; those up to begin are purged
 	snapshot messages.Zxid
 	bytes    int64
+	// failAt is the number of the read that fails, counted from 1; 0 if none fails.
+	failAt, reads int64
+}
+
+func (m *logModel) read() error {
+	if m.reads++; m.reads == m.failAt {
+		return disktest.ErrIO
+	}
+	return nil
 }
 
 func (m *logModel) LogFloor(zxid messages.Zxid) (messages.Zxid, bool, error) {
-	if zxid < m.begin {
-		return 0, false, nil
+	if err := m.read(); err != nil || zxid < m.begin {
+		return 0, false, err
 	}
 	return floorOf(m.records, m.begin, zxid), true, nil
 }
 
-func (m *logModel) LogBytesBehind(messages.Zxid) (int64, error) { return m.bytes, nil }
+func (m *logModel) LogBytesBehind(messages.Zxid) (int64, error) { return m.bytes, m.read() }
 
 func (m *logModel) NewestSnapshot() (messages.Zxid, int64) { return m.snapshot, 100 }
 
