@@ -1,0 +1,135 @@
+package election
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+type notifications = []*messages.Notification
+
+// joinCase is an ensemble as server 1 sees it. That server abstains in round 1, so it can only join a leader that others have elected.
+// Unless the case changes them, the notifications are from round 7 and epoch 4, and carry the same membership version as server 1.
+type joinCase struct {
+	own, theirs string
+	servers     []messages.ServerID   // the leader, then its followers
+	change      func(n notifications) // modifies the notifications of servers
+	disputed    messages.ServerID
+	joins       bool
+}
+
+func (c joinCase) run(t *testing.T) {
+	members, err := messages.ParseMembership(c.own)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rule, err := quorum.RuleOf(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := New(DefaultOptions(1))
+	e.SetRules([]quorum.Rule{rule}, 10, c.own, 0)
+	e.Dispute(c.disputed, c.disputed != 0, 0)
+	e.Abstain(true)
+	e.Start(ownHistory, 0)
+	var list notifications
+	for _, id := range c.servers {
+		list = append(list, withMembers(notification(id, messages.Following, 7, c.servers[0], 4, 0), 10, c.theirs))
+	}
+	list[0].State = messages.Leading
+	if c.change != nil {
+		c.change(list)
+	}
+	for _, n := range list[1:] {
+		wantNobody(t, e.Notified(n, 1))
+	}
+	if out := e.Notified(list[0], 2); c.joins {
+		wantElected(t, out, messages.Elected{State: messages.Following, Leader: c.servers[0], Round: list[0].Round})
+	} else {
+		wantNobody(t, out)
+	}
+}
+
+// withoutWeight returns the servers 1 to 5, of which server 5 may not lead.
+func withoutWeight() string {
+	return strings.Replace(listOf(1, 2, 3, 4, 5), "version", "group.1=1:2:3:4:5\nweight.5=0\nversion", 1)
+}
+
+// The same rules apply whether or not the leader's configuration lists the same members.
+func TestLeaderIsJoinedOnlyWithAQuorumOfFollowers(t *testing.T) {
+	type ids = []messages.ServerID
+	five := listOf(1, 2, 3, 4, 5)
+	bare, ample := ids{5, 4, 3}, ids{5, 4, 3, 2} // a quorum with the leader, and a quorum even without it
+	for name, c := range map[string]joinCase{
+		"a quorum":                     {servers: bare, joins: true},
+		"an unrelated dispute":         {servers: bare, disputed: 9, joins: true},
+		"a follower is looking":        {servers: bare, change: func(n notifications) { n[1].State = messages.Looking }},
+		"a follower of another server": {servers: bare, change: func(n notifications) { n[1].Vote.Leader = 2 }},
+		"a follower in another epoch":  {servers: bare, change: func(n notifications) { n[1].Vote.Epoch = 3 }},
+		"the leader does not lead":     {servers: ample, change: func(n notifications) { n[0].State = messages.Following }},
+		"the leader names another":     {servers: ample, change: func(n notifications) { n[0].Vote.Leader = 2 }},
+		"the leader's version differs": {servers: ample, change: func(n notifications) { n[0].Config, n[0].Members = 20, "" }},
+	} {
+		for variant, own := range map[string]string{"same members": five, "other members": listOf(1, 2, 3, 4, 5, 6, 7, 8, 9)} {
+			c.own, c.theirs = own, five
+			t.Run(name+", "+variant, c.run)
+		}
+	}
+}
+
+func TestLeaderWithTheSameMembers(t *testing.T) {
+	// voting puts the leader in a round, and makes its followers servers that still vote for it.
+	voting := func(leaderRound, voteRound uint64, version messages.Zxid) func(notifications) {
+		return func(list notifications) {
+			list[0].Round = leaderRound
+			for _, n := range list[1:] {
+				n.State, n.Round, n.Config = messages.Looking, voteRound, version
+			}
+		}
+	}
+	newer := func(n notifications) { n[1].Config, n[1].Members, n[2].Config, n[2].Members = 20, "", 20, "" }
+	for name, c := range map[string]joinCase{
+		"votes in this round":            {change: voting(1, 1, 10), joins: true},
+		"votes in another round":         {change: voting(1, 2, 10)},
+		"votes with an older membership": {change: voting(1, 1, 9)},
+		"a leader of another round":      {change: voting(2, 1, 10)},
+		"followers with a newer version": {change: newer},
+		"a leader without weight":        {own: withoutWeight()},
+	} {
+		if c.own == "" {
+			c.own = listOf(1, 2, 3, 4, 5)
+		}
+		c.theirs, c.servers = c.own, []messages.ServerID{5, 4, 3, 2}
+		t.Run(name, c.run)
+	}
+}
+
+func TestLeaderWithOtherMembersMustBelongToThisEnsemble(t *testing.T) {
+	type ids = []messages.ServerID
+	nine := listOf(1, 2, 3, 4, 5, 6, 7, 8, 9)
+	older := func(n notifications) { n[0].Config = 9 }
+	for name, c := range map[string]joinCase{
+		"a known leader that lists this server": {own: nine, theirs: listOf(1, 4, 5), servers: ids{5, 4}, joins: true},
+		"an older version":                      {own: nine, theirs: listOf(1, 4, 5), servers: ids{5, 4}, change: older},
+		"one of the known voters follows":       {own: listOf(1, 2, 3), theirs: listOf(2, 3, 9), servers: ids{9, 2}, joins: true},
+		"only half of the known voters":         {own: listOf(1, 2, 3, 4), theirs: listOf(3, 4, 9), servers: ids{9, 3}},
+		"a leader without weight":               {own: nine, theirs: withoutWeight(), servers: ids{5, 4, 3, 2}},
+		"an invalid membership":                 {own: nine, theirs: "server.5=", servers: ids{5, 4, 3, 2}},
+	} {
+		t.Run(name, c.run)
+	}
+}
+
+// A server that wrongly reports itself as the leader must not hide a real leader with a higher id.
+func TestUnusableLeaderIsSkipped(t *testing.T) {
+	for name, text := range map[string]string{"same members": listOf(1, 2, 3, 4, 5), "invalid members": "server.2="} {
+		t.Run(name, joinCase{
+			own: listOf(1, 2, 3, 4, 5), theirs: listOf(1, 4, 5), servers: []messages.ServerID{5, 2, 4}, joins: true,
+			change: func(n notifications) {
+				n[1].State, n[1].Vote.Leader, n[1].Members = messages.Leading, 2, text
+			},
+		}.run)
+	}
+}
