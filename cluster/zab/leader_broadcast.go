@@ -87,6 +87,8 @@ func (l *Leader) advance(now int64) {
 			l.takeEffect()
 			l.send(ToPeer, 0, &MembersCommitted{Members: l.members})
 			l.considerLeaving(was, now)
+			l.countReplies(now) // if this server is now the only voter, no further reply may arrive
+			l.completeConfirmations()
 		}
 	}
 }

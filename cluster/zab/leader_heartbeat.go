@@ -61,6 +61,11 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 	}
 	s.heard = now
 	s.beat, s.full = max(s.beat, m.Beat), m.DiskFull
+	l.countReplies(now)
+}
+
+// countReplies acts on the replies to heartbeats. It must be called whenever a reply arrives or the quorum changes.
+func (l *Leader) countReplies(now int64) {
 	l.proved()
 	l.left(now)
 	l.checkSpace()
