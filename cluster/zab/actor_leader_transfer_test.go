@@ -19,12 +19,19 @@ type manualContext struct {
 	message any
 	sent    []any
 	stopped bool
+	onSend  func(to *actor.PID, msg any) // nil if the test needs only sent
 }
 
-func (c *manualContext) Self() *actor.PID           { return c.self }
-func (c *manualContext) Message() any               { return c.message }
-func (c *manualContext) Send(_ *actor.PID, msg any) { c.sent = append(c.sent, msg) }
-func (c *manualContext) Stop(pid *actor.PID)        { c.stopped = c.stopped || pid.Equal(c.self) }
+func (c *manualContext) Self() *actor.PID    { return c.self }
+func (c *manualContext) Message() any        { return c.message }
+func (c *manualContext) Stop(pid *actor.PID) { c.stopped = c.stopped || pid.Equal(c.self) }
+
+func (c *manualContext) Send(to *actor.PID, msg any) {
+	c.sent = append(c.sent, msg)
+	if c.onSend != nil {
+		c.onSend(to, msg)
+	}
+}
 
 func (c *manualContext) deliver(msgs ...any) {
 	for _, c.message = range msgs {
