@@ -15,6 +15,7 @@ import (
 //
 //	start last=N                    a new processor; N transactions have been applied
 //	submit s=S r|f=I|w=I|ping …     requests of session S, in order: reads, linearizable reads and writes with id I, pings
+//	submit s=S sync=I …             the same, with a sync
 //	committed I …                   the next transactions; 0 is one that nobody here waits for
 //	rejected id=I after=N           prep rejects a write
 //	confirmed id=I after=N          the leader has proved for a linearizable read that it leads
@@ -59,10 +60,8 @@ func scanRequests(t *testing.T, d *datadriven.TestData) (items []messages.Reques
 	for i, arg := range d.CmdArgs[1:] {
 		r := messages.Request{Session: messages.SessionID(session), Xid: int32(i + 1), Op: messages.OpGetData}
 		switch arg.Key {
-		case "w", "f":
-			if arg.Key == "w" {
-				r.Op = messages.OpSetData
-			}
+		case "w", "f", "sync":
+			r.Op = map[string]messages.OpCode{"w": messages.OpSetData, "f": messages.OpGetData, "sync": messages.OpSync}[arg.Key]
 			if _, err := fmt.Sscan(arg.Vals[0], &r.Ticket); err != nil {
 				t.Fatal(err)
 			}
