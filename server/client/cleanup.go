@@ -43,7 +43,7 @@ func (c *Client) closeGivenUp(ctx context.Context) {
 				}
 			}
 		}
-		pause(ctx, backoff(rounds, backoffMax))
+		pause(ctx, c.opts.jitter.backoff(rounds, backoffMax))
 	}
 }
 

@@ -90,7 +90,7 @@ func (c *Conn) replace(ended *Client) *Client {
 	opts := c.opts
 	opts.Auth = ended.Credentials() // includes those added with AddAuth
 	err := ended.Err()
-	delay := spread(ended.Timeout())
+	delay := opts.jitter.spread(ended.Timeout())
 	for failures := 1; !errors.Is(err, ErrAuthFailed); failures++ {
 		if pause(c.life, delay); c.life.Err() != nil {
 			return nil
@@ -110,7 +110,7 @@ func (c *Conn) replace(ended *Client) *Client {
 		if c.life.Err() == nil && failures&(failures-1) == 0 {
 			c.opts.Logger.Warn("failed to open a new session", "attempts", failures, "error", err)
 		}
-		delay = backoff(failures, backoffMax)
+		delay = opts.jitter.backoff(failures, backoffMax)
 	}
 	c.opts.Logger.Error("a server rejected the credentials; the client has stopped", "error", err)
 	c.end(err)

@@ -34,7 +34,7 @@ func (c *Client) run(cleanup context.Context) {
 		if brief > 1 {
 			pause(c.running, c.backoff(brief-1))
 		} else if !c.opts.KeepSession {
-			pause(c.running, spread(c.Timeout()))
+			pause(c.running, c.opts.jitter.spread(c.Timeout()))
 		}
 	}
 	err := c.Err()

@@ -52,6 +52,11 @@ const (
 
 func isProbe(xid int32) bool { return xid <= xidProbeFirst && xid > xidProbeFirst-xidProbeCount }
 
+// probeInterval returns the time from the answer to a probe until the next probe: a twelfth of the session timeout, rounded up. Three
+// intervals must cover the quarter of the timeout that reportedBefore goes back for ZooKeeper. If they are even a nanosecond shorter and
+// replies take no time, the proof rests on the fourth probe back, and the lease is a complete interval shorter.
+func probeInterval(timeout time.Duration) time.Duration { return (timeout + 11) / 12 }
+
 // prober is the state of the probes on one connection. Times are readings of Client.clock, and 0 means "none".
 type prober struct {
 	kind      serverKind
@@ -176,7 +181,7 @@ func (c *Client) probeReply(h jute.ReplyHeader, d *jute.Decoder) error {
 		p.wrote = code == messages.ErrOK || code == messages.ErrNoAuth
 	case p.syncXid:
 		now := c.noteAnswer(p.sent, code)
-		p.syncXid, p.next = 0, now+c.expiry.timeout/12
+		p.syncXid, p.next = 0, now+probeInterval(c.expiry.timeout)
 		if code == messages.ErrOK {
 			c.probeSucceeded(now)
 		}

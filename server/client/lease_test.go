@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -94,22 +95,34 @@ func TestLeaseMovesAwayFromAServerThatGivesNoProof(t *testing.T) {
 	}
 }
 
+// The outages are those that the manual promises. Each starts at the worst time, just before the reply to a probe extends the lease.
 func TestLeaseSurvivesAnElection(t *testing.T) {
-	for p, election := range map[product]time.Duration{zooKeeper: granted * 4 / 10, troupe: granted * 6 / 10} {
-		withModel(t, func(t *testing.T, m *model) {
-			m.product = p
-			c := m.connect(m.options("a", "b"))
-			_, err := c.Lease(t.Context())
-			mustSucceed(t, err)
-			for i := range 20 {
-				advance(granted + time.Duration(i)*granted/100)
-				m.set(down, "a", "b")
-				advance(election)
-				m.set(healthy, "a", "b")
-			}
-			advance(granted)
-			mustSucceed(t, c.Err())
-		})
+	const probeInterval = granted / 12
+	for name, election := range map[string]time.Duration{"ZooKeeper": granted * 4 / 10, "Troupe": granted * 6 / 10} {
+		for _, latency := range []time.Duration{0, time.Millisecond} {
+			t.Run(fmt.Sprintf("%s,latency=%v", name, latency), func(t *testing.T) {
+				withModel(t, func(t *testing.T, m *model) {
+					m.product, m.latency = products[name], latency
+					c := m.connect(m.options("a", "b"))
+					_, err := c.Lease(t.Context())
+					mustSucceed(t, err)
+					advance(granted)
+					for i := range 4 { // covers the probes with and without a write
+						advance(time.Duration(i) * probeInterval)
+						nextReply := lastOf(m.received(messages.OpSync)).at.Add(probeInterval + 2*latency)
+						advance(time.Until(nextReply) - time.Microsecond)
+						left := time.Until(c.Deadline())
+						m.set(down, "a", "b")
+						advance(election)
+						m.set(healthy, "a", "b")
+						advance(granted)
+						if err := c.Err(); err != nil {
+							t.Fatalf("election %d took %v and started %v before the deadline: %v", i, election, left, err)
+						}
+					}
+				})
+			})
+		}
 	}
 }
 

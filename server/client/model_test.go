@@ -51,7 +51,8 @@ type arrival struct {
 
 // model is an ensemble that replies automatically. It runs on the fake clock of a synctest bubble, so tests may assert exact times.
 type model struct {
-	t *testing.T
+	t      *testing.T
+	jitter jitter
 
 	mu       sync.Mutex
 	product  product
@@ -67,11 +68,17 @@ type model struct {
 	log      []arrival
 }
 
+// withModel runs a test on a new model for each source of random delays.
 func withModel(t *testing.T, test func(t *testing.T, m *model)) {
+	t.Helper()
+	forEachJitter(t, func(t *testing.T, j jitter) { withModelAndJitter(t, j, test) })
+}
+
+func withModelAndJitter(t *testing.T, j jitter, test func(t *testing.T, m *model)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		m := &model{
-			t: t, product: troupe, zxid: 100, faults: map[string]fault{}, lag: map[string]messages.Zxid{},
+			t: t, jitter: j, product: troupe, zxid: 100, faults: map[string]fault{}, lag: map[string]messages.Zxid{},
 			closed: map[messages.SessionID]bool{}, conns: map[net.Conn]string{},
 		}
 		t.Cleanup(func() { advance(time.Minute) }) // lets delayed replies finish
@@ -86,7 +93,7 @@ func advance(d time.Duration) {
 }
 
 func (m *model) options(servers ...string) client.Options {
-	return client.Options{Servers: servers, KeepOrder: true, Timeout: 6 * granted, Dial: m.dial}
+	return client.WithJitter(client.Options{Servers: servers, KeepOrder: true, Timeout: 6 * granted, Dial: m.dial}, m.jitter)
 }
 
 func (m *model) connect(o client.Options) *client.Client {

@@ -68,7 +68,8 @@ type Options struct {
 	// not call the Client. The end of the session isn't asked about. May be nil.
 	BeforeWrite func(op messages.OpCode) error
 
-	given string // the servers in the order of the caller, for messages
+	given  string // the servers in the order of the caller, for messages
+	jitter jitter // set only by tests
 
 	// Dial opens a connection; nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)

@@ -23,7 +23,7 @@ func TestRequestAboveMaxRequestIsNotSent(t *testing.T) {
 
 func TestOversizedReplyFailsOnlyItsCall(t *testing.T) {
 	var events client.EventQueue
-	withPiped(t, client.Options{MaxReply: 200, RetryReads: true, OnEvent: events.Push}, func(t *testing.T, p *piped) {
+	runPiped(t, client.Options{MaxReply: 200, RetryReads: true, OnEvent: events.Push}, func(t *testing.T, p *piped) {
 		large := p.start(func() error { _, _, err := p.Get(p.ctx, "/large"); return err })
 		multi := p.start(func() error { _, err := p.Multi(p.ctx, client.SetOp("/n", nil, 0)); return err })
 		other := p.startSet(p.ctx, "/other", 1)

@@ -22,7 +22,14 @@ type piped struct {
 	conn   *fakeConn
 }
 
+// withPiped runs a test on a new client for each source of random delays.
 func withPiped(t *testing.T, o client.Options, test func(t *testing.T, p *piped)) {
+	t.Helper()
+	forEachJitter(t, func(t *testing.T, j jitter) { runPiped(t, client.WithJitter(o, j), test) })
+}
+
+// runPiped runs a test once. It suits tests that never lose their connection, and therefore use no random delay.
+func runPiped(t *testing.T, o client.Options, test func(t *testing.T, p *piped)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		p := &piped{t: t, ctx: testContext(t), server: &fakeServer{t: t, conns: make(chan *fakeConn, 100)}}

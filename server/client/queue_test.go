@@ -79,7 +79,7 @@ func TestStalledServerBoundsMemory(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withPiped(t, client.Options{}, func(t *testing.T, p *piped) {
+			runPiped(t, client.Options{}, func(t *testing.T, p *piped) {
 				before := liveHeap()
 				for range callers {
 					tc.call(p)
@@ -93,7 +93,7 @@ func TestStalledServerBoundsMemory(t *testing.T) {
 }
 
 func TestSendPipelinesBeyondDefaultMaxPending(t *testing.T) {
-	withPiped(t, client.Options{}, func(t *testing.T, p *piped) {
+	runPiped(t, client.Options{}, func(t *testing.T, p *piped) {
 		var last *client.Call
 		for range 10 * client.DefaultMaxPending {
 			last = p.Send(messages.OpSync, jute.Path("/"))
@@ -115,7 +115,7 @@ func TestSendFromOnEventExceedsTheLimit(t *testing.T) {
 		}
 	}
 	withPiped(t, client.Options{MaxPending: 1, OnEvent: onEvent}, func(t *testing.T, p *piped) {
-		c = p.Client
+		c, calls = p.Client, nil
 		p.conn.event(messages.EventNodeCreated, "/n")
 		synctest.Wait()
 		if len(calls) != 3 {

@@ -150,17 +150,29 @@ func (c *Client) attemptTimeout(candidates int) time.Duration {
 
 // backoff returns the delay after the given number of consecutive failures. Several attempts still fit in before the session's deadline.
 func (c *Client) backoff(failures int) time.Duration {
-	return backoff(failures, max(c.remaining()/4, backoffFirst/5))
+	return c.opts.jitter.backoff(failures, max(c.remaining()/4, backoffFirst/5))
+}
+
+// jitter is the source of random delays. It returns a duration in [0, n), and must be safe for concurrent use. Nil means the global source.
+type jitter func(n time.Duration) time.Duration
+
+func (j jitter) below(n time.Duration) time.Duration {
+	if j == nil {
+		return rand.N(n)
+	}
+	return j(n)
 }
 
 // backoff returns a random delay that grows with the number of consecutive failures, up to limit.
-func backoff(failures int, limit time.Duration) time.Duration {
+func (j jitter) backoff(failures int, limit time.Duration) time.Duration {
 	longest := min(backoffFirst<<min(failures-1, 10), backoffMax, limit)
-	return longest/2 + rand.N(longest/2)
+	return longest/2 + j.below(longest/2)
 }
 
 // spread returns a random delay for the first attempt after a failure that many clients may share.
-func spread(session time.Duration) time.Duration { return rand.N(min(session/40, maxSpread) + 1) }
+func (j jitter) spread(session time.Duration) time.Duration {
+	return j.below(min(session/40, maxSpread) + 1)
+}
 
 // pause waits for d or until ctx ends.
 func pause(ctx context.Context, d time.Duration) {

@@ -146,8 +146,10 @@ func TestCredentialsPrecedeWatchesProbesAndWaitingRequests(t *testing.T) {
 	})
 }
 
+// This test checks the distribution of the default source, which no other test on the fake clock uses. An interval expects 50 clients, and
+// the probability that any interval gets more than 200 is below 1e-50.
 func TestClientsOfAFailedServerReconnectAtSpreadTimes(t *testing.T) {
-	withModel(t, func(t *testing.T, m *model) {
+	withModelAndJitter(t, nil, func(t *testing.T, m *model) {
 		const clients = 1000
 		for range clients {
 			m.connect(m.options("a", "b"))

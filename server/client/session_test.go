@@ -15,10 +15,14 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-func TestPingKeepsAnIdleSessionAlive(t *testing.T) { synctest.Test(t, testPings) }
+func TestPingKeepsAnIdleSessionAlive(t *testing.T) {
+	forEachJitter(t, func(t *testing.T, j jitter) {
+		synctest.Test(t, func(t *testing.T) { testPings(t, j) })
+	})
+}
 
 // testPings runs on a fake clock, so its connections are pipes.
-func testPings(t *testing.T) {
+func testPings(t *testing.T, j jitter) {
 	s := &fakeServer{t: t, conns: make(chan *fakeConn, 100)}
 	dial := func(context.Context, string) (net.Conn, error) {
 		near, far := net.Pipe()
@@ -26,7 +30,7 @@ func testPings(t *testing.T) {
 		return near, nil
 	}
 	done := inBackground(func() error {
-		c, err := client.Connect(testContext(t), client.Options{Servers: []string{"server:2181"}, Dial: dial})
+		c, err := client.Connect(testContext(t), client.WithJitter(client.Options{Servers: []string{"server:2181"}, Dial: dial}, j))
 		if err == nil {
 			t.Cleanup(c.Abandon)
 		}
