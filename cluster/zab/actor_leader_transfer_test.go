@@ -62,3 +62,15 @@ func TestDrainWaitsForEveryLearner(t *testing.T) {
 		t.Error("the leader does not stop after the last link has closed")
 	}
 }
+
+// A caller learns why a transfer was refused, and may also pass no callback.
+func TestRefusedTransferIsReported(t *testing.T) {
+	r := newTerm(t)
+	leader := &leaderActor{core: r.l}
+	var results []error
+	leader.transferLeadership(TransferLeadership{To: 2}, r.now)
+	leader.transferLeadership(TransferLeadership{To: 2, Done: func(err error) { results = append(results, err) }}, r.now)
+	if len(results) != 1 || results[0] == nil {
+		t.Errorf("the caller received %v, want one error", results)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -25,8 +26,9 @@ import (
 // TestLearnerActorScenarios runs testdata/learner_actor. The learner is server 2, and has an in-memory file system. Each message that
 // makes a promise is printed with the state that a power failure would leave at the moment of sending it.
 func TestLearnerActorScenarios(t *testing.T) {
+	clock := actortest.NewClock()
 	env := &Environment{
-		Runtime: engine.NewRuntime(engine.World{Clock: actortest.NewClock()}), Self: link.Identity{ID: 2}, Status: noStatus{},
+		Runtime: engine.NewRuntime(engine.World{Clock: clock}), Self: link.Identity{ID: 2}, Status: noStatus{}, Limits: testLimits,
 	}
 	known := commands[diskScene]{
 		"learner": func(r *diskScene, s *step) { r.start(s, *env) },
@@ -35,6 +37,12 @@ func TestLearnerActorScenarios(t *testing.T) {
 			r.faults.Inject(disk.Fault{Op: disk.OpWrite, Pattern: s.text("file"), Err: disktest.ErrIO})
 		},
 		"disk": func(r *diskScene, s *step) { s.printf("%s", r.durable(s)) },
+		// wait ms=N: time passes, and then the learner checks its timeouts.
+		"wait": func(r *diskScene, s *step) {
+			clock.Advance(time.Duration(s.number("ms", 0))*time.Millisecond, func() {})
+			r.deliver(s, learnerLook{})
+			r.learner.timer.Stop()
+		},
 		// pipeline: the peer has started the stages.
 		"pipeline": func(r *diskScene, _ *step) {
 			r.learner.links = &stage.Links{Sync: actor.NewPID("", "log"), Commit: actor.NewPID("", "commit"), Sessions: actor.NewPID("", "tracker")}
@@ -79,7 +87,7 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 		return &messages.Propose{Items: []messages.Proposal{{Header: header, Body: messages.ReconfigTxn(m)}}}
 	},
 	"commit":        func(_ *diskScene, s *step) any { return &messages.Commit{Zxid: s.zxid("zxid", 0)} },
-	"ping":          func(*diskScene, *step) any { return &messages.Ping{} },
+	"ping":          func(_ *diskScene, s *step) any { return &messages.Ping{Heard: uint64(s.number("heard", 0))} },
 	"members-saved": func(*diskScene, *step) any { return &MembersSaved{} },
 	"disk-space":    func(_ *diskScene, s *step) any { return &messages.DiskSpace{Full: s.flag("full")} },
 }

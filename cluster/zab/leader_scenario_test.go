@@ -156,7 +156,7 @@ func forServers(f func(*leaderScene, *step, messages.ServerID)) func(*leaderScen
 //	  [CREDENTIALS] [expect=N]              the leader maintains a roster; a new ensemble gets the id 9, and the tree's digest is 1
 //	  [features=N] [list=(…)]               the leader maintains a list of features
 //	  [recovered]                           the tree has the mark that the command recovery has defined
-//	  [window=N] [window-bytes=N] [snap-syncs=N] [diff-syncs=N] [last-counter=N]      these override testLimits
+//	  [window=N] [window-bytes=N] [snap-syncs=N] [diff-syncs=N] [last-counter=N] [init-limit=MS]      these override testLimits
 func (r *leaderScene) elect(s *step) {
 	last, limits := s.zxid("last", 0), testLimits
 	var proposed messages.Membership
@@ -175,12 +175,13 @@ func (r *leaderScene) elect(s *step) {
 	}
 	limits.Window, limits.WindowBytes = int(s.number("window", int64(limits.Window))), s.number("window-bytes", limits.WindowBytes)
 	limits.SnapSyncs, limits.DiffSyncs = int(s.number("snap-syncs", 0)), int(s.number("diff-syncs", 0))
-	limits.LastCounter = uint32(s.number("last-counter", 0))
+	limits.LastCounter, limits.InitLimit = uint32(s.number("last-counter", 0)), s.number("init-limit", limits.InitLimit)
 	current := s.epoch("current", last.Epoch())
 	r.term, r.requests = newTermOf(s.t, limits, m, s.epoch("accepted", current), current, last), 0
 }
 
-// scanMembers reads MEMBERS: voters=(IDS) [observers=(IDS)] [moved=(IDS)]. The moved voters have another address.
+// scanMembers reads MEMBERS: voters=(IDS) [observers=(IDS)] [moved=(IDS)] [no-address=(IDS)]. The last two lists add voters with
+// another address, or with none.
 func scanMembers(s *step, version messages.Zxid) messages.Membership {
 	m := membership(version, s.ids("voters")...)
 	for _, id := range s.ids("observers") {
@@ -193,11 +194,14 @@ func scanMembers(s *step, version messages.Zxid) messages.Membership {
 		moved.Addresses[0].Host = "elsewhere"
 		m = m.With(moved)
 	}
+	for _, id := range s.ids("no-address") {
+		m = m.With(messages.Member{ID: id})
+	}
 	return m
 }
 
-// scanCredentials reads CREDENTIALS: roster=NAME [directory=N] [member] [admitted] [empty]. The roster "none" is empty, and the default
-// directory of server 2 is 22. The result is nil without a roster, which stands for a release that predates identities.
+// scanCredentials reads CREDENTIALS: roster=NAME [directory=N] [member] [admitted] [empty] [trusted]. The roster "none" is empty, and the
+// default directory of server 2 is 22. The result is nil without a roster, which stands for a release that predates identities.
 func (r *leaderScene) scanCredentials(s *step, id messages.ServerID) *messages.Credentials {
 	if !s.has("roster") {
 		return nil
@@ -209,7 +213,7 @@ func (r *leaderScene) scanCredentials(s *step, id messages.ServerID) *messages.C
 	}
 	return &messages.Credentials{
 		Server: id, Roster: known, Directory: messages.DirectoryID(s.number("directory", 11*int64(id))),
-		Member: s.flag("member"), Admitted: s.flag("admitted"), Empty: s.flag("empty"),
+		Member: s.flag("member"), Admitted: s.flag("admitted"), Empty: s.flag("empty"), Trusted: s.flag("trusted"),
 	}
 }
 

@@ -6,12 +6,17 @@ import (
 )
 
 func TestTally(t *testing.T) {
-	var got Tally
-	for _, v := range []int64{7, 3, 9, 5} {
-		got.Add(v)
-	}
-	if want := (Tally{Count: 4, Last: 5, Min: 3, Max: 9, Sum: 24}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
+	for want, values := range map[Tally][]int64{
+		{Count: 4, Last: 5, Min: 3, Max: 9, Sum: 24}:    {7, 3, 9, 5},
+		{Count: 1, Last: -2, Min: -2, Max: -2, Sum: -2}: {-2},
+	} {
+		var got Tally
+		for _, v := range values {
+			got.Add(v)
+		}
+		if got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
 	}
 }
 

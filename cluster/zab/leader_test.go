@@ -177,3 +177,16 @@ func TestWindowKeepsOnlyTheEncodingOfRecentTransactions(t *testing.T) {
 		t.Errorf("%d transactions after %v, want 20 after 0x50", len(h.items), h.base)
 	}
 }
+
+// Trimmed transactions stay reachable through the window's array, so the rest is copied once they exceed an eighth of the size limit.
+func TestWindowReleasesTrimmedTransactions(t *testing.T) {
+	var h history
+	h.add(proposals(1, 1, 10))
+	for i, copies := range []bool{false, false, true, false} {
+		next := &h.items[1]
+		h.trim(len(h.items)-1, 16, messages.MakeZxid(1, 10))
+		if copied := &h.items[0] != next; copied != copies {
+			t.Errorf("after %d trimmed bytes: copied is %v, want %v", i+1, copied, copies)
+		}
+	}
+}

@@ -33,3 +33,15 @@ func TestCarriers(t *testing.T) {
 		t.Errorf("completions without a rejection cost %v allocations", n)
 	}
 }
+
+// A completion that has only some of a carrier's properties is not merged into the one before it.
+func TestCompletionsThatResembleCarriers(t *testing.T) {
+	results := []messages.ErrCode{messages.ErrOK}
+	sent := []messages.Completion{{Ticket: 1}, {Ticket: 2, Results: results}, {Err: messages.ErrNoNode, Results: results}, {}}
+	if got := mergeCarriers(slices.Clone(sent)); !reflect.DeepEqual(got, sent) {
+		t.Errorf("received %+v, want %+v", got, sent)
+	}
+	if got := mergeCarriers([]messages.Completion{{Results: results}}); len(got) != 0 {
+		t.Errorf("a carrier without a completion before it became %+v", got)
+	}
+}
