@@ -62,6 +62,8 @@ func (d *kit) flush() (proposal *messages.Proposal, rejection *messages.Completi
 			proposal = &m.Items[0]
 		case *messages.Completions:
 			rejection = &m.Items[0]
+		case *messages.RemoteCompletions:
+			rejection = &m.Items[0]
 		}
 	}
 	return proposal, rejection

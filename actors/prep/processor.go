@@ -32,8 +32,8 @@ type Processor struct {
 
 	proposals      []messages.Proposal
 	lastBatch      int                          // size of the last batch, used to size the next one
-	rejected       []messages.Completion        // requests of this server's own clients
-	rejectedRemote []messages.RemoteCompletions // requests of other servers' clients
+	rejected       []messages.Completion        // on a standalone server
+	rejectedRemote []messages.RemoteCompletions // on a leader, by server; 0 is this one
 	syncs          []messages.SyncRequest
 	owners         sessionOwners
 	ensemble       *ensembleState                             // nil on a standalone server
@@ -175,7 +175,8 @@ func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	p.proposals = append(p.proposals, messages.Proposal{Header: header, Origin: r.Origin, Ticket: r.Ticket, Encoded: encoded, Body: body})
 }
 
-// reject completes a request without a transaction. The result is routed to the client's server.
+// reject completes a request without a transaction. In an ensemble, the leader actor forwards the result to the client's server once a
+// quorum has confirmed that the state behind the rejection was current.
 func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results []messages.ErrCode) {
 	rejection := messages.Completion{Origin: r.Origin, Ticket: r.Ticket, After: p.last, Err: code, Results: results}
 	p.memory.request = growth{}
@@ -187,7 +188,7 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 			rejection.Rejection = stage.RejectionOf(r)
 		}
 	}
-	if r.Origin == 0 {
+	if p.owners == nil { // a standalone server
 		p.rejected = append(p.rejected, rejection)
 		return
 	}

@@ -92,7 +92,7 @@ func (a *leaderActor) Receive(ctx actor.Context) {
 		a.core.Pong(m, now)
 		a.core.completeConfirmations()
 	case *messages.RemoteCompletions:
-		a.core.Answers(m)
+		a.core.rejected(m, now)
 	case *messages.SyncRequests:
 		a.core.Syncs(m, now)
 	case *messages.Revalidate:

@@ -99,6 +99,7 @@ func (l *Leader) commit(items []messages.Proposal) {
 	if l.outstanding = l.outstanding[len(items):]; len(l.outstanding) == 0 {
 		l.outstanding = nil
 	}
+	l.releaseRejections(upTo)
 	l.committed = upTo
 	l.window.add(items)
 	l.window.trim(l.limits.Window, l.limits.WindowBytes, l.durable)

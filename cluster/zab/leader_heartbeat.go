@@ -18,6 +18,8 @@ type syncQueue struct {
 	waiting []messages.SyncRequest
 	round   uint64 // the heartbeat that answers waiting, 0: there is none under way
 	next    []messages.SyncRequest
+
+	rejections, nextRejections []messages.Completion // these wait for the same rounds as waiting and next; see leader_rejections.go
 }
 
 // Syncs takes syncs in their place among the proposals.
@@ -69,8 +71,8 @@ func (l *Leader) countReplies(now int64) {
 	l.proved()
 	l.left(now)
 	l.checkSpace()
-	if l.syncs.round == 0 && len(l.syncs.next) > 0 {
-		l.syncs.waiting, l.syncs.next = l.syncs.next, nil
+	if q := &l.syncs; q.round == 0 && len(q.next)+len(q.nextRejections) > 0 {
+		q.waiting, q.next, q.rejections, q.nextRejections = q.next, nil, q.nextRejections, nil
 		l.syncs.round = l.beat(now)
 		l.proved()
 	}
@@ -94,18 +96,29 @@ func (l *Leader) proved() {
 		return
 	}
 	q.round = 0
-	// One message for all that wait at a server: a thousand reads may share a round.
-	answers := map[messages.ServerID][]messages.Completion{}
+	answers := q.rejections
 	for _, w := range q.waiting {
-		answers[w.Server] = append(answers[w.Server], messages.Completion{Origin: w.Server, Ticket: w.Ticket, After: w.After})
+		answers = append(answers, messages.Completion{Origin: w.Server, Ticket: w.Ticket, After: w.After})
 	}
-	q.waiting = nil
-	for _, server := range slices.Sorted(maps.Keys(answers)) {
+	q.waiting, q.rejections = nil, nil
+	l.complete(answers)
+}
+
+// complete sends completions to the servers whose clients wait for them, in as few messages as possible: a thousand reads may share a
+// round.
+func (l *Leader) complete(items []messages.Completion) {
+	byServer := map[messages.ServerID][]messages.Completion{}
+	for _, c := range items {
+		byServer[c.Origin] = append(byServer[c.Origin], c)
+	}
+	for _, server := range slices.Sorted(maps.Keys(byServer)) {
 		if server == 0 {
-			l.send(ToCommit, 0, &messages.Completions{Items: answers[0]})
+			l.send(ToCommit, 0, &messages.Completions{Items: byServer[0]})
 			continue
 		}
-		l.Answers(&messages.RemoteCompletions{Server: server, Items: answers[server]})
+		for part := range messages.Batches(byServer[server], (*messages.Completion).Size) {
+			l.Answers(&messages.RemoteCompletions{Server: server, Items: part})
+		}
 	}
 }
 

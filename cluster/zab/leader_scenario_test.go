@@ -78,6 +78,14 @@ var leaderCommands = commands[leaderScene]{
 		r.requests++
 		r.l.Answers(&messages.RemoteCompletions{Server: id, Items: []messages.Completion{{Origin: id, Ticket: r.requests, After: r.l.proposed}}})
 	}),
+	// reject IDS: the prep stage rejects a write from each of these servers.
+	"reject": forServers(func(r *leaderScene, _ *step, id messages.ServerID) {
+		if r.requests++; id == r.l.self {
+			id = 0
+		}
+		rejection := messages.Completion{Origin: id, Ticket: r.requests, After: r.l.proposed, Err: messages.ErrNodeExists}
+		r.l.rejected(&messages.RemoteCompletions{Server: id, Items: []messages.Completion{rejection}}, r.now)
+	}),
 
 	// Reads, heartbeats and time.
 	"read": func(r *leaderScene, s *step) { r.requestSyncs(s, 0) },
