@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -280,7 +281,7 @@ func (c *Processor) Resubmit(alive func(messages.ConnID) bool) []messages.Reques
 			switch r := item.request; {
 			case r.Ticket == 0 || item.outcome != nil:
 			case r.Op == messages.OpReattach:
-				items = append(items, stage.QuorumCheck(&r))
+				items = append(items, handshake.Barrier(&r))
 			default:
 				items = append(items, r)
 			}

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -63,13 +64,14 @@ func TestEachCompletionOfAMessageIsHandled(t *testing.T) {
 	}
 }
 
-// The leader knows nothing of a local session, so the request that opens one is resubmitted as a check of the quorum.
-func TestResubmitOmitsReadsAndTranslatesLocalSessions(t *testing.T) {
+// The leader knows nothing of the answers to handshakes, so their barriers are resubmitted in their place.
+func TestResubmitOmitsReadsAndTranslatesHandshakes(t *testing.T) {
 	p := New(7)
-	open := messages.Request{Conn: 1, Session: 1, Ticket: 1, Op: messages.OpReattach, Local: true, Body: []byte("password")}
-	submit(p, open, readOf(1))
+	open := handshake.Answer{Kind: handshake.OpenLocal}.Request(1, 1, 1)
+	resume := handshake.Answer{Kind: handshake.Resume}.Request(2, 2, 2)
+	submit(p, open, readOf(1), resume)
 	got := p.Resubmit(func(messages.ConnID) bool { return true })
-	if want := []messages.Request{stage.QuorumCheck(&open)}; !reflect.DeepEqual(got, want) {
+	if want := []messages.Request{stage.QuorumCheck(&open), handshake.Barrier(&resume)}; !reflect.DeepEqual(got, want) {
 		t.Errorf("resubmitted %+v, want %+v", got, want)
 	}
 }

@@ -191,10 +191,8 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	}
 	last := f.tree.LastZxid()
 	switch {
-	case r.Op == messages.OpReattach && r.Local:
-		f.openedLocal(c, r, outcome.Err)
 	case r.Op == messages.OpReattach:
-		f.reattached(c, r)
+		f.answerHandshake(c, r, outcome.Err)
 	case outcome.Err == messages.ErrOK: // a sync or a linearizable read
 		f.answerRead(c, r)
 	case outcome.Err == messages.ErrSessionMoved:
@@ -212,34 +210,6 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 			f.closeAfter(c)
 		}
 	}
-}
-
-// openedLocal replies to a client whose new local session has waited for a quorum.
-func (f *Processor) openedLocal(c *connState, r *messages.Request, code messages.ErrCode) {
-	if code != messages.ErrOK {
-		f.out = f.out.To(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
-		return
-	}
-	f.ops.answered(messages.OpCreateSession, code)
-	d := jute.NewDecoder(r.Body)
-	ready := &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: d.Int(), Password: d.Buffer()}
-	f.out = f.out.To(messages.SlotLocal, &messages.SessionOpened{Session: r.Session, Timeout: ready.Timeout}) // its timeout starts now
-	f.out = f.out.To(messages.SlotConn, ready)
-}
-
-// reattached answers a client that has its session back. The session may have been closed by a transaction that came in
-// between.
-func (f *Processor) reattached(c *connState, r *messages.Request) {
-	s, ok := f.tree.Session(r.Session)
-	if !ok {
-		f.out = f.out.To(messages.SlotRequest, &messages.SessionClosed{Session: r.Session})
-		f.out = f.out.To(messages.SlotConn, &messages.SessionRefused{Conn: c.id})
-		return
-	}
-	d := jute.NewDecoder(r.Body)
-	f.out = f.out.To(messages.SlotConn, &messages.SessionReady{
-		Conn: c.id, Session: r.Session, Timeout: d.Int(), Password: s.Password,
-	})
 }
 
 func appendMultiErrors(dst []byte, results []messages.ErrCode) []byte {

@@ -4,8 +4,11 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
 )
+
+var reattachOp = messages.OpReattach.String()
 
 func reattach(p *Processor, conn messages.ConnID, session messages.SessionID) {
 	p.Connect(&messages.Connect{Conn: conn, Session: session, Password: []byte("secret"), Timeout: 4000})
@@ -25,7 +28,7 @@ func TestStandaloneServerRevalidatesWithItsTracker(t *testing.T) {
 	reattach(p, 3, 7)
 	wantSent(t, p, "conn: refuse 1", "conn: refuse 2", "tracker: revalidate 7 for 3")
 	p.Revalidated(&messages.Revalidated{Conn: 3, Session: 7, Valid: true})
-	wantSent(t, p, "conn: ready 3")
+	wantSent(t, p, "commit: "+reattachOp+"#1", "commit: #1 "+messages.ErrOK.Error()+" after 0")
 }
 
 func TestLeaderReceivesThePassword(t *testing.T) {
@@ -36,31 +39,34 @@ func TestLeaderReceivesThePassword(t *testing.T) {
 	}
 }
 
-func TestResultOfARevalidation(t *testing.T) {
-	for name, c := range map[string]struct {
-		inTree, valid bool
-		after         messages.Zxid
-		want          []string
-	}{
-		"valid":                    {true, true, 0, []string{"conn: ready 2"}},
-		"expired":                  {true, false, 0, []string{"conn: refuse 2"}},
-		"expired at a later state": {true, false, 9, []string{"conn: refuse 2"}},
-		"closed in the meantime":   {false, true, 0, []string{"conn: refuse 2"}},
-		"valid at a later state": {false, true, 9, []string{
-			"commit: " + messages.OpReattach.String() + "#1001", "commit: #1001 " + messages.ErrOK.Error() + " after 9",
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := newMember()
-			reattach(p, 2, 7)
-			wantSent(t, p, "conn: close 1", "leader: revalidate 7 for 2")
-			if !c.inTree {
-				p.lookup = newProcessor().lookup
-			}
-			p.Revalidated(&messages.Revalidated{Conn: 2, Session: 7, Valid: c.valid, After: c.after})
-			wantSent(t, p, c.want...)
-		})
+// Both answers wait for a sync, but only a valid session makes this server its owner and accepts further requests.
+func TestAnswerToAReconnectWaitsForTheLeader(t *testing.T) {
+	for valid, kind := range map[bool]handshake.Kind{true: handshake.Resume, false: handshake.Refuse} {
+		p := newMember()
+		reattach(p, 2, 7)
+		wantSent(t, p, "conn: close 1", "leader: revalidate 7 for 2")
+		p.Revalidated(&messages.Revalidated{Conn: 2, Session: 7, Timeout: 4000, Valid: valid})
+		commits, preps, out := sent(t, p)
+		if len(out) != 2 || len(commits) != 1 || len(preps) != 1 {
+			t.Fatalf("valid=%v: sent %v", valid, out)
+		}
+		if got := handshake.AnswerOf(&commits[0]); got.Kind != kind || got.Timeout != 4000 {
+			t.Errorf("valid=%v: the answer is %+v", valid, got)
+		}
+		if r := preps[0]; r.Op != messages.OpSync || r.Ticket != commits[0].Ticket || r.Session != 7 || r.Local == valid {
+			t.Errorf("valid=%v: the barrier is %+v", valid, r)
+		}
+		if _, bound := p.bound[7]; bound != valid {
+			t.Errorf("valid=%v: bound=%v", valid, bound)
+		}
 	}
+}
+
+func TestRevalidationFollowsTheWritesOfTheEarlierConnection(t *testing.T) {
+	p := newMember()
+	p.Requests(write(1, 7))
+	reattach(p, 2, 7)
+	wantSent(t, p, "conn: close 1", "commit: setData#1001", "prep: setData#1001", "leader: revalidate 7 for 2")
 }
 
 func TestEventsOfAReplacedConnectionAreIgnored(t *testing.T) {
@@ -75,7 +81,7 @@ func TestEventsOfAReplacedConnectionAreIgnored(t *testing.T) {
 	p.Resubmitted()
 	wantSent(t, p, "leader: revalidate 7 for 3")
 	p.Revalidated(&messages.Revalidated{Conn: 3, Session: 7, Valid: true})
-	wantSent(t, p, "conn: ready 3")
+	wantSent(t, p, "commit: "+reattachOp+"#1001", "prep: sync#1001")
 }
 
 func TestNewLeaderReceivesOnlyOpenRevalidations(t *testing.T) {

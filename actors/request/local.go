@@ -3,6 +3,7 @@ package request
 import (
 	"bytes"
 
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -32,17 +33,11 @@ func (p *Processor) openLocal(m *messages.Connect) {
 		return
 	}
 	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: id, Timeout: s.timeout})
-	p.lastRequest++
-	r := messages.Request{
-		Conn: m.Conn, Session: id, Ticket: p.lastRequest, Op: messages.OpReattach, Local: true,
-		Body: jute.AppendBuffer(jute.AppendInt(nil, s.timeout), s.password),
-	}
-	p.toCommit(&r)
-	check := stage.QuorumCheck(&r)
-	p.toPrep(&check)
+	p.answerHandshake(m.Conn, id, handshake.Answer{Kind: handshake.OpenLocal, Timeout: s.timeout, Password: s.password})
 }
 
-// reattachLocal gives a client its local session back, with a new timeout. No other server need be asked.
+// reattachLocal gives a client its local session back, with a new timeout. No other server knows the session, but its earlier writes may
+// still be on their way to the leader.
 func (p *Processor) reattachLocal(m *messages.Connect, s *localSession) {
 	if !bytes.Equal(s.password, m.Password) {
 		p.out = p.out.To(messages.SlotConn, &messages.SessionRefused{Conn: m.Conn})
@@ -50,7 +45,12 @@ func (p *Processor) reattachLocal(m *messages.Connect, s *localSession) {
 	}
 	s.timeout = m.Timeout
 	p.bound[m.Session] = m.Conn
-	p.ready(m.Conn, m.Session, s)
+	if p.readOnly {
+		p.ready(m.Conn, m.Session, s)
+		return
+	}
+	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: m.Session, Timeout: s.timeout})
+	p.answerHandshake(m.Conn, m.Session, handshake.Answer{Kind: handshake.ResumeLocal, Timeout: s.timeout, Password: s.password})
 }
 
 // ready tells the tracker of a local session's timeout before the client can touch the session.

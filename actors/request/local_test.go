@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -80,8 +81,13 @@ func TestLocalSessionIsTakenUpWithItsPasswordOnly(t *testing.T) {
 	p.Connect(&messages.Connect{Conn: 3, Session: id, Password: make([]byte, messages.PasswordLength), Timeout: 9000})
 	out = p.Flush()
 	opened := actortest.Sent[*messages.SessionOpened](out, messages.SlotLocal)
-	if len(actortest.Sent[*messages.SessionReady](out, messages.SlotConn)) != 1 || len(opened) != 1 || opened[0].Timeout != 9000 {
+	if len(opened) != 1 || opened[0].Timeout != 9000 {
 		t.Errorf("the right one: %v", out)
+	}
+	answer := actortest.Sent[*messages.Requests](out, messages.SlotCommit)[0].Items[0]
+	barrier := actortest.Sent[*messages.Requests](out, messages.SlotPrep)[0].Items[0]
+	if handshake.AnswerOf(&answer).Kind != handshake.ResumeLocal || barrier.Op != messages.OpSync || !barrier.Local {
+		t.Errorf("the answer is %+v, and waits for %+v", answer, barrier)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -39,6 +40,7 @@ type Processor struct {
 	writes       *messages.Requests                          // for prep; nil: none
 	completed    []messages.Completion                       // outcomes known here; they follow their requests to the commit processor
 	revalidating map[messages.SessionID]*messages.Revalidate // questions to the leader that it hasn't answered, by session
+	unsent       []*messages.Revalidate                      // those that the next Flush sends
 	prep         prepState
 	out          messages.Outbox
 	passed       int64  // requests ever sent to the commit processor
@@ -79,7 +81,7 @@ func (p *Processor) Resubmit() { p.writes, p.prep = nil, prepResubmitting }
 func (p *Processor) Resubmitted() {
 	p.prep = prepOpen
 	for _, id := range slices.Sorted(maps.Keys(p.revalidating)) {
-		p.out = p.out.To(messages.SlotLeader, p.revalidating[id])
+		p.unsent = append(p.unsent, p.revalidating[id])
 	}
 }
 
@@ -224,7 +226,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 	}
 	ask.Password = m.Password
 	if p.revalidating[m.Session] = ask; p.prep == prepOpen {
-		p.out = p.out.To(messages.SlotLeader, ask)
+		p.unsent = append(p.unsent, ask)
 	}
 }
 
@@ -259,30 +261,26 @@ func (p *Processor) Revalidated(m *messages.Revalidated) {
 	if p.bound[m.Session] != m.Conn {
 		return // meanwhile another connection has the session, or this one has ended
 	}
-	if m.Valid && m.After != 0 {
-		p.serveAfter(m)
-		return
-	}
-	password, ok := p.lookup(m.Session)
-	if !m.Valid || !ok {
+	answer := handshake.Answer{Kind: handshake.Resume, Timeout: m.Timeout}
+	if !m.Valid {
+		answer.Kind = handshake.Refuse
 		delete(p.bound, m.Session)
-		p.out = p.out.To(messages.SlotConn, &messages.SessionRefused{Conn: m.Conn})
-		return
 	}
-	p.out = p.out.To(messages.SlotConn, &messages.SessionReady{
-		Conn: m.Conn, Session: m.Session, Timeout: m.Timeout, Password: password,
-	})
+	p.answerHandshake(m.Conn, m.Session, answer)
 }
 
-// serveAfter lets the client be served when this server's tree has reached the state in which the leader found the session
-// alive: no client may see time go back. The request passes the commit processor like a write whose outcome is known.
-func (p *Processor) serveAfter(m *messages.Revalidated) {
+// answerHandshake sends the answer to a connect request through the pipeline, behind the session's earlier requests. Package handshake
+// explains why.
+func (p *Processor) answerHandshake(conn messages.ConnID, session messages.SessionID, answer handshake.Answer) {
 	p.lastRequest++
-	r := messages.Request{
-		Conn: m.Conn, Session: m.Session, Ticket: p.lastRequest, Op: messages.OpReattach, Body: jute.AppendInt(nil, m.Timeout),
-	}
+	r := answer.Request(conn, session, p.lastRequest)
 	p.toCommit(&r)
-	p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket, After: m.After})
+	if !p.ensemble {
+		p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket})
+		return
+	}
+	barrier := handshake.Barrier(&r)
+	p.toPrep(&barrier)
 }
 
 // ConnClosed forgets a connection. Its session lives on without one.
@@ -332,7 +330,12 @@ func (p *Processor) Flush() messages.Outbox {
 		p.last[1] = len(p.writes.Items)
 		p.writes = nil
 	}
-	p.out = nil
+	// A revalidation makes this server the session's owner. If it overtook a write of an earlier connection, the leader could accept that
+	// write although the client has been served by another member in between.
+	for _, ask := range p.unsent {
+		out = out.To(messages.SlotLeader, ask)
+	}
+	p.out, p.unsent = nil, nil
 	return out
 }
 

@@ -62,6 +62,8 @@ func TestLateRequestsDoNotDetachTheSessionFromANewerConnection(t *testing.T) {
 	w, _ := fullWindow(t, stage.ThrottleOptions{DropStale: true, StaleLatency: true})
 	w.ask(2, 1, set)
 	w.p.takeUp(9, 2)
+	w.passed("9.0")
+	w.Delivered(1, w.now) // the answer to the handshake
 	w.ask(3, 1, messages.OpCloseSession)
 	w.Delivered(1, w.now+4_000_001)
 	w.passed("3.1")

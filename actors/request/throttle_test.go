@@ -26,6 +26,7 @@ func newWindow(t *testing.T, o stage.ThrottleOptions) *window {
 	}
 	p.Flush()
 	w := &window{newThrottle(p, o, &engine.Metrics{}), t, 1}
+	w.Delivered(3, w.now) // the answers to the handshakes
 	w.timeout, w.log = func(messages.ConnID) int32 { return 4000 }, func(*messages.Request, error) {}
 	return w
 }

@@ -73,7 +73,7 @@ func TestReattachedLocalSessionAcceptsRequests(t *testing.T) {
 	p.Connect(&messages.Connect{Conn: 2, Session: id, Password: locals.find(id).password, Timeout: 4000})
 	p.Flush()
 	p.Requests(write(2, id))
-	wantSent(t, p, "commit: setData#1002", "prep: setData#1002")
+	wantSent(t, p, "commit: setData#1003", "prep: setData#1003")
 }
 
 func TestReadOnlyServerRejectsEachRequestUnderItsOwnID(t *testing.T) {

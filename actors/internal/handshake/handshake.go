@@ -1,0 +1,52 @@
+package handshake
+
+import (
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// Kind is the decision about a connect request. A new global session needs none, because its transaction answers the client.
+type Kind int32
+
+// The kinds of answers.
+const (
+	Resume      Kind = iota // continue a global session, unless it has ended in the meantime
+	ResumeLocal             // continue a local session
+	OpenLocal               // grant a new local session
+	Refuse                  // report that the session has expired
+)
+
+// Answer is a pending answer to a connect request.
+type Answer struct {
+	Kind     Kind
+	Timeout  int32  // milliseconds
+	Password []byte // of a local session; that of a global session is in the tree
+}
+
+// Request returns the request that carries the answer.
+func (a Answer) Request(conn messages.ConnID, session messages.SessionID, id messages.RequestID) messages.Request {
+	return messages.Request{
+		Conn: conn, Session: session, Ticket: id, Op: messages.OpReattach,
+		Body: jute.AppendInt(jute.AppendBuffer(jute.AppendInt(nil, a.Timeout), a.Password), int32(a.Kind)),
+	}
+}
+
+// AnswerOf returns the answer that a request carries.
+func AnswerOf(r *messages.Request) Answer {
+	d := jute.NewDecoder(r.Body)
+	return Answer{Timeout: d.Int(), Password: d.Buffer(), Kind: Kind(d.Int())}
+}
+
+// Barrier returns the request to the leader that must complete before the answer in r is sent.
+func Barrier(r *messages.Request) messages.Request {
+	kind := AnswerOf(r).Kind
+	if kind == OpenLocal {
+		return stage.QuorumCheck(r) // a new session has no earlier requests
+	}
+	// Prep does not check the owner of a request that is marked as local, and a refused client must not become the owner.
+	return messages.Request{
+		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpSync, Local: kind != Resume,
+		Body: jute.AppendString(nil, messages.RootPath),
+	}
+}
