@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster/clustertest"
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -33,6 +34,8 @@ type client struct {
 	idle     bool      // it asks nothing of its own accord
 	reads    bool      // it only reads: a write that waits would hold up what is behind it, and no read or sync would be seen to be old
 	lively   []contact // of life, of late
+
+	unconfirmed []string // nodes that it tried to create just before a reconnect
 }
 
 // visit is one connection.
@@ -40,6 +43,8 @@ type visit struct {
 	c       *client
 	s       *server
 	number  int
+	seen    *guarantees.Connection
+	xid     int32 // of the session's last request before this connection
 	t       engine.Transport
 	split   jute.Splitter
 	out     []byte // not taken by the network yet
@@ -121,7 +126,7 @@ func (c *client) connect(s *server) {
 	c.w.visits++
 	v := &visit{
 		c: c, s: s, number: c.w.visits, split: jute.Splitter{Limit: 1 << 30}, last: c.last, began: c.w.clock.us, said: c.w.clock.us,
-		data: map[string]messages.Zxid{}, child: map[string]messages.Zxid{},
+		data: map[string]messages.Zxid{}, child: map[string]messages.Zxid{}, seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid,
 	}
 	c.visit = v
 	c.host.Dial(s.address(clientPort), dialTimeout, func(t engine.Transport, err error) {
@@ -141,7 +146,7 @@ func (c *client) connect(s *server) {
 			r.Password = make([]byte, messages.PasswordLength)
 		}
 		c.w.trace.say(c.name, "connects to %s with session %v and last zxid %v", s.name, c.session, c.last)
-		v.write(frameOf(r.Append(nil)))
+		v.write(frameOf(r.AppendWantingReasons(nil))) // the server then promises that syncs prove a session alive
 	})
 }
 
@@ -151,6 +156,7 @@ func frameOf(body []byte) []byte {
 
 // write sends bytes behind those that still wait.
 func (v *visit) write(b []byte) {
+	v.seen.Sent(b)
 	v.out = append(v.out, b...)
 	if v.t == nil || v.closed || v.writing {
 		return
@@ -221,6 +227,7 @@ func (v *visit) received(chunk []byte, err error) {
 		v.ended()
 		return
 	}
+	v.seen.Received(chunk)
 	if err := v.split.Feed(chunk); err != nil {
 		v.c.w.fail("wire", "%s received invalid data from %s: %v", v.c.name, v.s.name, err)
 		return
@@ -245,6 +252,9 @@ func (v *visit) handshake(frame []byte) {
 	if err != nil {
 		c.w.fail("wire", "%s received an invalid handshake from %s: %v", c.name, v.s.name, err)
 		return
+	}
+	if c.session != 0 && (r.Timeout != 0 || !c.w.plan.localSessions) {
+		c.w.history.settledXid[c.session] = max(c.w.history.settledXid[c.session], v.xid)
 	}
 	if r.Timeout == 0 {
 		c.w.trace.say(c.name, "is told by %s that session %v has expired", v.s.name, c.session)
@@ -274,6 +284,7 @@ func (v *visit) handshake(frame []byte) {
 	c.w.stats.add("session served")
 	c.w.trace.say(c.name, "has session %v at %s", c.session, v.s.name)
 	v.rearm()
+	v.lookForUnconfirmed()
 }
 
 // ask sends a request and doesn't wait.

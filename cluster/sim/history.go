@@ -23,6 +23,8 @@ type history struct {
 	lastXid  map[messages.SessionID]int32
 	rejected map[messages.SessionID]map[int32]messages.ErrCode
 	sessions map[messages.SessionID]*sessionState
+	// settledXid is each session's last request before a reconnect that was answered. No request up to it may be committed afterward.
+	settledXid map[messages.SessionID]int32
 }
 
 type entry struct {
@@ -59,7 +61,7 @@ func newHistory(w *World) *history {
 		paths: map[string][]nodeState{}, kids: map[string][]messages.Zxid{}, names: map[string][]string{},
 		xids: map[messages.SessionID]map[int32]messages.Zxid{}, lastXid: map[messages.SessionID]int32{},
 		rejected: map[messages.SessionID]map[int32]messages.ErrCode{},
-		sessions: map[messages.SessionID]*sessionState{},
+		sessions: map[messages.SessionID]*sessionState{}, settledXid: map[messages.SessionID]int32{},
 	}
 	for _, path := range []string{messages.RootPath, messages.SystemPath, messages.QuotaPath, messages.ConfigPath} {
 		h.paths[path] = []nodeState{{exists: true}}
@@ -156,6 +158,9 @@ func (h *history) add(header *messages.TxnHeader, body messages.TxnBody) {
 		}
 		if header.Xid <= h.lastXid[s] {
 			h.w.fail("client order", "request %d of session %v was committed as %v, after request %d", header.Xid, s, z, h.lastXid[s])
+		}
+		if header.Xid <= h.settledXid[s] {
+			h.w.fail("client order", "request %d of session %v was committed as %v, after a later reconnect was answered", header.Xid, s, z)
 		}
 		if code, ok := h.rejected[s][header.Xid]; ok {
 			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), but committed as %v", header.Xid, s, code, z)

@@ -112,6 +112,7 @@ func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o.Prep.ReconfigEnabled = p.reconfig
 	o.Prep.MaxEnded = p.mostEnded
 	o.Conn.LinearizableReads = p.linearizable
+	o.Conn.PromptTouches, o.Conn.ProvesSessions = true, true
 	o.Conn.HandshakeTimeout = 3 * time.Second
 	o.Conn.Words = map[string]bool{}
 	o.Sweep.Interval = time.Second

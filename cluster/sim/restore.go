@@ -57,6 +57,7 @@ func (s *server) restoreBackup(done func(error)) bool {
 		return false
 	}
 	w.restores[z] = backup
+	w.witnessed.Stop()
 	w.trace.say(s.name, "is asked to restore the backup at %v as %v", backup, z)
 	l.rt.System.Root.Send(s.life.peer, actors.ReplaceState{With: p, Done: func(was *tree.Tree, err error) {
 		p.Abort()

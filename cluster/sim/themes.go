@@ -72,7 +72,14 @@ var laterFaultProfiles = []faultProfile{
 		p.mostEnded, p.clients, p.reconfig, p.stepCost = 1, 8, false, 0
 		p.only("a process is killed", "leadership is transferred", "many connections break", "a server is isolated", "all servers lose power")
 	}},
+	deposedLeaderProfile,
 }
+
+// deposedLeaderProfile has leaders that receive requests after they have been replaced.
+var deposedLeaderProfile = faultProfile{"leaders are replaced while they are suspended", func(p *plan) {
+	p.tick, p.syncLimit, p.clients, p.stepCost, p.leaderRefuses = 100*time.Millisecond, 2, 12, 0, false
+	p.faults, p.faultEvery = []*fault{{"a deposed leader resumes", (*World).resumeDeposedLeader}}, 40
+}}
 
 // restoreProfile has seeds of its own.
 var restoreProfile = faultProfile{"backups are restored", func(p *plan) {

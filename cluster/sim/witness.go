@@ -49,6 +49,9 @@ func (a *recorder) Receive(ctx actor.Context) {
 	}()
 	a.maybePanic(msg)
 	a.maybeCut(msg)
+	if w.bug != nil && w.bug(a, ctx) {
+		return
+	}
 	var given []messages.Delivery
 	if d, ok := msg.(*messages.Deliveries); ok && a.kind == "final" {
 		given = slices.Clone(d.Items) // final gives the list back

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -34,6 +35,8 @@ func (w *World) act() {
 	case n == 4:
 		v.closing = true
 		v.ask(question{op: messages.OpCloseSession}, nil)
+	case n < 13 && !c.reads:
+		w.reconnectInFlight(c)
 	default:
 		if len(v.asked) > 50 {
 			return
@@ -85,7 +88,9 @@ func (w *World) request(v *visit) {
 	}
 	kind := w.rand.IntN(16)
 	if v.c.reads {
-		kind = 8 + kind%5
+		if kind = 8 + kind%6; kind == 13 {
+			kind, set.Version = 4, math.MaxInt32 // a write that is always rejected waits for no proposal
+		}
 	}
 	switch kind {
 	case 0:

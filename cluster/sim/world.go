@@ -8,12 +8,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	cmap "github.com/orcaman/concurrent-map"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/clustertest"
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -28,6 +30,8 @@ type Options struct {
 
 	tune     func(*plan) // of tests that are after something
 	commands *commands   // if set, an operator works on the ensemble with them
+	// bug is a planted bug. Only the clients' history judges such a run, so it continues after a server has broken an invariant.
+	bug func(*recorder, actor.Context) bool
 }
 
 // Result is what has come of a run.
@@ -59,6 +63,10 @@ type World struct {
 	clients    []*client
 	history    *history
 	operator   *operator // nil: the run has no operator actions
+
+	witnessed *guarantees.History // by the clients
+	// bug is a planted bug, or nil. It sees each message before its actor does, and reports whether it has consumed the message.
+	bug func(*recorder, actor.Context) bool
 
 	leaders      map[uint32]string // by epoch
 	restores     restores
@@ -102,6 +110,7 @@ func Run(o Options) (res Result) {
 		if r := recover(); r != nil {
 			w.fail("panic", "outside any actor: %v\n%s", r, debug.Stack())
 		}
+		w.checkGuarantees()
 		res = w.result(o)
 	}()
 	if w.operator != nil {
@@ -121,8 +130,8 @@ func (w *World) result(o Options) Result {
 
 func newWorld(o Options) *World {
 	w := &World{
-		stages: o.Stages,
-		rand:   rand.New(rand.NewPCG(o.Seed, 3)), steps: actortest.NewSeeded(o.Seed), clock: NewClock(),
+		stages: o.Stages, bug: o.bug,
+		rand: rand.New(rand.NewPCG(o.Seed, 3)), steps: actortest.NewSeeded(o.Seed), clock: NewClock(),
 		leaders: map[uint32]string{}, restores: restores{},
 		tail: o.Tail, stats: newStats(),
 	}
@@ -141,8 +150,9 @@ func newWorld(o Options) *World {
 			w.plan.drawLaterFaultProfile(rand.New(rand.NewPCG(o.Seed, 8)))
 		}
 		w.plan.drawTriggers(rand.New(rand.NewPCG(o.Seed, 7)))
+		w.drawFeatures(o.Seed)
 	}
-	w.history = newHistory(w)
+	w.history, w.witnessed = newHistory(w), w.newClientHistory()
 	w.net = clustertest.NewNetwork(w.steps, w.clock, o.Seed)
 	w.net.Buffer = w.plan.buffer
 	w.net.Delay = w.delay
@@ -378,7 +388,7 @@ func (w *World) halt() {
 
 // fail ends the run with the first violation.
 func (w *World) fail(property, format string, args ...any) {
-	if w.property != "" {
+	if w.property != "" || w.bug != nil {
 		return
 	}
 	w.property, w.reason = property, fmt.Sprintf(format, args...)

@@ -1,0 +1,27 @@
+package sim
+
+import (
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster/guarantees"
+)
+
+// Besides its own checks, which look inside the servers, a run is judged by package guarantees from what its clients have seen.
+
+func (w *World) newClientHistory() *guarantees.History {
+	return guarantees.NewHistory(guarantees.Options{
+		Now:        func() time.Duration { return time.Duration(w.clock.us) * time.Microsecond },
+		ClockDrift: float64(w.plan.drift) / 1000, LocalSessions: w.plan.localSessions, SplitSessionEnds: w.plan.mostEnded > 0,
+	})
+}
+
+// checkGuarantees fails the run with the first violation in the clients' history. The violated property is the name of the guarantee.
+func (w *World) checkGuarantees() {
+	report := w.witnessed.Check()
+	for guarantee, n := range report.Checked {
+		w.stats.Counts["cases checked for "+guarantee] += int64(n)
+	}
+	if w.bug = nil; len(report.Violations) > 0 {
+		w.fail(report.Violations[0].Guarantee, "%s", report.Violations[0].Reason)
+	}
+}
