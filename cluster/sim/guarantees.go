@@ -3,10 +3,21 @@ package sim
 import (
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 )
 
-// Besides its own checks, which look inside the servers, a run is judged by package guarantees from what its clients have seen.
+// clientView judges a run from what its clients have seen, in addition to the checks that look inside the servers.
+type clientView struct {
+	witnessed *guarantees.History
+	// bug is a planted bug, or nil. Only the clients' history judges a run that has one, so the run continues after a server has broken an
+	// invariant.
+	bug interceptor
+}
+
+// interceptor sees each message before its actor does, and reports whether it has consumed the message.
+type interceptor func(*recorder, actor.Context) bool
 
 func (w *World) newClientHistory() *guarantees.History {
 	return guarantees.NewHistory(guarantees.Options{

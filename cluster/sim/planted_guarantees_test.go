@@ -17,7 +17,7 @@ var brokenGuarantees = []struct {
 	name, guarantee string
 	reason          string // part of the checker's report
 	tune            func(*plan)
-	bug             func(*recorder, actor.Context) bool
+	bug             interceptor
 }{
 	{"the leader commits without a quorum", "G1", "", withFaults("a server is isolated"), forgeAcks},
 	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", deposedLeaderProfile.tune, rejectImmediately},

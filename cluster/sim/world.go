@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
 	cmap "github.com/orcaman/concurrent-map"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/clustertest"
-	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -30,8 +28,7 @@ type Options struct {
 
 	tune     func(*plan) // of tests that are after something
 	commands *commands   // if set, an operator works on the ensemble with them
-	// bug is a planted bug. Only the clients' history judges such a run, so it continues after a server has broken an invariant.
-	bug func(*recorder, actor.Context) bool
+	bug      interceptor // a planted bug
 }
 
 // Result is what has come of a run.
@@ -63,10 +60,7 @@ type World struct {
 	clients    []*client
 	history    *history
 	operator   *operator // nil: the run has no operator actions
-
-	witnessed *guarantees.History // by the clients
-	// bug is a planted bug, or nil. It sees each message before its actor does, and reports whether it has consumed the message.
-	bug func(*recorder, actor.Context) bool
+	clientView
 
 	leaders      map[uint32]string // by epoch
 	restores     restores
@@ -130,7 +124,7 @@ func (w *World) result(o Options) Result {
 
 func newWorld(o Options) *World {
 	w := &World{
-		stages: o.Stages, bug: o.bug,
+		stages: o.Stages, clientView: clientView{bug: o.bug},
 		rand: rand.New(rand.NewPCG(o.Seed, 3)), steps: actortest.NewSeeded(o.Seed), clock: NewClock(),
 		leaders: map[uint32]string{}, restores: restores{},
 		tail: o.Tail, stats: newStats(),
