@@ -206,6 +206,15 @@ func (a *connActor) awaitSession(ctx actor.Context) {
 	a.handshake = a.rt.Clock.After(a.core.opts.HandshakeTimeout, func() { root.Send(self, handshakeLate{}) })
 }
 
+// limitReattach ends the wait for an existing session in time for the client to try again before the session expires.
+func (a *connActor) limitReattach(ctx actor.Context, timeoutMs int32) {
+	if limit := time.Duration(timeoutMs) * time.Millisecond / 2; limit < a.core.opts.HandshakeTimeout {
+		a.handshake.Stop()
+		a.core.opts.HandshakeTimeout = limit
+		a.awaitSession(ctx)
+	}
+}
+
 func (a *connActor) sessionReady(ctx actor.Context, m *messages.SessionReady) {
 	a.handshake.Stop()
 	a.stats.Session.Store(int64(m.Session))

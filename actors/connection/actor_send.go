@@ -20,6 +20,7 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 			a.rt.Metrics.ConnRequests.Inc()
 			if c, ok := s.Msg.(*messages.Connect); ok && c.Session != 0 {
 				a.rt.Metrics.ConnRevalidate.Inc()
+				a.limitReattach(ctx, c.Timeout)
 			}
 			ctx.Send(a.links.Entry(), s.Msg)
 		case messages.SlotSessions:

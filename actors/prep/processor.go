@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -36,6 +37,7 @@ type Processor struct {
 	rejectedRemote []messages.RemoteCompletions // on a leader, by server; 0 is this one
 	syncs          []messages.SyncRequest
 	owners         sessionOwners
+	lastWrites     lastWrites                                 // only on a leader
 	ensemble       *ensembleState                             // nil on a standalone server
 	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
@@ -82,6 +84,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
 	p.inFlight.applied(zxid)
 	p.memory.applied(zxid)
+	p.lastWrites.applied(zxid)
 	if e := p.ensemble; e != nil && e.changing <= zxid {
 		e.changing = 0
 	}
@@ -169,6 +172,9 @@ func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	p.last = p.zxid
 	p.inFlight.add(len(encoded))
 	p.memory.propose(p.zxid)
+	if p.owners != nil {
+		p.lastWrites.add(r.Session, p.zxid)
+	}
 	if p.proposals == nil {
 		p.proposals = make([]messages.Proposal, 0, engine.BatchCap(p.lastBatch, 1))
 	}
@@ -209,7 +215,10 @@ func (p *Processor) sync(r *messages.Request) {
 		return
 	}
 	request := messages.SyncRequest{Server: r.Origin, Ticket: r.Ticket}
-	if r.Op == messages.OpSync {
+	switch {
+	case handshake.IsBarrier(r):
+		request.After = min(p.lastWrites.of(r.Session), p.last)
+	case r.Op == messages.OpSync:
 		request.After = p.last
 	}
 	p.syncs = append(p.syncs, request)

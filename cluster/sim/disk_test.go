@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disktest"
@@ -22,9 +23,9 @@ type trio struct {
 	nodes                   int
 }
 
-func newTrio(t *testing.T, localSessions bool) *trio {
+func newTrio(t *testing.T, localSessions bool, stages ...stage.Custom) *trio {
 	e := &trio{t: t}
-	e.World = newWorld(Options{Seed: 1, Log: &e.log, tune: func(p *plan) {
+	e.World = newWorld(Options{Seed: 1, Log: &e.log, Stages: stages, tune: func(p *plan) {
 		*p = plan{
 			voters: 3, tick: 200 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 5, snapCount: 50,
 			segmentBytes: 16 << 10, buffer: 1 << 20, delay: 100 * time.Microsecond, localSessions: localSessions,

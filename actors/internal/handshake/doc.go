@@ -11,10 +11,13 @@
 //     from other members.
 //   - The answer then waits for a sync, the barrier. Custom stages keep the order of a session, so the barrier reaches prep after the
 //     change of owner and after any request that a stage holds. It completes once a quorum has confirmed the leader and this server has
-//     applied everything that was proposed before it.
+//     applied all that was committed by then, and all proposals of the session.
 //
 // A refusal waits for the barrier too. A leader that has been replaced cannot know whether a session is alive, and the last writes of an
 // expired session must not take effect after its client has moved on.
 //
-// A leader of any release treats the barrier as an ordinary sync.
+// A waiting client sends nothing that would keep its session alive. Its connection is therefore closed after half the session timeout, and
+// its next attempt renews the session.
+//
+// A leader of an earlier release treats the barrier as an ordinary sync, which also waits for the proposals of other sessions.
 package handshake

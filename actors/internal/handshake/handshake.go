@@ -46,7 +46,14 @@ func Barrier(r *messages.Request) messages.Request {
 	}
 	// Prep does not check the owner of a request that is marked as local, and a refused client must not become the owner.
 	return messages.Request{
-		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpSync, Local: kind != Resume,
-		Body: jute.AppendString(nil, messages.RootPath),
+		Conn: r.Conn, Session: r.Session, Ticket: r.Ticket, Op: messages.OpSync, Local: kind != Resume, Body: []byte(barrierBody),
 	}
+}
+
+// barrierBody is the body of a sync of the path "/", followed by a marker that earlier releases and ZooKeeper ignore.
+const barrierBody = "\x00\x00\x00\x01/troupe:barrier"
+
+// IsBarrier reports whether a request is the sync of a reconnect, which has to wait only for the proposals of its own session.
+func IsBarrier(r *messages.Request) bool {
+	return r.Op == messages.OpSync && string(r.Body) == barrierBody
 }
