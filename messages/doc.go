@@ -9,7 +9,7 @@
 //	Proposals         prep → proposal → log, and the leader            consecutive zxids
 //	Committed         the log, if the server runs alone; otherwise     consecutive zxids, durable
 //	                  the leader or the learner → commit
-//	Completions       prep → commit                                    by After, released when After is applied
+//	Completions       prep or leader → commit                          by After, released when After is applied
 //	Deliveries        commit → final                                   transactions by zxid; requests by session
 //	Output            final → connection                               replies and events as the client must see them
 //	Applied           final → prep, snapshotter                        rising zxids

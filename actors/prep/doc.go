@@ -2,7 +2,8 @@
 // write.
 //
 // It receives writes from all servers. A valid write becomes a transaction with the next zxid and goes to the proposal stage or the
-// log. A rejected write goes to the commit processor of the client's server, with its error code and the preceding zxid.
+// log. A rejected write goes to the commit processor of the client's server, with its error code and the preceding zxid. In an ensemble it
+// passes the leader actor, which waits for a quorum to confirm the leadership.
 //
 // Invariants:
 //
