@@ -104,6 +104,15 @@ func TestWaitingRequestsOfAClosedConnection(t *testing.T) {
 	}
 }
 
+func TestNoticeOfAClosedConnectionDoesNotDelayOtherRequests(t *testing.T) {
+	w := newWindow(t, stage.ThrottleOptions{MaxRequests: 2})
+	w.ask(1, 1, set, set, set)
+	w.ConnClosed(&messages.ConnClosed{Conn: 1, Session: 1}, w.now)
+	w.ask(2, 1, set)
+	w.Delivered(2, w.now)
+	w.passed("1.1", "1.2", "1.3", "2.1")
+}
+
 func TestClosedConnectionWithoutWaitingRequestsIsDetachedImmediately(t *testing.T) {
 	w, _ := fullWindow(t, stage.ThrottleOptions{})
 	w.ask(2, 1, set)
