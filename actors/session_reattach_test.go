@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -43,6 +44,23 @@ func TestTakenOverSessionHearsNothingMoreOfItsOldConnection(t *testing.T) {
 	}
 	if lost == 0 {
 		t.Error("in no run was the old connection overtaken: the test shows nothing")
+	}
+}
+
+// The first read on a new connection is final: a write of the old connection is either visible or never takes effect.
+func TestFirstReadAfterAReconnectIsFinal(t *testing.T) {
+	for seed := range seeds(200) {
+		p := newPipeline(t, pipelineOptions{seed: seed + 1})
+		old := p.connect(nil)
+		old.ask(messages.OpCreate, createRequest("/lock", 0))
+		next := p.dial(old)
+		next.ask(messages.OpExists, getRequest("/lock", seed%2 == 0))
+		p.settle()
+		replies := slices.DeleteFunc(next.take(), func(f frameIn) bool { return f.xid == messages.XidWatchEvent })
+		later := next.call(messages.OpExists, getRequest("/lock", false))
+		if len(replies) != 1 || replies[0].err != later.err {
+			t.Fatalf("seed %d: the first read returned %v, and a later one %v", seed+1, replies, later)
+		}
 	}
 }
 
