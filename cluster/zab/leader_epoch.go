@@ -31,7 +31,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 	case l.phase == leaderDiscovers:
 		l.discover()
 	case l.phase == leaderPromises:
-	case l.counts(s) && s.accepted > l.epoch:
+	case s.accepted > l.epoch && (l.counts(s) || l.missedBootstrap(s)):
 		// It has promised a later epoch to somebody who did not get there. It can follow only a leader of a later epoch than that.
 		l.end("server %d has accepted epoch %d, but this leader is starting epoch %d: a new election will choose an epoch that is high enough "+
 			"for that server",

@@ -157,6 +157,12 @@ func (l *Leader) left(now int64) {
 // counts tells whether a learner is counted in decisions.
 func (l *Leader) counts(s *learnerState) bool { return !s.observer && !s.isNew && l.voter(s.id) }
 
+// missedBootstrap reports whether a learner is a voter whose directory has no data and is not admitted yet. It may have promised epochs
+// during failed attempts to bootstrap the ensemble.
+func (l *Leader) missedBootstrap(s *learnerState) bool {
+	return s.isNew && s.credentials.Empty && !s.observer && l.voter(s.id)
+}
+
 // tellFollowers tells prep who acknowledges proposals: without a quorum of them no change of members is begun.
 func (l *Leader) tellFollowers() {
 	if l.phase != leaderBroadcasts {
