@@ -110,12 +110,13 @@ func TestLossNoticed(t *testing.T) {
 	if err := e.start(ctx); err != nil {
 		t.Fatal(err)
 	}
+	r := newRecord()
+	e.record = r
 	conn, err := e.connect(ctx, client.Options{Wait: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Abandon()
-	r := newRecord()
 	b := newBuilder(0, rand.New(rand.NewPCG(1, 1)), e, r)
 	for _, folder := range []string{builderFolder, b.folder} {
 		if _, err := conn.Create(ctx, folder, nil, client.Persistent); err != nil {
@@ -145,6 +146,10 @@ func TestLossNoticed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.audit(v); !r.broken() {
-		t.Error("everything is lost, and nobody noticed")
+		t.Error("the builder's audit did not notice that all nodes are lost")
+	}
+	r.violations = nil
+	if counts, _ := r.checkHistory(e.target.strict); !r.broken() {
+		t.Errorf("the checks of the guarantees did not notice that all nodes are lost; %s", counts)
 	}
 }

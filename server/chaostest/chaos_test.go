@@ -27,7 +27,6 @@ type chaos struct {
 	*ensemble
 	seed     uint64
 	rng      *rand.Rand
-	record   *record
 	shelf    shelf
 	roll     roll
 	builders []*builder
@@ -39,13 +38,16 @@ type chaos struct {
 
 // TestChaos lets many clients work while members are killed, stopped, paused, wiped and cut off from each other, and
 // compares what the clients were told with each other and with what is there at the end.
-func TestChaos(t *testing.T) {
+func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
+
+// TestStandaloneChaos runs the clients of TestChaos against a standalone server that is killed, stopped and paused.
+func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
+
+func runChaos(t *testing.T, voters, observers int) {
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	snapshots := [...]string{"300", "2000", "100000"}[rng.IntN(3)] // few: a member that comes back gets a snapshot
-	e := newEnsemble(t, layout{
-		voters: *serversFlag, observers: *observersFlag, beside: true, keys: map[string]string{"snapCount": snapshots},
-	})
+	e := newEnsemble(t, layout{voters: voters, observers: observers, beside: true, keys: map[string]string{"snapCount": snapshots}})
 	c := &chaos{ensemble: e, seed: seed, rng: rng, kinds: map[string]int{}}
 	ctx := testContext(t, *durationFlag+10*patience)
 	err := c.play(ctx)
@@ -74,7 +76,11 @@ func (c *chaos) play(ctx context.Context) error {
 	for _, w := range c.workers {
 		busy.Go(func() { w.run(working) })
 	}
-	err = c.storm(ctx, kinds)
+	err = c.record.awaitCoverage(ctx)
+	c.over("warm-up")
+	if err == nil {
+		err = c.storm(ctx, kinds)
+	}
 	c.over("faults")
 	pause(ctx, time.Second)
 	stop()
@@ -83,10 +89,13 @@ func (c *chaos) play(ctx context.Context) error {
 	for _, w := range c.workers {
 		w.leave()
 	}
-	if err != nil {
-		return errors.Join(err, c.record.verdict())
+	if err == nil {
+		err = c.judge(ctx)
 	}
-	return c.judge(ctx)
+	counts, unchecked := c.record.checkHistory(c.target.strict)
+	c.t.Log(counts)
+	c.over("guarantees")
+	return errors.Join(err, unchecked, c.record.verdict())
 }
 
 // furnish makes the folders and the clients.
@@ -103,7 +112,11 @@ func (c *chaos) furnish(ctx context.Context) error {
 		c.builders = append(c.builders, b)
 		c.workers = append(c.workers, b, newDrawer(i, c.rng, c.ensemble, c.record, &c.roll), newGuest(i, c.rng, c.ensemble, c.record))
 	}
-	folders := []string{registerFolder, builderFolder, numberFolder, guestFolder}
+	for i := range 2 {
+		c.workers = append(c.workers, newReconnector(i, c.rng, c.ensemble, c.record), newWatcher(i, c.rng, c.ensemble, c.record),
+			newLister(i, c.rng, c.ensemble, c.record))
+	}
+	folders := []string{registerFolder, builderFolder, numberFolder, guestFolder, watchedDir, reconnectDir}
 	for _, b := range c.builders {
 		folders = append(folders, b.folder)
 	}
@@ -146,7 +159,7 @@ func (c *chaos) storm(ctx context.Context, kinds []injury) error {
 	return nil
 }
 
-// judge compares everything when all members serve and nobody writes any more.
+// judge compares everything when all members serve and no client writes any more. Violations go into the record.
 func (c *chaos) judge(ctx context.Context) error {
 	inspector := newUser("inspector", c.rng, c.ensemble, c.record)
 	if err := inspector.attach(ctx); err != nil {
@@ -161,12 +174,12 @@ func (c *chaos) judge(ctx context.Context) error {
 		return err
 	})
 	if err != nil {
-		return errors.Join(err, c.record.verdict())
+		return err
 	}
 	c.over("last sessions")
 	v, err := c.agree(ctx)
 	if err != nil {
-		return errors.Join(err, c.record.verdict())
+		return err
 	}
 	c.over("comparison of members")
 	for _, b := range c.builders {
@@ -179,12 +192,11 @@ func (c *chaos) judge(ctx context.Context) error {
 			return fmt.Errorf("read at the end: %v", r.final)
 		}
 	}
-	stale := c.record.judgeOrder(c.target.strict)
 	judged, undecided := c.shelf.judge(c.record, c.target.strict)
-	c.t.Logf("%d registers in order, %d undecided; %d nodes are the same on %d servers at %v; %d reads after a sync, of which %d stale",
-		judged, undecided, len(v.nodes), len(c.present()), v.zxid, c.record.reads, stale)
+	c.t.Logf("%d registers in order, %d undecided; %d nodes are the same on %d servers at %v",
+		judged, undecided, len(v.nodes), len(c.present()), v.zxid)
 	c.over("judgement")
-	return c.record.verdict()
+	return nil
 }
 
 // over notes the end of a part of the run.

@@ -1,36 +1,50 @@
-// Package chaostest proves that an ensemble keeps its word while its members die, freeze, lose their disks and stop
-// hearing each other. It runs real processes, of this project or of ZooKeeper, and looks at them from outside.
+// Package chaostest checks that an ensemble keeps its guarantees while its members crash, freeze, lose their disks and are partitioned.
+// It runs real processes of Troupe or of ZooKeeper, and observes them from outside.
 //
-//	go test ./server/chaostest -run Chaos -duration 10m -servers 5 -observers 1 -seed 7 -timeout 30m
-//	go test ./server/chaostest -run LeaderKilled -kills 20 -v -target zookeeper
+//	go test ./server/chaostest -run '^TestChaos$' -duration 10m -servers 5 -observers 1 -seed 7 -timeout 30m
+//	go test ./server/chaostest -run Chaos -v -target zookeeper
+//	go test ./server/chaostest -run LeaderKilled -kills 20 -v -binary /usr/bin/troupe
 //
-// TestChaos draws faults from a seed while many clients work, and judges everything at the end; the others each look
-// at one thing: TestLeaderKilled and TestSilentLeader measure how long nobody's write is acknowledged,
-// TestSessionsOverLeaderChanges holds idle sessions, TestReconfig replaces all members under load, TestPowerAndDisk
-// takes power and disks away. The flags are in flags_test.go.
+// TestChaos draws faults from a seed while many clients work, and checks everything at the end. TestStandaloneChaos does the same with
+// one server. The other tests each cover one subject: TestLeaderKilled and TestSilentLeader measure how long no write is acknowledged,
+// TestSessionsOverLeaderChanges holds idle sessions, TestReconfig replaces all members under load, and TestPowerAndDisk cuts the power
+// and fills the disks. The flags are in flags_test.go.
 //
 // TestLockSafety checks the Go client's locks instead of the servers, with contenders in processes of their own. It runs only with the
 // flag -lock-rounds; see server/internal/locktest.
 //
-// What enters: the program and a source of chance. What leaves: violations with the seed, the faults so far and the
-// history of what was broken, or a table of times. What must always hold: a judgement is made from answers alone; a
-// request without an answer may have been carried out, or may be later; nothing outlives the test process.
+// A failure reports the violations, the seed and the faults so far. The checks use only what clients can see, and assume that a request
+// without a reply may have taken effect or may do so later. No server outlives the test process.
 //
-// As root on Linux each server has a host of its own (host_linux_test.go) and this process is the network between them
-// (network_test.go): it can lose or delay packets for each pair and direction. Elsewhere all servers share the loopback,
-// and faults of the network are left out.
+// As root on Linux, each server has a host of its own (host_linux_test.go) and the test process is the network between them
+// (network_test.go), which can drop or delay packets for each pair and direction. Elsewhere all servers share the loopback interface,
+// and network faults are omitted.
 //
-// Each kind of client has a model that is as small as possible:
+// # Guarantees
 //
-//   - scribes write shared registers, with and without a version, and read them after a sync: there is an order that
-//     explains all answers (register_test.go);
-//   - builders own a folder, so they know each answer in advance and what must be there at the end: creates, deletes,
-//     multis, and bursts of which some first part is carried out (builder_test.go);
-//   - drawers draw sequence numbers from one folder: each once, rising with time and zxid (drawer_test.go);
-//   - guests open sessions with ephemerals, move, and close or leave them: ephemerals go with their session and not
-//     before (guest_test.go).
+// The bytes of all client connections of TestChaos go to package cluster/guarantees, which checks G1 to G5 (history_test.go). The test
+// prints the number of checked cases of each guarantee, and fails if one has none. Faults start once each has a case. With -target
+// zookeeper, violations of promises that only Troupe makes are counted and printed, and all others fail the test. That run shows that
+// the checks accept ZooKeeper wherever Troupe promises no more than it does.
 //
-// Of all of them: no session is shown an older zxid or version than before, wherever it moves; no session is lost; a
-// write that began after another one was acknowledged has the larger zxid; a read after a sync shows what was
-// acknowledged before (record_test.go). At the end all members are at one zxid and show the same tree (view_test.go).
+// Three kinds of clients exist only to produce cases for these checks:
+//
+//   - Reconnectors resume their session on the same or another member while a burst of writes is in flight. They read the nodes
+//     immediately, and again after a later write (reconnector_test.go).
+//   - Watchers set data, exists and child watches on nodes that they all change (watcher_test.go).
+//   - Listers list the ephemeral nodes of the guests while those sessions close and expire (watcher_test.go).
+//
+// # Models
+//
+// The other clients also compare their replies with a small model:
+//
+//   - Scribes write shared registers, with and without a version, and read them after a sync. A linearization must explain all
+//     replies, including the rejections (register_test.go).
+//   - Builders each own a directory, so they can predict every reply and the final nodes. They send creates, deletes, multis, and
+//     bursts of which a prefix takes effect (builder_test.go).
+//   - Drawers create sequential nodes in one directory. The numbers are unique and increase with time and zxid (drawer_test.go).
+//   - Guests open sessions with several ephemeral nodes, move between members, and close or abandon the sessions. The nodes are
+//     deleted with their session and not before (guest_test.go).
+//
+// No session may be lost unless it is abandoned. At the end, all members have the same zxid and the same tree (view_test.go).
 package chaostest

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,6 +35,7 @@ type ensemble struct {
 	layout  layout
 	base    string
 	members []*member // by id from 1; spares behind the others, not started
+	record  *record   // if it is not nil, all client connections are added to its history
 }
 
 // newEnsemble writes the configurations; nothing runs yet. It skips the test if there is nothing to test.
@@ -81,6 +83,9 @@ func newEnsemble(t *testing.T, l layout) *ensemble {
 
 // founders are the members from the beginning.
 func (e *ensemble) founders() []*member { return e.members[:e.layout.voters+e.layout.observers] }
+
+// standalone reports whether the ensemble is a single server, which counts as its leader.
+func (e *ensemble) standalone() bool { return len(e.members) == 1 }
 
 // close ends all processes; what their folders hold stays until the test's folder goes.
 func (e *ensemble) close() {
@@ -236,7 +241,7 @@ func (e *ensemble) leader(ctx context.Context) (leader *member, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if state.mode != "leader" {
+		if state.mode != "leader" && !e.standalone() {
 			continue
 		}
 		if leader != nil {
@@ -265,6 +270,7 @@ func (e *ensemble) connect(ctx context.Context, o client.Options) (*client.Clien
 	if o.Servers == nil {
 		o.Servers = e.addresses()
 	}
-	o.Dial, o.KeepSession = e.net.dial, true // the tests check when the servers expire sessions
+	o.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return e.dial(ctx, "test", addr) }
+	o.KeepSession = true // the tests check when the servers expire sessions
 	return client.Connect(ctx, o)
 }

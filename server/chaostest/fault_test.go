@@ -97,11 +97,17 @@ var injuries = []injury{
 	}},
 }
 
+// standaloneFaults are the kinds of faults that need no second member.
+var standaloneFaults = []string{"kill the leader", "stop the leader", "pause the leader"}
+
 // kinds are the injuries that a run may draw from.
 func (e *ensemble) kinds(only string) ([]injury, error) {
 	var list []injury
 	wanted := strings.Split(only, ",")
 	for _, in := range injuries {
+		if e.standalone() && !slices.Contains(standaloneFaults, in.kind) {
+			continue
+		}
 		if (only == "" || slices.Contains(wanted, in.kind)) && (e.net.apart || !in.wires) {
 			list = append(list, in)
 		}

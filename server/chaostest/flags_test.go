@@ -11,6 +11,7 @@ import (
 
 var (
 	targetFlag    = flag.String("target", "troupe", "which servers: troupe or zookeeper")
+	binaryFlag    = flag.String("binary", "", "absolute path of the binary for -target troupe; empty: build it from this source tree")
 	seedFlag      = flag.Uint64("seed", 0, "where chance begins; 0: at the time")
 	durationFlag  = flag.Duration("duration", 7*time.Second, "how long TestChaos makes faults")
 	serversFlag   = flag.Int("servers", 3, "how many voters there are")

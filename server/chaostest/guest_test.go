@@ -64,7 +64,7 @@ func (g *guest) leave() {}
 
 // host lets a session live for a while.
 func (g *guest) host(ctx context.Context, s *stay) {
-	for i := range 1 + g.rng.IntN(3) {
+	for i := range 2 + g.rng.IntN(3) {
 		path := fmt.Sprintf("%s/%s-%d", guestFolder, s.name, i)
 		switch o := s.do(ctx, step{op: messages.OpCreate, path: path, data: s.unique(), mode: client.Ephemeral}); o.outcome {
 		case done:

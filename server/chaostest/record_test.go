@@ -2,11 +2,12 @@ package chaostest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -118,33 +119,25 @@ func (v violation) String() string {
 	return text.String()
 }
 
-// record is what all clients of a run share: the counts, the order of all writes, and what went wrong.
+// record is what all clients of a run share: the history of their connections, the counts, and the violations.
 type record struct {
-	start time.Time
+	start   time.Time
+	history *guarantees.History
+	// interrupted counts the bursts of reconnectors of which an unanswered write took effect.
+	interrupted atomic.Int64
 
 	mu         sync.Mutex
 	counts     [3]int // by outcome
 	moves      int    // connections after a session's first
-	points     []point
-	reads      int // after a sync
 	violations []violation
 	dropped    int // violations beyond the ones that are kept
 }
 
-// point is an acknowledged write, or a read after a sync, in the order of all.
-type point struct {
-	begun, ended time.Duration
-	zxid         messages.Zxid
-	read         bool
-	name, server string
-	first        step
+func newRecord() *record {
+	r := &record{start: time.Now()}
+	r.history = guarantees.NewHistory(guarantees.Options{Now: r.now})
+	return r
 }
-
-func (p point) String() string {
-	return fmt.Sprintf("%.4f–%.4f %s@%s %v → %v", p.begun.Seconds(), p.ended.Seconds(), p.name, p.server, p.first, p.zxid)
-}
-
-func newRecord() *record { return &record{start: time.Now()} }
 
 // now is the time since the record began.
 func (r *record) now() time.Duration { return time.Since(r.start) }
@@ -153,16 +146,6 @@ func (r *record) count(o *op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.counts[o.outcome]++
-}
-
-// place puts a write, or a read after a sync, into the order.
-func (r *record) place(o *op, begun time.Duration, read bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if read {
-		r.reads++
-	}
-	r.points = append(r.points, point{begun, o.ended, o.zxid, read, o.user.name, o.server, o.steps[0]})
 }
 
 func (r *record) report(v violation) {
@@ -199,43 +182,4 @@ func (r *record) verdict() error {
 		fmt.Fprintf(&text, "\n%v", v)
 	}
 	return fmt.Errorf("%s", &text)
-}
-
-// judgeOrder compares the order of all acknowledged writes with their zxids: a write that began after another was
-// acknowledged has the larger one, and no two have the same. A read after a sync shows at least the zxid of each write
-// that was acknowledged before the sync began; it counts the ones that don't if they aren't violations.
-func (r *record) judgeOrder(strict bool) (stale int) {
-	byBegin := slices.Clone(r.points)
-	slices.SortFunc(byBegin, func(a, b point) int { return int(a.begun - b.begun) })
-	byEnd := slices.DeleteFunc(slices.Clone(r.points), func(p point) bool { return p.read })
-	slices.SortFunc(byEnd, func(a, b point) int { return int(a.ended - b.ended) })
-	var newest point // of the writes that had ended before p began
-	seen := make(map[messages.Zxid]point, len(byEnd))
-	for _, p := range byBegin {
-		for len(byEnd) > 0 && byEnd[0].ended < p.begun {
-			if byEnd[0].zxid > newest.zxid {
-				newest = byEnd[0]
-			}
-			byEnd = byEnd[1:]
-		}
-		switch {
-		case p.read && p.zxid < newest.zxid:
-			stale++
-			if strict {
-				r.report(violation{"the order", fmt.Sprintf("a read after a sync shows %v, but %v was acknowledged before it began",
-					p.zxid, newest.zxid), []fmt.Stringer{newest, p}})
-			}
-		case !p.read && p.zxid <= newest.zxid:
-			r.report(violation{"the order", fmt.Sprintf("a write got %v, but %v was acknowledged before it began",
-				p.zxid, newest.zxid), []fmt.Stringer{newest, p}})
-		}
-		if p.read {
-			continue
-		}
-		if other, twice := seen[p.zxid]; twice {
-			r.report(violation{"the order", fmt.Sprintf("two writes got the zxid %v", p.zxid), []fmt.Stringer{other, p}})
-		}
-		seen[p.zxid] = p
-	}
-	return stale
 }

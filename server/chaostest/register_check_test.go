@@ -69,34 +69,3 @@ func TestRegisterModel(t *testing.T) {
 		}
 	}
 }
-
-// TestOrder makes sure that the judge of the order has eyes.
-func TestOrder(t *testing.T) {
-	u := &user{name: "u"}
-	at := func(o *op, zxid messages.Zxid) *op {
-		o.zxid = zxid
-		return o
-	}
-	a := at(written(u, 1, 2, "a", -1, 1), 5)
-	cases := []struct {
-		name  string
-		legal bool
-		next  *op
-	}{
-		{"later", true, at(written(u, 3, 4, "b", -1, 2), 6)},
-		{"at once", true, at(written(u, 1, 4, "b", -1, 2), 4)},
-		{"smaller", false, at(written(u, 3, 4, "b", -1, 2), 4)},
-		{"the same", false, at(written(u, 1, 4, "b", -1, 2), 5)},
-		{"a read of it", true, at(shown(u, 3, 4, "a", 1), 5)},
-		{"a stale read", false, at(shown(u, 3, 4, "", 0), 4)},
-	}
-	for _, test := range cases {
-		r := newRecord()
-		r.place(a, a.begun, false)
-		r.place(test.next, test.next.begun, test.next.steps[0].op == messages.OpGetData)
-		r.judgeOrder(true)
-		if got := !r.broken(); got != test.legal {
-			t.Errorf("%s: legal %v, should be %v", test.name, got, test.legal)
-		}
-	}
-}

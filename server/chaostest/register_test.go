@@ -134,7 +134,7 @@ func (s *scribe) turn(ctx context.Context) {
 		if s.versions[r.path] != nil || o.code != messages.ErrNoNode {
 			s.seen(o)
 		}
-		return // a plain read may be old, and is judged by what its session has seen before
+		return // a plain read may be stale, so only the checks of the history apply to it
 	default:
 		o = s.syncRead(ctx, step{op: messages.OpGetData, path: r.path})
 		if o == nil || (!s.e.target.strict && o.code == messages.ErrNoNode) {
@@ -145,7 +145,7 @@ func (s *scribe) turn(ctx context.Context) {
 	s.shelf.note(r, o)
 }
 
-// seen makes sure that the session's view of a register doesn't go back.
+// seen remembers the version in a reply, and checks that the register exists.
 func (s *scribe) seen(o *op) {
 	if o.outcome != done {
 		if o.outcome == refused && o.code != messages.ErrBadVersion {
@@ -153,12 +153,7 @@ func (s *scribe) seen(o *op) {
 		}
 		return
 	}
-	path := o.steps[0].path
-	if last := s.versions[path]; last != nil && o.stat.Version < last.stat.Version {
-		s.record.report(violation{path, fmt.Sprintf("a session has seen version %d, now it is shown %d",
-			last.stat.Version, o.stat.Version), lines(last, o)})
-	}
-	s.versions[path] = o
+	s.versions[o.steps[0].path] = o
 }
 
 // registerState is what a register holds.

@@ -20,8 +20,8 @@ type target struct {
 	name string
 	// command starts a member. Its configuration is in home, where it may put more files.
 	command func(home, config string) ([]string, error)
-	// strict says that a read after a sync shows all that was acknowledged before. ZooKeeper doesn't quite keep that:
-	// its leader may answer a sync before it has applied what it has announced as committed.
+	// strict specifies that the target also keeps the promises that ZooKeeper does not. In ZooKeeper, a read after a sync through the
+	// leader can be stale, and a write of an earlier connection can take effect after a reconnect to another member.
 	strict bool
 	// unequal are nodes whose Stat and order of lines aren't the same on all servers, because each writes them by itself.
 	unequal []string
@@ -92,10 +92,13 @@ func troupeTarget() (*target, error) {
 		return nil, err
 	}
 	binaries = folder
-	binary := filepath.Join(folder, "troupe")
-	// VCS stamping fails in a repository that belongs to another user.
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/troupe").CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build the server: %w\n%s", err, out)
+	binary := *binaryFlag
+	if binary == "" {
+		binary = filepath.Join(folder, "troupe")
+		// VCS stamping fails in a repository that belongs to another user.
+		if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/troupe").CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("build the server: %w\n%s", err, out)
+		}
 	}
 	if err := ensembleSupported(binary, folder); err != nil {
 		return nil, err

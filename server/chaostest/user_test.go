@@ -31,28 +31,33 @@ type user struct {
 	record   *record
 	timeout  time.Duration
 	conn     *client.Client
-	zxid     messages.Zxid // the newest that the session has seen
-	newest   *op           // that saw it
 	connects atomic.Int64
 	written  int
+	notified chan struct{} // receives a value after one or more watch events
 }
 
 func newUser(name string, rng *rand.Rand, e *ensemble, r *record) *user {
-	return &user{name: name, rng: rand.New(rand.NewPCG(rng.Uint64(), 1)), e: e, record: r, timeout: keptTimeout}
+	return &user{
+		name: name, rng: rand.New(rand.NewPCG(rng.Uint64(), 1)), e: e, record: r, timeout: keptTimeout, notified: make(chan struct{}, 1),
+	}
 }
 
 // attach opens a session and waits until it stands.
 func (u *user) attach(ctx context.Context) error {
-	u.zxid = 0
 	conn, err := client.Connect(ctx, client.Options{
 		Servers: u.e.known(), Timeout: u.timeout, Wait: true,
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialPatience)
 			defer cancel()
-			return u.e.net.dial(ctx, addr)
+			return u.e.dial(ctx, u.name, addr)
 		},
 		OnEvent: func(e client.Event) {
-			if e.Type == client.EventSession && e.State.Connected() {
+			if e.Type != client.EventSession {
+				select {
+				case u.notified <- struct{}{}:
+				default:
+				}
+			} else if e.State.Connected() {
 				u.connects.Add(1)
 			}
 		},
@@ -168,23 +173,6 @@ func (u *user) judge(o *op) {
 	} else {
 		o.read(call)
 	}
-	if int64(o.zxid) > 0 {
-		if o.zxid < u.zxid {
-			u.record.report(violation{u.name, fmt.Sprintf("its session has seen %v, now it is shown %v", u.zxid, o.zxid), lines(u.newest, o)})
-		}
-		u.zxid, u.newest = o.zxid, o
-	}
-	if o.outcome == done && o.writes() {
-		u.record.place(o, o.begun, false)
-	}
-}
-
-func (o *op) writes() bool {
-	switch o.steps[0].op {
-	case messages.OpCreate, messages.OpSetData, messages.OpDelete, messages.OpCheck:
-		return true
-	}
-	return false
 }
 
 // read takes what an answer without an error tells.
@@ -222,9 +210,6 @@ func (u *user) syncRead(ctx context.Context, read step) *op {
 	u.await(ctx, o)
 	if sync.outcome != done || o.outcome == unknown || u.connects.Load() != connects {
 		return nil
-	}
-	if int64(o.zxid) > 0 {
-		u.record.place(o, sync.begun, true)
 	}
 	return o
 }
