@@ -47,7 +47,11 @@ func (a *standaloneActor) recover() (r *persistence.Recovered, done func(), err 
 	m, kept := a.restore, a.tree
 	a.restore, a.tree = nil, nil
 	if m == nil {
-		r, err = a.Store.Recover(a.rt.Clock.MonoUs, a.Progress)
+		if r, err = a.Store.Recover(a.rt.Clock.MonoUs, a.Progress); err == nil {
+			if err = a.Store.BeginStandalone(r); err != nil {
+				err = errors.Join(err, r.Log.Close())
+			}
+		}
 		return r, func() {}, err
 	}
 	var own *tree.Tree

@@ -10,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // An excluded server keeps running and looks for a leader, so that status can reach it and troupe recover can use its data.
@@ -18,6 +17,7 @@ import (
 //	kind             votes                follows a leader              ends
 //	new_directory    no                   yes                           when a quorum has admitted the directory
 //	digest_mismatch  unless outvoted      retries every digestBackoff   when its tree matches a leader's
+//	standalone_data  no                   retries every digestBackoff   by an operator, or when a leader continues its history
 //	replaced         no                   no                            by an operator
 //	older_ensemble   no                   no                            by an operator, or by itself if its tree is empty
 
@@ -35,6 +35,8 @@ func (a *peerActor) exclusion(c *messages.Credentials) *Exclusion {
 			"stop this server and remove %s", c.Server, id.Roster.Ensemble, id.SupersededBy, roster.ResetRemedy, a.identityFile())}
 	case standing == roster.Replaced:
 		return &Exclusion{ExcludedReplaced, roster.ReplacedError(c, id.known).Error()}
+	case id.forked != "":
+		return &Exclusion{ExcludedStandaloneData, a.standaloneReason(id.forked)}
 	case id.differs != "":
 		return &Exclusion{ExcludedDigest, id.differs}
 	case standing == roster.New:
@@ -57,7 +59,7 @@ func (a *peerActor) logExclusion(e *Exclusion) {
 // mayVote reports whether this server is allowed to vote and to lead, based on its identity.
 func (a *peerActor) mayVote() bool {
 	id := &a.identity
-	return id.SupersededBy == 0 && !id.outvoted && roster.StandingOf(a.credentials(), id.known) == roster.Voting
+	return id.SupersededBy == 0 && !id.outvoted && id.forked == "" && roster.StandingOf(a.credentials(), id.known) == roster.Voting
 }
 
 // barred reports whether this server may not even follow a leader.
@@ -91,7 +93,11 @@ func (a *peerActor) standingChanged(ctx actor.Context) {
 // digestMismatch ends the role of a server whose tree differs from that of other members.
 func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leaveFunc) {
 	r.m.rt.Metrics.OtherHistory.Inc()
-	r.identity.differs, r.identity.outvoted = m.Reason, r.identity.outvoted || m.Outvoted
+	if id := &r.identity; m.Standalone || id.standalone != nil && !m.Outvoted {
+		id.forked = m.Reason
+	} else {
+		id.differs, id.outvoted = m.Reason, id.outvoted || m.Outvoted
+	}
 	r.publishIdentity()
 	leave(ctx, m.Reason, true)
 	if !m.Outvoted { // no backoff if outvoted: the others must learn immediately that this leader is not a candidate
@@ -103,7 +109,7 @@ func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leave
 // older ensemble as a new member. It returns the on-disk state to continue with.
 func (a *peerActor) yieldToOlderEnsemble(disk *persistence.Recovered) (*persistence.Recovered, error) {
 	id := &a.identity
-	if id.SupersededBy == 0 || disk.Tree.NodeCount() > tree.New().NodeCount() {
+	if id.SupersededBy == 0 || !disk.Disposable() {
 		return disk, nil
 	}
 	a.log.Warn().Stringer("ensemble", id.SupersededBy).

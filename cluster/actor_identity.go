@@ -36,6 +36,9 @@ type identity struct {
 
 	differs  string // why the tree differs from that of other members; empty if it does not
 	outvoted bool   // a quorum agreed on a different tree
+
+	standalone *persistence.StandaloneRun // nil unless the history ends with standalone transactions that no quorum has
+	forked     string                     // why the ensemble's history conflicts with those transactions; empty if that is not known
 }
 
 // gate implements link.Gate with values that the peer publishes.
@@ -85,8 +88,9 @@ func (a *peerActor) loadIdentity(ctx actor.Context) {
 func (a *peerActor) credentials() *messages.Credentials {
 	id, self := &a.identity, a.m.Self.ID
 	soleVoter := id.Roster.Confirmed && slices.Equal(a.members.Current().Voters(), []messages.ServerID{self})
+	trusted := id.Trusted && id.standalone == nil // standalone data must not outvote an existing ensemble
 	return &messages.Credentials{
-		Server: self, Directory: id.Directory, Roster: id.known, Empty: id.empty, Trusted: id.Trusted || soleVoter || a.follows(),
+		Server: self, Directory: id.Directory, Roster: id.known, Empty: id.empty, Trusted: trusted || soleVoter || a.follows(),
 		Admitted: id.AdmittedAs == self, Member: id.Member && (id.AdmittedAs == 0 || id.AdmittedAs == self),
 	}
 }
@@ -170,6 +174,9 @@ func (r *role) saveRoster(ctx actor.Context, m *zab.SaveRoster, leave leaveFunc)
 		leave(ctx, fmt.Sprintf("the leader proposed ensemble id %v, but %v is already confirmed", update.Ensemble, id.known.Ensemble), false)
 		return
 	}
+	if r.status.State == messages.Leading && !id.Member && !id.known.Confirmed && id.standalone != nil {
+		r.replicated() // the first leader publishes the roster only after a quorum has its history
+	}
 	next := id.Identity
 	next.Roster = roster.Merge(update, id.known)
 	if err := r.storeIdentity(next); err != nil {
@@ -199,7 +206,10 @@ func (a *peerActor) retryRoster(ctx actor.Context) {
 // without admission, unless the history is in memory only.
 func (a *peerActor) synchronized(onDisk bool) {
 	id := &a.identity
-	id.differs, id.outvoted = "", false
+	id.differs, id.forked, id.outvoted = "", "", false
+	if onDisk {
+		a.replicated()
+	}
 	next := id.Identity
 	if onDisk && !a.follows() && next.AdmittedAs != a.m.Self.ID {
 		next.Member, next.Trusted = true, next.Trusted || roster.StandingOf(a.credentials(), id.known) == roster.New
@@ -255,7 +265,7 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	}
 	return &zab.LeaderIdentity{
 		Credentials: *a.credentials(), NewID: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), NowMs: a.m.rt.Clock.WallMs(),
-		Expect: a.bootstrapExpect(), Digest: digest, Features: a.features(),
+		Expect: a.bootstrapExpect(), Digest: digest, Features: a.features(), Standalone: a.identity.standalone,
 	}, nil
 }
 

@@ -90,7 +90,7 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 			"named initialize in dataDir and restart")
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
-	start.AwaitFollower = a.follower.awaited
+	start.AwaitFollower, start.Bootstrap = a.follower.awaited, !a.identity.Member && !a.identity.known.Confirmed
 	// Founding members that discovered each other with --join start at slightly different times, so their first election waits for the
 	// founder that starts last.
 	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0

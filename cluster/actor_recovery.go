@@ -80,6 +80,9 @@ func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
 		err = a.runRecovery(disk)
 	}
 	if err == nil {
+		err = a.readOrigin(disk)
+	}
+	if err == nil {
 		err = a.epochs.read(a.m.Store, disk.Tree.LastZxid())
 	}
 	a.recoverMembers(disk.Tree)

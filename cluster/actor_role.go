@@ -93,6 +93,8 @@ func (r *role) learn(ctx actor.Context, from zab.LearnerStart) (err error) {
 	if r.follows() {
 		from.ZooKeeper = r.zooKeeper(from.State)
 	} else {
+		id := &r.identity
+		from.Standalone, from.Differs = id.standalone, id.forked != "" || id.outvoted && !id.Member
 		if from.Leader, err = r.leaderAt(r.status.Leader); err != nil {
 			return err
 		}

@@ -20,6 +20,8 @@ const (
 	ExcludedOlderEnsemble ExclusionKind = "older_ensemble"
 	// ExcludedDigest means that this server's tree differs from that of other members at the same zxid.
 	ExcludedDigest ExclusionKind = "digest_mismatch"
+	// ExcludedStandaloneData means that this server has transactions that it committed standalone, and that the ensemble may lack them.
+	ExcludedStandaloneData ExclusionKind = "standalone_data"
 )
 
 // Exclusion explains why a server does not vote or serve.

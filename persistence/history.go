@@ -52,6 +52,9 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 		err = s.refuseTruncation(r, after)
 	}
 	if err == nil {
+		err = s.saveAside(r)
+	}
+	if err == nil {
 		_, err = r.Log.TruncateAfter(uint64(after))
 	}
 	if err := errors.Join(err, r.Log.Close()); err != nil {

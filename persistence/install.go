@@ -27,6 +27,9 @@ func (s *Store) Install(r *Recovered, zxid messages.Zxid) (*Installation, error)
 	if err := s.keepsLoneImport(r); err != nil {
 		return nil, err
 	}
+	if err := s.saveAside(r); err != nil {
+		return nil, err
+	}
 	w, err := s.CreateSnapshot(zxid)
 	if err != nil {
 		return nil, err

@@ -98,6 +98,10 @@ func (s *Store) WriteSnapshot(t *tree.Tree) error {
 	if err != nil {
 		return err
 	}
+	return writeTree(w, t)
+}
+
+func writeTree(w *snapshot.Writer, t *tree.Tree) (err error) {
 	defer w.Abort()
 	image := t.BeginSnapshot()
 	defer image.Close()

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -95,6 +96,19 @@ func hasInitialNodes(t *tree.Tree) bool {
 		}
 	}
 	return t.NodeCount() == initial.NodeCount()
+}
+
+// Disposable reports whether the tree holds nothing that a client has stored: it has only the initial nodes, and no client has set their
+// data or ACLs.
+func (r *Recovered) Disposable() bool {
+	initial := tree.New()
+	for name := range initial.Walk {
+		n, ok := r.Tree.Lookup(name)
+		if ok && string(name) != messages.ConfigPath && (len(n.Data()) > 0 || n.Stat().Aversion > 0) {
+			return false
+		}
+	}
+	return r.Tree.NodeCount() <= initial.NodeCount()
 }
 
 // Discard durably removes the directory's contents. After a power failure at any point, the directory is either empty or still unused.

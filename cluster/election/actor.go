@@ -93,7 +93,7 @@ func (a *electionActor) Receive(ctx actor.Context) {
 		a.core.Over(m.Over, m.Vote.Epoch)
 		a.core.Abstain(m.Abstain)
 		a.core.Patience(m.PatienceMs)
-		a.core.awaited = m.AwaitFollower
+		a.core.awaited, a.core.bootstrap = m.AwaitFollower, m.Bootstrap
 		a.do(ctx, a.core.Start(m.Vote, a.now()))
 	case RoleSettled:
 		a.do(ctx, a.core.Settled(m.State, m.Leader, m.Epoch, m.Zxid))

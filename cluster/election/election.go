@@ -61,9 +61,10 @@ type Election struct {
 	known           KnownProposal
 	reportedMembers []string // of proposed members, what was reported in this election
 
-	since int64                      // when the first membership came; -1: none has
-	met   map[messages.ServerID]bool // whose link has been up at least once
-	up    map[messages.ServerID]bool
+	since         int64                      // when the first membership came; -1: none has
+	met           map[messages.ServerID]bool // whose link has been up at least once
+	up            map[messages.ServerID]bool
+	linkChangedAt int64 // when a link last came up or went down
 	// disputed are servers of which there seem to be two. What one of them says may contradict what other members have heard
 	// of the other one: with it two servers could each have a quorum.
 	disputed map[messages.ServerID]bool
@@ -74,6 +75,7 @@ type Election struct {
 
 	awaited messages.ServerID // see Start.AwaitFollower
 
+	bootstrap    bool  // see Start.Bootstrap
 	abstains     bool  // see Start.Abstain
 	patienceMs   int64 // see Start.PatienceMs
 	mixed        bool  // that another member follows a ZooKeeper was told in this search
@@ -222,7 +224,7 @@ func (e *Election) LinkUp(id messages.ServerID, now int64) Output {
 	if id == 0 || id == e.o.Self {
 		return e.flush()
 	}
-	e.up[id], e.met[id] = true, true
+	e.up[id], e.met[id], e.linkChangedAt = true, true, now
 	delete(e.heard, id)
 	if e.looking {
 		e.resendWait = e.o.MinNotificationMs
@@ -237,6 +239,7 @@ func (e *Election) LinkUp(id messages.ServerID, now int64) Output {
 
 // LinkDown tells that a server can't be reached. What it has said counts no longer: it may have restarted.
 func (e *Election) LinkDown(id messages.ServerID, now int64) Output {
+	e.linkChangedAt = now
 	delete(e.up, id)
 	delete(e.heard, id)
 	delete(e.disputed, id)

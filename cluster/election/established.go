@@ -34,7 +34,7 @@ func (e *Election) leaderToJoin() *messages.Notification {
 func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *messages.Notification {
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
 		l := e.heard[leader]
-		if l.State != messages.Leading || l.Vote.Leader != leader || !e.mayLead(leader) || !e.counts(leader, l) {
+		if l.State != messages.Leading || l.Vote.Leader != leader || !e.mayLead(leader) || !e.counts(leader, l) || e.mayOutvote(l) {
 			continue
 		}
 		// Followers of one leader may report different rounds and zxids, because they joined at different times.

@@ -42,6 +42,8 @@ type (
 		PatienceMs int64
 		// AwaitFollower, if it isn't 0, is a member that follows a ZooKeeper. The search has no outcome until it no longer does.
 		AwaitFollower messages.ServerID
+		// Bootstrap is true if this server has never been a member and knows of no ensemble.
+		Bootstrap bool
 	}
 	// RoleSettled tells what this server is now, so that servers which are looking can be told. It is sent when a role
 	// begins and when its epoch is established. Epoch is the leader's, before it is established that of the

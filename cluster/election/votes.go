@@ -212,6 +212,10 @@ func (e *Election) conclude(now int64) {
 	if e.finalizeAt == 0 {
 		e.finalizeAt = max(now+e.o.FinalizeWaitMs, e.since+e.patienceMs)
 	}
+	if e.awaitsData(now) {
+		e.finalizeAt = max(e.finalizeAt, now+max(e.o.FinalizeWaitMs, 1))
+		return
+	}
 	if e.unanimous(now) || now >= e.finalizeAt {
 		e.decide(e.proposal, e.round)
 	}

@@ -10,6 +10,8 @@
 //	G4  watches.go   a watch event precedes every reply that shows the change
 //	G5  sessions.go  a session lasts for its timeout, and its ephemeral nodes disappear together
 //
+// Stored (stored.go) checks G6, that no acknowledged write is destroyed. It needs no History, but reads servers and data directories.
+//
 // The checks need no search for an order, because every reply has a zxid that places it in the service's own order. They verify that this
 // order agrees with real time and with the contents of the replies (nodes.go).
 //

@@ -110,7 +110,9 @@ func (j *joining) discover(s *server) {
 	b := &join.Bootstrap{
 		Process: w.rand.Uint64() | 1, Hosts: w.joinHosts(), Line: s.ownLine(), Standing: join.Empty, Expect: w.plan.bootstrapExpect, Pod: -1,
 	}
-	b.Line.ID = s.myid
+	if b.Line.ID = s.myid; s.volume.standalone {
+		b.Standing = join.Stored
+	}
 	j.waiting[s.waiting] = b
 	j.round(s, b)
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -18,4 +19,17 @@ func WithStages(o Options) Options {
 		o.Stages = append(o.Stages, holdingStages(o.Seed, 20*time.Millisecond, place)...)
 	}
 	return o
+}
+
+// WithGrowth returns the options of a run in which the operator only grows a standalone server. Such runs also have sizes and roles that
+// the other procedures do not support.
+func WithGrowth(o Options) Options {
+	o.tune = func(p *plan) {
+		r := rand.New(rand.NewPCG(o.Seed, 20))
+		if p.procedures = nil; !p.joins {
+			p.voters, p.observers = pick(r, 2, 3, 3, 3, 5), pick(r, 0, 0, 1)
+		}
+		p.drawGrowth(r)
+	}
+	return WithOperator(o)
 }

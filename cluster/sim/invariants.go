@@ -47,6 +47,9 @@ func newInvariants() invariants {
 
 // startsServing checks a server that starts a role, before its history is compared.
 func (o *operator) startsServing(s *server, view *actors.View) {
+	if s.standalone {
+		return
+	}
 	last := view.Tree.LastZxid()
 	if view.Role == stage.RoleLeader {
 		o.checkBootstrap(s, last)
@@ -63,6 +66,9 @@ func (o *operator) checkIdentity(s *server) {
 		return
 	}
 	id := s.life.store.EnsembleID()
+	if id == 0 && o.plan.growth.enabled && !s.life.store.Identity().Member {
+		return // its disk was too full to copy the standalone server's data, so it follows in memory and does not vote
+	}
 	if o.ensemble = cmp.Or(o.ensemble, id); id == 0 || id != o.ensemble {
 		o.fail(oneIdentity, "%s serves in ensemble %v, but the first leader served in %v", s.name, id, o.ensemble)
 	}
@@ -91,6 +97,9 @@ func (o *operator) checkBootstrap(s *server, last messages.Zxid) {
 	}
 	o.bootstrapped = true
 	o.did(s, "ensemble bootstrapped")
+	if o.plan.growth.enabled {
+		o.checkFirstLeader(s, last)
+	}
 	if started := o.names(func(s *server) bool { return s.lives > 0 }); len(started) < o.plan.bootstrapExpect {
 		o.fail(bootstrapOnce, "%s leads although only %v of %d expected servers have been started", s.name, started, o.plan.bootstrapExpect)
 	}

@@ -32,6 +32,7 @@ type commands struct {
 type operator struct {
 	*World
 	invariants
+	growing
 	commands *commands
 }
 
@@ -110,6 +111,9 @@ func (p *plan) drawOperations(r *rand.Rand) {
 			p.procedures = append(p.procedures, next.name)
 		}
 	}
+	if r.IntN(3) == 0 {
+		p.drawGrowth(r)
+	}
 }
 
 // work executes the phases of a run.
@@ -118,7 +122,11 @@ func (o *operator) work() {
 	for range o.plan.clients {
 		o.clients = append(o.clients, o.newClient(nil))
 	}
-	o.perform(procedure{name: "bootstrap", run: (*operator).bootstrap})
+	if o.plan.growth.enabled {
+		o.perform(procedure{name: "grow a standalone server", run: (*operator).grow})
+	} else {
+		o.perform(procedure{name: "bootstrap", run: (*operator).bootstrap})
+	}
 	for _, name := range o.plan.procedures {
 		all := procedures()
 		o.perform(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
@@ -183,7 +191,10 @@ func (o *operator) settle() {
 	o.heal()
 	o.waitFor("all machines serve and vote", func() bool {
 		voters := o.members().Voters()
-		return !slices.ContainsFunc(o.servers, func(s *server) bool { return !s.serving() || !slices.Contains(voters, s.id) })
+		return !slices.ContainsFunc(o.servers, func(s *server) bool {
+			configured, _ := o.membership.Member(s.id)
+			return !s.serving() || !slices.Contains(voters, s.id) && configured.Role != messages.Observer
+		})
 	})
 	if !o.failed() {
 		o.removeAbsent()

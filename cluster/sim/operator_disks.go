@@ -12,7 +12,8 @@ import (
 
 // volume is the identity of a disk. The simulation tracks it itself, so that no check depends on the ids that the servers record.
 type volume struct {
-	foreign bool // its data belongs to another ensemble
+	foreign    bool // its data belongs to another ensemble
+	standalone bool // a standalone server has written to it
 	// id and members are what a server started with --join has stored about its ensemble. id is 0 if it has stored nothing yet.
 	id      messages.ServerID
 	members messages.Membership

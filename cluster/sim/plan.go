@@ -53,6 +53,7 @@ type plan struct {
 	joins             bool          // servers find their ensemble with --join, not in a list of members
 	bootstrapExpect   int           // 0: not set
 	removeAfter       time.Duration // members.removeAfter
+	growth            growth
 }
 
 func newPlan(r *rand.Rand) plan {

@@ -15,6 +15,7 @@ type plantedBug struct {
 	name      string
 	invariant string
 	procedure string
+	grows     bool // start from a standalone server, without bootstrapExpect
 	joins     bool // use an ensemble of five with --join instead of a configured list of three
 	plant     func(*commands, *joining)
 }
@@ -31,6 +32,14 @@ func beforeStart(change func(*server, *cluster.Options)) func(*commands, *joinin
 }
 
 var plantedBugs = []plantedBug{
+	{
+		name: "standalone transactions pass for an ensemble's", invariant: dataIsKept, grows: true,
+		plant: beforeStart(func(s *server, o *cluster.Options) {
+			if err := o.Store.Replicated(); err != nil {
+				s.mustEnd(s.life, err)
+			}
+		}),
+	},
 	{
 		name: "a replaced directory presents itself as new and trusted", invariant: oneIdentity, procedure: "mount a replaced directory",
 		plant: beforeStart(func(s *server, o *cluster.Options) {
@@ -101,11 +110,14 @@ func TestPlantedBugs(t *testing.T) {
 
 // tune restricts the plan to one procedure and no faults, so that few seeds are needed.
 func (b plantedBug) tune(p *plan) {
-	p.voters, p.joins, p.removeAfter, p.faults, p.procedures = 3, b.joins, 0, nil, nil
+	p.voters, p.joins, p.removeAfter, p.faults, p.procedures, p.growth = 3, b.joins, 0, nil, nil, growth{}
 	if b.joins {
 		p.voters, p.reconfig, p.distrustEmpty, p.removeAfter = 5, true, true, time.Second
 	}
 	if p.bootstrapExpect = p.voters; b.procedure != "" {
 		p.procedures = []string{b.procedure}
+	}
+	if b.grows {
+		p.growth.enabled, p.bootstrapExpect = true, 0
 	}
 }

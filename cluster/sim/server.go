@@ -40,6 +40,8 @@ type server struct {
 	// configured is what its configuration says of the members.
 	configured messages.Membership
 	lag        time.Duration // of its network
+	slowDisk   time.Duration // the longest time that its peer and its learner take for a message
+	standalone bool          // it starts as a standalone server
 	mounted    *disk.MemFS   // the disk with its log, until it serves without, or refuses to; nil: it has its log
 
 	// myid is the id that a server with --join asks for until it has joined; 0: any.
@@ -117,7 +119,7 @@ func (s *server) start() {
 	}
 	s.w.trace.say(s.name, "starts, incarnation %d", s.lives)
 	p := &process{w: s.w, skew: s.skew, rate: s.rate}
-	if s.w.plan.joins {
+	if s.w.plan.joins && !s.standalone {
 		if s.volume.id == 0 {
 			s.waiting = p
 			s.w.operator.commands.discover(s)
@@ -151,14 +153,6 @@ func (s *server) assemble(l *life) (err error) {
 	if err != nil {
 		return err
 	}
-	quorum, err := s.host.Listen(s.address(quorumPort))
-	if err != nil {
-		return err
-	}
-	election, err := s.host.Listen(s.address(electionPort))
-	if err != nil {
-		return err
-	}
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		return err
@@ -184,9 +178,26 @@ func (s *server) assemble(l *life) (err error) {
 	if l.listener, err = root.SpawnNamed(connection.NewListener(l.rt, client, connection.ListenerOptions{}), "listener"); err != nil {
 		return err
 	}
+	if s.standalone {
+		return s.startStandalone(l, reg)
+	}
+	return s.startPeer(l, reg, random.Uint64())
+}
+
+// startPeer starts the server as a member of an ensemble. The argument nonce distinguishes processes that start at the same time.
+func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
+	quorum, err := s.host.Listen(s.address(quorumPort))
+	if err != nil {
+		return err
+	}
+	election, err := s.host.Listen(s.address(electionPort))
+	if err != nil {
+		return err
+	}
+	p := &s.w.plan
 	o := cluster.Options{
 		Self: link.Identity{
-			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | random.Uint64()>>44,
+			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | nonce>>44,
 		},
 		Membership: s.configured, Reconfig: p.reconfig, Network: s.host, QuorumAcceptor: quorum, ElectionAcceptor: election,
 		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit,
@@ -202,35 +213,8 @@ func (s *server) assemble(l *life) (err error) {
 		}
 		op.commands.starting(s, &o)
 	}
-	l.peer, err = root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())
+	l.peer, err = l.rt.System.Root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())
 	return err
-}
-
-// dispatchers puts every actor of a run on its process.
-func (s *server) dispatchers(l *life) engine.Dispatchers { return processDispatchers{l.process} }
-
-type processDispatchers struct{ *process }
-
-// slowProcess is for an actor that waits for the disk: between two of its turns time passes, in which the others go on.
-type slowProcess struct{ *process }
-
-// Schedule implements actor.Dispatcher.
-func (l slowProcess) Schedule(fn func()) {
-	l.w.clock.After(l.w.between(0, l.w.plan.diskDelay), func() { l.process.Schedule(fn) })
-}
-
-// Shared implements actors.Dispatchers.
-func (l processDispatchers) Shared() actor.Dispatcher { return l.process }
-
-// Conn implements actors.Dispatchers.
-func (l processDispatchers) Conn(uint64) actor.Dispatcher { return l.process }
-
-// Pinned implements actors.Dispatchers.
-func (l processDispatchers) Pinned(name string) (actor.Dispatcher, func()) {
-	if name == "sync" && l.w.plan.diskDelay > 0 {
-		return slowProcess(l), func() {}
-	}
-	return l.process, func() {}
 }
 
 // logger writes the server's log into the trace, and counts what the statistics want to know.

@@ -73,6 +73,10 @@ func TestEnsembles(t *testing.T) {
 //	done; wait
 func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator) }
 
+// TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
+// start in the same way.
+func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth) }
+
 // TestKeeperOperations runs seeds in which half of the requests are Keeper's operations, and takes the same flags.
 func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
 

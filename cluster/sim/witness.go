@@ -75,6 +75,8 @@ func (a *recorder) check(msg any, given []messages.Delivery) {
 		if given != nil {
 			w.applied(a.s, given)
 		}
+	case engine.StandaloneActor:
+		w.looked(a.s)
 	case engine.PeerActor:
 		if m, ok := msg.(*zab.Finished); ok {
 			w.finished(a.s, m.Zxid)

@@ -79,6 +79,7 @@ type learnerActor struct {
 
 	digests      learnerDigests
 	featuresSent bool
+	standalone   learnerStandalone
 
 	epochBegun uint32 // of ZooKeeper's next leader, until it is durable; 0: none
 }
@@ -93,6 +94,9 @@ type LearnerStart struct {
 	Leader            link.Destination // where it takes learners
 	State             *persistence.Recovered
 	Features          messages.MemberFeatures // reported to a leader that requests them
+	// Standalone is nil unless the history ends with standalone transactions that no quorum has.
+	Standalone *persistence.StandaloneRun
+	Differs    bool // this server does not vote, because its data has conflicted with the ensemble's
 	// ZooKeeper makes the actor that stands for the leader of a ZooKeeper ensemble, instead of a link; nil: one of this server's own
 	// ensemble leads. It is called before the learner changes State.
 	ZooKeeper func(owner *actor.PID) *actor.Props

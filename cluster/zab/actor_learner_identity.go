@@ -23,9 +23,7 @@ type learnerDigests struct {
 func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case *messages.RosterUpdate:
-		if !a.start.inMemory() { // a directory that lacks the leader's history must not be admitted
-			ctx.Send(a.peer, &SaveRoster{Generation: a.generation, Update: *m})
-		}
+		a.saveRoster(ctx, m)
 	case *messages.RosterAck:
 		ctx.Send(a.link, m)
 	case *messages.MemberFeatures:

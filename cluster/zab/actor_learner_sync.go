@@ -16,6 +16,9 @@ func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 	if a.state == nil && a.start.InPlace == nil {
 		return fmt.Errorf("unexpected %T: this server is already up to date", msg)
 	}
+	if err := a.keepStandalone(ctx, msg); err != nil {
+		return err
+	}
 	if handled, err := a.synchronizeInMemory(ctx, msg); handled {
 		return err
 	}
@@ -134,6 +137,9 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 	if !a.env.Store.MayVote() {
 		ack.Fresh, ack.CurrentEpoch = false, 0 // what it has forgotten it can't keep, and what it has copied in part is no reason to elect anew
 	}
+	if a.start.Differs {
+		ack.Fresh, ack.CurrentEpoch = false, 0 // this server will not lead, so the leader must not yield to its history
+	}
 	ctx.Send(a.link, ack)
 	return nil
 }
@@ -234,6 +240,7 @@ func (a *learnerActor) acknowledge(ctx actor.Context, m *messages.NewLeader) err
 		return err
 	}
 	ctx.Send(a.link, &messages.NewLeaderAck{Epoch: m.Epoch})
+	a.standaloneContinued(ctx)
 	return nil
 }
 

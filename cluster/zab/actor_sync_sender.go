@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -102,6 +103,9 @@ func (a *syncSenderActor) plan(ctx actor.Context) {
 	snapshot, size := a.env.Store.NewestSnapshot()
 	ctx.Send(a.handler, syncPlanned{snapshotBytes: size})
 	o := SyncOptions{SnapshotFactor: a.env.SnapshotFactor, LogBytes: max(leastLog, a.env.Store.RetainLimit(snapshot))}
+	if a.begin.ownData {
+		o = SyncOptions{LogBytes: math.MaxInt64}
+	}
 	p, err := planSync(a.last, a.begin, storeView{a.env.Store}, o)
 	if err != nil {
 		a.fail(ctx, err)

@@ -171,6 +171,7 @@ type (
 		Members     string
 		Proposed    string // the change of members in that history, "" if there is none or it is committed
 		observer    bool
+		ownData     bool // the learner has never been a member but has data, so it may refuse a snapshot
 	}
 	// LearnerReady tells a handler that its learner may be told UpToDate.
 	LearnerReady struct{ Epoch uint32 }

@@ -20,6 +20,7 @@ type (
 		Generation int
 		Reason     string
 		Outvoted   bool // a quorum agrees on a different tree, so this server must not lead again
+		Standalone bool // the difference is in transactions that this server committed standalone
 	}
 
 	// digestQuery asks this server's pipeline for the tree digest after all committed transactions.

@@ -24,7 +24,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 	s := &learnerState{
 		id: m.Server, observer: m.Observer, accepted: m.AcceptedEpoch, since: now, heard: now, moved: now,
 	}
-	l.LearnerGone(m.Server)
+	l.forget(m.Server)
 	l.learners[m.Server] = s
 	switch {
 	case !l.identify(s):
@@ -44,7 +44,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 // discover fixes the epoch once a quorum has said theirs: one more than any of them, and than that of the members' version,
 // which may come from a file: each change in this epoch must have a higher one.
 func (l *Leader) discover() {
-	if !l.quorum(func(*learnerState) bool { return true }) || l.awaitsBootstrap() {
+	if !l.quorum(func(*learnerState) bool { return true }) || l.awaitsBootstrap(learnerKnown) {
 		return
 	}
 	l.epoch = max(l.accepted, l.members.Version.Epoch())
@@ -93,9 +93,16 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 		l.send(ToLearner, server, &DropLearner{Reason: reason, LeftBehind: true})
 		return
 	}
+	if l.endIfForked(s, m) {
+		return
+	}
 	if m.CurrentEpoch > l.current || (m.CurrentEpoch == l.current && m.Last > l.last && l.current != l.epoch) {
 		if !l.counts(s) {
-			l.send(ToLearner, s.id, &DropLearner{Reason: "its history is newer than the leader's"})
+			drop := &DropLearner{Reason: "its history is newer than the leader's"}
+			if s.credentials != nil && !s.credentials.Member {
+				drop.Foreign = m.Last // its data does not come from this ensemble, and it can report that
+			}
+			l.send(ToLearner, s.id, drop)
 			return
 		}
 		l.end("server %d has a newer history (epoch %d, %v) than this leader (epoch %d, %v)", s.id, m.CurrentEpoch, m.Last, l.current, l.last)
@@ -123,9 +130,9 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	}
 }
 
-// beginEpoch makes the new epoch this server's own once a quorum has promised to follow it.
+// beginEpoch makes the new epoch this server's own once a quorum has promised to follow it. A bootstrap needs more promises.
 func (l *Leader) beginEpoch() {
-	if l.quorum(func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }) {
+	if l.quorum(func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }) && !l.awaitsPromises() {
 		l.phase = leaderBeginsEpoch
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})
 	}
@@ -139,6 +146,7 @@ func (l *Leader) beginSync(s *learnerState) {
 	m := &BeginSync{
 		Epoch: l.epoch, Last: s.lastZxid, Committed: l.committed, Base: l.window.base,
 		Window: l.window.items, Config: l.members.Version, Members: l.text, observer: s.observer,
+		ownData: s.credentials != nil && !s.credentials.Member && s.lastZxid != 0,
 	}
 	if l.phase != leaderBroadcasts && l.change != nil {
 		m.Proposed = l.change.members.String()
@@ -213,6 +221,13 @@ func (l *Leader) upToDate(ready []*learnerState) {
 // LearnerGone forgets a learner whose link has broken. What it has acknowledged it has, but it counts again only when it
 // has come back.
 func (l *Leader) LearnerGone(server messages.ServerID) {
+	l.forget(server)
+	if l.phase == leaderAsks {
+		l.beginEpoch() // a bootstrap may have waited for this learner only
+	}
+}
+
+func (l *Leader) forget(server messages.ServerID) {
 	s := l.learners[server]
 	delete(l.learners, server)
 	delete(l.digests.awaited, server)

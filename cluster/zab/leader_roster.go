@@ -3,6 +3,7 @@ package zab
 import (
 	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 )
 
 // The leader maintains the roster: it creates the ensemble id, and admits new data directories. Package roster has the rules.
@@ -23,6 +24,8 @@ type LeaderIdentity struct {
 	Digest uint64 // the digest of this server's tree when the term starts
 	// Features holds this server's features and its list of the other servers' features.
 	Features messages.MemberFeatures
+	// Standalone is nil unless this server's history ends with standalone transactions that no quorum has.
+	Standalone *persistence.StandaloneRun
 }
 
 type (
@@ -97,25 +100,6 @@ func (l *Leader) drop(s *learnerState, reason string) {
 	l.LearnerGone(s.id)
 }
 
-// awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few servers are present for that.
-func (l *Leader) awaitsBootstrap() bool {
-	return l.bootstraps() && 1+len(l.learners) < l.roster.Expect
-}
-
-// bootstraps reports whether this term creates a new ensemble: there is no confirmed id, and no connected server has been a member.
-func (l *Leader) bootstraps() bool {
-	r := &l.roster
-	if r.LeaderIdentity == nil || r.Credentials.Member || r.current.Confirmed {
-		return false
-	}
-	for _, s := range l.learners { // iteration order does not matter
-		if s.credentials != nil && s.credentials.Member || s.credentials == nil && s.accepted > 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // rosterSaved records that an update is durable on a server, which may be this one.
 func (l *Leader) rosterSaved(server messages.ServerID, m *messages.RosterAck, now int64) {
 	if server == l.self {
@@ -163,7 +147,7 @@ func promisedWithCredentials(s *learnerState) bool {
 func (l *Leader) proposeID() bool {
 	r := &l.roster
 	if !r.current.Confirmed {
-		if !l.quorum(promisedWithCredentials) {
+		if !l.quorum(promisedWithCredentials) || l.awaitsCopies() {
 			return false
 		}
 		latest := r.current
@@ -215,9 +199,8 @@ func (l *Leader) enterMembers() {
 		}
 	}
 	l.admit(l.self, r.Credentials.Directory)
-	// Every server that the bootstrap waited for is admitted, even if its promise arrives after the id is confirmed. Otherwise a late
-	// server could be admitted only by a quorum of the other servers, and the ensemble could not start if one of those failed or had a
-	// different tree.
+	// Every server that the bootstrap waited for is admitted, even if it has reconnected since its promise. Otherwise it could be admitted
+	// only by a quorum of the other servers, and the ensemble could not start if one of those failed or had a different tree.
 	admitAll := r.Expect > 1 && l.bootstraps()
 	l.each(func(s *learnerState) {
 		switch {

@@ -162,6 +162,7 @@ func forServers(f func(*leaderScene, *step, messages.ServerID)) func(*leaderScen
 //	leader MEMBERS [version=Z] [accepted=E] [current=E] [last=Z]
 //	  [proposed=(IDS)]                      the last transaction is a reconfiguration to these voters
 //	  [CREDENTIALS] [expect=N]              the leader maintains a roster; a new ensemble gets the id 9, and the tree's digest is 1
+//	  [standalone-after=Z]                  the leader has committed the transactions after Z standalone
 //	  [features=N] [list=(…)]               the leader maintains a list of features
 //	  [recovered]                           the tree has the mark that the command recovery has defined
 //	  [window=N] [window-bytes=N] [snap-syncs=N] [diff-syncs=N] [last-counter=N] [init-limit=MS]      these override testLimits
@@ -177,6 +178,10 @@ func (r *leaderScene) elect(s *step) {
 			Credentials: *c, NewID: 9, NowMs: 1234, Expect: int(s.number("expect", 0)), Digest: 1,
 			Features: messages.MemberFeatures{Own: messages.Features(s.number("features", 0)), Entries: scanFeatures(s)},
 		}
+	}
+	if s.has("standalone-after") {
+		after := s.zxid("standalone-after", 0)
+		m.Identity.Standalone = &persistence.StandaloneRun{After: after, Epoch: after.Epoch()}
 	}
 	if s.flag("recovered") {
 		m.Recovery = r.recovery

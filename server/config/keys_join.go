@@ -13,7 +13,7 @@ var joinGroup = &keyGroup{
 				"member to contact it. If no member does, that host bootstraps the ensemble alone.").ours(),
 		keyCount("bootstrapExpect", "0", 0, func(c *Config) any { return &c.Join.BootstrapExpect },
 			"Number of voters in a new ensemble. It must have the same value on all of these servers. They wait, and bootstrap the ensemble only "+
-				"when that many servers are in contact and none of them has data. The key applies whether the ensemble is configured with `join` or "+
+				"when that many servers are in contact and none has been a member. The key applies whether the ensemble is configured with `join` or "+
 				"with server.N lines. Automatic member removal never reduces the number of voters below this value. 0 means not "+
 				"set.").ours().upTo(messages.MaxServerID - 1),
 		keyText("join.address", "", func(c *Config) any { return &c.Join.Address },

@@ -167,6 +167,11 @@ func (b *Bootstrap) Step(round []Sighting, now int64) Decision {
 	if v := judge(list, first); !v.bootstrap {
 		return Decision{Waits: v.waits}
 	}
+	for _, s := range round {
+		if w := s.Presence.Waiting; w != nil && w.Standing == Stored && b.Standing == Empty {
+			return Decision{Waits: hasData(s.Address)}
+		}
+	}
 	if now-b.since < aloneListenMs {
 		return Decision{Waits: waitsAlone}
 	}

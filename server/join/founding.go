@@ -115,8 +115,7 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 	for _, s := range append([]Sighting{own}, round...) {
 		w := s.Presence.Waiting
 		if w != nil && w.Standing == Stored && (len(list) == 0 || list[0].process != s.Presence.Process) {
-			return s.Address + " has data, but founding servers must be empty: remove the troupe directory in its dataDir or, to keep the data, " +
-				"make that server the first host of --join on all servers"
+			return hasData(s.Address)
 		}
 	}
 	if len(list) < b.Expect {
@@ -146,6 +145,12 @@ func (b *Bootstrap) unfit(round []Sighting, list []founder) string {
 		}
 	}
 	return ""
+}
+
+// hasData explains why no ensemble is founded while a server that is not the first host has data.
+func hasData(address string) string {
+	return address + " has data, but founding servers must be empty: remove the troupe directory in its dataDir or, to keep the data, " +
+		"make that server the first host of --join on all servers"
 }
 
 // membershipOf builds a membership in which all entries are voters. Entries without an id get the lowest free ones.

@@ -197,7 +197,9 @@ func (d *decision) findBest() {
 	d.best = best
 }
 
-func intact(s *State) bool { return s.Excluded != cluster.ExcludedDigest }
+func intact(s *State) bool {
+	return s.Excluded != cluster.ExcludedDigest && s.Excluded != cluster.ExcludedStandaloneData
+}
 
 func (d *decision) isMember(s *State) bool {
 	_, ok := d.members.Member(s.ID)

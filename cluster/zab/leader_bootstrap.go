@@ -1,0 +1,85 @@
+package zab
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Zab needs only a quorum of promises, because every committed transaction is on a quorum. That does not hold before an ensemble's first
+// term: a server that ran standalone, or that imported or restored data, may have the only copy. The first leader therefore waits for more
+// promises, and yields to a newer history as any leader does. It publishes the roster only after a quorum has its history, because
+// servers with a roster elect later leaders without waiting.
+
+// bootstraps reports whether this term creates a new ensemble: there is no confirmed id, and no connected server has been a member.
+func (l *Leader) bootstraps() bool {
+	if !l.neverMember() {
+		return false
+	}
+	for _, s := range l.learners { // iteration order does not matter
+		if s.credentials != nil && s.credentials.Member || s.credentials == nil && s.accepted > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// neverMember reports whether this server has never been a member and knows of no confirmed ensemble id.
+func (l *Leader) neverMember() bool {
+	r := &l.roster
+	return r.LeaderIdentity != nil && !r.Credentials.Member && !r.current.Confirmed
+}
+
+// awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few of the expected servers have reached a
+// phase. Observers and servers outside the membership do not stand in for voters.
+func (l *Leader) awaitsBootstrap(phase learnerPhase) bool {
+	if !l.bootstraps() {
+		return false
+	}
+	all := l.rules[0].Voters()
+	voters, members := 1, 1
+	for id, s := range l.learners { // iteration order does not matter
+		if s.phase < phase {
+			continue
+		}
+		if _, member := l.members.Member(id); l.voter(id) {
+			voters, members = voters+1, members+1
+		} else if member {
+			members++
+		}
+	}
+	return members < l.roster.Expect || voters < min(l.roster.Expect, len(all))
+}
+
+// awaitsPromises reports whether a leader that has never been a member lacks the promise of an expected server, or of a connected server
+// that has data.
+func (l *Leader) awaitsPromises() bool {
+	if !l.neverMember() {
+		return false
+	}
+	for _, s := range l.learners { // iteration order does not matter
+		if s.phase < learnerPromised && s.credentials != nil && !s.credentials.Empty {
+			return true
+		}
+	}
+	return l.awaitsBootstrap(learnerPromised)
+}
+
+// awaitsCopies reports whether the first leader has data that a quorum does not have yet.
+func (l *Leader) awaitsCopies() bool {
+	return l.neverMember() && l.last != 0 && !l.quorum(func(s *learnerState) bool { return s.phase >= learnerSynced })
+}
+
+// endIfForked ends the term of a former member that has run standalone, if a learner shows that the ensemble continued in the meantime.
+// Both histories then use the same zxids, and the learner's transactions may be committed. It reports whether the term has ended.
+func (l *Leader) endIfForked(s *learnerState, m *messages.EpochAck) bool {
+	r := &l.roster
+	if r.LeaderIdentity == nil || r.Standalone == nil || r.Standalone.After == 0 || l.phase > leaderAsks ||
+		m.CurrentEpoch > r.Standalone.Epoch || m.Last <= r.Standalone.After {
+		return false
+	}
+	conflict := fmt.Sprintf("it left the ensemble at %v, and server %d has continued to %v", r.Standalone.After, s.id, m.Last)
+	l.send(ToPeer, 0, &TreeDiffers{Reason: conflict, Outvoted: true, Standalone: true})
+	l.end("%s", conflict)
+	return true
+}
