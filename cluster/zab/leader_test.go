@@ -80,7 +80,10 @@ func (r *term) join(complete bool, learners ...testLearner) {
 	if r.l.phase == leaderPromises { // the request may have been flushed already
 		r.l.EpochSaved(&EpochSaved{File: persistence.AcceptedEpochFile, Epoch: r.l.Epoch()}, r.now)
 	}
-	for sends := r.l.Flush(); len(sends) > 0; sends = r.l.Flush() {
+	for round, sends := 0, r.l.Flush(); len(sends) > 0; round, sends = round+1, r.l.Flush() {
+		if round == 20 {
+			r.t.Fatalf("the leader does not stop sending; the latest message is %s", describe(sends[0].Msg))
+		}
 		for _, s := range sends {
 			i := slices.IndexFunc(learners, func(x testLearner) bool { return x.Server == s.Server })
 			switch m := s.Msg.(type) {
