@@ -88,6 +88,10 @@ func TestPublishedStatus(t *testing.T) {
 	r.join(false, testLearner{LearnerInfo: messages.LearnerInfo{Server: 2}})
 	expect(PhaseSynchronization, Tally{})
 	r.establish(2)
+	metrics.LastProposalSize.Store(0) // only -1 means that there was no proposal
+	metrics.MinProposalSize.Store(0)
+	metrics.MaxProposalSize.Store(0)
+	expect(PhaseBroadcast, Tally{Count: 1})
 	metrics.LastProposalSize.Store(5)
 	metrics.MinProposalSize.Store(3)
 	metrics.MaxProposalSize.Store(9)
