@@ -103,3 +103,11 @@ func TestServerWithoutLocalSessionsReportsNone(t *testing.T) {
 		t.Errorf("%d local sessions", n)
 	}
 }
+
+// A read-only server has no leader to wait for, and none of its writes can be pending.
+func TestReadOnlyServerReattachesALocalSessionImmediately(t *testing.T) {
+	p, id, locals := newMemberWithLocal(t, false)
+	p.ReadOnly(locals)
+	p.Connect(&messages.Connect{Conn: 2, Session: id, Password: locals.find(id).password, Timeout: 4000})
+	wantSent(t, p, "conn: close 1", "local: *messages.SessionOpened", "conn: ready 2")
+}

@@ -27,11 +27,12 @@ var brokenGuarantees = []struct {
 	{"the leader ignores the activity on followers", "G5", "has a timeout of", withFaults(), dropTouches},
 }
 
-// Each guarantee's checker finds a bug from what clients see, in a run that passes without the bug.
+// Each guarantee's checker finds a bug from what clients see, in a run that passes without the bug. Any change to the protocol's
+// messages changes which seeds show a bug.
 func TestPlantedBugsInGuarantees(t *testing.T) {
 	for _, c := range brokenGuarantees {
 		t.Run(c.guarantee+"/"+c.name, func(t *testing.T) {
-			for seed := uint64(1); seed <= 100; seed++ {
+			for seed := uint64(1); seed <= 400; seed++ {
 				o := Options{Seed: seed, tune: c.tune, bug: c.bug}
 				r := Run(o)
 				if r.Property != c.guarantee || !strings.Contains(r.Reason, c.reason) {
