@@ -122,8 +122,8 @@ func (s *Store) BeginStandalone(r *Recovered) error {
 		run.Epoch = max(run.Epoch, run.After.Epoch())
 	}
 	err = s.writeOrigin(standaloneOrigin, *run)
-	if errors.Is(err, disk.ErrFull) { // the server must still start, and an unknown origin is safe
-		return errors.Join(disk.RemoveIfExists(s.o.FS, path.Join(s.dir.EpochDir, originName)), disk.SyncNames(s.o.FS, s.dir.EpochDir))
+	if kind, _, _ := s.readOrigin(); errors.Is(err, disk.ErrFull) && kind == "" {
+		return nil // a standalone server that an earlier release has run must still start; its origin remains unknown
 	}
 	return err
 }
@@ -132,8 +132,19 @@ func (s *Store) BeginStandalone(r *Recovered) error {
 // it writes an epoch.
 func (s *Store) Standalone(r *Recovered) (*StandaloneRun, error) {
 	run, recorded, err := s.findRun(r)
-	if err != nil || run == nil || r.Tree.LastZxid() <= run.After {
+	if err != nil || run == nil {
 		return nil, err
+	}
+	last := r.Tree.LastZxid()
+	if last <= run.After { // the record must not claim the transactions that a leader sends next
+		return nil, errors.Join(disk.RemoveIfExists(s.o.FS, path.Join(s.dir.EpochDir, originName)), disk.SyncNames(s.o.FS, s.dir.EpochDir))
+	}
+	current, err := s.Epoch(CurrentEpochFile)
+	if err != nil {
+		return nil, err
+	}
+	if current == 0 && last.Epoch() > run.Epoch { // a restore has raised the epoch, which must not pass for the work of a leader
+		run.Epoch, recorded = last.Epoch(), false
 	}
 	if !recorded {
 		if err := s.writeOrigin(standaloneOrigin, *run); err != nil && !errors.Is(err, disk.ErrFull) { // the next call tries again
@@ -152,7 +163,8 @@ func (s *Store) Replicated() error {
 }
 
 // saveAside saves the tree before a leader truncates or replaces a history that an earlier release may have written standalone. The copy
-// is a data directory of its own, so a standalone server can serve it. saveAside does nothing if the origin of the history is known.
+// is a data directory of its own, so a standalone server can serve it. saveAside does nothing if the origin of the history is known,
+// and saves a history only once.
 func (s *Store) saveAside(r *Recovered) error {
 	kind, _, err := s.readOrigin()
 	if err != nil || kind == ensembleOrigin || !s.Identity().Member || hasInitialNodes(r.Tree) {
@@ -170,9 +182,10 @@ func (s *Store) saveAside(r *Recovered) error {
 		err = writeTree(w, r.Tree)
 	}
 	if err != nil {
-		return fmt.Errorf("save the tree in %s before the leader's data replaces it: %w", dataDir, err)
+		return fmt.Errorf("save the tree in %s before the leader's data replaces it (a member that never ran standalone can be reset "+
+			"instead): %w", dataDir, err)
 	}
 	s.o.Notice(fmt.Sprintf("the leader's data replaces data that an earlier release wrote, so the previous tree was saved in %s; if this "+
 		"member has run standalone, start a standalone server with that dataDir to read those writes, and otherwise delete it", dataDir))
-	return nil
+	return s.writeOrigin(ensembleOrigin, StandaloneRun{})
 }

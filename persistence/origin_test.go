@@ -1,6 +1,7 @@
 package persistence
 
 import (
+	"errors"
 	"path"
 	"testing"
 
@@ -63,15 +64,29 @@ func TestStandaloneTransactions(t *testing.T) {
 		life func(*originDir)
 		want *StandaloneRun
 	}{
-		"an empty directory":          {func(*originDir) {}, nil},
-		"a standalone server":         {func(d *originDir) { d.create(0, 1) }, &StandaloneRun{}},
-		"an unfinished first term":    {func(d *originDir) { d.create(0, 1); d.run(); d.follow(1) }, &StandaloneRun{}},
-		"an established first term":   {func(d *originDir) { d.create(0, 1); d.run(); d.follow(1); d.must(d.Replicated()) }, nil},
-		"an unfinished copy":          {func(d *originDir) { d.must(d.SetEpoch(AcceptedEpochFile, 1)); d.create(0, 1) }, nil},
-		"a member":                    {func(d *originDir) { d.follow(2); d.create(2, 1) }, nil},
-		"a run without transactions":  {func(d *originDir) { d.follow(2); d.create(2, 1); d.must(d.BeginStandalone(d.r)) }, nil},
-		"a member ran standalone":     {ranStandalone, afterMember},
-		"and restarted standalone":    {func(d *originDir) { ranStandalone(d); d.must(d.BeginStandalone(d.r)) }, afterMember},
+		"an empty directory":         {func(*originDir) {}, nil},
+		"a standalone server":        {func(d *originDir) { d.create(0, 1) }, &StandaloneRun{}},
+		"an unfinished first term":   {func(d *originDir) { d.create(0, 1); d.run(); d.follow(1) }, &StandaloneRun{}},
+		"an established first term":  {func(d *originDir) { d.create(0, 1); d.run(); d.follow(1); d.must(d.Replicated()) }, nil},
+		"an unfinished copy":         {func(d *originDir) { d.must(d.SetEpoch(AcceptedEpochFile, 1)); d.create(0, 1) }, nil},
+		"a member":                   {func(d *originDir) { d.follow(2); d.create(2, 1) }, nil},
+		"a run without transactions": {func(d *originDir) { d.follow(2); d.create(2, 1); d.must(d.BeginStandalone(d.r)) }, nil},
+		"a member ran standalone":    {ranStandalone, afterMember},
+		"and restarted standalone":   {func(d *originDir) { ranStandalone(d); d.must(d.BeginStandalone(d.r)) }, afterMember},
+		"a rejoin after such a run": {func(d *originDir) {
+			d.follow(2)
+			d.create(2, 1)
+			d.must(d.BeginStandalone(d.r))
+			d.run()
+			d.create(2, 2) // from a leader
+		}, nil},
+		"a restore after a first start as a member": {func(d *originDir) {
+			d.create(0, 1)
+			d.run()
+			d.create(3, 1)
+			d.run()
+			d.follow(3) // the epochs that a member derives from its last transaction
+		}, &StandaloneRun{Epoch: 3}},
 		"and an earlier release used": {func(d *originDir) { ranStandalone(d); d.follow(3); d.create(3, 1) }, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -84,6 +99,21 @@ func TestStandaloneTransactions(t *testing.T) {
 	}
 }
 
+// A member's standalone writes would otherwise pass for the ensemble's.
+func TestMemberDoesNotStartStandaloneWithoutARecord(t *testing.T) {
+	for _, known := range []bool{false, true} {
+		d := newOriginDir(t)
+		d.follow(1)
+		if d.create(1, 1); known {
+			d.must(d.Replicated())
+		}
+		d.files.FS.(*disk.MemFS).Capacity = 1
+		if err := d.BeginStandalone(d.r); errors.Is(err, disk.ErrFull) != known {
+			t.Errorf("origin known: %v, but the start on a full disk returned %v", known, err)
+		}
+	}
+}
+
 func TestTruncationSavesATreeOfUnknownOrigin(t *testing.T) {
 	for _, known := range []bool{false, true} {
 		d := newOriginDir(t)
@@ -92,7 +122,9 @@ func TestTruncationSavesATreeOfUnknownOrigin(t *testing.T) {
 		if d.create(1, 2); known {
 			d.must(d.Replicated())
 		}
-		_, err := d.Truncate(d.r, messages.MakeZxid(1, 1), func() int64 { return 0 })
+		truncated, err := d.Truncate(d.r, messages.MakeZxid(1, 1), func() int64 { return 0 })
+		d.must(err)
+		_, err = d.Install(truncated, messages.MakeZxid(2, 1)) // needs no second copy
 		d.must(err)
 		dir := path.Join(d.dir.EpochDir, asideDir)
 		names, _ := d.o.FS.ReadDir(dir)
