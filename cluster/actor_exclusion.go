@@ -42,8 +42,9 @@ func (a *peerActor) exclusion(c *messages.Credentials) *Exclusion {
 	case standing == roster.New:
 		return &Exclusion{ExcludedNewDirectory, fmt.Sprintf("the data directory of server %d is new to ensemble %v; the server can vote only "+
 			"after a majority of the other members has elected a leader and admitted the directory. If that majority is lost permanently, see "+
-			"troupe recover",
-			c.Server, id.known.Ensemble)}
+			"troupe recover. If the only other member with data has been serving standalone, stop this server, %s, create an empty file named "+
+			"initialize in dataDir, and start it again",
+			c.Server, id.known.Ensemble, roster.ResetRemedy)}
 	}
 	return nil
 }

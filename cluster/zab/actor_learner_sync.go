@@ -157,8 +157,11 @@ func (a *learnerActor) checkHistory(m *messages.HistoryCheck) error {
 // otherHistory is what is said of a learner and a leader of whom one has begun anew without its data.
 func otherHistory(learner, leader messages.ServerID, zxid messages.Zxid) error {
 	return fmt.Errorf("server %d and its leader, server %d, have different data under the same zxids, such as %v: %s",
-		learner, leader, zxid, persistence.OtherHistory)
+		learner, leader, zxid, otherHistoryRemedy)
 }
+
+const otherHistoryRemedy = persistence.OtherHistory + ". If the emptied members are a majority, first create an empty file named " +
+	"initialize in the dataDir of each. The same conflict arises if an earlier release has run a member standalone"
 
 // truncate removes what never became history. The tree is built anew from what is left (ZOOKEEPER-2355).
 func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {

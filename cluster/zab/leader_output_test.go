@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
 )
 
 // This file formats the output of the leader's scenarios.
@@ -16,7 +15,7 @@ type confirmed struct {
 	err       error
 }
 
-var remedies = strings.NewReplacer(digestRemedy, "(remedy)", leftBehindRemedy, "(remedy)", persistence.OtherHistory, "(remedy)")
+var remedies = strings.NewReplacer(digestRemedy, "(remedy)", leftBehindRemedy, "(remedy)", otherHistoryRemedy, "(remedy)")
 
 func (r *leaderScene) printSent(s *step) {
 	if r.term != nil {
