@@ -115,11 +115,12 @@ func (c *checker) watchesOf(r *request, events []watchEvent) (watches []watch) {
 			if n == nil || r.restore != nil && slices.ContainsFunc(events, func(e watchEvent) bool { return e.fires(w) }) {
 				continue
 			}
-			changes, ok := n.dataChanges, false
+			changes := n.dataChanges
 			if children {
 				changes = n.childChanges
 			}
-			if w.by, ok = changes.firstAfter(since); ok {
+			if by, ok := changes.firstAfter(since); ok {
+				w.by = by
 				watches = append(watches, w)
 			}
 		}
