@@ -92,7 +92,7 @@ func (w *World) looked(s *server) {
 // established checks what a server begins a role with. A leader's history is the history so far: all that was ever applied
 // in earlier epochs, and what it has beyond that is committed now. A learner's is a part of it.
 func (w *World) established(s *server, view *actors.View, epoch uint32, kept bool) {
-	s.mounted = nil
+	s.mounted, s.emptied = nil, false
 	last, committed := view.Tree.LastZxid(), w.history.last()
 	if last < s.applied {
 		w.fail("monotony", "%s starts at %v, but had already applied %v", s.name, last, s.applied)

@@ -58,7 +58,7 @@ func (w *World) loseSync() bool {
 func (s *server) hasAllData() bool {
 	_, err := s.disk.Stat(path.Join(troupeDir, "format"))
 	_, unsynced := s.disk.Stat(path.Join(troupeDir, "unsynced"))
-	return err == nil && unsynced != nil && s.mounted == nil
+	return err == nil && unsynced != nil && s.mounted == nil && !s.emptied
 }
 
 // emptyOne deletes a server's data, unless too few voters with intact data would remain to elect a leader.
@@ -68,7 +68,7 @@ func (w *World) emptyOne() bool {
 		return false
 	}
 	s.kill("is killed, and its data directory is emptied")
-	s.disk = disk.NewMemFS()
+	s.disk, s.emptied = disk.NewMemFS(), true
 	s.startIn(w.downFor())
 	return true
 }

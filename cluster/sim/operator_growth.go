@@ -81,6 +81,9 @@ func (o *operator) grow() {
 	o.startGrown(first)
 	o.resetRefusing()
 	o.plan.faults, o.plan.faultEvery = usual, every
+	if !o.plan.joins { // later procedures empty several disks, which only this setting keeps from forming a new ensemble
+		o.plan.bootstrapExpect = o.plan.voters
+	}
 }
 
 // serveStandalone runs a standalone server with clients and faults, and stops it.

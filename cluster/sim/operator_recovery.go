@@ -152,6 +152,9 @@ func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	r := o.recoveries[epoch]
 	o.recovered = epoch
 	o.did(s, "ensemble recovered")
+	// The survivor may have proposals that the lost majority had discarded, and the recovery commits them.
+	o.witnessed.Stop()
+	clear(o.history.settledXid)
 	if r.fork == o.history.last() {
 		return
 	}

@@ -51,6 +51,7 @@ type server struct {
 	life     *life    // nil: it is down
 	lives    int
 	off      bool // the operator has switched it off, and no fault starts it again
+	emptied  bool // its directory was emptied, and it has not served since, so the new directory may not be admitted yet
 	vanished bool // its machine was switched off: nobody is told
 	applied  messages.Zxid
 }
