@@ -59,6 +59,8 @@ func (h *history) truncate(fork messages.Zxid) {
 			h.lastXid[session] = max(h.lastXid[session], xid)
 		}
 	}
+	h.w.witnessed.Stop()
+	clear(h.settledXid)
 	clear(h.rejected) // a request that was rejected in the abandoned part of the history may still be in a survivor's log
 	maps.DeleteFunc(h.sessions, func(_ messages.SessionID, s *sessionState) bool { return after(s.opened) })
 	for _, s := range h.sessions {
