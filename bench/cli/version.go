@@ -13,6 +13,7 @@ import (
 	"time"
 
 	protocol "github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 const (
@@ -22,8 +23,8 @@ const (
 	maxVersionReply = 4096
 )
 
-// versionLine matches the first line of the response to srvr, such as "Zookeeper version: 3.9.4-troupe-0.1.0, built on …".
-var versionLine = regexp.MustCompile(`^([A-Za-z][\w ]{0,40}) version: ([\w.+~-]{1,100})`)
+// programAndVersion matches the part of a reported program and version that is safe to print.
+var programAndVersion = regexp.MustCompile(`^[A-Za-z][\w ]{0,40} [\w.+~-]{1,100}`)
 
 // identifyServers returns the distinct programs and versions of the servers, or "" if none reports them. Only the first call queries them,
 // so a call before the run also covers a server that fails during the run.
@@ -75,13 +76,10 @@ func (f *flags) querySrvr(ctx context.Context, server string) string {
 
 // parseVersion returns the program and version in a response to srvr, such as "Troupe 0.1.0", or "" if the response has none.
 func parseVersion(response string) string {
-	m := versionLine.FindStringSubmatch(response)
-	if m == nil {
-		return ""
-	}
-	program, version := m[1], m[2]
-	if _, own, ok := strings.Cut(version, "-troupe-"); ok {
+	r := srvr.Parse(response)
+	name := programAndVersion.FindString(r.Program + " " + r.Version)
+	if _, own, ok := strings.Cut(name, "-troupe-"); ok {
 		return "Troupe " + own
 	}
-	return strings.Replace(program, "Zookeeper", "ZooKeeper", 1) + " " + strings.TrimRight(version, "-") // Debian's build has no commit
+	return strings.TrimRight(strings.Replace(name, "Zookeeper", "ZooKeeper", 1), "-") // Debian's build has no commit
 }

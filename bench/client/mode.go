@@ -6,6 +6,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // Mode returns a server's mode as reported by the four-letter word srvr: "leader", "follower", "standalone", "observer" or "read-only".
@@ -26,10 +28,8 @@ func Mode(address string, timeout time.Duration) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("query the mode of %s: %w", address, err)
 	}
-	for line := range strings.Lines(string(answer)) {
-		if mode, ok := strings.CutPrefix(line, "Mode: "); ok {
-			return strings.TrimSpace(mode), nil
-		}
+	if mode := srvr.Parse(string(answer)).Mode; mode != "" {
+		return mode, nil
 	}
 	first, _, _ := strings.Cut(string(answer), "\n")
 	return "", fmt.Errorf("%s did not report its mode; its response starts with %q", address, first)

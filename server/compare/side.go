@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // sessionTimeout is long enough for a session to survive a leader change.
@@ -69,7 +68,7 @@ func (s *side) path(path string) string {
 }
 
 // total returns the service's node count, or 0 if it is unavailable or a chroot hides some nodes.
-func (s *side) total(ctx context.Context) (n int64) {
+func (s *side) total(ctx context.Context) int64 {
 	if s.chroot != "" || s.o.TLS != nil {
 		return 0
 	}
@@ -79,12 +78,7 @@ func (s *side) total(ctx context.Context) (n int64) {
 	if err != nil {
 		return 0
 	}
-	for line := range strings.Lines(text) {
-		if count, ok := strings.CutPrefix(line, "Node count: "); ok {
-			n, _ = strconv.ParseInt(strings.TrimSpace(count), 10, 64)
-		}
-	}
-	return n
+	return srvr.Parse(text).Nodes
 }
 
 // send sends the requests for a task. It uses only operations that every ZooKeeper release supports.

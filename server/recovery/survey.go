@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // queryTimeout is how long a server may take to respond before it counts as lost.
@@ -108,18 +108,9 @@ func queryClientPort(ctx context.Context, a Address) *State {
 }
 
 func parseSrvr(a Address, text string) *State {
-	s := &State{ID: a.ID, State: Running, partial: true, at: a}
-	mode := ""
-	for line := range strings.Lines(text) {
-		switch name, value, _ := strings.Cut(strings.TrimSpace(line), ": "); name {
-		case "Mode":
-			mode = value
-		case "Zxid":
-			last, _ := strconv.ParseUint(value, 0, 64)
-			s.Last = messages.Zxid(last)
-		}
-	}
-	switch {
+	r := srvr.Parse(text)
+	s := &State{ID: a.ID, State: Running, Last: r.Zxid, partial: true, at: a}
+	switch mode := r.Mode; {
 	case mode == leader:
 		s.State, s.Leader = mode, a.ID
 	case mode == follower, mode == observer, mode == "standalone" && !a.Guessed && !a.Former:

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // fourLetterTimeout is how long a server may take to reply to a four-letter word.
@@ -97,10 +98,8 @@ func probeClientPort(ctx context.Context, server string) probeResult {
 	if err != nil {
 		return probeResult{text: fmt.Sprintf("%s (client port): %v", server, err)}
 	}
-	for line := range strings.Lines(text) {
-		if mode, ok := strings.CutPrefix(strings.TrimSpace(line), "Mode: "); ok {
-			return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
-		}
+	if mode := srvr.Parse(text).Mode; mode != "" {
+		return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
 	}
 	return probeResult{running: true, text: server + " (client port): running but not serving; there may be no quorum"}
 }

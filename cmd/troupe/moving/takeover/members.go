@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/srvr"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
 
@@ -67,17 +68,11 @@ const probeTimeout, fastProbeTimeout = 3 * time.Second, 250 * time.Millisecond
 // probe sends srvr to one member and waits for the reply until ctx is done.
 func probe(ctx context.Context, address string) Sight {
 	text, err := client.FourLetterWord(ctx, address, "srvr")
-	s := Sight{Client: address, Presence: presence(err)}
-	for line := range strings.Lines(text) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		switch key {
-		case "Zookeeper version":
-			s.Version, _, _ = strings.Cut(value, "-")
-		case "Mode":
-			s.Mode = value
-		case "Zxid":
-			s.Zxid = value
-		}
+	r := srvr.Parse(text)
+	s := Sight{Client: address, Presence: presence(err), Mode: r.Mode}
+	s.Version, _, _ = strings.Cut(r.Version, "-")
+	if r.Mode != "" {
+		s.Zxid = r.Zxid.String()
 	}
 	return s
 }
